@@ -227,6 +227,9 @@ importers:
       '@revoada/consensus-raft':
         specifier: workspace:^
         version: link:../../packages/consensus-raft
+      '@revoada/content-p2p':
+        specifier: workspace:^
+        version: link:../../packages/content-p2p
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../packages/fabric
@@ -236,12 +239,18 @@ importers:
       '@revoada/node':
         specifier: workspace:^
         version: link:../node
+      '@revoada/runtime-cri':
+        specifier: workspace:^
+        version: link:../../packages/runtime-cri
       '@revoada/simulation':
         specifier: workspace:^
         version: link:../../packages/simulation
       '@revoada/transport-tls':
         specifier: workspace:^
         version: link:../../packages/transport-tls
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../../packages/workload
     devDependencies:
       '@types/node':
         specifier: 'catalog:'
@@ -270,6 +279,9 @@ importers:
       '@revoada/consensus-raft':
         specifier: workspace:^
         version: link:../../packages/consensus-raft
+      '@revoada/content-p2p':
+        specifier: workspace:^
+        version: link:../../packages/content-p2p
       '@revoada/discovery':
         specifier: workspace:^
         version: link:../../packages/discovery
@@ -279,18 +291,33 @@ importers:
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../packages/fabric
+      '@revoada/face-bare-metal':
+        specifier: workspace:^
+        version: link:../../packages/face-bare-metal
       '@revoada/face-k8s':
         specifier: workspace:^
         version: link:../../packages/face-k8s
+      '@revoada/face-nomad':
+        specifier: workspace:^
+        version: link:../../packages/face-nomad
       '@revoada/face-pure-raft':
         specifier: workspace:^
         version: link:../../packages/face-pure-raft
+      '@revoada/face-systemd':
+        specifier: workspace:^
+        version: link:../../packages/face-systemd
       '@revoada/format':
         specifier: workspace:^
         version: link:../../packages/format
       '@revoada/membership-gossip':
         specifier: workspace:^
         version: link:../../packages/membership-gossip
+      '@revoada/pod-network':
+        specifier: workspace:^
+        version: link:../../packages/pod-network
+      '@revoada/runtime-cri':
+        specifier: workspace:^
+        version: link:../../packages/runtime-cri
       '@revoada/topology':
         specifier: workspace:^
         version: link:../../packages/topology
@@ -487,6 +514,18 @@ importers:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/content-p2p:
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/discovery:
     devDependencies:
       '@revoada/fabric':
@@ -593,6 +632,25 @@ importers:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/face-bare-metal:
+    dependencies:
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../format
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/face-k8s:
     dependencies:
       '@marcbachmann/cel-js':
@@ -633,6 +691,25 @@ importers:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/face-nomad:
+    dependencies:
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../format
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/face-pure-raft:
     dependencies:
       '@revoada/format':
@@ -654,6 +731,25 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/face-systemd:
+    dependencies:
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../format
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
@@ -695,6 +791,30 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/pod-network:
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/runtime-cri:
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))

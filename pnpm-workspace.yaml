@@ -58,6 +58,9 @@ catalog:
   yaml: 2.9.1
   "@noble/curves": 2.4.0
   rolldown: 1.2.19
+  "hash-wasm": 4.13.0
+  "@kubernetes/client-node": 2.0.2
+  "@cdktf/hcl2json": 0.21.0
 
 # tools/bootstrap.mjs runs the pinned pnpm; pnpm need not fetch it a second time.
 pmOnFail: ignore

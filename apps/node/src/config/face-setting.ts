@@ -4,6 +4,9 @@ import { UnfitSetting } from "./unfit-setting.ts";
 /** Faces of this project, by the names that people use. */
 const knownFaces: Readonly<Record<string, string>> = {
   kubernetes: "@revoada/face-k8s",
+  nomad: "@revoada/face-nomad",
+  systemd: "@revoada/face-systemd",
+  supervisor: "@revoada/face-bare-metal",
 };
 
 const expected = "a package, and what its face is told: kubernetes?listen=127.0.0.1:6443";

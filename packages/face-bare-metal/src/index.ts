@@ -1,0 +1,6 @@
+/**
+ * The API of supervisord over a Revoada cluster.
+ *
+ * @packageDocumentation
+ */
+export {};

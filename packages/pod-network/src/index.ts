@@ -1,0 +1,6 @@
+/**
+ * Pod routes, Service addresses and cluster DNS.
+ *
+ * @packageDocumentation
+ */
+export {};

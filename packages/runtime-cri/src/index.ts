@@ -1,0 +1,6 @@
+/**
+ * Runs pods through containerd or CRI-O.
+ *
+ * @packageDocumentation
+ */
+export {};
