@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import type { ClusterKeys } from "../access/cluster-access.ts";
 import type { NodeConfig } from "../config/config.ts";
 import {
   privateCatalog,
@@ -6,6 +7,7 @@ import {
   type AgentAccess,
   type Catalog,
   type Clock,
+  type ClusterNodes,
   type Formation,
   type Logger,
   type NodeId,
@@ -37,6 +39,8 @@ const leaveGraceMs = 10_000;
 export interface RuntimeReport {
   readonly name: string;
   readonly state: "running" | "starting";
+  /** The version or mode. */
+  readonly detail?: string;
   /** Why it does not run yet. */
   readonly error?: string;
 }
@@ -44,6 +48,9 @@ export interface RuntimeReport {
 export interface PodRunnerOptions {
   readonly node: { readonly id: NodeId; readonly name: string; readonly addresses: readonly Address[] };
   readonly processes: NodeConfig["processes"];
+  readonly config?: NodeConfig;
+  readonly nodes?: ClusterNodes;
+  readonly access?: ClusterKeys;
   readonly formation: () => Formation;
   readonly transport: Transport;
   readonly catalog: Catalog;
