@@ -699,6 +699,18 @@ importers:
       '@revoada/workload':
         specifier: workspace:^
         version: link:../workload
+      croner:
+        specifier: 'catalog:'
+        version: 11.1.0
+      fflate:
+        specifier: 'catalog:'
+        version: 0.8.3
+      re2js:
+        specifier: 'catalog:'
+        version: 2.10.0
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.3
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -706,6 +718,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.1
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
