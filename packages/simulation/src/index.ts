@@ -13,36 +13,15 @@ export { checkWrites, readHistory, type WriteRecord, type WrittenHistory } from 
 export { Monitor } from "./cluster/monitor.ts";
 export { SimulatedNode, type SimulatedWorld } from "./cluster/node.ts";
 export { runSeed, type RunOptions, type RunResult } from "./cluster/run.ts";
-export {
-  addTotals,
-  countedEvents,
-  emptyTotals,
-  missingEvents,
-  type CountedEvent,
-  type Totals,
-} from "./cluster/totals.ts";
+export { countedEvents, emptyTotals, type CountedEvent, type Totals } from "./cluster/totals.ts";
 export { formatEvents, parseEvents } from "./consensus/events.ts";
 export { mutations, plant, type Mutation, type Patch } from "./consensus/mutations.ts";
 export { shrinkEvents, type Shrunk, type ShrinkOptions } from "./consensus/shrink.ts";
-export {
-  consensusEvents,
-  noTotals,
-  sumTotals,
-  unseenEvents,
-  type ConsensusEvent,
-  type ConsensusTotals,
-} from "./consensus/totals.ts";
+export { consensusEvents, noTotals, type ConsensusEvent, type ConsensusTotals } from "./consensus/totals.ts";
 export { runConsensusSeed, type ConsensusRunOptions, type ConsensusRunResult } from "./consensus/world.ts";
 export { formationBugs, type FormationBug } from "./formation/bugs.ts";
 export { runFormationSeed, type FormationRunOptions, type FormationRunResult } from "./formation/run.ts";
-export {
-  formationEvents,
-  noFormationTotals,
-  sumFormationTotals,
-  unseenFormationEvents,
-  type FormationEvent,
-  type FormationTotals,
-} from "./formation/totals.ts";
+export { formationEvents, noFormationTotals, type FormationEvent, type FormationTotals } from "./formation/totals.ts";
 export { idealRounds } from "./gossip/ideal.ts";
 export { GossipNode } from "./gossip/node.ts";
 export {
@@ -56,7 +35,7 @@ export {
   type Spread,
 } from "./gossip/run.ts";
 export { paperSignatures, realSignatures, type Signatures } from "./gossip/signatures.ts";
-export { gossipEvents, unseenGossipEvents, type GossipTotals } from "./gossip/totals.ts";
+export { gossipEvents, type GossipTotals } from "./gossip/totals.ts";
 export {
   fairWeather,
   GossipWorld,
@@ -71,11 +50,23 @@ export { InvariantViolation } from "./violation.ts";
 export { workloadBugs, type WorkloadBug } from "./workloads/bugs.ts";
 export { measureReplacement, type Loss } from "./workloads/replacement.ts";
 export { runWorkloadSeed, type WorkloadRunOptions, type WorkloadRunResult } from "./workloads/run.ts";
+export { noWorkloadTotals, workloadEvents, type WorkloadEvent, type WorkloadTotals } from "./workloads/totals.ts";
 export {
-  noWorkloadTotals,
-  sumWorkloadTotals,
-  unseenWorkloadEvents,
-  workloadEvents,
-  type WorkloadEvent,
-  type WorkloadTotals,
-} from "./workloads/totals.ts";
+  addCounts,
+  zeroCounts,
+  type Counts,
+  /** @deprecated Use `addCounts`. */
+  addCounts as addTotals,
+  /** @deprecated Use `addCounts`. */
+  addCounts as sumTotals,
+  /** @deprecated Use `addCounts`. */
+  addCounts as sumFormationTotals,
+  /** @deprecated Use `zeroCounts`. */
+  zeroCounts as missingEvents,
+  /** @deprecated Use `zeroCounts`. */
+  zeroCounts as unseenEvents,
+  /** @deprecated Use `zeroCounts`. */
+  zeroCounts as unseenFormationEvents,
+  /** @deprecated Use `zeroCounts`. */
+  zeroCounts as unseenGossipEvents,
+} from "./totals.ts";

@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import {
   noTotals,
   runConsensusSeed,
-  sumTotals,
-  unseenEvents,
+  addCounts,
+  zeroCounts,
   type ConsensusRunOptions,
   type ConsensusTotals,
 } from "@revoada/simulation";
@@ -22,7 +22,7 @@ describe("a simulated minute of the replicated log", () => {
 
   test.each(corpus)("breaks no promise from seed %i", { timeout: 60_000 }, async (seed) => {
     const result = await runConsensusSeed({ seed });
-    sumTotals(totals, result.totals);
+    addCounts(totals, result.totals);
     expect(result.violation).toBeUndefined();
     expect(result.totals.operations).toBeGreaterThanOrEqual(1000);
     expect(result.faultKinds).toBeGreaterThanOrEqual(5);
@@ -30,7 +30,7 @@ describe("a simulated minute of the replicated log", () => {
   });
 
   test("has seen every kind of event over the corpus", () => {
-    expect(unseenEvents(totals)).toEqual([]);
+    expect(zeroCounts(totals)).toEqual([]);
   });
 
   test.runIf(kept.length > 0).each(kept)("holds where it once did not: %j", { timeout: 60_000 }, async (options) => {

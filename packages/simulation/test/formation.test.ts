@@ -1,19 +1,5 @@
-import { readFileSync } from "node:fs";
-import { stripTypeScriptTypes } from "node:module";
-import { fileURLToPath } from "node:url";
-import {
-  formationBugs,
-  noFormationTotals,
-  plant,
-  runFormationSeed,
-  sumFormationTotals,
-  type FormationRunOptions,
-  type FormationRunResult,
-} from "@revoada/simulation";
+import { noFormationTotals, runFormationSeed, addCounts } from "@revoada/simulation";
 import { describe, expect, test } from "vitest";
-import { runPlanted } from "./support/run-planted.ts";
-
-const worker = fileURLToPath(new URL("../src/formation/worker.ts", import.meta.url));
 
 describe("a minute of chaos about a formation", () => {
   /** Each topology with four, six and nine nodes. */
@@ -27,7 +13,7 @@ describe("a minute of chaos about a formation", () => {
       for (const seed of seeds) {
         const { violation, totals: seen, scenario } = runFormationSeed({ seed });
         expect(violation, `seed ${seed}, ${scenario}`).toBeUndefined();
-        sumFormationTotals(totals, seen);
+        addCounts(totals, seen);
       }
       const often = ["evictions", "readmissions", "replacements", "firstShapes", "relocations", "migrations"] as const;
       for (const event of [...often, "elections", "inheritedChanges", "inheritedJointChanges", "stepsBack"] as const)
@@ -41,27 +27,4 @@ describe("a minute of chaos about a formation", () => {
     expect(second).toBe(first);
     expect(third).not.toBe(first);
   });
-});
-
-describe.each([...formationBugs])("bug $number: $title", ({ patches }) => {
-  test.each([...patches])("has its line in $file, once, and what it becomes can be parsed", (patch) => {
-    const source = readFileSync(new URL(`../../${patch.file}`, import.meta.url), "utf8");
-    const planted = plant(source, patch);
-    expect(planted).not.toBe(source);
-    expect(() => stripTypeScriptTypes(planted)).not.toThrow();
-  });
-});
-
-test.each([
-  [1, 27],
-  [2, 22],
-  [3, 27],
-  [4, 27],
-  [12, 4],
-  [13, 4],
-  [14, 4],
-])("bug %i is found by seed %i, and as what it is", { timeout: 60_000 }, async (number, seed) => {
-  const result = await runPlanted<FormationRunOptions, FormationRunResult>(worker, "--bug", number, { seed });
-  const bug = formationBugs.find((each) => each.number === number);
-  expect(bug?.breaks).toContain(result.violation?.invariant);
 });

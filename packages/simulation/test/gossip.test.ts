@@ -6,7 +6,7 @@ import {
   realSignatures,
   runGossipSeed,
   settledWorld,
-  unseenGossipEvents,
+  zeroCounts,
 } from "@revoada/simulation";
 import { seededRandom } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";
@@ -53,7 +53,7 @@ test(
   () => {
     const first = runGossipSeed({ seed: 1, nodes: 40, keys: 2 });
     expect(first.violation).toBeUndefined();
-    expect(unseenGossipEvents(first.totals)).toEqual([]);
+    expect(zeroCounts(first.totals)).toEqual([]);
     const second = runGossipSeed({ seed: 1, nodes: 40, keys: 2 });
     expect(second.traceHash).toBe(first.traceHash);
     expect(second.totals).toEqual(first.totals);

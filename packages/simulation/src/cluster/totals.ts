@@ -1,4 +1,6 @@
-/** What a run has to have seen, so that a green one is not an empty one. */
+import { emptyCounts } from "../totals.ts";
+
+/** The events that a set of seeds must cover. */
 export const countedEvents = [
   "operations",
   "acknowledged",
@@ -37,14 +39,5 @@ export type CountedEvent = (typeof countedEvents)[number];
 export type Totals = Record<CountedEvent, number>;
 
 export function emptyTotals(): Totals {
-  return Object.fromEntries(countedEvents.map((event) => [event, 0])) as Totals;
-}
-
-export function addTotals(into: Totals, more: Totals): void {
-  for (const event of countedEvents) into[event] += more[event];
-}
-
-/** Events that never happened. */
-export function missingEvents(totals: Totals): readonly CountedEvent[] {
-  return countedEvents.filter((event) => totals[event] === 0);
+  return emptyCounts(countedEvents);
 }

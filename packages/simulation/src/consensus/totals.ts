@@ -1,4 +1,6 @@
-/** What a run of many seeds must have seen, so that a green one is not an empty one. */
+import { emptyCounts } from "../totals.ts";
+
+/** The events that a set of seeds must cover. */
 export const consensusEvents = [
   "operations",
   "acknowledged",
@@ -68,16 +70,7 @@ export type ConsensusEvent = (typeof consensusEvents)[number];
 export type ConsensusTotals = Record<ConsensusEvent, number>;
 
 export function noTotals(): ConsensusTotals {
-  return Object.fromEntries(consensusEvents.map((event) => [event, 0])) as ConsensusTotals;
-}
-
-export function sumTotals(into: ConsensusTotals, more: ConsensusTotals): void {
-  for (const event of consensusEvents) into[event] += more[event];
-}
-
-/** Events that never happened. */
-export function unseenEvents(totals: ConsensusTotals): readonly ConsensusEvent[] {
-  return consensusEvents.filter((event) => totals[event] === 0);
+  return emptyCounts(consensusEvents);
 }
 
 /** Kinds of fault, each with the event that shows that it happened. */

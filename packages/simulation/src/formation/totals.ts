@@ -1,4 +1,6 @@
-/** What seeds of the formation world have to have seen together. */
+import { emptyCounts } from "../totals.ts";
+
+/** The events that a set of seeds must cover. */
 export const formationEvents = [
   "decisions",
   "evictions",
@@ -41,14 +43,5 @@ export type FormationEvent = (typeof formationEvents)[number];
 export type FormationTotals = Record<FormationEvent, number>;
 
 export function noFormationTotals(): FormationTotals {
-  return Object.fromEntries(formationEvents.map((event) => [event, 0])) as FormationTotals;
-}
-
-export function sumFormationTotals(into: FormationTotals, more: FormationTotals): void {
-  for (const event of formationEvents) into[event] += more[event];
-}
-
-/** Events that never happened. */
-export function unseenFormationEvents(totals: FormationTotals): readonly FormationEvent[] {
-  return formationEvents.filter((event) => totals[event] === 0);
+  return emptyCounts(formationEvents);
 }

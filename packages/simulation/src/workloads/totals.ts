@@ -1,4 +1,6 @@
-/** What seeds of the world of workloads have to have seen together. */
+import { emptyCounts } from "../totals.ts";
+
+/** The events that a set of seeds must cover. */
 export const workloadEvents = [
   "starts",
   "moves",
@@ -26,14 +28,5 @@ export type WorkloadEvent = (typeof workloadEvents)[number];
 export type WorkloadTotals = Record<WorkloadEvent, number>;
 
 export function noWorkloadTotals(): WorkloadTotals {
-  return Object.fromEntries(workloadEvents.map((event) => [event, 0])) as WorkloadTotals;
-}
-
-export function sumWorkloadTotals(into: WorkloadTotals, more: WorkloadTotals): void {
-  for (const event of workloadEvents) into[event] += more[event];
-}
-
-/** Events that never happened. */
-export function unseenWorkloadEvents(totals: WorkloadTotals): readonly WorkloadEvent[] {
-  return workloadEvents.filter((event) => totals[event] === 0);
+  return emptyCounts(workloadEvents);
 }

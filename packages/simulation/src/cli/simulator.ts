@@ -1,0 +1,49 @@
+import type { Patch } from "../consensus/mutations.ts";
+import type { Flags } from "./flags.ts";
+
+/** The input of one run. Simulators add their own options. */
+export interface Run {
+  readonly seed: number;
+}
+
+/** The part of a result that all simulators report. */
+export interface Outcome {
+  readonly seed: number;
+  readonly totals: Readonly<Record<string, number>>;
+  readonly traceHash: string;
+  readonly virtualMs: number;
+  readonly violation?:
+    | { readonly invariant?: string; readonly message: string; readonly latest: readonly string[] }
+    | undefined;
+}
+
+/** A known bug that is patched into production code, to check that the simulator detects it. */
+export interface PlantedBug {
+  readonly number: number;
+  readonly title: string;
+  /** The invariants it violates. A run that fails another one has not found it. */
+  readonly breaks: readonly string[];
+  readonly patches: readonly Patch[];
+}
+
+/** What the command line and the worker pool need to know about a simulator. */
+export interface Simulator<R extends Run = Run, O extends Outcome = Outcome> {
+  readonly name: string;
+  readonly summary: string;
+  readonly defaultSeeds: number;
+  /** Its own flags, as `name` or `name VALUE`, with their help texts. */
+  readonly flags: Readonly<Record<string, string>>;
+  readonly bugs: readonly PlantedBug[];
+  /** The folder under `packages/` that the patch paths are relative to. */
+  readonly patchRoot?: string;
+  /** Imports the production code. Called after a bug has been planted. */
+  load(): Promise<{ run(run: R): O | Promise<O> }>;
+  options(seed: number, flags: Flags): R;
+  describe(outcome: O): string;
+  /** Extra arguments for the Node processes that run the seeds. */
+  nodeArguments?(run: R): readonly string[];
+  /** Reasons why the seeds together tested too little. Default: events that never occurred. */
+  coverageGaps?(totals: Outcome["totals"], flags: Flags): readonly string[];
+  /** Follows up on the failed runs, which are sorted by seed. */
+  investigate?(failed: readonly O[], flags: Flags): Promise<void>;
+}

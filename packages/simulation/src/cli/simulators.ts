@@ -1,0 +1,63 @@
+/** The simulators of `pnpm sim`. Production code is imported in `load` only, so that a worker can patch it first. */
+import { clusterBugs } from "../cluster/bugs.ts";
+import type { RunOptions, RunResult } from "../cluster/run.ts";
+import { formationBugs } from "../formation/bugs.ts";
+import type { FormationRunOptions, FormationRunResult } from "../formation/run.ts";
+import { workloadBugs } from "../workloads/bugs.ts";
+import type { WorkloadRunOptions, WorkloadRunResult } from "../workloads/run.ts";
+import { consensus } from "./consensus.ts";
+import { type Flags, UsageError } from "./flags.ts";
+import { gossip } from "./gossip.ts";
+import type { Simulator } from "./simulator.ts";
+
+const chaosFlag = { "chaos-seconds N": "virtual seconds of fault injection (60)" };
+
+function chaosOptions(seed: number, flags: Flags): { seed: number; chaosMs: number } {
+  return { seed, chaosMs: (flags.integer("chaos-seconds", 1, 3600) ?? 60) * 1000 };
+}
+
+const cluster: Simulator<RunOptions, RunResult> = {
+  name: "cluster",
+  summary: "whole nodes: cluster, catalog, gossip and consensus",
+  defaultSeeds: 10,
+  flags: { ...chaosFlag, "nodes N": "cluster size, 3 to 7 (5)" },
+  bugs: clusterBugs,
+  load: async () => ({ run: (await import("../cluster/run.ts")).runSeed }),
+  options: (seed, flags) => ({ ...chaosOptions(seed, flags), nodes: flags.integer("nodes", 3, 7) ?? 5 }),
+  describe: ({ totals, committedEntries }) =>
+    `${totals.acknowledged} writes, ${committedEntries} entries, ${totals.elections} elections`,
+};
+
+const formation: Simulator<FormationRunOptions, FormationRunResult> = {
+  name: "formation",
+  summary: "the formation loop, under every topology with one to nine nodes",
+  defaultSeeds: 81,
+  flags: chaosFlag,
+  bugs: formationBugs,
+  load: async () => ({ run: (await import("../formation/run.ts")).runFormationSeed }),
+  options: chaosOptions,
+  describe: ({ scenario, totals }) =>
+    `${scenario}; ${totals.decisions} decisions, ${totals.voterChanges} voter changes`,
+};
+
+const workloads: Simulator<WorkloadRunOptions, WorkloadRunResult> = {
+  name: "workloads",
+  summary: "singleton pods on machines that fail",
+  defaultSeeds: 100,
+  flags: chaosFlag,
+  bugs: workloadBugs,
+  load: async () => ({ run: (await import("../workloads/run.ts")).runWorkloadSeed }),
+  options: chaosOptions,
+  describe: ({ totals }) => `${totals.starts} starts, ${totals.moves} moves`,
+};
+
+/** All simulators. */
+export const simulators: readonly Simulator[] = [consensus, cluster, gossip, formation, workloads];
+
+/** Throws {@link UsageError} for an unknown name. */
+export function simulatorNamed(name: string): Simulator {
+  const simulator = simulators.find((each) => each.name === name);
+  if (simulator !== undefined) return simulator;
+  const known = simulators.map((each) => each.name).join(", ");
+  throw new UsageError(`unknown simulator ${JSON.stringify(name)} (known: ${known})`);
+}
