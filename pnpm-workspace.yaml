@@ -47,6 +47,7 @@ catalog:
   oxlint-tsgolint: 7.0.2007
   oxlint: 1.94.0
   pino: 10.4.0
+  protobufjs: 7.6.6
   publint: 0.3.25
   re2js: 2.10.0
   reflect-metadata: 0.2.2

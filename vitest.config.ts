@@ -11,6 +11,11 @@ process.env["NODE_COMPILE_CACHE"] ??= join(root, "node_modules", ".cache", "node
 const sourceConditions = ["@revoada/source", "module", "node", "development|production"];
 const nodeArguments = ["--conditions=@revoada/source"];
 
+/** `pnpm test:long` runs the files named `*.long.test.ts`; `npm test` runs all others. */
+const isLong = process.env["LONG_TESTS"] === "1";
+const testFiles = isLong ? "**/*.long.test.ts" : "**/*.test.ts";
+const excluded = ["**/node_modules/**", ...(isLong ? [] : ["**/*.long.test.ts"])];
+
 function project(
   name: string,
   folder: string,
@@ -26,7 +31,8 @@ function project(
       pool: "forks",
       // Tests of packages keep nothing in module scope and on the process that another file could see.
       isolate: false,
-      include: ["test/**/*.test.ts"],
+      include: [`test/${testFiles}`],
+      exclude: excluded,
       execArgv: nodeArguments,
       setupFiles: [join(root, "tools/properties.ts")],
       testTimeout: 20_000,
@@ -44,9 +50,7 @@ function workspaceProjects(): TestProjectInlineConfiguration[] {
     for (const entry of readdirSync(join(root, group), { withFileTypes: true })) {
       const folder = join(group, entry.name);
       if (!entry.isDirectory() || !existsSync(join(root, folder, "package.json"))) continue;
-      projects.push(
-        project(entry.name, folder, { exclude: ["**/node_modules/**", "test/processes/**", "test/torture/**"] }),
-      );
+      projects.push(project(entry.name, folder, { exclude: [...excluded, "test/processes/**", "test/torture/**"] }));
     }
   }
   return projects;
@@ -58,17 +62,17 @@ export default defineConfig({
     reporters: ["default", "./tools/count-reporter.ts"],
     projects: [
       ...workspaceProjects(),
-      project("tools", "tools", { include: ["**/*.test.ts"], testTimeout: 120_000 }),
+      project("tools", "tools", { include: [testFiles], testTimeout: 120_000 }),
       // Real processes share the machine's cores and timing: one file at a time, after everything else.
       project("node-processes", "apps/node", {
-        include: ["test/processes/**/*.test.ts"],
+        include: [`test/processes/${testFiles}`],
         fileParallelism: false,
         sequence: { groupOrder: 1 },
         testTimeout: 120_000,
         hookTimeout: 120_000,
       }),
       project("bench-torture", "apps/bench", {
-        include: ["test/torture/**/*.test.ts"],
+        include: [`test/torture/${testFiles}`],
         fileParallelism: false,
         sequence: { groupOrder: 2 },
         testTimeout: 120_000,

@@ -1,9 +1,9 @@
 import { parseArgs } from "node:util";
-import { suites, type SectionName, type SuiteName } from "./sections.ts";
+import { suites } from "./sections.ts";
 
 /** What the command line asks for. */
 export interface Command {
-  readonly sections: readonly SectionName[];
+  readonly sections: readonly string[];
   readonly quick: boolean;
   /** The run is broken off after this long. */
   readonly limitMs: number;
@@ -19,16 +19,16 @@ export class UsageError extends Error {}
 
 const defaultLimitSeconds = 1800;
 
-function sectionsOf(names: readonly string[], only: string | undefined): readonly SectionName[] {
+function sectionsOf(names: readonly string[], only: string | undefined): readonly string[] {
   // What was a suite of its own is a section now.
   const wanted = names.map((name) => (name === "consensus" ? "raft" : name));
   const unknown = wanted.find((name) => !Object.hasOwn(suites, name));
   if (unknown !== undefined)
     throw new UsageError(`no such suite ${JSON.stringify(unknown)} (known: ${Object.keys(suites).join(", ")})`);
-  const chosen = (wanted.length === 0 ? Object.keys(suites) : [...new Set(wanted)]) as SuiteName[];
-  const sections = chosen.flatMap((name): readonly SectionName[] => suites[name]);
+  const chosen = wanted.length === 0 ? Object.keys(suites) : [...new Set(wanted)];
+  const sections = chosen.flatMap((name) => Object.keys(suites[name] ?? {}));
   const picked = only?.split(",") ?? (names.join() === "consensus" ? ["commits"] : undefined);
-  const missing = picked?.find((name) => !(sections as readonly string[]).includes(name));
+  const missing = picked?.find((name) => !sections.includes(name));
   if (missing !== undefined)
     throw new UsageError(`no such section ${JSON.stringify(missing)} (known: ${sections.join(", ")})`);
   return picked === undefined ? sections : sections.filter((name) => picked.includes(name));

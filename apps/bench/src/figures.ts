@@ -35,6 +35,8 @@ export interface Conditions {
 export interface Figures {
   /** By the name of the section. */
   readonly conditions: Readonly<Record<string, Conditions>>;
+  /** Markdown of the sections that render their own table, by section name. */
+  readonly tables?: Readonly<Record<string, string>>;
   readonly commits?: readonly Comparison[];
   readonly reads?: readonly Comparison[];
   readonly failover?: FailoverFigures;

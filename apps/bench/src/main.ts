@@ -86,7 +86,8 @@ class Run {
       try {
         const measured = await measureSection(name, scope);
         const conditions = { ...this.figures.conditions, [name]: { ...before, tookSeconds: seconds() } };
-        this.figures = { ...this.figures, ...measured, conditions };
+        const tables = { ...this.figures.tables, ...measured.tables };
+        this.figures = { ...this.figures, ...measured, tables, conditions };
         say(`# ${name} took ${seconds()} s`);
         writeFigures(this.figures, this.#command);
       } catch (error) {

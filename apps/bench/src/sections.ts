@@ -17,83 +17,69 @@ import { measureChannels, measureHostile } from "./transport/disturbed.ts";
 import { measureRequests } from "./transport/requests.ts";
 import { canCut, measureWorkloads } from "./workloads.ts";
 
-/** The parts of a run, each of which can be asked for alone. */
-export const suites: {
-  readonly raft: readonly ["commits", "reads", "failover", "growth", "catch-up"];
-  readonly faces: readonly ["faces"];
-  readonly groups: readonly ["groups"];
-  readonly snapshots: readonly ["snapshots"];
-  readonly losses: readonly ["losses"];
-  readonly transport: readonly ["requests", "bulk", "channels", "hostile"];
-  readonly gossip: readonly ["detection", "spread"];
-  readonly masters: readonly ["masters"];
-  readonly chain: readonly ["chain"];
-  readonly workloads: readonly ["workloads"];
-} = {
-  raft: ["commits", "reads", "failover", "growth", "catch-up"],
-  faces: ["faces"],
-  groups: ["groups"],
-  snapshots: ["snapshots"],
-  losses: ["losses"],
-  transport: ["requests", "bulk", "channels", "hostile"],
-  gossip: ["detection", "spread"],
-  masters: ["masters"],
-  chain: ["chain"],
-  workloads: ["workloads"],
+type Section = (scope: Scope) => Promise<Partial<Figures>>;
+
+/** A section whose module renders its own Markdown table. */
+export function table(
+  name: string,
+  load: () => Promise<{ measure(scope: Scope): Promise<string> }>,
+): Record<string, Section> {
+  return { [name]: async (scope) => ({ tables: { [name]: await (await load()).measure(scope) } }) };
+}
+
+/** The suites and their sections. `--only` selects sections. */
+export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>> = {
+  raft: {
+    commits: async (scope) => ({ commits: await measureCommits(scope) }),
+    reads: async (scope) => ({ reads: await measureReads(scope) }),
+    failover: async (scope) => ({ failover: await measureFailover(scope) }),
+    growth: async (scope) => ({ growth: await measureGrowth(scope) }),
+    "catch-up": async (scope) => ({ catchUp: await measureCatchUp(scope) }),
+  },
+  faces: { faces: async (scope) => ({ faces: await measureFaces(scope) }) },
+  groups: { groups: async (scope) => ({ groups: await measureGroups(scope) }) },
+  snapshots: { snapshots: async (scope) => ({ snapshots: await measureSnapshots(scope) }) },
+  losses: {
+    losses: async ({ quick, say }) => ({
+      losses: [
+        await measureLosses("kill", { rounds: quick ? 3 : 20, withinMs: 70_000 }, say),
+        await measureLosses("pause", { rounds: quick ? 2 : 10, withinMs: 45_000 }, say),
+      ],
+    }),
+  },
+  transport: {
+    requests: async (scope) => ({ requests: await measureRequests(scope) }),
+    bulk: async (scope) => ({ bulk: await measureBulk(scope) }),
+    channels: async (scope) => ({ channels: await measureChannels(scope) }),
+    hostile: async (scope) => ({ hostile: await measureHostile(scope) }),
+  },
+  gossip: {
+    detection: async (scope) => ({ detection: await measureDetection(scope) }),
+    spread: async (scope) => ({ spread: await measureSpreads(scope) }),
+  },
+  masters: {
+    masters: async ({ quick, say }) => ({
+      masters: [
+        await measureMasters("kill", { rounds: quick ? 5 : 50, withinMs: 300_000 }, say),
+        await measureMasters("pause", { rounds: quick ? 2 : 20, withinMs: 200_000 }, say),
+      ],
+    }),
+  },
+  chain: { chain: async (scope) => ({ chain: await measureChains(scope) }) },
+  workloads: {
+    workloads: async ({ quick, say }) => {
+      const rounds = { rounds: quick ? 2 : 50, withinMs: 900_000 };
+      const powered = await measureWorkloads("power", rounds, say);
+      if (canCut()) return { workloads: [powered, await measureWorkloads("cut", rounds, say)] };
+      say("skipping network cuts: network namespaces need root");
+      return { workloads: [powered] };
+    },
+  },
 };
 
-export type SuiteName = keyof typeof suites;
-export type SectionName = (typeof suites)[SuiteName][number];
-
 /** Measures one section. */
-export async function measureSection(name: SectionName, scope: Scope): Promise<Partial<Figures>> {
-  switch (name) {
-    case "chain":
-      return { chain: await measureChains(scope) };
-    case "commits":
-      return { commits: await measureCommits(scope) };
-    case "reads":
-      return { reads: await measureReads(scope) };
-    case "failover":
-      return { failover: await measureFailover(scope) };
-    case "growth":
-      return { growth: await measureGrowth(scope) };
-    case "catch-up":
-      return { catchUp: await measureCatchUp(scope) };
-    case "faces":
-      return { faces: await measureFaces(scope) };
-    case "groups":
-      return { groups: await measureGroups(scope) };
-    case "snapshots":
-      return { snapshots: await measureSnapshots(scope) };
-    case "requests":
-      return { requests: await measureRequests(scope) };
-    case "bulk":
-      return { bulk: await measureBulk(scope) };
-    case "channels":
-      return { channels: await measureChannels(scope) };
-    case "hostile":
-      return { hostile: await measureHostile(scope) };
-    case "detection":
-      return { detection: await measureDetection(scope) };
-    case "spread":
-      return { spread: await measureSpreads(scope) };
-    case "losses": {
-      const killed = await measureLosses("kill", { rounds: scope.quick ? 3 : 20, withinMs: 70_000 }, scope.say);
-      const paused = await measureLosses("pause", { rounds: scope.quick ? 2 : 10, withinMs: 45_000 }, scope.say);
-      return { losses: [killed, paused] };
-    }
-    case "masters": {
-      const killed = await measureMasters("kill", { rounds: scope.quick ? 5 : 50, withinMs: 300_000 }, scope.say);
-      const paused = await measureMasters("pause", { rounds: scope.quick ? 2 : 20, withinMs: 200_000 }, scope.say);
-      return { masters: [killed, paused] };
-    }
-    case "workloads": {
-      const rounds = { rounds: scope.quick ? 2 : 50, withinMs: 900_000 };
-      const powered = await measureWorkloads("power", rounds, scope.say);
-      if (canCut()) return { workloads: [powered, await measureWorkloads("cut", rounds, scope.say)] };
-      scope.say("machines cannot be cut off here: network namespaces need root");
-      return { workloads: [powered] };
-    }
-  }
+export async function measureSection(name: string, scope: Scope): Promise<Partial<Figures>> {
+  const section = Object.values(suites).find((suite) => Object.hasOwn(suite, name))?.[name];
+  if (section === undefined) throw new Error(`no such section ${JSON.stringify(name)}`);
+  return await section(scope);
 }

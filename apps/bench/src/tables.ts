@@ -317,6 +317,7 @@ export function tablesOf(figures: Figures): readonly NamedTable[] {
   addLosses(figures, add);
   addTransport(figures, add);
   addGossip(figures, add);
+  for (const [name, markdown] of Object.entries(figures.tables ?? {})) add(name, name, markdown);
   return tables;
 }
 
