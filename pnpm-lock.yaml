@@ -99,6 +99,9 @@ catalogs:
     fflate:
       specifier: 0.8.3
       version: 0.8.3
+    hash-wasm:
+      specifier: 4.13.0
+      version: 4.13.0
     interface-datastore:
       specifier: 10.0.1
       version: 10.0.1
@@ -251,6 +254,9 @@ importers:
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../packages/workload
+      hash-wasm:
+        specifier: 'catalog:'
+        version: 4.13.0
     devDependencies:
       '@types/node':
         specifier: 'catalog:'
@@ -2449,6 +2455,9 @@ packages:
   has-flag@4.0.0:
     resolution: {integrity: sha512-EykJT/Q1KjTWctppgIAgfSO0tKVuZUjhgMr17kqTumMl6Afv3EISleU7qZUzoXDFTAHTDC4NOoG/ZxU3EvlMPQ==}
     engines: {node: '>=8'}
+
+  hash-wasm@4.13.0:
+    resolution: {integrity: sha512-GrWl7wsV46fKIXQZB5ebskLZLAmKL6d9RS0fspCxDeQyjoNu1AfTJTMLPOJyfzaQm0ldFiwFN21/w+sE/kgEFQ==}
 
   hashlru@2.3.0:
     resolution: {integrity: sha512-0cMsjjIC8I+D3M44pOQdsy0OHXGLVz6Z0beRuufhKa0KfaD2wGwAev6jILzXsd3/vpnNQJmWyZtIILqM1N+n5A==}
@@ -4659,6 +4668,8 @@ snapshots:
   graceful-fs@4.2.12: {}
 
   has-flag@4.0.0: {}
+
+  hash-wasm@4.13.0: {}
 
   hashlru@2.3.0: {}
 
