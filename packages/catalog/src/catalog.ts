@@ -20,6 +20,7 @@ import {
   type RangeRequest,
   type RangeResult,
   type ReadOptions,
+  type RestoreOptions,
   type Revision,
   silentLogger,
   silentMetrics,
@@ -27,6 +28,7 @@ import {
   type TransactionResult,
   type WatchBatch,
 } from "@revoada/fabric";
+import { compareBytes } from "./core/bytes.ts";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { encodeCommand, usesLeases, type CatalogCommand } from "./core/command.ts";
 import { evaluate } from "./core/evaluate.ts";
@@ -295,17 +297,19 @@ class LocalFront implements CatalogFront {
     }
   }
 
-  async restore(chunks: AsyncIterable<Uint8Array>, options: { readonly signal?: AbortSignal } = {}): Promise<Revision> {
+  async restore(chunks: AsyncIterable<Uint8Array>, options: RestoreOptions = {}): Promise<Revision> {
     const maxBytes = this.#options.maxSnapshotBytes ?? 512 * mebibyte;
     const loaded = await loadSnapshot(chunks, { maxBytes, signal: options.signal });
-    for (const command of restoreCommands(loaded.entries)) {
+    const rewritten = await options.rewrite?.(loaded.entries);
+    const entries = rewritten?.toSorted((one, other) => compareBytes(one.key, other.key)) ?? loaded.entries;
+    for (const command of restoreCommands(entries)) {
       options.signal?.throwIfAborted();
       const outcome = await this.#propose(command, options);
       if (outcome.type === "restored") {
         const { revision } = outcome;
         this.#logger.info("the catalog was restored", {
           revision,
-          entries: loaded.entries.length,
+          entries: entries.length,
           from: loaded.header.revision,
         });
         return revision as Revision;

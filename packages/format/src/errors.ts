@@ -70,3 +70,13 @@ export class StoredNewerError extends FabricError {
     );
   }
 }
+
+/** A stored value that is still encrypted when it is decoded. */
+export class StoredEncryptedError extends FabricError {
+  constructor(ref: ResourceRef) {
+    super(
+      "ACCESS_SECRET_UNREADABLE",
+      `${formatResourceRef(ref)} is encrypted and this node cannot decrypt it; see revoada encryption status`,
+    );
+  }
+}

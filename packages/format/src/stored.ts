@@ -8,13 +8,14 @@ import {
 } from "@revoada/fabric";
 import { decode, encode, rfc8949EncodeOptions } from "cborg";
 import { deflateSync, inflateSync } from "fflate";
-import { FormatInvalidError, StoredInvalidError, StoredNewerError } from "./errors.ts";
+import { FormatInvalidError, StoredEncryptedError, StoredInvalidError, StoredNewerError } from "./errors.ts";
 import { maxDocumentBytes } from "./plain.ts";
 import { TextTokenizer } from "./text-tokenizer.ts";
 
 const storedVersion = 1;
 /** A version of its own, so that older releases know that they cannot read it. */
 const compressedVersion = 2;
+const encryptedMagic = new TextEncoder().encode("RVDE");
 const valueContent = 0;
 const exactContent = 1;
 /** From this size on resources are compressed: the catalog takes values of 1 MiB. */
@@ -62,6 +63,7 @@ export function encodeStored(format: ResourceFormat, document: ResourceDocument)
 
 /** Decodes what {@link encodeStored} wrote. Throws `FACE_STORED_INVALID` or `FACE_NEWER_FORMAT`, naming `ref`. */
 export function decodeStored(bytes: Uint8Array, ref: ResourceRef): StoredValue {
+  if (encryptedMagic.every((byte, index) => bytes[index] === byte)) throw new StoredEncryptedError(ref);
   let fields: unknown;
   try {
     fields = decode(bytes, { ...decodeOptions, tokenizer: new TextTokenizer(bytes, decodeOptions) });

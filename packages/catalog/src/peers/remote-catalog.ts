@@ -10,6 +10,8 @@ import {
   type RangeRequest,
   type RangeResult,
   type ReadOptions,
+  InvalidValueError,
+  type RestoreOptions,
   type Revision,
   type TransactionResult,
   type Transport,
@@ -178,7 +180,9 @@ class AskedCatalog implements RemoteCatalog {
     for await (const chunk of this.#pool.items(stream, options.signal)) yield bytesOf(chunk);
   }
 
-  async restore(chunks: AsyncIterable<Uint8Array>, options: { readonly signal?: AbortSignal } = {}): Promise<Revision> {
+  async restore(chunks: AsyncIterable<Uint8Array>, options: RestoreOptions = {}): Promise<Revision> {
+    if (options.rewrite !== undefined)
+      throw new InvalidValueError("rewrite", options.rewrite, "none on a node without a replica");
     const stream = await this.#pool.open("restore", [], options.signal);
     const answer = this.#pool.items(stream, options.signal).next();
     const refused = answer.then(() => new CatalogProtocolError("an answer before the snapshot was sent"));

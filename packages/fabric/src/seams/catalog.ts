@@ -116,6 +116,16 @@ export type WatchBatch =
   /** Nothing happened in the range up to `revision`; sent at most every few seconds. */
   | { readonly type: "progress"; readonly revision: Revision };
 
+/** A key and its value in a snapshot. */
+export type RestoredEntry = Pick<CatalogEntry, "key" | "value">;
+
+/** Options of {@link Catalog.restore}. */
+export interface RestoreOptions {
+  readonly signal?: AbortSignal;
+  /** Maps the verified entries of the snapshot to those that are restored: unique keys, in any order. Rejected on nodes without a replica. */
+  readonly rewrite?: (entries: readonly RestoredEntry[]) => Promise<readonly RestoredEntry[]>;
+}
+
 /**
  * The replicated resource catalog: every revision of every key until compacted.
  *
@@ -150,5 +160,5 @@ export interface Catalog {
   /** All entries at one revision, as a self-contained checked stream. */
   snapshot(options?: { readonly signal?: AbortSignal }): AsyncIterable<Uint8Array>;
   /** Replaces the whole catalog by a snapshot, atomically and at a new revision. Nothing changes if the snapshot is damaged. */
-  restore(chunks: AsyncIterable<Uint8Array>, options?: { readonly signal?: AbortSignal }): Promise<Revision>;
+  restore(chunks: AsyncIterable<Uint8Array>, options?: RestoreOptions): Promise<Revision>;
 }

@@ -17,6 +17,8 @@ import { faceProtocol, openMessage } from "./messages.ts";
 export interface ServeFaceOptions {
   readonly transport: Transport;
   readonly face: Face;
+  /** Chooses the face that a peer is served. Defaults to `face` for every peer. */
+  readonly faceFor?: (peer: NodeId) => Face;
   readonly logger?: Logger;
 }
 
@@ -29,12 +31,13 @@ const maxStreamsPerPeer = 256;
  * What the face refuses travels in answers and not as the transport's errors: a caller can tell what was refused from what was lost.
  */
 export function serveFace(options: ServeFaceOptions): () => void {
-  const { transport, face, logger = silentLogger } = options;
+  const { transport, faceFor = () => options.face, logger = silentLogger } = options;
   const streams = new Map<NodeId, number>();
   const failure = (error: unknown): Failure => failureOf(error) ?? internal(error, logger);
   return transport.handle(faceProtocol, {
-    async onRequest(payload, { signal }) {
+    async onRequest(payload, { peer, signal }) {
       try {
+        const face = faceFor(peer);
         const { type, rest } = openMessage(payload);
         if (!isUnaryVerb(type)) throw new FaceProtocolError("an unknown verb");
         const answer = await runUnary(face, type, rest[0], signal);
@@ -48,7 +51,7 @@ export function serveFace(options: ServeFaceOptions): () => void {
       streams.set(context.peer, open);
       try {
         if (open > maxStreamsPerPeer) throw new FaceBusyError(maxStreamsPerPeer);
-        await serveStream(face, stream, context);
+        await serveStream(faceFor(context.peer), stream, context);
       } catch (error) {
         // If the peer is gone, nobody reads the error.
         await stream.send(encodeWire(["error", ...failure(error)])).catch(() => {});
