@@ -22,6 +22,8 @@ const byCode: Readonly<Record<string, number>> = {
   ATTEST_KEY_INVALID: exitCodes.usage,
   ATTEST_KEY_PERMISSIONS: exitCodes.usage,
   CONFIG_INVALID: exitCodes.usage,
+  CONTENT_INVALID_IMAGE: exitCodes.usage,
+  CONTENT_NOT_FOUND: exitCodes.notFound,
   FABRIC_INVALID_VALUE: exitCodes.usage,
   FORMAT_INVALID: exitCodes.usage,
   FORMAT_UNSUPPORTED: exitCodes.usage,

@@ -13,6 +13,7 @@ import {
   UnfitSetting,
   variableOf,
   type LogLevel,
+  type podNetworkModes,
   type ProcessMode,
   type Setting,
   type SettingName,
@@ -47,6 +48,15 @@ export interface NodeConfig {
   readonly faces?: readonly FaceSetting[];
   /** `off` unless told. */
   readonly processes?: ProcessMode;
+  readonly containers?: string;
+  readonly podNetwork?: (typeof podNetworkModes)[number];
+  readonly podRange?: string;
+  readonly cniConfigDir?: string;
+  readonly resolvConf?: string;
+  readonly registry?: readonly string[];
+  readonly registryMirrors?: readonly string[];
+  readonly contentQuota?: number;
+  readonly contentUploadLimit?: number;
   readonly zone?: string;
   readonly rack?: string;
   readonly upgradeVersion?: string;
@@ -156,20 +166,10 @@ function assemble(find: (name: SettingName) => Found | undefined, workingDirecto
   const strategyPlace = find("strategy");
   const [join, joinFolder] = [read("join"), find("join")?.folder];
   const config = {
+    ...Object.fromEntries((Object.keys(settings) as SettingName[]).map((name) => [name, read(name)])),
     dataDir: read("dataDir") ?? resolve(workingDirectory, defaultDataDirectory),
     bootstrap: read("bootstrap") ?? false,
     join: join !== undefined && looksLikePath(join) && joinFolder !== undefined ? resolve(joinFolder, join) : join,
-    bootstrapExpect: read("bootstrapExpect"),
-    seeds: read("seeds"),
-    discover: read("discover"),
-    libp2pListen: read("libp2pListen"),
-    libp2pPeers: read("libp2pPeers"),
-    expectPeers: read("expectPeers"),
-    expectSecret: read("expectSecret"),
-    operatorKeys: read("operatorKeys"),
-    topology: read("topology"),
-    topologyPackages: read("topologyPackages"),
-    minNodes: read("minNodes"),
     strategy:
       strategy === undefined || strategyPlace === undefined
         ? undefined
@@ -180,21 +180,7 @@ function assemble(find: (name: SettingName) => Found | undefined, workingDirecto
               source: strategyPlace.source,
               placeOf: strategyPlace.placeOf ?? (() => strategyPlace.source),
             },
-    autopilot: read("autopilot"),
-    listen: read("listen"),
-    advertise: read("advertise"),
-    faceListen: read("faceListen"),
     adminListen: read("adminListen") ?? defaultAdminListen,
-    name: read("name"),
-    faces: read("faces"),
-    processes: read("processes"),
-    zone: read("zone"),
-    rack: read("rack"),
-    upgradeVersion: read("upgradeVersion"),
-    historyRevisions: read("historyRevisions"),
-    historySeconds: read("historySeconds"),
-    chainArchiveDir: read("chainArchiveDir"),
-    chainKeepBlocks: read("chainKeepBlocks"),
     logLevel: read("logLevel") ?? "info",
   };
   checkEntrances(config, find);

@@ -1,6 +1,6 @@
 import { autopilotNumbers, autopilotSwitches, prescribedStrategies } from "@revoada/fabric";
 import { topologyNames } from "@revoada/topology";
-import { processModes, settings, type SettingName } from "./settings.ts";
+import { podNetworkModes, processModes, settings, type SettingName } from "./settings.ts";
 
 type Schema = Readonly<Record<string, unknown>>;
 
@@ -82,6 +82,7 @@ const strategySchema: Schema = object(
 );
 
 const address: Schema = { type: "string", pattern: String.raw`^(\[[0-9a-fA-F:.]+(%[\w.-]+)?\]|[\w.-]+):\d{1,5}$` };
+const size: Schema = { anyOf: [{ type: "string" }, { type: "integer", minimum: 2 ** 20 }], examples: ["20Gi"] };
 const path: Schema = { type: "string", minLength: 1, maxLength: 4096 };
 
 /** A list, or its texts in one with commas between them. */
@@ -137,6 +138,15 @@ const shapes: Readonly<Record<SettingName, Schema>> = {
   zone: placeName,
   rack: placeName,
   processes: { enum: [...processModes, true, false] },
+  containers: { anyOf: [path, { const: false }] },
+  podNetwork: { enum: [...podNetworkModes, false] },
+  podRange: { type: "string", examples: ["10.244.0.0/16"] },
+  cniConfigDir: path,
+  resolvConf: path,
+  registry: texts("host:port"),
+  registryMirrors: texts("HOST or HOST=URL"),
+  contentQuota: size,
+  contentUploadLimit: size,
   upgradeVersion: { type: "string", minLength: 1, maxLength: 64, examples: ["1.10.2"] },
   historyRevisions: { type: "integer", minimum: 1, maximum: 1_000_000_000 },
   historySeconds: { type: "integer", minimum: 1, maximum: 31_536_000 },

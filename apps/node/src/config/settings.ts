@@ -1,20 +1,33 @@
 import { defaultHistoryLimits, defaultKeepBlocks } from "@revoada/cluster";
-import { parseDnsQuestion, parseSeed } from "@revoada/discovery";
-import {
-  autopilotNumbers,
-  autopilotSwitches,
-  isFabricError,
-  parseAutopilot,
-  prescribedStrategies,
-  type AutopilotStrategy,
-} from "@revoada/fabric";
+import { parseSeed } from "@revoada/discovery";
 import type { FlagSpec } from "../cli/command.ts";
-import { hint } from "../cli/suggest.ts";
-import type { FaceSetting } from "../faces/load.ts";
+import type { NodeConfig } from "./config.ts";
 import { parseFaces } from "./face-setting.ts";
-import { UnfitSetting } from "./unfit-setting.ts";
+import {
+  address,
+  defaultPort,
+  integer,
+  list,
+  name,
+  oneOf,
+  parseAutopilotSetting,
+  parseContainers,
+  parsePodRange,
+  parseSize,
+  parseStrategySetting,
+  parseSwitch,
+  requireMirror,
+  requirePeer,
+  requireSource,
+  somePath,
+  text,
+} from "./parsers.ts";
 
+export { defaultPort, looksLikeFile } from "./parsers.ts";
 export { UnfitSetting } from "./unfit-setting.ts";
+
+/** How traffic between pods crosses nodes. */
+export const podNetworkModes = ["auto", "direct", "vxlan", "off"] as const;
 
 /**
  * Whether pods may start programs that are installed on this node. `own-user`: also as the user of the node, who can read its key and every Secret.
@@ -37,164 +50,6 @@ export interface Setting<T> {
   readonly isPath?: boolean;
 }
 
-function text(expected: string, fits: (value: string) => boolean): (value: unknown) => string {
-  return (value) => {
-    if (typeof value === "string" && fits(value)) return value;
-    throw new UnfitSetting(expected, value);
-  };
-}
-
-const hostAndPort = /^(?:\[[0-9a-fA-F:.]+(?:%[\w.-]+)?\]|[\w.-]+):(\d{1,5})$/;
-
-function isAddress(value: string): boolean {
-  const port = hostAndPort.exec(value)?.[1];
-  return port !== undefined && value.length <= 255 && Number(port) <= 65_535;
-}
-
-/** Without brackets nobody can tell where the host ends in `::1:7400`. */
-function address(value: unknown): string {
-  if (typeof value === "string" && isAddress(value)) return value;
-  if (typeof value === "string" && hostAndPort.test(value) && value.length <= 255)
-    throw new UnfitSetting("a port from 0 to 65535", value);
-  const isBare = typeof value === "string" && !value.includes("[") && value.split(":").length > 2;
-  throw new UnfitSetting(isBare ? "[host]:port for an IPv6 address" : "host:port", value);
-}
-
-const somePath = text("a path", (value) => value.length > 0 && value.length <= 4096 && !value.includes("\0"));
-const name = text("a name", (value) => value.length > 0 && value.length <= 214);
-
-function parseSwitch(value: unknown): boolean {
-  if (value === true || value === "true" || value === "1") return true;
-  if (value === false || value === "false" || value === "0") return false;
-  throw new UnfitSetting("true or false", value);
-}
-
-function parseMinNodes(value: unknown): number {
-  const number = typeof value === "string" && /^\d{1,4}$/.test(value) ? Number(value) : value;
-  if (typeof number === "number" && Number.isInteger(number) && number >= 1 && number <= 1024) return number;
-  throw new UnfitSetting("a whole number from 1 to 1024", value);
-}
-
-function parseExpectedCount(value: unknown): number {
-  const number = typeof value === "string" && /^\d{1,2}$/.test(value) ? Number(value) : value;
-  if (typeof number === "number" && Number.isInteger(number) && number >= 1 && number <= 64) return number;
-  throw new UnfitSetting("a whole number from 1 to 64", value);
-}
-
-function parseRevisions(value: unknown): number {
-  const number = typeof value === "string" && /^\d{1,10}$/.test(value) ? Number(value) : value;
-  if (typeof number === "number" && Number.isInteger(number) && number >= 1 && number <= 1e9) return number;
-  throw new UnfitSetting("a whole number from 1 to 1000000000", value);
-}
-
-function parseHistorySeconds(value: unknown): number {
-  const number = typeof value === "string" && /^\d{1,8}$/.test(value) ? Number(value) : value;
-  if (typeof number === "number" && Number.isInteger(number) && number >= 1 && number <= 31_536_000) return number;
-  throw new UnfitSetting("a whole number from 1 to 31536000", value);
-}
-
-function parseKeptBlocks(value: unknown): number {
-  const number = typeof value === "string" && /^\d{1,10}$/.test(value) ? Number(value) : value;
-  if (typeof number === "number" && Number.isInteger(number) && number >= 16 && number <= 1e9) return number;
-  throw new UnfitSetting("a whole number from 16 to 1000000000", value);
-}
-
-function parseProcessMode(value: unknown): ProcessMode {
-  // YAML 1.1 reads a bare `on` and `off` as truth values, and people write them so.
-  const word = value === true ? "on" : value === false ? "off" : value;
-  const mode = processModes.find((known) => known === word);
-  if (mode === undefined) throw new UnfitSetting(`one of ${processModes.join(", ")}`, value);
-  return mode;
-}
-
-function parseLogLevel(value: unknown): LogLevel {
-  const level = logLevels.find((known) => known === value);
-  if (level === undefined) throw new UnfitSetting(`one of ${logLevels.join(", ")}`, value);
-  return level;
-}
-
-/** A strategy is a name, unless it can be told for a path. */
-export function looksLikeFile(strategy: string): boolean {
-  return /[/\\]|\.(ya?ml|json)$/i.test(strategy);
-}
-
-/** A name or a path, or, in files, the strategy itself. */
-function parseStrategySetting(value: unknown): string | Readonly<Record<string, unknown>> {
-  if (typeof value === "string") {
-    const known = Object.keys(prescribedStrategies);
-    if (known.includes(value) || looksLikeFile(name(value))) return value;
-    throw new UnfitSetting(`one of ${known.join(", ")}, or a file${hint(value, known)}`, value);
-  }
-  if (typeof value === "object" && value !== null && !Array.isArray(value))
-    return value as Readonly<Record<string, unknown>>;
-  throw new UnfitSetting("a name, a path or a strategy", value);
-}
-
-const autopilotNames = [...Object.keys(autopilotNumbers), ...autopilotSwitches];
-
-/** The autopilot itself in files; in flags and variables a text such as `minQuorum=3,upgradeMigration=false`. */
-function parseAutopilotSetting(value: unknown): AutopilotStrategy {
-  const fields = typeof value === "string" ? fieldsOf(value) : value;
-  try {
-    return parseAutopilot(fields, "autopilot");
-  } catch (error) {
-    if (!isFabricError(error, "FABRIC_INVALID_VALUE")) throw error;
-    throw new UnfitSetting(`numbers and switches of ${autopilotNames.join(", ")}`, value);
-  }
-}
-
-function fieldsOf(fields: string): Readonly<Record<string, unknown>> {
-  return Object.fromEntries(
-    fields.split(",").map((part) => {
-      const [field = "", given = ""] = part.split("=", 2).map((each) => each.trim());
-      if (given === "true" || given === "false") return [field, given === "true"];
-      return [field, /^\d{1,10}$/.test(given) ? Number(given) : given];
-    }),
-  );
-}
-
-/** What one node is told of others at most. */
-const maxListed = 64;
-
-/** A list in a file, several flags, or one text with commas in it. */
-function list(expected: string, check: (value: string) => void): (value: unknown) => readonly string[] {
-  return (value) => {
-    const given: readonly unknown[] = Array.isArray(value) ? value : [value];
-    const texts = given.flatMap((each) => (typeof each === "string" ? each.split(",") : [undefined]));
-    const trimmed = texts.map((each) => each?.trim());
-    if (trimmed.length > maxListed) throw new UnfitSetting(`at most ${maxListed} of ${expected}`, value);
-    for (const each of trimmed) {
-      if (each === undefined) throw new UnfitSetting(expected, value);
-      try {
-        check(each);
-      } catch (error) {
-        if (isFabricError(error)) throw new UnfitSetting(expected, each);
-        throw error;
-      }
-    }
-    return trimmed as readonly string[];
-  };
-}
-
-const multiaddr =
-  /^\/(?:ip4\/(?:\d{1,3}\.){3}\d{1,3}|ip6\/[0-9a-fA-F:.]+|dns[46]?\/[\w.-]+)\/tcp\/(\d{1,5})(?:\/p2p\/[1-9A-HJ-NP-Za-km-z]{32,128})?$/;
-
-function requirePeer(value: string): void {
-  const port = multiaddr.exec(value)?.[1];
-  const fits = port === undefined ? isAddress(value) : Number(port) <= 65_535 && value.length <= 400;
-  if (!fits) throw new UnfitSetting("host:port or a multiaddr such as /ip4/10.0.0.1/tcp/7401", value);
-}
-
-/** `mdns`, or `dns:` and what is asked. */
-function requireSource(value: string): void {
-  if (value === "mdns") return;
-  if (!value.startsWith("dns:")) throw new UnfitSetting("mdns, dns:name:port or dns:_service._tcp.name", value);
-  parseDnsQuestion(value.slice("dns:".length), defaultPort);
-}
-
-/** Where nodes listen unless told. */
-export const defaultPort = 7400;
-
 export const defaultListen: string = `127.0.0.1:${defaultPort}`;
 export const defaultAdminListen = "127.0.0.1:0";
 export const defaultDataDirectory = "./revoada-data";
@@ -208,39 +63,11 @@ export const dataDirectoryFlag: FlagSpec = {
 };
 
 /** Every setting of a daemon, by the name that it has in files. */
-export interface Settings {
-  readonly dataDir: Setting<string>;
-  readonly bootstrap: Setting<boolean>;
-  readonly join: Setting<string>;
-  readonly bootstrapExpect: Setting<number>;
-  readonly seeds: Setting<readonly string[]>;
-  readonly discover: Setting<readonly string[]>;
-  readonly libp2pListen: Setting<string>;
-  readonly libp2pPeers: Setting<readonly string[]>;
-  readonly expectPeers: Setting<string>;
-  readonly expectSecret: Setting<string>;
-  readonly operatorKeys: Setting<readonly string[]>;
-  readonly topology: Setting<string>;
-  readonly topologyPackages: Setting<readonly string[]>;
-  readonly minNodes: Setting<number>;
-  readonly strategy: Setting<string | Readonly<Record<string, unknown>>>;
-  readonly autopilot: Setting<AutopilotStrategy>;
-  readonly listen: Setting<string>;
-  readonly advertise: Setting<string>;
-  readonly faceListen: Setting<string>;
-  readonly adminListen: Setting<string>;
-  readonly name: Setting<string>;
-  readonly faces: Setting<readonly FaceSetting[]>;
-  readonly processes: Setting<ProcessMode>;
-  readonly zone: Setting<string>;
-  readonly rack: Setting<string>;
-  readonly upgradeVersion: Setting<string>;
-  readonly historyRevisions: Setting<number>;
-  readonly historySeconds: Setting<number>;
-  readonly chainArchiveDir: Setting<string>;
-  readonly chainKeepBlocks: Setting<number>;
-  readonly logLevel: Setting<LogLevel>;
-}
+export type Settings = {
+  readonly [Name in keyof NodeConfig]-?: Setting<
+    Name extends "strategy" ? ReturnType<typeof parseStrategySetting> : NonNullable<NodeConfig[Name]>
+  >;
+};
 
 const parsePlace = text("1 to 64 of letters, digits, '.', '_' and '-'", (value) =>
   /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(value),
@@ -267,13 +94,13 @@ export const settings: Settings = {
       value: "N",
       summary: "found a cluster together with N - 1 other nodes, none of which is first",
     },
-    parse: parseExpectedCount,
+    parse: integer(1, 64),
   },
   seeds: {
     flag: {
       name: "seed",
       value: "[ID@]HOST:PORT",
-      summary: "another node to begin with; may be given several times",
+      summary: "another node to begin with; repeatable",
       repeatable: true,
     },
     parse: list("host:port, or a node id, @ and host:port", (value) => void parseSeed(value)),
@@ -282,7 +109,7 @@ export const settings: Settings = {
     flag: {
       name: "discover",
       value: "SOURCE",
-      summary: "look for other nodes: mdns, dns:NAME:PORT or dns:_SERVICE._tcp.NAME; may be given several times",
+      summary: "look for other nodes: mdns, dns:NAME:PORT or dns:_SERVICE._tcp.NAME; repeatable",
       repeatable: true,
     },
     parse: list("mdns, dns:name:port or dns:_service._tcp.name", requireSource),
@@ -299,7 +126,7 @@ export const settings: Settings = {
     flag: {
       name: "libp2p-peer",
       value: "MULTIADDR",
-      summary: "another node's libp2p, to enter the DHT by; may be given several times",
+      summary: "another node's libp2p, to enter the DHT by; repeatable",
       repeatable: true,
     },
     parse: list("host:port or a multiaddr such as /ip4/10.0.0.1/tcp/7401", requirePeer),
@@ -328,8 +155,7 @@ export const settings: Settings = {
     flag: {
       name: "operator-key",
       value: "FILE",
-      summary:
-        "to found a cluster whose strategy requires operator signatures: an operator's public key; may be given several times",
+      summary: "to found a cluster whose strategy requires operator signatures: an operator's public key; repeatable",
       repeatable: true,
       completes: "file",
     },
@@ -348,8 +174,7 @@ export const settings: Settings = {
     flag: {
       name: "topology-package",
       value: "PACKAGE",
-      summary:
-        "a package whose topologies this node may load where its cluster is switched to one; may be given several times",
+      summary: "a package whose topologies this node may load where its cluster is switched to one; repeatable",
       repeatable: true,
     },
     parse: list("the name of a package", (value) => void name(value)),
@@ -360,7 +185,7 @@ export const settings: Settings = {
       value: "N",
       summary: "how many nodes the first shape needs, where the topology leaves it open",
     },
-    parse: parseMinNodes,
+    parse: integer(1, 1024),
   },
   strategy: {
     flag: {
@@ -426,7 +251,7 @@ export const settings: Settings = {
     flag: {
       name: "face",
       value: "PACKAGE[?SETTING=VALUE]",
-      summary: "an API to serve here, such as kubernetes?listen=127.0.0.1:6443; may be given several times",
+      summary: "an API to serve here, such as kubernetes?listen=127.0.0.1:6443; repeatable",
       repeatable: true,
     },
     parse: parseFaces,
@@ -439,7 +264,79 @@ export const settings: Settings = {
         "let pods start programs that are installed here: on, as an unprivileged user; own-user, also as this node's (default: off)",
       choices: processModes,
     },
-    parse: parseProcessMode,
+    parse: oneOf(processModes),
+  },
+  containers: {
+    flag: {
+      name: "containers",
+      value: "MODE",
+      summary:
+        "container runtime: auto, off or the path of a CRI socket (default: auto, which looks for a socket when run as root on a non-loopback address)",
+    },
+    parse: parseContainers,
+  },
+  podNetwork: {
+    flag: {
+      name: "pod-network",
+      value: "MODE",
+      summary: "how pod traffic is routed between nodes (default: auto)",
+      choices: podNetworkModes,
+    },
+    parse: oneOf(podNetworkModes),
+  },
+  podRange: {
+    flag: { name: "pod-range", value: "CIDR", summary: "network for pod addresses (default: 10.244.0.0/16)" },
+    parse: parsePodRange,
+  },
+  cniConfigDir: {
+    flag: {
+      name: "cni-config-dir",
+      value: "DIR",
+      summary: "directory for the CNI configuration (default: the one that the runtime reports)",
+      completes: "directory",
+    },
+    parse: somePath,
+    isPath: true,
+  },
+  resolvConf: {
+    flag: {
+      name: "resolv-conf",
+      value: "FILE",
+      summary: "resolver configuration with the upstream servers of cluster DNS (default: the host's)",
+      completes: "file",
+    },
+    parse: somePath,
+    isPath: true,
+  },
+  registry: {
+    flag: {
+      name: "registry",
+      value: "ADDRESS",
+      summary: "serve the container registry here: HTTP on loopback, HTTPS elsewhere; repeatable",
+      repeatable: true,
+    },
+    parse: list("host:port", address),
+  },
+  registryMirrors: {
+    flag: {
+      name: "registry-mirror",
+      value: "HOST[=URL]",
+      summary: "an upstream registry to pull through; repeatable",
+      repeatable: true,
+    },
+    parse: list("HOST or HOST=URL", requireMirror),
+  },
+  contentQuota: {
+    flag: { name: "content-quota", value: "SIZE", summary: "disk space for blobs and images (default: 20Gi)" },
+    parse: parseSize,
+  },
+  contentUploadLimit: {
+    flag: {
+      name: "content-upload-limit",
+      value: "SIZE",
+      summary: "bytes per second that this node sends to fetching peers (default: no limit)",
+    },
+    parse: parseSize,
   },
   zone: {
     flag: {
@@ -474,7 +371,7 @@ export const settings: Settings = {
       value: "N",
       summary: `how many revisions of the catalog's history are kept at least (default: ${defaultHistoryLimits.keepRevisions})`,
     },
-    parse: parseRevisions,
+    parse: integer(1, 1e9),
   },
   historySeconds: {
     flag: {
@@ -482,7 +379,7 @@ export const settings: Settings = {
       value: "N",
       summary: `how long the catalog's history is kept at least (default: ${defaultHistoryLimits.keepMs / 1000})`,
     },
-    parse: parseHistorySeconds,
+    parse: integer(1, 31_536_000),
   },
   chainArchiveDir: {
     flag: {
@@ -500,11 +397,11 @@ export const settings: Settings = {
       value: "N",
       summary: `how many sealed blocks are kept where old ones are archived (default: ${defaultKeepBlocks})`,
     },
-    parse: parseKeptBlocks,
+    parse: integer(16, 1e9),
   },
   logLevel: {
     flag: { name: "log-level", value: "LEVEL", summary: "what is logged", choices: logLevels },
-    parse: parseLogLevel,
+    parse: oneOf(logLevels),
   },
 };
 

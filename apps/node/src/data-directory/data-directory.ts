@@ -57,6 +57,8 @@ const ownNames = new Set([
   "control-socket",
   "faces",
   "pods",
+  "content",
+  "manifests",
   "lost+found",
 ]);
 // Leftovers of an interrupted write, and the lock's own files.
