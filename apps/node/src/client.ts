@@ -50,6 +50,8 @@ export interface DroppedLine {
 export interface NodeClient extends AsyncDisposable {
   /** The verbs of the cluster's face. */
   readonly face: Pick<Face, "apply" | "get" | "list" | "delete" | "watch" | "snapshot" | "restore" | "leases">;
+  /** Raw calls of the control socket. */
+  readonly control: Pick<ControlClient, "call" | "stream">;
   status(): Promise<NodeStatus>;
   health(): Promise<HealthReport>;
   formation(): Promise<FormationReport>;
@@ -180,6 +182,7 @@ function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClien
     (await client.call(method, parameters, { ...interruptible, timeoutMs })) as T;
   return {
     face: client,
+    control: client,
     status: () => ask<NodeStatus>("status"),
     health: () => ask<HealthReport>("health"),
     formation: () => ask<FormationReport>("formation"),
