@@ -1,5 +1,5 @@
 /**
- * YAML, JSON and native CBOR adapters behind one registry: text or bytes to resource documents and back, with positions in every refusal.
+ * YAML, JSON and native CBOR adapters behind one registry: text or bytes to resource documents and back, with positions in errors.
  *
  * @packageDocumentation
  */
@@ -17,5 +17,6 @@ export { nativeFormat } from "./native.ts";
 export { maxDepth, maxDocumentBytes, maxDocuments } from "./plain.ts";
 export { defaultFormats, formatRegistry } from "./registry.ts";
 export { decodeStored, encodeStored, storedBody, type StoredValue, storedValue } from "./stored.ts";
+export { decodeText } from "./text.ts";
 export { yamlFormat } from "./yaml.ts";
 export { writeYaml } from "./yaml/writer.ts";

@@ -1,0 +1,91 @@
+import { HclValueError } from "../errors.ts";
+import type { HclFunction } from "../scope.ts";
+import { stringFunction } from "./strings.ts";
+
+const unitsNs: Readonly<Record<string, number>> = {
+  ns: 1,
+  us: 1e3,
+  µs: 1e3,
+  μs: 1e3,
+  ms: 1e6,
+  s: 1e9,
+  m: 60e9,
+  h: 3600e9,
+};
+
+export const timeFunctions: Readonly<Record<string, HclFunction>> = {
+  formatdate: stringFunction(formatDate),
+  timeadd: stringFunction((timestamp, duration) => {
+    const { local, zone } = parseTimestamp(timestamp);
+    return new Date(local.getTime() + parseDurationNs(duration) / 1e6).toISOString().replace(/\.\d+Z$/, zone);
+  }),
+};
+
+/** Parses a Go duration such as `1h30m` to nanoseconds. Throws an {@link HclValueError}. */
+export function parseDurationNs(text: string): number {
+  const unsigned = text.replace(/^[+-]/, "");
+  if (unsigned === "0") return 0;
+  let [totalNs, parsed] = [0, 0];
+  for (const [part, amount, unit = ""] of unsigned.matchAll(/(\d+(?:\.\d*)?|\.\d+)([^\d.]*)/gy)) {
+    const unitNs = unitsNs[unit];
+    if (typeof unitNs !== "number")
+      throw new HclValueError(`time: ${unit === "" ? "missing unit" : `unknown unit "${unit}"`} in duration "${text}"`);
+    totalNs += Math.round(Number(amount) * unitNs);
+    parsed += part.length;
+  }
+  if (parsed === 0 || parsed < unsigned.length || totalNs >= 2 ** 63)
+    throw new HclValueError(`time: invalid duration "${text}"`);
+  return text.startsWith("-") ? -totalNs : totalNs;
+}
+
+/** Splits a timestamp into its zone and its wall-clock time, which `local` holds in its UTC fields. */
+function parseTimestamp(text: string): { readonly local: Date; readonly zone: string } {
+  const [, time, zone = ""] = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?)(Z|[+-]\d\d:\d\d)$/.exec(text) ?? [];
+  const local = new Date(`${time}Z`);
+  if (local.getUTCDate() !== Number(text.slice(8, 10)))
+    throw new HclValueError(`"${text}" is not an RFC 3339 timestamp`);
+  return { local, zone: zone.endsWith("00:00") ? "Z" : zone };
+}
+
+function formatDate(pattern: string, timestamp: string): string {
+  const verbs = dateVerbs(timestamp);
+  return pattern.replaceAll(/'[^']*(?:''[^']*)*'|([a-zA-Z'])\1*/g, (token, letter?: string) => {
+    if (letter === undefined) return token === "''" ? "'" : token.slice(1, -1).replaceAll("''", "'");
+    const text = verbs[token];
+    if (text === undefined) throw new HclValueError(`invalid date format verb "${token}"`);
+    return text;
+  });
+}
+
+const months = "January February March April May June July August September October November December".split(" ");
+const weekdays = "Sunday Monday Tuesday Wednesday Thursday Friday Saturday".split(" ");
+
+function dateVerbs(timestamp: string): Readonly<Record<string, string | undefined>> {
+  const { local, zone } = parseTimestamp(timestamp);
+  const [month, weekday, hour] = [months[local.getUTCMonth()], weekdays[local.getUTCDay()], local.getUTCHours()];
+  const offset = zone === "Z" ? "+00:00" : zone;
+  const numeric = (letter: string, value: number): Record<string, string> => ({
+    [letter]: String(value),
+    [letter + letter]: String(value).padStart(2, "0"),
+  });
+  return {
+    YYYY: timestamp.slice(0, 4),
+    YY: timestamp.slice(2, 4),
+    MMMM: month,
+    MMM: month?.slice(0, 3),
+    EEEE: weekday,
+    EEE: weekday?.slice(0, 3),
+    ...numeric("M", local.getUTCMonth() + 1),
+    ...numeric("D", local.getUTCDate()),
+    ...numeric("h", hour),
+    ...numeric("H", hour % 12 || 12),
+    ...numeric("m", local.getUTCMinutes()),
+    ...numeric("s", local.getUTCSeconds()),
+    AA: hour < 12 ? "AM" : "PM",
+    aa: hour < 12 ? "am" : "pm",
+    ZZZZZ: offset,
+    ZZZZ: offset.replace(":", ""),
+    ZZZ: zone === "Z" ? "UTC" : offset.replace(":", ""),
+    Z: zone,
+  };
+}
