@@ -18,12 +18,12 @@ export const encodingFunctions: Readonly<Record<string, HclFunction>> = {
     btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join("")),
   ),
   csvdecode: decoder("CSV", csvDecode),
-  jsondecode: decoder("JSON", (text) => single(new JsonReader(text, "argument").values())),
+  jsondecode: decoder("JSON", jsonDecode),
   jsonencode: hclFunction(jsonEncode),
   urlencode: stringFunction((text) =>
     new URLSearchParams({ "": text }).toString().slice(1).replaceAll("*", "%2A").replaceAll("%7E", "~"),
   ),
-  yamldecode: decoder("YAML", (text) => single(readYaml(text))),
+  yamldecode: decoder("YAML", yamlDecode),
   yamlencode: hclFunction((value) => `${yamlLines(value).join("\n")}\n`),
 };
 
@@ -42,8 +42,15 @@ function decoder(format: string, decode: (text: string) => PlainValue): HclFunct
   });
 }
 
-function single(documents: Iterable<{ readonly value: PlainValue }>): PlainValue {
-  const [first, second] = documents;
+function jsonDecode(text: string): PlainValue {
+  const reader = new JsonReader(text, "argument");
+  const value = reader.value();
+  if (reader.nextOffset() !== undefined) throw new HclValueError("unexpected text after the value");
+  return value;
+}
+
+function yamlDecode(text: string): PlainValue {
+  const [first, second] = readYaml(text);
   if (first === undefined || second !== undefined) throw new HclValueError("expected one document");
   return first.value;
 }
