@@ -1,0 +1,130 @@
+import {
+  type CatalogObject,
+  matchesSelector,
+  type ObjectCatalog,
+  type ObjectChange,
+  type ResourceRef,
+  type ResourceSelector,
+  type Revision,
+} from "@revoada/fabric";
+import { refText } from "../helpers/objects.ts";
+import { keepWatching, type TaskContext } from "../helpers/retry.ts";
+
+/** Receives the changes of one revision, or the differences found by listing again. The cache already includes them. */
+export type InformerListener = (changes: readonly ObjectChange[], revision: Revision) => void;
+
+/** A served face's context and a controller's context both fit. */
+export interface InformerContext extends TaskContext {
+  readonly objects: Pick<ObjectCatalog, "list" | "watch">;
+}
+
+/**
+ * Caches the objects that match any of several selectors, consistently at one revision, until the context's signal aborts.
+ *
+ * @example
+ * ```ts
+ * const informer = new Informer(context, [{ group: "example.dev" }, { kind: "Pod" }]);
+ * informer.onChange((changes) => queue.add("all"));
+ * await informer.synced();
+ * ```
+ */
+export class Informer {
+  readonly #context: InformerContext;
+  readonly #selectors: readonly ResourceSelector[];
+  readonly #objects = new Map<string, CatalogObject>();
+  readonly #listeners = new Set<InformerListener>();
+  readonly #waiters = new Set<() => void>();
+  #revision = -1;
+
+  constructor(context: InformerContext, selectors: readonly ResourceSelector[]) {
+    this.#context = context;
+    this.#selectors = selectors;
+    context.signal.addEventListener("abort", () => this.#wakeWaiters(), { once: true });
+    void keepWatching("failed to watch the catalog", context, () => this.#listAndWatch());
+  }
+
+  /** The revision of the cache; -1 before the first list. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  get(ref: ResourceRef): CatalogObject | undefined {
+    return this.#objects.get(refText(ref));
+  }
+
+  /** The cached objects that match, in no particular order. */
+  list(selector: ResourceSelector = {}): readonly CatalogObject[] {
+    return [...this.#objects.values()].filter(({ ref }) => matchesSelector(selector, ref));
+  }
+
+  /** Subscribes until the returned function is called. The first list arrives as puts. */
+  onChange(listener: InformerListener): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Resolves after the first list, and once the cache includes the write at `revision`. Rejects when the informer stops. */
+  async synced(revision = 0): Promise<void> {
+    while (this.#revision < revision) {
+      this.#context.signal.throwIfAborted();
+      await new Promise<void>((resolve) => this.#waiters.add(resolve));
+    }
+  }
+
+  async #listAndWatch(): Promise<void> {
+    const { objects, signal } = this.#context;
+    const fromRevision = ((await this.#list()) + 1) as Revision;
+    // One watch over all objects keeps the selectors in step. Values are decoded only when they are read.
+    for await (const batch of objects.watch({}, { fromRevision, signal })) {
+      const changes = batch.type === "changes" ? batch.changes.filter((change) => this.#selects(change)) : [];
+      this.#apply(changes, batch.revision);
+    }
+  }
+
+  async #list(): Promise<Revision> {
+    const { objects, signal } = this.#context;
+    const { revision } = await objects.list({}, { limit: 1, signal });
+    const pages = await Promise.all(this.#selectors.map((selector) => objects.list(selector, { revision, signal })));
+    const listed = new Map(pages.flatMap(({ items }) => items.map((object) => [refText(object.ref), object] as const)));
+    const changes: ObjectChange[] = [];
+    for (const [key, { ref }] of this.#objects) if (!listed.has(key)) changes.push({ type: "delete", ref, revision });
+    for (const [key, object] of listed)
+      if (this.#objects.get(key)?.revision !== object.revision) changes.push({ type: "put", object });
+    this.#apply(changes, revision);
+    return revision;
+  }
+
+  #selects(change: ObjectChange): boolean {
+    return this.#selectors.some((selector) => matchesSelector(selector, changedRef(change)));
+  }
+
+  #apply(changes: readonly ObjectChange[], revision: Revision): void {
+    const applied = changes.map((change) => {
+      const key = refText(changedRef(change));
+      const previous = this.#objects.get(key);
+      if (change.type === "put") this.#objects.set(key, change.object);
+      else this.#objects.delete(key);
+      return previous === undefined ? change : { ...change, previous };
+    });
+    this.#revision = revision;
+    this.#wakeWaiters();
+    if (applied.length === 0) return;
+    for (const listener of this.#listeners) {
+      try {
+        listener(applied, revision);
+      } catch (error) {
+        this.#context.logger.error("informer listener failed", { error });
+      }
+    }
+  }
+
+  #wakeWaiters(): void {
+    for (const wake of this.#waiters) wake();
+    this.#waiters.clear();
+  }
+}
+
+/** The object that a change concerns. */
+export function changedRef(change: ObjectChange): ResourceRef {
+  return change.type === "put" ? change.object.ref : change.ref;
+}

@@ -1,0 +1,57 @@
+import { type Clock, isFabricError, type Logger } from "@revoada/fabric";
+
+const minRetryMs = 100;
+const maxRetryMs = 5_000;
+
+/** The dependencies of a background task. */
+export interface TaskContext {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Stops the task. */
+  readonly signal: AbortSignal;
+}
+
+/** Resolves after `delayMs`, or as soon as the signal aborts. */
+export function sleep(delayMs: number, { clock, signal }: Omit<TaskContext, "logger">): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) return resolve();
+    const cancel = clock.schedule(delayMs, finish);
+    signal.addEventListener("abort", finish);
+    function finish(): void {
+      cancel();
+      signal.removeEventListener("abort", finish);
+      resolve();
+    }
+  });
+}
+
+/** The exponential back-off after `failures` earlier failures. */
+export function retryDelayMs(failures: number): number {
+  return Math.min(minRetryMs * 2 ** failures, maxRetryMs);
+}
+
+/** Runs `attempt` until it resolves or the signal aborts. Logs each failure as `message`, except for an expired watch. */
+export async function retry(message: string, context: TaskContext, attempt: () => Promise<unknown>): Promise<void> {
+  const { clock, logger, signal } = context;
+  for (let failures = 0; !signal.aborted; failures += 1) {
+    const startedMs = clock.monotonicMs();
+    try {
+      await attempt();
+      return;
+    } catch (error) {
+      if (signal.aborted) return;
+      if (!isFabricError(error, "CATALOG_COMPACTED")) logger.warn(message, { error });
+      // A watch that worked for a while starts a new series of failures.
+      if (clock.monotonicMs() - startedMs > maxRetryMs) failures = 0;
+      await sleep(retryDelayMs(failures), context);
+    }
+  }
+}
+
+/** Runs `watch` again whenever it ends or fails, until the signal aborts. */
+export async function keepWatching(message: string, context: TaskContext, watch: () => Promise<void>): Promise<void> {
+  while (!context.signal.aborted) {
+    await retry(message, context, watch);
+    await sleep(minRetryMs, context);
+  }
+}
