@@ -1,5 +1,8 @@
 import { FabricError } from "../errors.ts";
 import type { AgentCall, AgentFrame, AgentStream } from "./agent.ts";
+import type { RunContainer, RunSandbox } from "./pod-sandbox.ts";
+
+export type * from "./pod-sandbox.ts";
 
 /** A port that a program listens on. */
 export interface RunPort {
@@ -21,11 +24,14 @@ export interface RunPod {
   readonly ports: readonly RunPort[];
   /** Runs with the addresses and ports of the node: each port is what the pod says. */
   readonly hostNetwork: boolean;
+  readonly sandbox?: RunSandbox;
 }
 
 /** Where the ports of a pod answer. */
 export interface PodNetwork {
   readonly address: string;
+  /** The address of the node. Default: `address`. */
+  readonly hostAddress?: string;
   readonly ports: readonly (RunPort & { /** The port at `address`. */ readonly port: number })[];
 }
 
@@ -77,6 +83,7 @@ export interface RunSpec {
   readonly stdin: boolean;
   /** Must not run twice: ended when {@link PodRuntime.extendSession} is not called in time. */
   readonly exclusive: boolean;
+  readonly container?: RunContainer;
 }
 
 /** What became of a run. */
@@ -85,6 +92,10 @@ export interface RunStatus {
   readonly program: string;
   readonly run: number;
   readonly state: "running" | "exited";
+  readonly containerId?: string;
+  readonly imageId?: string;
+  /** The termination message. */
+  readonly message?: string;
   readonly startedMs: number;
   readonly finishedMs?: number;
   /** 128 and the signal's number where a signal ended it. */
@@ -129,6 +140,13 @@ export interface RunUsage {
   readonly processes?: number;
 }
 
+/** Options of {@link PodRuntime.start}. */
+export interface RunStartOptions {
+  readonly signal?: AbortSignal;
+  /** Reports progress, such as `Pulling`, as an event of the pod. */
+  readonly onEvent?: (reason: string, message: string) => void;
+}
+
 /** Which logs to read, and how: as an agent is asked. */
 export type RunLogOptions = Omit<Extract<AgentCall, { readonly verb: "logs" }>, "verb" | "pod" | "container">;
 
@@ -153,7 +171,7 @@ export interface PodRuntime extends AsyncDisposable {
    * Rejects with `RUNTIME_COMMAND_NOT_FOUND`, `RUNTIME_FORBIDDEN_USER`, `RUNTIME_SESSION_ENDED`, `RUNTIME_ALREADY_RUNNING`, `RUNTIME_POD_NOT_FOUND`,
    * `RUNTIME_IMAGE_NOT_FOUND` or `RUNTIME_START_FAILED`.
    */
-  start(pod: string, spec: RunSpec, options?: { readonly signal?: AbortSignal }): Promise<RunStatus>;
+  start(pod: string, spec: RunSpec, options?: RunStartOptions): Promise<RunStatus>;
   /** Sends `signal` (SIGTERM unless told), and SIGKILL after `graceMs`. Resolves once no process of the program is left; at once where none runs. */
   stop(pod: string, program: string, options: { readonly graceMs: number; readonly signal?: string }): Promise<void>;
   /** Ends what still runs of the pod at once, and deletes its logs. Does nothing for one that is not held. */
@@ -188,6 +206,7 @@ export type PodRuntimeErrorCode =
   | "RUNTIME_ALREADY_RUNNING"
   | "RUNTIME_COMMAND_NOT_FOUND"
   | "RUNTIME_IMAGE_NOT_FOUND"
+  | "RUNTIME_IMAGE_NEVER_PULL"
   | "RUNTIME_FORBIDDEN_USER"
   | "RUNTIME_PORT_IN_USE"
   | "RUNTIME_SESSION_ENDED"

@@ -94,7 +94,7 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
     breaks: twice,
     patches: [
       {
-        file: "workload/src/supervisor/session.ts",
+        file: "fabric/src/runtime/session.ts",
         text: "return this.#onEnding(Math.max(0, leftMs - killBeforeEndMs));",
         replacement: "return this.#onEnding(60_000);",
       },

@@ -2,7 +2,7 @@ import { type AgentCall, type AgentFrame, type AgentStream, isFabricError, type 
 import type { PodUsage } from "../contract/pod-usage.ts";
 import type { Pod } from "../types/pod.ts";
 import { AgentError } from "./call-errors.ts";
-import { exitFrame } from "./frame-stream.ts";
+import { exitFrame } from "@revoada/fabric/runtime";
 import type { PodWorker } from "./pod-worker.ts";
 
 type PodCall = Exclude<AgentCall, { readonly verb: "statistics" }>;

@@ -7,7 +7,7 @@ import { launch, type LaunchCommand } from "../supervisor/launch.ts";
 import { quote } from "../supervisor/mounts.ts";
 import { ProcessFamily, runMark } from "../supervisor/process-table.ts";
 import type { RunRecord } from "../supervisor/protocol.ts";
-import { exitFrame, FrameQueue, queuedStream } from "./frame-stream.ts";
+import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";
 
 /** Gives a command a terminal: `script` of util-linux makes one and copies between it and its own input and output. */
 function withTerminal(command: LaunchCommand): LaunchCommand {

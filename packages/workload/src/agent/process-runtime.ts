@@ -21,6 +21,7 @@ import {
   type RunUsage,
 } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
+import { countLines, forwardTo, readLog, type RunEnd } from "@revoada/fabric/runtime";
 import { defaultUserPolicy, resolveUser, type UserPolicy } from "../core/agent/user-policy.ts";
 import { ControlGroup, sendSignal } from "../supervisor/control-groups.ts";
 import type { LaunchCommand } from "../supervisor/launch.ts";
@@ -31,8 +32,6 @@ import { markOf } from "../supervisor/run.ts";
 import { isReachable } from "./access-rights.ts";
 import { defaultPath, findCommand, hostPathOf } from "./find-command.ts";
 import { assignPorts, defaultPortRange, portKey, type PortRange } from "./host-ports.ts";
-import { countLines, readLog, type RunEnd } from "./log-reader.ts";
-import { forwardTo } from "./port-forward.ts";
 import { execBeside } from "./process-exec.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 

@@ -144,13 +144,14 @@ export class SupervisorClient implements AsyncDisposable {
 
   async #startSupervisor(): Promise<void> {
     const { errorLog, ...options } = this.#options;
-    // The source runs as it is, the built package as JavaScript.
-    const main = import.meta.url.endsWith(".ts") ? "../supervisor/main.ts" : "../supervisor/main.js";
+    const isSource = import.meta.url.endsWith(".ts");
+    const main = isSource ? "../supervisor/main.ts" : "../supervisor/main.js";
+    const conditions = isSource ? ["--conditions=@revoada/source"] : [];
     const errors = openSync(errorLog, "a", 0o600);
     try {
       const child = spawn(
         process.execPath,
-        [...nodeFlags, fileURLToPath(new URL(main, import.meta.url)), JSON.stringify(options)],
+        [...nodeFlags, ...conditions, fileURLToPath(new URL(main, import.meta.url)), JSON.stringify(options)],
         { cwd: "/", detached: true, env: { PATH: process.env["PATH"] }, stdio: ["ignore", "pipe", errors] },
       );
       child.unref();

@@ -47,18 +47,6 @@ export function criLines(chunk: Buffer, stream: LogStream, timeMs: number): Buff
   return output.subarray(0, written);
 }
 
-/** `0.log` is written; `0.log.1` is the one before it, and so on. */
-const logName = /^(\d+)\.log(?:\.(\d+))?$/;
-
-/** The log files of one run in a directory, the oldest first. */
-export function logFilesOf(directory: string, run: number): readonly string[] {
-  return readdirSync(directory)
-    .map((name) => ({ name, match: logName.exec(name) }))
-    .filter(({ match }) => Number(match?.[1] ?? -1) === run)
-    .toSorted((a, b) => Number(b.match?.[2] ?? 0) - Number(a.match?.[2] ?? 0))
-    .map(({ name }) => join(directory, name));
-}
-
 /**
  * Writes the output of one run, in files of bounded size.
  *
@@ -87,7 +75,7 @@ export class LogFile {
     // A program that writes nothing has an empty log, not none.
     writeFileSync(join(directory, `${run}.log`), "", { flag: "a", mode: 0o600 });
     for (const name of readdirSync(directory)) {
-      const number = logName.exec(name)?.[1];
+      const number = /^(\d+)\.log/.exec(name)?.[1];
       if (number !== undefined && Number(number) <= run - limits.runs) rmSync(join(directory, name), { force: true });
     }
   }

@@ -1,5 +1,5 @@
 import type { RunRecord, StartRun } from "./protocol.ts";
-import { Session, type SessionTime } from "./session.ts";
+import { Session, type SessionTime } from "@revoada/fabric/runtime";
 
 /** A request that cannot be carried out. The code reaches the caller. */
 export class RefusedRequest extends Error {

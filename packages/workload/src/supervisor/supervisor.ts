@@ -11,7 +11,7 @@ import {
 } from "./protocol.ts";
 import { ProgramRun } from "./run.ts";
 import { RefusedRequest, RunKeeper } from "./run-keeper.ts";
-import { machineTime } from "./session.ts";
+import { machineTime } from "@revoada/fabric/runtime";
 
 const leftoverTries = 200;
 

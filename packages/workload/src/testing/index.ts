@@ -5,4 +5,4 @@
  */
 export type { RunRecord, StartRun } from "../supervisor/protocol.ts";
 export { RunKeeper, type SupervisedRun } from "../supervisor/run-keeper.ts";
-export type { SessionTime } from "../supervisor/session.ts";
+export type { SessionTime } from "@revoada/fabric/runtime";

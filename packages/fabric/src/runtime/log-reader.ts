@@ -1,7 +1,20 @@
-import { type FSWatcher, watch } from "node:fs";
+import { type FSWatcher, readdirSync, watch } from "node:fs";
 import { type FileHandle, open, stat } from "node:fs/promises";
-import type { AgentFrame, RunLogOptions } from "@revoada/fabric";
-import { logFilesOf } from "../supervisor/log-file.ts";
+import { join } from "node:path";
+import type { AgentFrame } from "../seams/agent.ts";
+import type { RunLogOptions } from "../seams/pod-runtime.ts";
+
+/** `0.log` is written; `0.log.1` is the one before it, and so on. */
+const logName = /^(\d+)\.log(?:\.(\d+))?$/;
+
+/** The log files of one run in a directory, the oldest first. */
+export function logFilesOf(directory: string, run: number): readonly string[] {
+  return readdirSync(directory)
+    .map((name) => ({ name, match: logName.exec(name) }))
+    .filter(({ match }) => Number(match?.[1] ?? -1) === run)
+    .toSorted((a, b) => Number(b.match?.[2] ?? 0) - Number(a.match?.[2] ?? 0))
+    .map(({ name }) => join(directory, name));
+}
 
 /** Tells a reader that follows when the run is over, so that it can end. */
 export interface RunEnd {

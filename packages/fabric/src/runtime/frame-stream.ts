@@ -1,4 +1,4 @@
-import type { AgentFrame, AgentStream } from "@revoada/fabric";
+import type { AgentFrame, AgentStream } from "../seams/agent.ts";
 
 /** Frames between a source and one consumer. A source waits until its frame was taken before it brings the next one. */
 export class FrameQueue {

@@ -1,5 +1,6 @@
 import { connect, type Socket } from "node:net";
-import { type AgentStream, PodRuntimeError } from "@revoada/fabric";
+import type { AgentStream } from "../seams/agent.ts";
+import { PodRuntimeError } from "../seams/pod-runtime.ts";
 import { FrameQueue, queuedStream } from "./frame-stream.ts";
 
 const connectTimeoutMs = 5_000;
