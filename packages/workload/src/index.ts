@@ -49,3 +49,4 @@ export * from "./faces/controller.ts";
 export * from "./faces/informer.ts";
 export * from "./faces/work-queue.ts";
 export * from "./faces/worker.ts";
+export { referencedSources } from "./core/agent/volume-files.ts";

@@ -212,8 +212,6 @@ describe("the plan of a pod", () => {
       runtime: "process",
       nowMs: 1_000,
       steadyMs: 1_000,
-      format: (ms) => new Date(ms).toISOString(),
-      notes: [],
     });
     expect(status.containerStatuses?.[0]).toMatchObject({
       ready: false,

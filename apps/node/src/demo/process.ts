@@ -15,6 +15,10 @@ const entry = new URL("../main.ts", import.meta.url).pathname;
 export interface DaemonHost {
   /** Words before the program, as `ip netns exec NAME`. It must *become* the daemon: signals go to the process that is started. */
   readonly launcher?: readonly string[];
+  /** The command that stands for `revoada`. Default: this Node.js with the sources. */
+  readonly program?: readonly string[];
+  /** Runs the daemon in its own session. Default: true. */
+  readonly detached?: boolean;
   readonly environment?: Readonly<Record<string, string>>;
   /** Where it listens; a free port on loopback unless told. */
   readonly listen?: string;
@@ -51,11 +55,11 @@ export class Daemon {
   start(args: readonly string[]): void {
     const log = openSync(this.logFile, "a");
     // A group of its own: Ctrl-C at the terminal is for the demonstration, which stops its daemons in order.
-    const program = [process.execPath, ...process.execArgv, entry, "up", "--data-dir", this.directory, ...args];
-    const [first = "", ...words] = [...(this.host.launcher ?? []), ...program];
+    const { launcher = [], program = [process.execPath, ...process.execArgv, entry], detached = true } = this.host;
+    const [first = "", ...words] = [...launcher, ...program, "up", "--data-dir", this.directory, ...args];
     this.#child = spawn(first, words, {
       stdio: ["ignore", log, log],
-      detached: true,
+      detached,
       // All daemons load the same modules: compile them once.
       env: {
         NODE_COMPILE_CACHE: join(dirname(this.directory), "compile-cache"),

@@ -23,6 +23,8 @@ export type AgentCall =
       readonly follow?: boolean;
       /** The run before the current one. */
       readonly previous?: boolean;
+      /** Starts with the output of the earlier runs that are still kept. */
+      readonly allRuns?: boolean;
       readonly timestamps?: boolean;
       readonly tailLines?: number;
       /** Only what was written from this time on, in milliseconds since the Unix epoch. */
@@ -47,6 +49,8 @@ export type AgentCall =
       readonly tty: boolean;
     }
   | { readonly verb: "port-forward"; readonly pod: PodName; readonly port: number }
+  /** A request to the face worker that runs the pod. The face defines its content. */
+  | { readonly verb: "worker"; readonly pod: PodName; readonly request: string }
   /** One frame on `stdout`: JSON of CPU time, memory and processes by pod and container. */
   | { readonly verb: "statistics"; readonly pod?: PodName };
 

@@ -63,6 +63,22 @@ export interface RunMount {
   readonly isOfHost: boolean;
 }
 
+/** Settings that only the process runtime uses. */
+export interface RunProcess {
+  /** A user's name or number, resolved on the node together with its groups. Overrides `RunSpec.user`. */
+  readonly user?: string;
+  readonly group?: string;
+  readonly umask?: number;
+  /** Sends standard error to standard output. */
+  readonly mergeStderr?: boolean;
+  /** Sends the stop signal to every process of the run, not only to the main one. */
+  readonly stopAsGroup?: boolean;
+  /** The maximum number of processes and threads. Overrides `RunLimits.processes`. */
+  readonly maxProcesses?: number;
+  /** The number of runs whose logs are kept. */
+  readonly keptRuns?: number;
+}
+
 /** One program of a pod, with everything resolved: a runtime looks nothing up. */
 export interface RunSpec {
   /** The container's name, unique in the pod. */
@@ -84,6 +100,7 @@ export interface RunSpec {
   /** Must not run twice: ended when {@link PodRuntime.extendSession} is not called in time. */
   readonly exclusive: boolean;
   readonly container?: RunContainer;
+  readonly process?: RunProcess;
 }
 
 /** What became of a run. */
@@ -92,6 +109,8 @@ export interface RunStatus {
   readonly program: string;
   readonly run: number;
   readonly state: "running" | "exited";
+  /** The main process, as the node sees it. */
+  readonly pid?: number;
   readonly containerId?: string;
   readonly imageId?: string;
   /** The termination message. */
@@ -174,6 +193,10 @@ export interface PodRuntime extends AsyncDisposable {
   start(pod: string, spec: RunSpec, options?: RunStartOptions): Promise<RunStatus>;
   /** Sends `signal` (SIGTERM unless told), and SIGKILL after `graceMs`. Resolves once no process of the program is left; at once where none runs. */
   stop(pod: string, program: string, options: { readonly graceMs: number; readonly signal?: string }): Promise<void>;
+  /** Sends a signal such as `SIGHUP` to the main process. Rejects with `RUNTIME_NOT_RUNNING`. */
+  signal(pod: string, program: string, signal: string): Promise<void>;
+  /** Frees the ports and the address of a finished pod. Its logs remain until `remove`. */
+  release(pod: string): Promise<void>;
   /** Ends what still runs of the pod at once, and deletes its logs. Does nothing for one that is not held. */
   remove(pod: string): Promise<void>;
   /** Every pod that is held, also those that were started before this process. */

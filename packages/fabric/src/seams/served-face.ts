@@ -14,6 +14,8 @@ export interface ServedFaceManifest {
   readonly name: string;
   /** The API that it serves and its version, such as `Kubernetes 1.32`. */
   readonly api: string;
+  /** The API group of its own objects. Once one exists, a master runs the `./controller` export of the package. */
+  readonly group?: string;
 }
 
 /** The addresses of a face. */

@@ -62,8 +62,8 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
     patches: [
       {
         file: "workload/src/agent/pod-worker.ts",
-        text: "  async #finish(graceMs: number): Promise<void> {\n",
-        replacement: "  async #finish(graceMs: number): Promise<void> {\n    await this.#release();\n",
+        text: "  async #remove(): Promise<void> {\n",
+        replacement: "  async #remove(): Promise<void> {\n    await this.#releaseClaim();\n",
       },
     ],
   },

@@ -26,7 +26,7 @@ function statusOf({ pod, program, run, state, startedMs, finishedMs, exitCode, c
   };
 }
 
-function unsupported(): Promise<AgentStream> {
+function unsupported(): Promise<never> {
   return Promise.reject(new PodRuntimeError("RUNTIME_UNSUPPORTED", "simulated programs only run"));
 }
 
@@ -105,6 +105,11 @@ export class LocalRuntime implements PodRuntime {
     // Simulated programs write nothing.
   }
 
+  async release(): Promise<void> {
+    // Simulated pods have no ports.
+  }
+
+  readonly signal: () => Promise<void> = unsupported;
   readonly exec: () => Promise<AgentStream> = unsupported;
   readonly attach: () => Promise<AgentStream> = unsupported;
   readonly forward: () => Promise<AgentStream> = unsupported;

@@ -2,8 +2,11 @@ import { request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
 import { connect } from "node:net";
 import type { Clock, PodNetwork, PodRuntime } from "@revoada/fabric";
-import type { Container, HttpGetAction, LifecycleHandler } from "../types/container.ts";
+import type { Container, HttpGetAction, LifecycleHandler, Probe } from "../types/container.ts";
 import type { IntOrString } from "../types/meta.ts";
+
+/** A probe or a lifecycle hook. */
+export type Action = LifecycleHandler & Pick<Probe, "grpc">;
 
 /** What an action came to. */
 export interface ActionResult {
@@ -46,6 +49,7 @@ async function runCommand(
       if (channel !== "exit") output = (output + text).slice(0, maxOutputBytes);
       else return { isSuccess: (JSON.parse(text) as { readonly code?: number }).code === 0, message: output.trim() };
     }
+    signal.throwIfAborted();
     return { isSuccess: false, message: output.trim() };
   } finally {
     signal.removeEventListener("abort", stop);
@@ -86,16 +90,21 @@ function openTcp(port: number | undefined, host: string, signal: AbortSignal): P
 }
 
 /** Does what a probe or a hook says, within `timeoutMs`. Never rejects. */
-export async function act(handler: LifecycleHandler, target: ActionTarget, timeoutMs: number): Promise<ActionResult> {
+export async function runAction(action: Action, target: ActionTarget, timeoutMs: number): Promise<ActionResult> {
   const stop = new AbortController();
   const cancel = target.clock.schedule(timeoutMs, () => stop.abort());
   try {
-    const { exec, httpGet, tcpSocket, sleep } = handler;
+    const { exec, httpGet, tcpSocket, grpc, sleep } = action;
     if (exec !== undefined) return await runCommand(exec.command ?? [], target, stop.signal);
     if (httpGet !== undefined) return await getHttp(httpGet, target, stop.signal);
     if (tcpSocket !== undefined)
       return await openTcp(portOf(tcpSocket.port, target), tcpSocket.host ?? target.network.address, stop.signal);
-    if (sleep === undefined) return { isSuccess: false, message: "probes of this kind do not run here" };
+    if (grpc !== undefined) {
+      const { checkGrpcHealth } = await import("./grpc-probe.ts");
+      await checkGrpcHealth(target.network.address, portOf(grpc.port, target) ?? 0, grpc.service ?? "", stop.signal);
+      return { isSuccess: true, message: "" };
+    }
+    if (sleep === undefined) return { isSuccess: false, message: "the handler names no action" };
     await new Promise<void>((resolve) => target.clock.schedule(Math.min(sleep.seconds * 1000, timeoutMs), resolve));
     return { isSuccess: true, message: "" };
   } catch (error) {

@@ -30,7 +30,7 @@ const firstEagerMs = 100;
 export class ContainerProbes implements Disposable {
   readonly #container: Container;
   readonly #clock: Clock;
-  readonly #act: (probe: Probe, timeoutMs: number) => Promise<ActionResult>;
+  readonly #run: (probe: Probe, timeoutMs: number) => Promise<ActionResult>;
   readonly #listener: ProbeListener;
   readonly #timers = new Map<ProbeKind, () => void>();
   #health: ContainerHealth;
@@ -39,17 +39,17 @@ export class ContainerProbes implements Disposable {
   /** `before`: what was known when the node ended, where the container runs on. */
   constructor(
     container: Container,
-    surroundings: {
+    dependencies: {
       readonly clock: Clock;
-      readonly act: (probe: Probe, timeoutMs: number) => Promise<ActionResult>;
+      readonly run: (probe: Probe, timeoutMs: number) => Promise<ActionResult>;
       readonly listener: ProbeListener;
     },
     before?: ContainerHealth,
   ) {
     this.#container = container;
-    this.#clock = surroundings.clock;
-    this.#act = surroundings.act;
-    this.#listener = surroundings.listener;
+    this.#clock = dependencies.clock;
+    this.#run = dependencies.run;
+    this.#listener = dependencies.listener;
     const isStarted = container.startupProbe === undefined || before?.isStarted === true;
     const isReady = isStarted && (container.readinessProbe === undefined || before?.isReady === true);
     this.#health = { isStarted, isReady };
@@ -83,14 +83,14 @@ export class ContainerProbes implements Disposable {
     const { periodMs, timeoutMs } = probeTimes(probe);
     const look = async (): Promise<void> => {
       const startedMs = this.#clock.monotonicMs();
-      const { isSuccess, message } = await this.#act(probe, timeoutMs);
+      const { isSuccess, message } = await this.#run(probe, timeoutMs);
       if (this.#isOver) return;
       const isEager = !isSuccess && !state.isWell && kind !== "liveness";
       const counts = isSuccess || startedMs - countedMs >= periodMs;
       const next = counts ? afterProbe(probe, state, isSuccess) : state;
       if (counts && !isSuccess) this.#listener.onFailure(kind, message, demandsRestart(probe, kind, next));
       if (next.isWell !== state.isWell) this.#turn(kind, next.isWell);
-      if (kind === "startup" && next.isWell) return;
+      if (this.#isOver || (kind === "startup" && next.isWell)) return;
       const spentMs = this.#clock.monotonicMs() - startedMs;
       const pauseMs = isEager ? Math.min(eagerMs, periodMs) : Math.max(0, periodMs - spentMs);
       this.#wait(kind, probe, next, pauseMs, 2 * eagerMs, counts ? startedMs : countedMs);

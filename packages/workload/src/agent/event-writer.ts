@@ -28,7 +28,7 @@ export class EventWriter {
     this.#logger = logger;
   }
 
-  say(record: EventRecord): void {
+  record(record: EventRecord): void {
     const nowMs = this.#clock.monotonicMs();
     const name = eventName(record);
     const lastMs = this.#written.get(name);

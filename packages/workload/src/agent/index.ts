@@ -18,3 +18,4 @@ export {
 export { type PortRange } from "./host-ports.ts";
 export { type ProcessRuntime, processRuntime, type ProcessRuntimeOptions } from "./process-runtime.ts";
 export { type LogLimits } from "../supervisor/log-file.ts";
+export { staticPodProblem } from "./static-pods.ts";

@@ -4,15 +4,11 @@ import { join } from "node:path";
 import {
   type AgentCall,
   type AgentStream,
-  type CatalogObject,
   type Clock,
-  type HeldPod,
-  isFabricError,
   type Leases,
   type Logger,
   type NodeId,
   type ObjectCatalog,
-  type ObjectValue,
   type PodRuntime,
   type PrivateCatalog,
   type ResourceRef,
@@ -20,85 +16,87 @@ import {
   updateObject,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
+import { isSingletonPod } from "../contract/pod-marks.ts";
+import { type NodeRegistration, registeredNode } from "../contract/registered-node.ts";
 import { type BackOffLimits, defaultBackOff } from "../core/agent/back-off.ts";
 import { referencedSources } from "../core/agent/volume-files.ts";
-import { isSingletonPod } from "../contract/pod-marks.ts";
-import { isDormant } from "../contract/dormant.ts";
-import { type NodeRegistration, registeredNode } from "../contract/registered-node.ts";
-import { objectOf, refText, valueOf } from "../helpers/objects.ts";
-import { isPodFinished } from "../helpers/pods.ts";
+import { changedRef } from "../faces/informer.ts";
+import type { FaceWorkerModule } from "../faces/worker.ts";
+import { objectOf, refOf, valueOf } from "../helpers/objects.ts";
+import { keepWatching, retry, type TaskContext } from "../helpers/retry.ts";
 import type { Node } from "../types/core.ts";
 import type { Pod } from "../types/pod.ts";
+import { BoundPods } from "./bound-pods.ts";
 import { AgentError } from "./call-errors.ts";
 import { EventWriter } from "./event-writer.ts";
+import { KubernetesPod } from "./kubernetes-pod.ts";
 import { NodeSession } from "./node-session.ts";
 import { callPod, podStatistics } from "./pod-calls.ts";
-import { readSources } from "./pod-sources.ts";
-import type { PodSurroundings, SingletonGuard } from "./pod-surroundings.ts";
-import type { VolumeSurroundings } from "./pod-volumes.ts";
-import { PodWorker } from "./pod-worker.ts";
+import type { PodDependencies, SingletonGuard } from "./pod-dependencies.ts";
+import type { VolumeDependencies } from "./pod-volumes.ts";
+import { PodWorkers } from "./pod-workers.ts";
+import { isStaticUid, StaticPods } from "./static-pods.ts";
 import { StatusWriter } from "./status-writer.ts";
 
-/** Settings of a node's agent. */
+/** Options of {@link nodeAgent}. */
 export interface NodeAgentOptions {
-  readonly node: {
-    readonly id: NodeId;
-    readonly name: string;
-    /** Where its pods are reached. */ readonly address: string;
-  };
+  readonly node: { readonly id: NodeId; readonly name: string; readonly address: string };
   readonly objects: ObjectCatalog;
-  /** Every runtime that is switched on. Without one, the node runs nothing and says so. The agent does not dispose of them. */
+  /** The enabled runtimes. The agent does not dispose of them. */
   readonly runtimes: readonly PodRuntime[];
-  /** Belongs to the agent: volumes of pods. Kept between starts. */
+  /** Holds the volumes of pods. Must survive restarts. */
   readonly directory: string;
-  /** For pods that must not run twice. Without it, this node runs none of them. */
+  /** Required to run singleton pods. */
   readonly session?: { readonly keys: PrivateCatalog; readonly leases: Leases };
-  /** Reads a Secret of a pod of this node. `objects.get` unless told. */
-  readonly readSecret?: (ref: ResourceRef) => Promise<CatalogObject | undefined>;
-  /** Issues tokens for projected volumes. Without it, such volumes are not made. */
-  readonly issueToken?: VolumeSurroundings["issueToken"];
-  /** What pods may use, such as `{cpu: "4", memory: "8Gi"}`. All of the machine unless told. */
+  /** Issues service account tokens. Required for projected token volumes. */
+  readonly issueToken?: VolumeDependencies["issueToken"];
+  /** Provides the directory of a PersistentVolumeClaim. Default: one below `directory`. */
+  readonly claimDirectory?: VolumeDependencies["claimDirectory"];
+  /** Variables that describe Services. A container's own variables override them. */
+  readonly serviceEnvironment?: (pod: Pod) => Readonly<Record<string, string>>;
+  /** How long a deleted pod keeps running, so that all nodes drop its endpoints first. Capped at half its grace period. */
+  readonly drainMs?: (pod: Pod) => number;
+  /** Imports the worker of the face that a pod's `revoada.dev/worker` annotation names. */
+  readonly loadWorker?: (face: string) => Promise<FaceWorkerModule>;
+  /** Polled for pods that run without a quorum. Must return the same array while nothing has changed. */
+  readonly staticPods?: () => Promise<readonly Pod[]>;
+  /** Tells face workers that programs run as the daemon's user by default. */
+  readonly runsAsNodeUser?: boolean;
+  /** The resources available to pods, such as `{cpu: "4", memory: "8Gi"}`. Default: the whole machine. */
   readonly capacity?: NodeRegistration["capacity"];
-  /** What `kubectl describe node` shows beside the system: `kubeletVersion`, for example. */
+  /** Extra fields of `status.nodeInfo`, such as `kubeletVersion`. */
   readonly nodeInfo?: Readonly<Record<string, string>>;
   readonly backOff?: Partial<BackOffLimits>;
   readonly clock?: Clock;
-  /** Nanoseconds as runtimes count them in `extendSession`. `process.hrtime.bigint()` unless told. */
+  /** The time base of `extendSession`. Default: `process.hrtime.bigint()`. */
   readonly hrtime?: () => bigint;
   readonly logger?: Logger;
 }
 
-/** A node's agent. Disposing of it ends no program. */
+/** A node's agent. Disposing of it leaves the programs running. */
 export interface NodeAgent extends AsyncDisposable {
-  /** Pods that this agent looks after, newest objects. */
+  /** The pods on this node. */
   pods(): readonly Pod[];
   /**
-   * Opens a call about pods of this node. Whether the caller may is not asked here: `serveAgentCalls` does. Rejects with `AGENT_POD_NOT_FOUND`,
-   * `AGENT_CONTAINER_NOT_FOUND` or `AGENT_NOT_RUNNING`.
+   * Opens a call without authorizing it; `serveAgentCalls` does that. Rejects with `AGENT_POD_NOT_FOUND`, `AGENT_CONTAINER_NOT_FOUND` or
+   * `AGENT_NOT_RUNNING`.
    */
   open(call: AgentCall): Promise<AgentStream>;
-  /** Call it before a restart of the node: programs that must not run twice get two minutes. */
+  /** Extends the node's session to two minutes, so that its pods stay in place during a planned restart. */
   prepareRestart(): Promise<void>;
 }
 
-/** Pause before the catalog is asked again after an error, doubled up to the last one. */
-const firstRetryMs = 100;
-const lastRetryMs = 5_000;
-
-/** Processors as node selectors name them, which is Go's way. */
+/** Node selectors use Go's architecture names. */
 const architectures: Readonly<Record<string, string>> = { x64: "amd64", ia32: "386" };
 
-/** Grace period of programs that run here without an object. */
-const strayGraceMs = 5_000;
-
 const noSessions: SingletonGuard = {
-  admit: async () => ({ obstacle: "this node has no sessions, which programs that must not run twice need" }),
+  admit: async () => ({ obstacle: "this node has no sessions, which singleton pods need" }),
   isValid: () => false,
   release: async () => undefined,
 };
 
 /**
- * Starts the agent of a node: it runs the pods that are bound to the node, and reports what becomes of them.
+ * Starts a node's agent, which runs the pods bound to the node and reports their status.
  *
  * @example
  * ```ts
@@ -107,122 +105,62 @@ const noSessions: SingletonGuard = {
  * ```
  */
 export function nodeAgent(options: NodeAgentOptions): NodeAgent {
-  const agent = new RunningAgent(options);
-  agent.start();
-  return agent;
-}
-
-interface Entry {
-  readonly worker: PodWorker;
-  object: CatalogObject;
+  mkdirSync(options.directory, { recursive: true, mode: 0o700 });
+  return new RunningAgent(options);
 }
 
 class RunningAgent implements NodeAgent {
   readonly #options: NodeAgentOptions;
-  readonly #clock: Clock;
-  readonly #logger: Logger;
-  readonly #entries = new Map<string, Entry>();
   readonly #stop = new AbortController();
+  readonly #context: TaskContext;
+  readonly #workers: PodWorkers;
+  readonly #staticPods: StaticPods;
   readonly #statuses: StatusWriter;
   readonly #events: EventWriter;
   readonly #session: NodeSession | undefined;
-  readonly #surroundings: PodSurroundings;
-  readonly #unlisten: (() => void)[] = [];
   /** Resolves once all pods of this node are known. */
   readonly #listed = Promise.withResolvers<void>();
-  #following: Promise<unknown> = Promise.resolve();
+  readonly #tasks: Promise<unknown>;
 
   constructor(options: NodeAgentOptions) {
-    const { node, objects, runtimes, clock = systemClock(), logger = silentLogger, session } = options;
+    const { node, objects, clock = systemClock(), logger = silentLogger } = options;
+    const context = { clock, logger, signal: this.#stop.signal };
     this.#options = options;
-    this.#clock = clock;
-    this.#logger = logger;
-    const source = {
-      current: (uid: string) => {
-        const entry = this.#entries.get(uid);
-        return entry?.worker.isOrphan === true ? undefined : entry?.object;
-      },
-      next: (uid: string, current: CatalogObject) => this.#valueOf(uid, current),
-      onWritten: (uid: string, object: CatalogObject) => this.#onPut(uid, object),
-    };
-    this.#statuses = new StatusWriter(objects, source, { clock, logger });
+    this.#context = context;
     this.#events = new EventWriter(objects, clock, logger);
-    this.#session =
-      session === undefined
-        ? undefined
-        : new NodeSession({
-            ...session,
-            node,
-            objects,
-            runtimes,
-            clock,
-            logger,
-            hrtime: options.hrtime ?? (() => process.hrtime.bigint()),
-            singletons: () =>
-              [...this.#entries].flatMap(([uid, { worker }]) => (isSingletonPod(worker.pod) ? [uid] : [])),
-            onClaimGone: (uid) => this.#entries.get(uid)?.worker.revoke(),
-          });
-    this.#surroundings = {
-      nodeName: node.name,
-      allocatable: this.#capacity(),
-      runtimes,
-      objects,
-      sourcesOf: (pod) => readSources(pod, objects, options.readSecret ?? ((ref) => objects.get(ref))),
-      volumes: this.#volumes(),
-      singletons: this.#session ?? noSessions,
-      backOff: { ...defaultBackOff, ...options.backOff },
-      clock,
-      logger,
-      report: (uid) => this.#statuses.report(uid),
-      say: (event) => this.#events.say(event),
-    };
-  }
-
-  start(): void {
-    mkdirSync(this.#options.directory, { recursive: true, mode: 0o700 });
-    for (const runtime of this.#options.runtimes) {
-      const unlisten = runtime.onExit(
-        (run) => {
-          if (run === undefined) void this.#recheck(runtime);
-          else this.#entries.get(run.pod)?.worker.onExit(run);
-        },
-        (run) => this.#entries.get(run.pod)?.worker.onNotice(run),
-      );
-      this.#unlisten.push(unlisten);
-    }
+    this.#session = this.#createSession();
+    this.#workers = new PodWorkers(this.#podDependencies());
+    const shared = { ...context, nodeName: node.name, objects, workers: this.#workers };
+    this.#staticPods = new StaticPods(shared);
+    const bound = new BoundPods({ ...shared, staticPods: this.#staticPods, session: this.#session });
+    this.#statuses = new StatusWriter(objects, bound, context);
     this.#session?.start();
-    this.#following = Promise.all([
-      this.#untilStopped("the node cannot be registered", () => this.#register()),
-      this.#untilStopped("pods cannot be watched", () => this.#followPods()),
-      this.#untilStopped("claims cannot be watched", async () => {
-        await this.#listed.promise;
-        await this.#session?.followClaims(this.#stop.signal);
-        return this.#session === undefined ? "done" : "again";
-      }),
-      ...["ConfigMap", "Secret"].map((kind) =>
-        this.#untilStopped(`${kind}s cannot be watched`, () => this.#followSources(kind)),
-      ),
+    void this.#staticPods.run(options.staticPods);
+    this.#tasks = Promise.all([
+      retry("failed to register the node", context, () => this.#register()),
+      keepWatching("failed to watch pods", context, () => bound.watch(this.#listed.resolve)),
+      keepWatching("failed to watch ConfigMaps", context, () => this.#watchSources("ConfigMap")),
+      keepWatching("failed to watch Secrets", context, () => this.#watchSources("Secret")),
+      this.#watchClaims(),
     ]);
   }
 
   pods(): readonly Pod[] {
-    return [...this.#entries.values()].map(({ worker }) => worker.pod);
+    return this.#workers.all().map(({ pod }) => pod);
   }
 
   async open(call: AgentCall): Promise<AgentStream> {
-    const workers = [...this.#entries.values()].map(({ worker }) => worker);
-    const isMeant = ({ uid, pod }: PodWorker): boolean =>
-      call.pod === undefined ||
-      (pod.metadata.name === call.pod.name &&
-        pod.metadata.namespace === call.pod.namespace &&
-        (call.pod.uid ?? uid) === uid);
-    const found = workers.filter(isMeant);
-    const [first] = found;
-    if (call.pod !== undefined && first === undefined)
-      throw new AgentError("AGENT_POD_NOT_FOUND", `this node runs no pod ${call.pod.namespace}/${call.pod.name}`);
-    return call.verb === "statistics"
-      ? podStatistics(found, this.#options.runtimes)
-      : callPod(call, first as PodWorker);
+    const { runtimes } = this.#options;
+    if (call.pod === undefined) return podStatistics(this.#workers.all(), runtimes);
+    const { name, namespace, uid } = call.pod;
+    const worker = this.#workers
+      .all()
+      .findLast(
+        ({ pod: { metadata } }) =>
+          metadata.name === name && metadata.namespace === namespace && (uid === undefined || uid === metadata.uid),
+      );
+    if (worker === undefined) throw new AgentError("AGENT_POD_NOT_FOUND", `this node runs no pod ${namespace}/${name}`);
+    return call.verb === "statistics" ? podStatistics([worker], runtimes) : callPod(call, worker);
   }
 
   async prepareRestart(): Promise<void> {
@@ -234,39 +172,47 @@ class RunningAgent implements NodeAgent {
     this.#listed.resolve();
     this.#statuses.close();
     this.#events.close();
-    for (const unlisten of this.#unlisten) unlisten();
-    for (const { worker } of this.#entries.values()) worker.close();
+    this.#workers.close();
     await this.#session?.[Symbol.asyncDispose]();
-    await this.#following;
+    await this.#tasks;
   }
 
-  /** Repeats a body that may fail until it says that it is done, or the agent stops. */
-  async #untilStopped(problem: string, body: () => Promise<"done" | "again">): Promise<void> {
-    let pauseMs = firstRetryMs;
-    const { signal } = this.#stop;
-    while (!signal.aborted) {
-      try {
-        if ((await body()) === "done") return;
-        pauseMs = firstRetryMs;
-      } catch (error) {
-        if (signal.aborted) return;
-        if (isFabricError(error, "CATALOG_COMPACTED")) continue;
-        this.#logger.warn(problem, { error });
-        await this.#pause(pauseMs);
-        pauseMs = Math.min(2 * pauseMs, lastRetryMs);
-      }
-    }
-  }
-
-  #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const { signal } = this.#stop;
-      const cancel = this.#clock.schedule(delayMs, resolve);
-      signal.addEventListener("abort", () => (cancel(), resolve()), { once: true });
+  #createSession(): NodeSession | undefined {
+    const { session, node, objects, runtimes, hrtime = () => process.hrtime.bigint() } = this.#options;
+    if (session === undefined) return undefined;
+    return new NodeSession({
+      ...session,
+      ...this.#context,
+      ...{ node, objects, runtimes, hrtime },
+      singletons: () => this.#workers.all().flatMap(({ uid, pod }) => (isSingletonPod(pod) ? [uid] : [])),
+      onClaimGone: (uid) => this.#workers.get(uid)?.revoke(),
     });
   }
 
-  async #register(): Promise<"done"> {
+  #podDependencies(): PodDependencies {
+    const { node, runtimes, objects, directory, serviceEnvironment, loadWorker, issueToken, backOff } = this.#options;
+    const { runsAsNodeUser = false, claimDirectory = this.#claimDirectory.bind(this) } = this.#options;
+    return {
+      ...this.#context,
+      ...{ runtimes, runsAsNodeUser, objects, serviceEnvironment, loadWorker },
+      drainMs: this.#options.drainMs,
+      nodeName: node.name,
+      allocatable: this.#capacity(),
+      volumes: { directory: join(directory, "pods"), issueToken, claimDirectory },
+      singletons: this.#session ?? noSessions,
+      backOff: { ...defaultBackOff, ...backOff },
+      report: (uid) => this.#report(uid),
+      recordEvent: (event) => this.#events.record(event),
+    };
+  }
+
+  #report(uid: string): void {
+    if (!isStaticUid(uid)) return this.#statuses.report(uid);
+    const worker = this.#workers.get(uid);
+    if (worker !== undefined) this.#staticPods.syncMirror(refOf(worker.pod));
+  }
+
+  async #register(): Promise<void> {
     const { node, runtimes, objects, nodeInfo } = this.#options;
     const registration: NodeRegistration = {
       id: node.id,
@@ -284,10 +230,12 @@ class RunningAgent implements NodeAgent {
         ...nodeInfo,
       },
     };
-    await updateObject(objects, { kind: "Node", name: node.name }, (current) =>
-      valueOf(registeredNode(current === undefined ? undefined : objectOf<Node>(current), registration)),
+    await updateObject(
+      objects,
+      { kind: "Node", name: node.name },
+      (current) => valueOf(registeredNode(current === undefined ? undefined : objectOf<Node>(current), registration)),
+      { signal: this.#stop.signal },
     );
-    return "done";
   }
 
   #capacity(): NodeRegistration["capacity"] {
@@ -295,158 +243,38 @@ class RunningAgent implements NodeAgent {
     return { ...machine, ...this.#options.capacity };
   }
 
-  #volumes(): VolumeSurroundings {
-    const { directory, objects, issueToken } = this.#options;
-    return {
-      directory: join(directory, "pods"),
-      issueToken,
-      async claimDirectory(namespace, name) {
-        const claim = await objects.get({ kind: "PersistentVolumeClaim", namespace, name });
-        const uid = (claim?.value["metadata"] as { readonly uid?: string } | undefined)?.uid;
-        // A later claim of the same name is another one, and begins empty.
-        return claim === undefined ? undefined : join(directory, "claims", `${namespace}_${name}_${uid ?? "claim"}`);
-      },
-    };
+  /** The path includes the uid, so that a later claim of the same name starts empty. */
+  async #claimDirectory(namespace: string, name: string): Promise<string | undefined> {
+    const { directory, objects } = this.#options;
+    const claim = await objects.get({ kind: "PersistentVolumeClaim", namespace, name });
+    if (claim === undefined) return undefined;
+    return join(directory, "claims", `${namespace}_${name}_${objectOf(claim).metadata.uid ?? "claim"}`);
   }
 
-  async #followPods(): Promise<"again"> {
-    const { objects, runtimes } = this.#options;
-    const held = new Map<string, { readonly pod: HeldPod; readonly runtime: PodRuntime }>();
-    for (const runtime of runtimes) for (const pod of await runtime.pods()) held.set(pod.pod.id, { pod, runtime });
-    const page = await objects.list({ kind: "Pod" });
-    const claimed = (await this.#session?.claimed(page.revision)) ?? [];
-    const seen = new Set(page.items.flatMap((object) => this.#take(object, held) ?? []));
-    for (const [uid, { worker }] of this.#entries) if (!seen.has(uid)) worker.orphan();
-    void this.#removeStrays([...held.values()], claimed);
-    // A run that ended since the runtime was asked had nobody here to be told.
-    for (const runtime of runtimes) void this.#recheck(runtime);
-    this.#listed.resolve();
-    const { signal } = this.#stop;
-    for await (const batch of objects.watch({ kind: "Pod" }, { fromRevision: nextRevision(page.revision), signal })) {
-      if (batch.type !== "changes") continue;
-      for (const change of batch.changes) {
-        if (change.type === "put") this.#take(change.object, held);
-        else this.#onDeleted(change.ref);
-      }
-    }
-    return "again";
+  async #watchClaims(): Promise<void> {
+    const session = this.#session;
+    if (session === undefined) return;
+    await this.#listed.promise;
+    await keepWatching("failed to watch claims", this.#context, () => session.followClaims(this.#stop.signal));
   }
 
-  /** Looks at an object; gives the pod's uid where it belongs to this node. */
-  #take(object: CatalogObject, held: Map<string, { readonly pod: HeldPod }>): string | undefined {
-    const pod = objectOf<Pod>(object);
-    const uid = pod.metadata.uid;
-    if (pod.spec?.nodeName !== this.#options.node.name || uid === undefined || isDormant(pod)) return undefined;
-    const replaced = this.#entryAt(object.ref);
-    if (replaced !== undefined && replaced.worker.uid !== uid) replaced.worker.orphan();
-    if (this.#entries.has(uid)) this.#onPut(uid, object);
-    else {
-      const worker = new PodWorker(pod, held.get(uid)?.pod, this.#surroundings, () => void this.#onEnd(uid));
-      held.delete(uid);
-      this.#entries.set(uid, { worker, object });
-      worker.wake();
-    }
-    return uid;
+  async #watchSources(kind: "ConfigMap" | "Secret"): Promise<void> {
+    const changes = this.#options.objects.watch({ group: "", kind }, { signal: this.#stop.signal });
+    // Changes may have been missed since the previous watch.
+    for (const worker of this.#kubernetesPods()) worker.refresh();
+    for await (const batch of changes)
+      for (const change of batch.type === "changes" ? batch.changes : []) this.#refreshUsersOf(changedRef(change));
   }
 
-  #onPut(uid: string, object: CatalogObject): void {
-    const entry = this.#entries.get(uid);
-    if (entry === undefined || object.revision <= entry.object.revision) return;
-    entry.object = object;
-    entry.worker.update(objectOf<Pod>(object));
-  }
-
-  #entryAt(ref: ResourceRef): Entry | undefined {
-    const text = refText(ref);
-    return [...this.#entries.values()].find(({ object }) => refText(object.ref) === text);
-  }
-
-  #onDeleted(ref: ResourceRef): void {
-    this.#entryAt(ref)?.worker.orphan();
-  }
-
-  /** Nothing of the pod is left here: its object may go. With finalizers it stays until their owners are done. */
-  async #onEnd(uid: string): Promise<void> {
-    const entry = this.#entries.get(uid);
-    if (entry === undefined) return;
-    await this.#untilStopped("the object of a pod that ended cannot be deleted", async () => {
-      await updateObject(this.#options.objects, entry.object.ref, (current) => {
-        const pod = current === undefined ? undefined : objectOf<Pod>(current);
-        if (current === undefined || pod?.metadata.uid !== uid || pod.metadata.deletionTimestamp === undefined)
-          return "keep";
-        if ((pod.metadata.finalizers ?? []).length === 0) return "delete";
-        if (pod.metadata.deletionGracePeriodSeconds === 0 && isPodFinished(pod)) return "keep";
-        const next = this.#valueOf(uid, current) as unknown as Pod;
-        return valueOf({ ...next, metadata: { ...next.metadata, deletionGracePeriodSeconds: 0 } });
-      });
-      return "done";
-    });
-    entry.worker.close();
-    this.#entries.delete(uid);
-  }
-
-  /** The object with the status and the ports that its worker knows. */
-  #valueOf(uid: string, current: CatalogObject): ObjectValue {
-    const worker = this.#entries.get(uid)?.worker;
-    if (worker === undefined) return current.value;
-    const pod = objectOf<Pod>(current);
-    const metadata = { ...pod.metadata, annotations: { ...pod.metadata.annotations, ...worker.annotations() } };
-    const hasAnnotations = Object.keys(metadata.annotations).length > 0;
-    return valueOf({ ...pod, metadata: hasAnnotations ? metadata : pod.metadata, status: worker.status(pod) } as Pod);
-  }
-
-  /** Ends what runs here without an object, and then gives up what was claimed for it. */
-  async #removeStrays(
-    held: readonly { readonly pod: HeldPod; readonly runtime: PodRuntime }[],
-    claimed: readonly string[],
-  ): Promise<void> {
-    const strays = held.filter(({ pod }) => !this.#entries.has(pod.pod.id));
-    const orphaned = claimed.filter((uid) => !this.#entries.has(uid));
-    await this.#untilStopped("pods without an object could not be removed", async () => {
-      await Promise.all(strays.map(({ runtime, pod }) => removeStray(runtime, pod)));
-      for (const uid of orphaned) await this.#session?.giveUp(uid);
-      return "done";
-    });
-  }
-
-  /** Takes up ends of runs that this agent was not told of. */
-  async #recheck(runtime: PodRuntime): Promise<void> {
-    const workers = [...this.#entries.values()]
-      .map(({ worker }) => worker)
-      .filter((worker) => worker.runtime === runtime);
-    const known = new Map(workers.map((worker) => [worker, worker.running()]));
-    const held = await runtime.pods().catch(() => undefined);
-    if (held === undefined) return;
-    for (const [worker, runs] of known)
-      worker.recheck(
-        held.find(({ pod }) => pod.id === worker.uid),
-        runs,
-      );
-  }
-
-  async #followSources(kind: string): Promise<"again"> {
-    const { signal } = this.#stop;
-    for await (const batch of this.#options.objects.watch({ kind }, { signal })) {
-      if (batch.type !== "changes") continue;
-      for (const change of batch.changes) this.#refresh(kind, change.type === "put" ? change.object.ref : change.ref);
-    }
-    return "again";
-  }
-
-  #refresh(kind: string, { namespace, name }: ResourceRef): void {
-    for (const { worker } of this.#entries.values()) {
+  #refreshUsersOf({ kind, namespace, name }: ResourceRef): void {
+    for (const worker of this.#kubernetesPods()) {
       if (worker.pod.metadata.namespace !== namespace) continue;
       const { configMaps, secrets } = referencedSources(worker.pod);
       if ((kind === "ConfigMap" ? configMaps : secrets).has(name)) worker.refresh();
     }
   }
-}
 
-async function removeStray(runtime: PodRuntime, { pod, runs }: HeldPod): Promise<void> {
-  await Promise.all(runs.map(({ program }) => runtime.stop(pod.id, program, { graceMs: strayGraceMs })));
-  await runtime.remove(pod.id);
-}
-
-function nextRevision(revision: number): CatalogObject["revision"] {
-  return (revision + 1) as CatalogObject["revision"];
+  #kubernetesPods(): readonly KubernetesPod[] {
+    return this.#workers.all().filter((worker) => worker instanceof KubernetesPod);
+  }
 }

@@ -28,7 +28,7 @@ import {
 } from "../contract/session.ts";
 import { objectOf } from "../helpers/objects.ts";
 import type { Pod } from "../types/pod.ts";
-import type { Admission, SingletonGuard, SingletonVerdict } from "./pod-surroundings.ts";
+import type { Admission, SingletonGuard, SingletonVerdict } from "./pod-dependencies.ts";
 
 /** What a session is made of. */
 export interface NodeSessionOptions {
@@ -117,10 +117,6 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
     return session === this.#sessions;
   }
 
-  async release(pod: Pod): Promise<void> {
-    await this.giveUp(pod.metadata.uid ?? "");
-  }
-
   /** Uids of the pods that are claimed for this node, as of `revision`. */
   async claimed(revision: Revision): Promise<readonly string[]> {
     const { keys, node } = this.#options;
@@ -129,7 +125,7 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
   }
 
   /** Gives up the claim of a pod: nothing of it runs here, and nothing will. */
-  async giveUp(uid: string): Promise<void> {
+  async release(uid: string): Promise<void> {
     const { keys, node } = this.#options;
     const key = claimKey(uid);
     // After a restored backup claims are written anew, perhaps just now.

@@ -1,8 +1,9 @@
 import { type AgentCall, type AgentFrame, type AgentStream, isFabricError, type PodRuntime } from "@revoada/fabric";
-import type { PodUsage } from "../contract/pod-usage.ts";
-import type { Pod } from "../types/pod.ts";
-import { AgentError } from "./call-errors.ts";
 import { exitFrame } from "@revoada/fabric/runtime";
+import type { PodUsage } from "../contract/pod-usage.ts";
+import { containersOf } from "../helpers/pods.ts";
+import { AgentError } from "./call-errors.ts";
+import { FacePod } from "./face-pod.ts";
 import type { PodWorker } from "./pod-worker.ts";
 
 type PodCall = Exclude<AgentCall, { readonly verb: "statistics" }>;
@@ -36,7 +37,7 @@ function oneFrame(frame: AgentFrame): AgentStream {
 
 function logsOf(call: PodCall & { readonly verb: "logs" }, worker: PodWorker, runtime: PodRuntime): AgentStream {
   const { verb: _verb, pod, container, ...options } = call;
-  const run = worker.newestRun(container);
+  const run = worker.latestRun(container);
   if (run === undefined)
     throw new AgentError("AGENT_NOT_RUNNING", `container "${container}" in pod "${pod.name}" is waiting to start`);
   if (options.previous === true && run === 0)
@@ -48,8 +49,18 @@ function logsOf(call: PodCall & { readonly verb: "logs" }, worker: PodWorker, ru
   return readOnlyStream(framesOf(runtime.logs(worker.uid, container, options, stop.signal)), () => stop.abort());
 }
 
-function hasContainer({ spec }: Pod, name: string): boolean {
-  return [...spec.containers, ...(spec.initContainers ?? [])].some((container) => container.name === name);
+function callWorker(request: string, worker: PodWorker): AgentStream {
+  if (!(worker instanceof FacePod))
+    throw new AgentError("AGENT_NOT_RUNNING", `pod ${worker.pod.metadata.name} has no face worker`);
+  const stop = new AbortController();
+  return readOnlyStream(framesOf(worker.call(request, stop.signal)), () => stop.abort());
+}
+
+/** A face worker may run programs that the pod's spec does not list, and on other runtimes. */
+function runtimeOf(container: string, { pod, runs, runtime }: PodWorker): PodRuntime | undefined {
+  if (runs.latest.has(container)) return runs.runtimeOf(container);
+  if (containersOf(pod).some(({ name }) => name === container)) return runtime;
+  throw new AgentError("AGENT_CONTAINER_NOT_FOUND", `pod ${pod.metadata.name} has no container "${container}"`);
 }
 
 /** What the caller hears of a runtime that refused. */
@@ -60,9 +71,9 @@ function callError(error: unknown): Error {
 
 /** Opens a call about a pod that this node runs. */
 export async function callPod(call: PodCall, worker: PodWorker): Promise<AgentStream> {
-  const { runtime, uid } = worker;
-  if (call.verb !== "port-forward" && !hasContainer(worker.pod, call.container))
-    throw new AgentError("AGENT_CONTAINER_NOT_FOUND", `pod ${call.pod.name} has no container "${call.container}"`);
+  if (call.verb === "worker") return callWorker(call.request, worker);
+  const { uid } = worker;
+  const runtime = call.verb === "port-forward" ? worker.runtime : runtimeOf(call.container, worker);
   if (runtime === undefined)
     throw new AgentError("AGENT_NOT_RUNNING", `this node has no runtime for pod ${call.pod.name}`);
   try {

@@ -12,10 +12,10 @@ import type { Volume } from "../types/volume.ts";
 import { writeFilesAtomically } from "./atomic-files.ts";
 
 /** Where volumes are kept, and what they need of the node. */
-export interface VolumeSurroundings {
+export interface VolumeDependencies {
   readonly directory: string;
   /** The directory of a claim, which outlives pods; undefined where there is no such claim. */
-  readonly claimDirectory: (namespace: string, name: string) => Promise<string | undefined>;
+  readonly claimDirectory: (namespace: string, name: string) => Promise<string | Unresolved | undefined>;
   readonly issueToken:
     | ((pod: Pod, request: { readonly audience?: string; readonly expirationSeconds?: number }) => Promise<string>)
     | undefined;
@@ -51,8 +51,9 @@ const hostPathKinds: Readonly<
 
 /** Checks a path of the host, and makes it where its type says so. */
 function hostPathSource({ path, type = "" }: NonNullable<Volume["hostPath"]>, mayCreate: boolean): string | Unresolved {
-  const kind = hostPathKinds[type];
-  if (statOrUndefined(path) === undefined && kind?.make !== undefined) {
+  const isMissing = statOrUndefined(path) === undefined;
+  const kind = hostPathKinds[type === "" && isMissing && mayCreate ? "DirectoryOrCreate" : type];
+  if (isMissing && kind?.make !== undefined) {
     if (!mayCreate)
       return { problem: `hostPath ${path} does not exist: create it on the node, for the user of the pod` };
     mkdirSync(dirname(path), { recursive: true });
@@ -67,62 +68,66 @@ function hostPathSource({ path, type = "" }: NonNullable<Volume["hostPath"]>, ma
 
 /** The volumes of one pod as directories of the node. */
 export class PodVolumes {
-  readonly #surroundings: VolumeSurroundings;
+  readonly #dependencies: VolumeDependencies;
   readonly #directory: string;
-  readonly #sources = new Map<string, { readonly path: string; readonly isOfHost: boolean }>();
+  readonly #isIsolated: boolean;
+  readonly #sources = new Map<string, Omit<RunMount, "path">>();
+  #hasTokens = false;
 
-  constructor(uid: string, surroundings: VolumeSurroundings) {
-    this.#surroundings = surroundings;
-    this.#directory = join(surroundings.directory, uid);
+  /** `isIsolated`: the pod runs images. Missing host paths are created only then, because a process could use this to write as the daemon. */
+  constructor(directory: string, isIsolated: boolean, dependencies: VolumeDependencies) {
+    this.#directory = directory;
+    this.#isIsolated = isIsolated;
+    this.#dependencies = dependencies;
   }
 
-  /**
-   * Makes the volumes, or brings their files up to date. Resolves with the first one that cannot be made.
-   *
-   * `mayCreate`: paths of the host may be made by the node, which a program could abuse where it shares the host's files.
-   */
-  async update(facts: PodFacts, sources: PodSources, mayCreate: boolean): Promise<Unresolved | undefined> {
+  /** True if a volume holds a token, which must be renewed before it expires. */
+  get hasTokens(): boolean {
+    return this.#hasTokens;
+  }
+
+  /** Creates the volumes or updates their files. Resolves with the first problem. */
+  async update(facts: PodFacts, sources: PodSources): Promise<Unresolved | undefined> {
     for (const volume of facts.pod.spec.volumes ?? []) {
-      const source = await this.#sourceOf(volume, facts, sources, mayCreate);
-      if (isUnresolved(source))
-        return { problem: `MountVolume.SetUp failed for volume "${volume.name}" : ${source.problem}` };
-      this.#sources.set(volume.name, { path: source, isOfHost: volume.hostPath !== undefined });
+      const { name, hostPath, emptyDir, persistentVolumeClaim: claim } = volume;
+      if (this.#isSkipped(facts.pod, name)) continue;
+      const source = await this.#sourceOf(volume, facts, sources);
+      if (isUnresolved(source)) return { problem: `MountVolume.SetUp failed for volume "${name}" : ${source.problem}` };
+      const readOnly = claim?.readOnly === true || (hostPath ?? emptyDir ?? claim) === undefined;
+      this.#sources.set(name, { source, readOnly, isOfHost: hostPath !== undefined });
     }
     return undefined;
   }
 
-  /** What a container sees of them. */
-  mountsOf(container: Container, environment: Readonly<Record<string, string>>): readonly RunMount[] | Unresolved {
+  mountsOf(pod: Pod, container: Container, environment: Readonly<Record<string, string>>): readonly RunMount[] | Unresolved {
     const mounts: RunMount[] = [];
     for (const mount of container.volumeMounts ?? []) {
+      if (this.#isSkipped(pod, mount.name)) continue;
       const volume = this.#sources.get(mount.name);
       if (volume === undefined) return { problem: `volume "${mount.name}" is not one of the pod's volumes` };
       const subPath = mount.subPathExpr === undefined ? (mount.subPath ?? "") : expand(mount.subPathExpr, environment);
-      const source = subPath === "" ? volume.path : insideOf(volume.path, subPath);
+      const source = subPath === "" ? volume.source : insideOf(volume.source, subPath);
       if (source === undefined) return { problem: `subPath ${subPath} leads out of volume "${mount.name}"` };
       const path = normalize(mount.mountPath).replace(/(?<=.)\/$/, "");
-      mounts.push({ source, path, readOnly: mount.readOnly === true, isOfHost: volume.isOfHost });
+      mounts.push({ source, path, readOnly: volume.readOnly || mount.readOnly === true, isOfHost: volume.isOfHost });
     }
     return mounts;
   }
 
-  async remove(): Promise<void> {
-    if (statOrUndefined(this.#directory) === undefined) return;
-    await rm(this.#directory, { recursive: true, force: true });
+  /** Processes get the API token volume only on request: it needs a mount namespace, which not every host allows. */
+  #isSkipped({ spec }: Pod, volume: string): boolean {
+    return !this.#isIsolated && volume.startsWith("kube-api-access-") && spec.automountServiceAccountToken !== true;
   }
 
-  async #sourceOf(
-    volume: Volume,
-    facts: PodFacts,
-    sources: PodSources,
-    mayCreate: boolean,
-  ): Promise<string | Unresolved> {
+  async #sourceOf(volume: Volume, facts: PodFacts, sources: PodSources): Promise<string | Unresolved> {
+    if (!/^[\w-]+$/.test(volume.name)) return { problem: "the name must be a DNS label" };
     const group = facts.pod.spec.securityContext?.fsGroup;
-    if (volume.hostPath !== undefined) return hostPathSource(volume.hostPath, mayCreate);
+    if (volume.hostPath !== undefined) return hostPathSource(volume.hostPath, this.#isIsolated);
     if (volume.persistentVolumeClaim !== undefined) {
       const { claimName } = volume.persistentVolumeClaim;
       const namespace = facts.pod.metadata.namespace ?? "default";
-      const claim = await this.#surroundings.claimDirectory(namespace, claimName);
+      const claim = await this.#dependencies.claimDirectory(namespace, claimName);
+      if (isUnresolved(claim)) return claim;
       return claim === undefined
         ? { problem: `persistentvolumeclaim "${claimName}" not found` }
         : openDirectory(claim, group);
@@ -133,7 +138,7 @@ export class PodVolumes {
     const files = volumeFiles(volume, facts, sources, tokens);
     if (files === undefined) {
       const kind = Object.keys(volume).find((key) => key !== "name") ?? "nothing";
-      return { problem: `volumes of the kind ${kind} do not run here` };
+      return { problem: `volumes of the kind ${kind} are not supported` };
     }
     if (isUnresolved(files)) return files;
     await mkdir(directory, { recursive: true });
@@ -147,11 +152,17 @@ export class PodVolumes {
   async #tokens(volume: Volume, pod: Pod): Promise<ReadonlyMap<string, string>> {
     const tokens = new Map<string, string>();
     for (const { serviceAccountToken } of volume.projected?.sources ?? []) {
-      if (serviceAccountToken === undefined || this.#surroundings.issueToken === undefined) continue;
-      tokens.set(serviceAccountToken.path, await this.#surroundings.issueToken(pod, serviceAccountToken));
+      if (serviceAccountToken === undefined || this.#dependencies.issueToken === undefined) continue;
+      this.#hasTokens = true;
+      tokens.set(serviceAccountToken.path, await this.#dependencies.issueToken(pod, serviceAccountToken));
     }
     return tokens;
   }
+}
+
+/** Deletes a pod's directory. Most pods have none, which is checked without a round trip to the thread pool. */
+export async function removeDirectory(directory: string): Promise<void> {
+  if (statOrUndefined(directory) !== undefined) await rm(directory, { recursive: true, force: true });
 }
 
 /** A directory that every user of the pod can write to, as an `emptyDir` is. */

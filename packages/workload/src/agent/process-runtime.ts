@@ -32,6 +32,7 @@ import { markOf } from "../supervisor/run.ts";
 import { isReachable } from "./access-rights.ts";
 import { defaultPath, findCommand, hostPathOf } from "./find-command.ts";
 import { assignPorts, defaultPortRange, portKey, type PortRange } from "./host-ports.ts";
+import { namedUser } from "./named-user.ts";
 import { execBeside } from "./process-exec.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 
@@ -56,6 +57,8 @@ export interface ProcessRuntimeOptions {
 const maxSocketPathBytes = 100;
 
 const idPattern = /^[a-z0-9][a-z0-9-]{0,62}$/;
+/** Program names become directory and cgroup names. */
+const programPattern = /^[^./\0][^/\0]*$/;
 
 /**
  * Runs commands that are installed on the node, each pod in control groups of its own.
@@ -114,6 +117,8 @@ class SupervisedProcesses implements ProcessRuntime {
   /** Ports of pods that are still being prepared. */
   readonly #assigned = new Map<string, PodNetwork["ports"]>();
   readonly #preparing = new Map<string, Promise<PodNetwork>>();
+  /** Finished pods, whose ports may be reused. The agent releases them again after a restart. */
+  readonly #released = new Set<string>();
   #execs = 0;
   #manifest: PodRuntimeManifest = {
     name: "process",
@@ -182,11 +187,15 @@ class SupervisedProcesses implements ProcessRuntime {
 
   async start(id: string, spec: RunSpec): Promise<RunStatus> {
     if (!this.#pods.has(id)) throw new PodRuntimeError("RUNTIME_POD_NOT_FOUND", `pod ${id} is not held here`);
-    const { name: program, run, limits, stdin, exclusive } = spec;
-    const command = this.#commandOf(id, spec);
+    const { name: program, run, stdin, exclusive } = spec;
+    const { maxProcesses, stopAsGroup, keptRuns } = spec.process ?? {};
+    const limits = maxProcesses === undefined ? spec.limits : { ...spec.limits, processes: maxProcesses };
+    if (!programPattern.test(program))
+      throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `invalid program name ${JSON.stringify(program)}`);
+    const command = this.#commandOf(id, { ...spec, user: { ...spec.user, ...(await namedUser(spec.process)) } });
     await mkdir(command.scratch, { recursive: true });
     const logDirectory = this.#path(id, "logs", program);
-    const start: StartRun = { pod: id, program, run, command, limits, logDirectory, stdin, exclusive };
+    const start: StartRun = { pod: id, program, run, command, limits, logDirectory, stdin, exclusive, stopAsGroup, keptRuns };
     return statusOf(await this.#client.request<RunRecord>({ verb: "start", ...start }));
   }
 
@@ -202,10 +211,19 @@ class SupervisedProcesses implements ProcessRuntime {
     }
   }
 
+  async signal(pod: string, program: string, signal: string): Promise<void> {
+    await this.#client.request({ verb: "signal", pod, program, signal });
+  }
+
+  async release(id: string): Promise<void> {
+    if (this.#pods.has(id)) this.#released.add(id);
+  }
+
   async remove(id: string): Promise<void> {
     if (!this.#pods.has(id)) return;
     await this.#client.request({ verb: "remove", pod: id });
     this.#pods.delete(id);
+    this.#released.delete(id);
     await rm(this.#path(id), { recursive: true, force: true });
   }
 
@@ -230,6 +248,8 @@ class SupervisedProcesses implements ProcessRuntime {
     const run = await this.#runWithLogs(id, program, options.previous === true);
     const { tailLines } = options;
     const directory = this.#path(id, "logs", program);
+    for (const earlier of options.allRuns === true ? await this.#loggedRuns(id, program) : [])
+      if (earlier < run) yield* this.#logsAfter(id, program, earlier, { ...options, previous: true, skipLines: 0 }, signal);
     const lines = tailLines === undefined ? 0 : await countLines(directory, run, options, signal);
     yield* this.#logsAfter(id, program, run, { ...options, skipLines: Math.max(0, lines - (tailLines ?? 0)) }, signal);
   }
@@ -263,12 +283,15 @@ class SupervisedProcesses implements ProcessRuntime {
     }
   }
 
-  /** The newest run that has logs, or the one before it. */
-  async #runWithLogs(id: string, program: string, isPrevious: boolean): Promise<number> {
+  /** The numbers of the runs that have logs, in ascending order. */
+  async #loggedRuns(id: string, program: string): Promise<readonly number[]> {
     const files = await readdir(this.#path(id, "logs", program)).catch((): readonly string[] => []);
-    const newest = Math.max(-1, ...files.map((name) => Number.parseInt(name, 10)));
-    const run = isPrevious ? newest - 1 : newest;
-    if (files.includes(`${run}.log`)) return run;
+    return [...new Set(files.map((name) => Number.parseInt(name, 10)))].toSorted((a, b) => a - b);
+  }
+
+  async #runWithLogs(id: string, program: string, isPrevious: boolean): Promise<number> {
+    const run = (await this.#loggedRuns(id, program)).at(isPrevious ? -2 : -1);
+    if (run !== undefined) return run;
     const which = isPrevious ? "previous run" : "run";
     throw new PodRuntimeError("RUNTIME_NOT_RUNNING", `there are no logs of a ${which} of ${program}`);
   }
@@ -281,7 +304,7 @@ class SupervisedProcesses implements ProcessRuntime {
     const file = findCommand(name, { environment, workingDirectory, mounts });
     this.#execs += 1;
     const mark = `${markOf(this.#instance, record)}exec-${process.pid}-${this.#execs}/`;
-    return execBeside({ ...spec.command, file, args }, { ...options, record, mark });
+    return execBeside({ ...spec.command, file, args, mergeStderr: false }, { ...options, record, mark });
   }
 
   async attach(id: string, program: string, { stdin }: { readonly stdin: boolean }): Promise<AgentStream> {
@@ -371,7 +394,8 @@ class SupervisedProcesses implements ProcessRuntime {
   }
 
   async #assign(pod: RunPod): Promise<PodNetwork["ports"]> {
-    const others = [...[...this.#pods.values()].map(({ network }) => network.ports), ...this.#assigned.values()].flat();
+    const active = [...this.#pods.values()].filter((held) => !this.#released.has(held.pod.id));
+    const others = [...active.map(({ network }) => network.ports), ...this.#assigned.values()].flat();
     const taken = new Set(others.map(({ protocol, port }) => portKey(protocol, port)));
     const range = this.#options.ports ?? defaultPortRange;
     const ports = await assignPorts(pod, { range, random: this.#random, taken });
@@ -404,6 +428,8 @@ class SupervisedProcesses implements ProcessRuntime {
       environment,
       workingDirectory,
       mounts: mounts.map((mount) => ({ ...mount, source: realPathOf(mount.source) })),
+      umask: spec.process?.umask,
+      mergeStderr: spec.process?.mergeStderr,
       scratch: this.#path(id, "scratch", program),
       ...(resolved.user === undefined ? {} : { user: resolved.user }),
     };
@@ -430,7 +456,7 @@ function realPathOf(source: string): string {
 }
 
 function statusOf(record: RunRecord): RunStatus {
-  const { pid: _pid, startTicks: _ticks, logDirectory: _directory, groups, unenforced, ...status } = record;
+  const { startTicks: _ticks, logDirectory: _directory, groups, unenforced, ...status } = record;
   const limits = unenforced.map((limit) => `the ${limit} limit is not enforced: this node has no control group for it`);
   const containment =
     groups.length > 0 ? [] : ["this node has no control groups: a process that leaves its session may outlive the pod"];

@@ -36,12 +36,12 @@ export class StatusWriter {
   constructor(
     objects: Pick<ObjectCatalog, "get" | "write">,
     source: StatusSource,
-    surroundings: { readonly clock: Clock; readonly logger: Logger },
+    dependencies: { readonly clock: Clock; readonly logger: Logger },
   ) {
     this.#objects = objects;
     this.#source = source;
-    this.#clock = surroundings.clock;
-    this.#logger = surroundings.logger;
+    this.#clock = dependencies.clock;
+    this.#logger = dependencies.logger;
   }
 
   report(uid: string): void {

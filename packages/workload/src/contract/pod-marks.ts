@@ -3,6 +3,10 @@ import { controllerOf } from "../helpers/objects.ts";
 
 /** `"true"`: the pod must not run twice. `"false"`: a pod of a StatefulSet may, and runs on without a quorum. */
 export const singletonAnnotation: string = "revoada.dev/singleton";
+/** Singleton pods of a namespace with the same value count as one program. Default: the pod's top-level owner. */
+export const singletonGroupAnnotation: string = "revoada.dev/singleton-group";
+/** Options for the process runtime: the JSON of a `RunProcess`, such as `{"user": "deploy"}`. */
+export const processAnnotation: string = "revoada.dev/process";
 /** Which port of the node each container port got, as JSON: `{"8080/TCP": 41234}`. Written by the agent. */
 export const portsAnnotation: string = "revoada.dev/ports";
 

@@ -1,4 +1,4 @@
-import type { AgentAccess, Clock, ClusterNodes, Logger, ObjectCatalog, Random } from "@revoada/fabric";
+import type { AgentAccess, Clock, ClusterAccess, ClusterNodes, Logger, ObjectCatalog, Random } from "@revoada/fabric";
 
 /** The dependencies of a face's controller. */
 export interface FaceControllerContext {
@@ -6,6 +6,7 @@ export interface FaceControllerContext {
   readonly objects: ObjectCatalog;
   readonly nodes: ClusterNodes;
   readonly agents: AgentAccess;
+  readonly access: ClusterAccess;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

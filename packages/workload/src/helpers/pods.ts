@@ -1,4 +1,5 @@
-import type { Pod } from "../types/pod.ts";
+import type { Container } from "../types/container.ts";
+import type { ContainerStatus, Pod } from "../types/pod.ts";
 import { conditionOf, isConditionTrue } from "./conditions.ts";
 import { timeOf } from "./time.ts";
 
@@ -30,4 +31,16 @@ export function availableFromMs(pod: Pod, minReadySeconds: number): number {
 /** True where the pod has been ready for `minReadySeconds`. */
 export function isPodAvailable(pod: Pod, minReadySeconds: number, nowMs: number): boolean {
   return availableFromMs(pod, minReadySeconds) <= nowMs;
+}
+
+/** The init, regular and ephemeral containers of a pod. */
+export function containersOf({ spec }: Pick<Pod, "spec">): readonly Container[] {
+  return [...(spec.initContainers ?? []), ...spec.containers, ...(spec.ephemeralContainers ?? [])];
+}
+
+/** The stored status of an init, regular or ephemeral container. */
+export function containerStatusOf({ status }: Pod, container: string): ContainerStatus | undefined {
+  return [status?.initContainerStatuses, status?.containerStatuses, status?.ephemeralContainerStatuses]
+    .flatMap((statuses) => statuses ?? [])
+    .find(({ name }) => name === container);
 }

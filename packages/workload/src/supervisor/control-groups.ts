@@ -178,7 +178,8 @@ function removeTree(directory: string): boolean {
 /** Sends a signal; false where the process has ended. */
 export function sendSignal(pid: number, signal: NodeJS.Signals): boolean {
   try {
-    return process.kill(pid, signal);
+    // A failed spawn has pid 0, which would signal this process group.
+    return pid > 0 && process.kill(pid, signal);
   } catch {
     return false;
   }

@@ -26,6 +26,8 @@ export interface LaunchCommand {
   readonly scratch: string;
   /** The kernel kills the program when this process dies: nobody would end it in time. */
   readonly endsWithParent?: boolean;
+  readonly umask?: number | undefined;
+  readonly mergeStderr?: boolean | undefined;
 }
 
 /** Where the tools are that prepare a program. The program's own `PATH` has no say in what runs before its privileges are dropped. */
@@ -41,10 +43,13 @@ const endFirst = "echo 500 2>/dev/null >/proc/$$/oom_score_adj";
 const gate = `read -r _ <&3 || exit 125; ${endFirst}`;
 
 /** Says on descriptor 3 that all is prepared, and becomes the program. */
-const enter = 'echo >&3; exec 3<&-; exec "$@"';
+function enter({ umask, mergeStderr }: LaunchCommand): string {
+  const setUmask = umask === undefined ? "" : `umask ${(umask & 0o777).toString(8)}; `;
+  return `${setUmask}echo >&3; exec 3<&-; exec "$@"${mergeStderr === true ? " 2>&1" : ""}`;
+}
 
 /** Runs as the program's user: takes the environment from descriptor 3, where no other user can read it. */
-const takeEnvironment = `eval "$(cat <&3)" || exit 125; ${enter}`;
+const takeEnvironment = 'eval "$(cat <&3)" || exit 125';
 
 const identifier = /^[A-Za-z_][A-Za-z0-9_]*$/;
 
@@ -109,7 +114,7 @@ const shell = (script: string): readonly string[] => ["/bin/sh", "-c", script, "
 /** The chain of commands, each of which becomes the next one, that ends with the program. */
 function preparedChain(command: LaunchCommand, besidePid: number | undefined): readonly string[] {
   const isRoot = process.getuid?.() === 0;
-  const last = [...becomeUser(command.user), ...shell(takeEnvironment), ...programArguments(command)];
+  const last = [...becomeUser(command.user), ...shell(`${takeEnvironment}; ${enter(command)}`), ...programArguments(command)];
   if (command.mounts.length === 0) {
     requireTools(["setpriv"], "supplementary groups");
     return last;
@@ -161,7 +166,7 @@ export function launch(
         detached: true,
         stdio: [options.stdin ? "pipe" : "ignore", "pipe", "pipe", "pipe"],
       })
-    : spawn("/bin/sh", ["-c", `${gate}; ${enter}`, "sh", ...programArguments(command)], {
+    : spawn("/bin/sh", ["-c", `${gate}; ${enter(command)}`, "sh", ...programArguments(command)], {
         env: environment,
         cwd: workingDirectory,
         detached: true,

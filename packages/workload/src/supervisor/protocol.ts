@@ -24,6 +24,8 @@ export interface StartRun {
   readonly stdin: boolean;
   /** Ended when the session of the node is not extended in time. */
   readonly exclusive: boolean;
+  readonly stopAsGroup?: boolean | undefined;
+  readonly keptRuns?: number | undefined;
 }
 
 /** What became of a run. */
@@ -63,6 +65,7 @@ export type SupervisorRequest =
       readonly graceMs: number;
       readonly signal?: string;
     }
+  | { readonly verb: "signal"; readonly pod: string; readonly program: string; readonly signal: string }
   /** Stops what still runs of the pod without grace, and forgets it. */
   | { readonly verb: "remove"; readonly pod: string }
   | { readonly verb: "list" }

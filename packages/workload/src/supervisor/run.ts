@@ -1,4 +1,5 @@
 import type { ChildProcess } from "node:child_process";
+import { constants } from "node:os";
 import type { Readable } from "node:stream";
 import { type ControlGroup, type ControlGroups, sendSignal } from "./control-groups.ts";
 import { launch } from "./launch.ts";
@@ -13,34 +14,13 @@ const drainMs = 2_000;
 /** Output that may wait for the disk before no more is read. */
 const maxUnwrittenBytes = 256 * 1024;
 
-const signalNumbers: Readonly<Record<string, number>> = {
-  SIGHUP: 1,
-  SIGINT: 2,
-  SIGQUIT: 3,
-  SIGILL: 4,
-  SIGTRAP: 5,
-  SIGABRT: 6,
-  SIGBUS: 7,
-  SIGFPE: 8,
-  SIGKILL: 9,
-  SIGUSR1: 10,
-  SIGSEGV: 11,
-  SIGUSR2: 12,
-  SIGPIPE: 13,
-  SIGALRM: 14,
-  SIGTERM: 15,
-  SIGXCPU: 24,
-  SIGXFSZ: 25,
-  SIGSYS: 31,
-};
-
 /** The mark of a run's processes. It ends in a slash, so that no mark begins with another run's. */
 export function markOf(instance: string, run: Pick<StartRun, "pod" | "program" | "run">): string {
   return `${instance}/${run.pod}/${run.program}/${run.run}/`;
 }
 
 /** What a run needs of its supervisor. */
-export interface RunSurroundings {
+export interface RunDependencies {
   /** Undefined where this user may not make control groups. */
   readonly groups: ControlGroups | undefined;
   /** Tells the processes of this supervisor from those of another one on the machine. */
@@ -55,7 +35,7 @@ export interface RunSurroundings {
 /** One run of a program: from its start until no process of it is left. */
 export class ProgramRun implements SupervisedRun {
   readonly spec: StartRun;
-  readonly #surroundings: RunSurroundings;
+  readonly #dependencies: RunDependencies;
   readonly #family: ProcessFamily;
   readonly #group: ControlGroup | undefined;
   readonly #log: LogFile;
@@ -71,16 +51,16 @@ export class ProgramRun implements SupervisedRun {
   #isMainOver = false;
 
   /** Starts the program. Throws where that fails at once; nothing is left then. */
-  constructor(spec: StartRun, surroundings: RunSurroundings) {
+  constructor(spec: StartRun, dependencies: RunDependencies) {
     const { pod, program, run, command, limits } = spec;
     this.spec = spec;
-    this.#surroundings = surroundings;
-    const mark = markOf(surroundings.instance, spec);
-    this.#log = new LogFile(spec.logDirectory, run, surroundings.logLimits, () => {
+    this.#dependencies = dependencies;
+    const mark = markOf(dependencies.instance, spec);
+    this.#log = new LogFile(spec.logDirectory, run, dependencies.logLimits, () => {
       this.#record = { ...this.#record, hasLostLogs: true };
-      surroundings.onNotice(this.#record);
+      dependencies.onNotice(this.#record);
     });
-    this.#group = surroundings.groups?.group(`${pod}/${program}`);
+    this.#group = dependencies.groups?.group(`${pod}/${program}`);
     const unenforced = this.#group?.limit(limits) ?? namesOf(limits);
     const environment = this.#group === undefined ? { ...command.environment, [runMark]: mark } : command.environment;
     const launched = launch(
@@ -127,7 +107,10 @@ export class ProgramRun implements SupervisedRun {
     if (this.#record.state === "exited") return Promise.resolve();
     const isFirst = this.#cause === undefined;
     if (isFirst || cause === "session-ended") this.#cause = cause;
-    if (isFirst && graceMs > 0 && !this.#isMainOver) sendSignal(this.#record.pid, signal);
+    if (isFirst && graceMs > 0 && !this.#isMainOver) {
+ const pids = this.spec.stopAsGroup === true ? this.#family.list() : [this.#record.pid];
+ for (const pid of pids) sendSignal(pid, signal);
+}
     const killAtMs = performance.now() + graceMs;
     if (killAtMs < this.#killAtMs) {
       this.#killAtMs = killAtMs;
@@ -204,11 +187,11 @@ export class ProgramRun implements SupervisedRun {
       ...this.#record,
       state: "exited",
       finishedMs: Date.now(),
-      exitCode: code ?? 128 + (signalNumbers[signal ?? ""] ?? 0),
+      exitCode: code ?? 128 + (signal === null ? 0 : constants.signals[signal]),
       ...(signal === null ? {} : { signal }),
       ...(cause === undefined ? {} : { cause }),
     };
-    this.#surroundings.onExit(this.#record);
+    this.#dependencies.onExit(this.#record);
     for (const resolve of this.#waiting) resolve();
   }
 

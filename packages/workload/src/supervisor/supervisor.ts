@@ -1,3 +1,5 @@
+import { constants } from "node:os";
+import { machineTime } from "@revoada/fabric/runtime";
 import { parseHierarchies } from "../core/agent/control-group-files.ts";
 import { ControlGroups, sendSignal } from "./control-groups.ts";
 import type { LogLimits } from "./log-file.ts";
@@ -11,9 +13,12 @@ import {
 } from "./protocol.ts";
 import { ProgramRun } from "./run.ts";
 import { RefusedRequest, RunKeeper } from "./run-keeper.ts";
-import { machineTime } from "@revoada/fabric/runtime";
 
 const leftoverTries = 200;
+
+function isSignal(name: string | undefined): name is NodeJS.Signals {
+  return name !== undefined && Object.hasOwn(constants.signals, name);
+}
 
 /** Holds the programs of one node. Knows nothing of pods beyond their ids. */
 export class Supervisor {
@@ -65,7 +70,9 @@ export class Supervisor {
       case "start":
         return this.#keeper.start(request);
       case "stop":
-        return this.#keeper.find(request).stop(request.graceMs, (request.signal ?? "SIGTERM") as NodeJS.Signals);
+        return this.#keeper.find(request).stop(request.graceMs, isSignal(request.signal) ? request.signal : "SIGTERM");
+      case "signal":
+        return this.#signal(this.#keeper.find(request).record, request.signal);
       case "remove":
         return this.#remove(request.pod);
       case "list":
@@ -96,6 +103,12 @@ export class Supervisor {
     this.#groups?.leave(process.pid);
   }
 
+  #signal({ state, pid, program }: RunRecord, signal: string): void {
+    if (!isSignal(signal)) throw new RefusedRequest("RUNTIME_UNSUPPORTED", `unknown signal ${JSON.stringify(signal)}`);
+    if (state !== "running") throw new RefusedRequest("RUNTIME_NOT_RUNNING", `${program} is not running`);
+    sendSignal(pid, signal);
+  }
+
   #hello(): SupervisorHello {
     const tracking = this.#groups === undefined ? "session" : "control-group";
     return { version: protocolVersion, pid: process.pid, tracking, limits: this.#groups?.limits() ?? [] };
@@ -106,7 +119,7 @@ export class Supervisor {
     return new ProgramRun(spec, {
       groups: this.#groups,
       instance: this.#instance,
-      logLimits: this.#logLimits,
+      logLimits: { ...this.#logLimits, runs: spec.keptRuns ?? this.#logLimits.runs },
       onExit: this.#onEvent,
       onNotice: this.#onNotice,
     });

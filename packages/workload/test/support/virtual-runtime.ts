@@ -135,6 +135,8 @@ export class VirtualRuntime implements PodRuntime {
   logs = (): never => {
     throw new PodRuntimeError("RUNTIME_UNSUPPORTED", "programs of this test write nothing");
   };
+  release = async (): Promise<void> => undefined;
+  signal = unsupported;
   exec = unsupported;
   attach = unsupported;
   forward = unsupported;

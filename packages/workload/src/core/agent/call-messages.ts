@@ -86,6 +86,7 @@ function parseLogs(fields: FieldReader, pod: PodName, container: string): AgentC
     container,
     follow: flag("follow"),
     previous: flag("previous"),
+    ...(flag("allRuns") ? { allRuns: true } : {}),
     timestamps: flag("timestamps"),
     ...optional("tailLines", count("tailLines")),
     ...optional("sinceMs", count("sinceMs")),
@@ -96,12 +97,13 @@ function parseLogs(fields: FieldReader, pod: PodName, container: string): AgentC
 
 function parseCall(value: unknown): AgentCall {
   const fields = new FieldReader(value, "call");
-  const verb = fields.oneOf("verb", ["logs", "exec", "attach", "port-forward", "statistics"]);
+  const verb = fields.oneOf("verb", ["logs", "exec", "attach", "port-forward", "worker", "statistics"]);
   const podValue = fields.take("pod");
   if (verb === "statistics")
     return { verb, ...optional("pod", podValue === undefined ? undefined : parsePod(podValue, fields.at("pod"))) };
   const pod = parsePod(podValue, fields.at("pod"));
   if (verb === "port-forward") return { verb, pod, port: fields.number("port") };
+  if (verb === "worker") return { verb, pod, request: fields.string("request", { maxLength: maxArgumentLength }) };
   const container = fields.string("container", { maxLength: maxNameLength });
   if (verb === "logs") return parseLogs(fields, pod, container);
   const io = { stdin: fields.boolean("stdin"), tty: fields.boolean("tty") };

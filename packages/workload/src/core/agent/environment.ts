@@ -92,10 +92,11 @@ export function environmentOf(
   container: Container,
   facts: PodFacts,
   sources: PodSources,
-  options: { readonly passesPorts: boolean },
+  options: { readonly passesPorts: boolean; readonly defaults?: Values },
 ): Values | Unresolved {
   const given = { ...(options.passesPorts ? portVariables(container, facts) : {}), ...tokenVariables(facts) };
   const known: Record<string, string> = {
+    ...options.defaults,
     HOSTNAME: facts.pod.spec.hostname ?? facts.pod.metadata.name ?? "",
     ...given,
   };

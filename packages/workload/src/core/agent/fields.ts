@@ -43,8 +43,8 @@ export function fieldText({ fieldPath }: ObjectFieldSelector, { pod, network }: 
     "metadata.annotations": lines(metadata.annotations),
     "spec.nodeName": spec.nodeName ?? "",
     "spec.serviceAccountName": spec.serviceAccountName ?? "default",
-    "status.hostIP": network.address,
-    "status.hostIPs": network.address,
+    "status.hostIP": network.hostAddress ?? network.address,
+    "status.hostIPs": network.hostAddress ?? network.address,
     "status.podIP": network.address,
     "status.podIPs": network.address,
   };

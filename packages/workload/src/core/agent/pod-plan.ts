@@ -5,7 +5,6 @@ import type { PodSpec } from "../../types/pod.ts";
 /** A run, with words of its own where the runtime's do not tell all: it could not be started, or was lost. */
 export interface ObservedRun extends RunStatus {
   readonly reason?: string;
-  readonly message?: string;
 }
 
 /** How far a container has come on this node. */
@@ -76,6 +75,7 @@ export function planPod(spec: PodSpec, progress: (container: string) => Containe
   // Sidecars do not keep a pod alive, and are not started again once it is over.
   const outcome = outcomeOf(spec, progress);
   if (outcome !== undefined) return { start, wakeAtMs, isInitialized: true, outcome };
+  for (const container of spec.ephemeralContainers ?? []) if (progress(container.name).run === undefined) offer(container);
   // Once a container has begun, init containers have done their part, and a sidecar that ended holds nobody up.
   const hasBegun = spec.containers.some(({ name }) => progress(name).run !== undefined);
   for (const container of spec.initContainers ?? []) {

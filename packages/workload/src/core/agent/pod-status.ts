@@ -1,5 +1,7 @@
 import type { PodNetwork } from "@revoada/fabric";
 import { isConditionTrue, withCondition } from "../../helpers/conditions.ts";
+import { containersOf, isPodFinished } from "../../helpers/pods.ts";
+import { timestamp } from "../../helpers/time.ts";
 import type { Container } from "../../types/container.ts";
 import type { Condition } from "../../types/meta.ts";
 import type { ContainerState, ContainerStatus, Pod, PodStatus } from "../../types/pod.ts";
@@ -15,12 +17,8 @@ export interface StatusFacts {
   readonly nowMs: number;
   /** Now, by the monotonic clock. */
   readonly steadyMs: number;
-  /** Time as objects hold it. */
-  readonly format: (wallMs: number) => string;
   /** Set where the node ended the pod, or refused it: its phase is then `Failed`. */
   readonly verdict?: { readonly reason: string; readonly message: string };
-  /** What the runtime does not enforce, for people. */
-  readonly notes: readonly string[];
 }
 
 /** Seconds as kubelet writes durations: `10s`, `2m40s`, `5m0s`. */
@@ -48,7 +46,7 @@ function messageOf({ message, cause, program, leftBehind = 0 }: ObservedRun, { s
   return leftBehind > 0 ? `processes that it left running were killed: ${leftBehind}` : undefined;
 }
 
-function terminated(run: ObservedRun, { pod, runtime, format }: StatusFacts): ContainerState {
+function terminated(run: ObservedRun, { pod, runtime }: StatusFacts): ContainerState {
   const { exitCode = 0, startedMs, finishedMs = startedMs } = run;
   const message = messageOf(run, pod);
   return {
@@ -56,21 +54,21 @@ function terminated(run: ObservedRun, { pod, runtime, format }: StatusFacts): Co
       exitCode,
       reason: reasonOf(run),
       ...(message === undefined ? {} : { message }),
-      startedAt: format(startedMs),
-      finishedAt: format(finishedMs),
+      startedAt: timestamp(startedMs),
+      finishedAt: timestamp(finishedMs),
       containerID: containerId(run, runtime),
     },
   };
 }
 
-function containerId({ pod, program, run }: ObservedRun, runtime: string): string {
-  return `${runtime}://${pod}/${program}/${run}`;
+function containerId({ containerId: id, pod, program, run }: ObservedRun, runtime: string): string {
+  return id ?? `${runtime}://${pod}/${program}/${run}`;
 }
 
 function stateOf(container: Container, facts: StatusFacts): ContainerState {
   const { pod, plan, steadyMs } = facts;
   const { run, obstacle, notBeforeMs, pauseMs = 0 } = facts.progress(container.name);
-  if (run?.state === "running") return { running: { startedAt: facts.format(run.startedMs) } };
+  if (run?.state === "running") return { running: { startedAt: timestamp(run.startedMs) } };
   if (obstacle !== undefined && facts.verdict === undefined) return { waiting: obstacle };
   if (run !== undefined) {
     const isInit = pod.spec.initContainers?.includes(container) === true && !isSidecar(container);
@@ -94,7 +92,7 @@ function statusOf(container: Container, facts: StatusFacts): ContainerStatus {
   // Until the next run begins, the newest one is the last state of a container that waits.
   const last = state.waiting === undefined ? previous : (run ?? previous);
   const isRunning = state.running !== undefined;
-  const isDoneInit = facts.pod.spec.initContainers?.includes(container) === true && run?.exitCode === 0;
+  const isDoneInit = facts.pod.spec.initContainers?.includes(container) === true && !isSidecar(container) && run?.exitCode === 0;
   return {
     name: container.name,
     state,
@@ -103,7 +101,7 @@ function statusOf(container: Container, facts: StatusFacts): ContainerStatus {
     started: isRunning && isStarted,
     restartCount: run?.run ?? 0,
     image: container.image ?? "",
-    imageID: "",
+    imageID: run?.imageId ?? "",
     ...(run === undefined ? {} : { containerID: containerId(run, facts.runtime) }),
   };
 }
@@ -149,30 +147,36 @@ function isDone({ run, isStarted }: ContainerProgress): boolean {
 }
 
 function phaseOf({ plan, pod, progress, verdict }: StatusFacts): NonNullable<PodStatus["phase"]> {
+  if (isPodFinished(pod)) return pod.status?.phase ?? "Failed";
   if (verdict !== undefined) return "Failed";
   if (plan.outcome !== undefined) return plan.outcome;
   const hasRun = pod.spec.containers.every(({ name }) => progress(name).run !== undefined);
   return plan.isInitialized && hasRun ? "Running" : "Pending";
 }
 
+function addressesOf({ address, hostAddress = address }: PodNetwork): PodStatus {
+  return { hostIP: hostAddress, hostIPs: [{ ip: hostAddress }], podIP: address, podIPs: [{ ip: address }] };
+}
+
 /** The status of a pod, worded as kubelet words it. Fields and conditions that others keep stay as they are. */
 export function podStatus(facts: StatusFacts): PodStatus {
-  const { pod, network, nowMs, format, verdict, notes } = facts;
+  const { pod, network, nowMs, verdict } = facts;
+  const notes = [...new Set(containersOf(pod).flatMap(({ name }) => facts.progress(name).run?.notes ?? []))];
   const containerStatuses = pod.spec.containers.map((container) => statusOf(container, facts));
   const initContainerStatuses = (pod.spec.initContainers ?? []).map((container) => statusOf(container, facts));
+  const ephemeralContainerStatuses = (pod.spec.ephemeralContainers ?? []).map((container) => statusOf(container, facts));
+  const sidecars = (pod.spec.initContainers ?? []).filter(isSidecar).map((container) => statusOf(container, facts));
   let conditions = pod.status?.conditions ?? [];
-  for (const one of conditionsOf(facts, containerStatuses)) conditions = withCondition(conditions, one, format(nowMs));
-  const address = network?.address;
+  for (const one of conditionsOf(facts, [...sidecars, ...containerStatuses])) conditions = withCondition(conditions, one, timestamp(nowMs));
   return {
     ...pod.status,
     phase: phaseOf(facts),
     conditions,
-    startTime: pod.status?.startTime ?? format(nowMs),
+    startTime: pod.status?.startTime ?? timestamp(nowMs),
     containerStatuses,
     ...(initContainerStatuses.length === 0 ? {} : { initContainerStatuses }),
-    ...(address === undefined
-      ? {}
-      : { hostIP: address, hostIPs: [{ ip: address }], podIP: address, podIPs: [{ ip: address }] }),
+    ...(ephemeralContainerStatuses.length === 0 ? {} : { ephemeralContainerStatuses }),
+    ...(network === undefined ? {} : addressesOf(network)),
     ...(notes.length === 0 ? {} : { message: notes.join("; ") }),
     ...verdict,
   };

@@ -48,10 +48,9 @@ export function resolveUser(
   };
   if (user.uid === node.uid && !allowNodeUser)
     return { refused: `user ${user.uid} is the user of the node, who can read its key and every Secret` };
-  const isAllowed = (id: number, own: number): boolean =>
-    (allowNodeUser && id === own) || allowedIds.some(({ from, to }) => id >= from && id <= to);
-  const refused = isAllowed(user.uid, node.uid)
-    ? [user.gid, ...user.groups].find((id) => !isAllowed(id, node.gid))
-    : user.uid;
-  return refused === undefined ? { user } : { refused: `programs may not run under the id ${refused} on this node` };
+  // A program that may run as root could switch to any id by itself.
+  const isAllowed = (id: number): boolean =>
+    allowNodeUser || allowedIds.some(({ from, to }) => id >= from && id <= to);
+  const refused = [user.uid, user.gid, ...user.groups].find((id) => !isAllowed(id));
+  return refused === undefined ? { user } : { refused: `programs may not run under the user or group id ${refused} on this node` };
 }

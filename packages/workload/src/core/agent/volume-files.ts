@@ -1,3 +1,4 @@
+import { containersOf } from "../../helpers/pods.ts";
 import type { ConfigMap, Secret } from "../../types/core.ts";
 import type { KeyToPath, Volume, VolumeProjection } from "../../types/volume.ts";
 import type { PodSources } from "./environment.ts";
@@ -142,7 +143,7 @@ export function referencedSources({ spec }: { readonly spec: PodFacts["pod"]["sp
   readonly configMaps: ReadonlySet<string>;
   readonly secrets: ReadonlySet<string>;
 } {
-  const containers = [...(spec.initContainers ?? []), ...spec.containers];
+  const containers = containersOf({ spec });
   const variables = containers.flatMap(({ env = [] }) => env.map(({ valueFrom }) => valueFrom));
   const bulk = containers.flatMap(({ envFrom = [] }) => envFrom);
   const projections = (spec.volumes ?? []).flatMap((volume) => projectionsOf(volume)?.sources ?? []);
@@ -157,6 +158,7 @@ export function referencedSources({ spec }: { readonly spec: PodFacts["pod"]["sp
     secrets: named([
       ...variables.map((from) => from?.secretKeyRef?.name),
       ...bulk.map(({ secretRef }) => secretRef?.name),
+      ...(spec.imagePullSecrets ?? []).map(({ name }) => name),
       ...projections.map(({ secret }) => secret?.name),
     ]),
   };

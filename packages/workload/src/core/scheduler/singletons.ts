@@ -1,6 +1,6 @@
 import type { ResourceRef } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric";
-import { isSingletonPod } from "../../contract/pod-marks.ts";
+import { isSingletonPod, singletonGroupAnnotation } from "../../contract/pod-marks.ts";
 import type { PodClaim } from "../../contract/session.ts";
 import { untilSessionEnds } from "../controllers/nodes/lost-pods.ts";
 import type { Plan } from "../controllers/plan.ts";
@@ -23,6 +23,8 @@ function rootOf(view: ClusterView, object: KubernetesObject): ResourceRef {
  * name; all others count with those of the same Deployment or Job.
  */
 export function groupOfPod(view: ClusterView, pod: Pod): string {
+  const group = pod.metadata.annotations?.[singletonGroupAnnotation];
+  if (group !== undefined) return `group ${pod.metadata.namespace}/${group}`;
   const kind = controllerOf(pod)?.kind;
   const isNamed = kind === undefined || kind === "StatefulSet" || kind === "DaemonSet";
   return formatResourceRef(isNamed ? refOf(pod) : rootOf(view, pod));

@@ -1,0 +1,217 @@
+import { isDeepStrictEqual } from "node:util";
+import { isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
+import { containerOf } from "../core/agent/container-spec.ts";
+import { environmentOf, type PodSources } from "../core/agent/environment.ts";
+import { isUnresolved, type PodFacts, type Unresolved } from "../core/agent/fields.ts";
+import { isSidecar, noProgress, planPod, type PodPlan } from "../core/agent/pod-plan.ts";
+import { podStatus } from "../core/agent/pod-status.ts";
+import { processOptionsOf } from "../core/agent/process-options.ts";
+import { runSpecOf } from "../core/agent/run-spec.ts";
+import { messageOf } from "../helpers/errors.ts";
+import { containersOf, isPodFinished } from "../helpers/pods.ts";
+import { sleep } from "../helpers/retry.ts";
+import { timeOf } from "../helpers/time.ts";
+import type { Pod, PodStatus } from "../types/pod.ts";
+import { ContainerWorker } from "./container-worker.ts";
+import type { PodDependencies } from "./pod-dependencies.ts";
+import type { RecoveredPod } from "./pod-runs.ts";
+import { readSources } from "./pod-sources.ts";
+import { PodVolumes } from "./pod-volumes.ts";
+import { PodWorker, retryMs } from "./pod-worker.ts";
+
+/** How often volumes with service account tokens are rewritten. */
+const tokenRefreshMs = 60_000;
+
+const deadlineExceeded = {
+  reason: "DeadlineExceeded",
+  message: "Pod was active on the node longer than the specified deadline",
+};
+
+/** A pod that runs as kubelet would run it: volumes, init containers, sidecars and restart policies. */
+export class KubernetesPod extends PodWorker {
+  readonly #containers = new Map<string, ContainerWorker>();
+  readonly #volumes: PodVolumes;
+  #isPastDeadline = false;
+  /** When the volumes must next be updated, on the monotonic clock. Their sources may have changed while the daemon was down. */
+  #volumesDueMs = 0;
+
+  constructor(pod: Pod, recovered: readonly RecoveredPod[], dependencies: PodDependencies) {
+    super(pod, recovered, dependencies);
+    this.#volumes = new PodVolumes(this.directory, this.runtime?.manifest.images === true, dependencies.volumes);
+    this.#trackContainers(pod);
+  }
+
+  override update(pod: Pod): void {
+    const { labels, annotations } = this.pod.metadata;
+    if (!isDeepStrictEqual([labels, annotations], [pod.metadata.labels, pod.metadata.annotations]))
+      this.#volumesDueMs = 0;
+    this.#trackContainers(pod);
+    super.update(pod);
+  }
+
+  /** Called when a ConfigMap or Secret that the pod refers to has changed. */
+  refresh(): void {
+    this.#volumesDueMs = 0;
+    for (const { state } of this.#containers.values()) state.unblock();
+    this.wake();
+  }
+
+  override close(): void {
+    super.close();
+    for (const container of this.#containers.values()) container.stopProbes();
+  }
+
+  status(pod: Pod): PodStatus {
+    const { clock } = this.dependencies;
+    const plan = this.#plan();
+    const isSuccess = this.pod.spec.containers.every(({ name }) => this.runs.latest.get(name)?.exitCode === 0);
+    return podStatus({
+      pod,
+      plan: this.isRemoved ? { outcome: isSuccess ? "Succeeded" : "Failed", ...plan } : plan,
+      progress: (name) => this.#containers.get(name)?.state.progress ?? noProgress,
+      network: this.network,
+      runtime: this.runtime?.manifest.name ?? "none",
+      nowMs: clock.wallMs(),
+      steadyMs: clock.monotonicMs(),
+      ...(this.#isPastDeadline ? { verdict: deadlineExceeded } : {}),
+    });
+  }
+
+  protected onRun(run: RunStatus): void {
+    const container = this.#containers.get(run.program);
+    container?.onRun(run);
+    if (run.state === "running" || container?.state.progress.pauseMs === 0) return;
+    if (this.deleted.aborted || this.#plan().outcome !== undefined) return;
+    const { name, namespace = "default" } = this.pod.metadata;
+    const message = `Back-off restarting failed container ${run.program} in pod ${name}_${namespace}(${this.uid})`;
+    this.event("Warning", "BackOff", message, run.program);
+  }
+
+  protected async sync(): Promise<number> {
+    const { clock, report } = this.dependencies;
+    const plan = this.#plan();
+    const isFinished = isPodFinished(this.pod) || plan.outcome !== undefined;
+    if (isFinished || this.#untilDeadlineMs() <= 0) {
+      if (!isFinished) this.event("Normal", deadlineExceeded.reason, deadlineExceeded.message);
+      await this.terminate(this.graceMs);
+      this.#isPastDeadline ||= !isFinished;
+      await this.release();
+      report(this.uid);
+      return Number.POSITIVE_INFINITY;
+    }
+    if (plan.start.length > 0) await this.#start(plan.start.map((name) => this.#container(name)));
+    else if (this.#volumesDueMs <= clock.monotonicMs()) await this.#updateVolumes();
+    report(this.uid);
+    const next = this.#plan();
+    if (next.start.length > 0) return 0;
+    return Math.min(Math.min(next.wakeAtMs, this.#volumesDueMs) - clock.monotonicMs(), this.#untilDeadlineMs());
+  }
+
+  protected async terminate(graceMs: number): Promise<void> {
+    const { clock } = this.dependencies;
+    const untilMs = clock.monotonicMs() + graceMs;
+    const isServing = this.deleted.aborted && this.runs.running().length > 0;
+    const drainMs = isServing ? Math.min(this.dependencies.drainMs?.(this.pod) ?? 0, graceMs / 2) : 0;
+    if (drainMs > 0) await sleep(drainMs, { clock, signal: this.closed });
+    const sidecars = (this.pod.spec.initContainers ?? []).filter(isSidecar).map(({ name }) => this.#container(name));
+    const others = [...this.#containers.values()].filter((container) => !sidecars.includes(container));
+    await Promise.all(others.map((container) => container.stop(graceMs - drainMs)));
+    for (const sidecar of sidecars.toReversed()) await sidecar.stop(Math.max(0, untilMs - clock.monotonicMs()));
+  }
+
+  #trackContainers(pod: Pod): void {
+    for (const spec of containersOf(pod)) {
+      const known = this.#containers.get(spec.name);
+      if (known === undefined) this.#containers.set(spec.name, new ContainerWorker(spec, this));
+      else known.update(spec);
+    }
+  }
+
+  async #start(containers: readonly ContainerWorker[]): Promise<void> {
+    const block = (reason: string, message: string): void => {
+      for (const container of containers) container.block(reason, message);
+    };
+    try {
+      const runtime = this.requireRuntime();
+      // An image pull can take minutes. Processes start at once, which saves this write.
+      if (runtime.manifest.images) this.dependencies.report(this.uid);
+      const assertAdmitted = await this.prepare(runtime);
+      const sources = await this.#updateVolumes();
+      if (isUnresolved(sources)) return block("ContainerCreating", sources.problem);
+      if (this.deleted.aborted) return;
+      const specs = containers.map((container) => ({ container, spec: this.#runSpec(container, sources) }));
+      assertAdmitted();
+      await Promise.all(specs.map(({ container, spec }) => container.start(spec)));
+    } catch (error) {
+      const message = messageOf(error);
+      if (isFabricError(error, "RUNTIME_SESSION_ENDED")) return block("WaitingForSession", message);
+      if (isFabricError(error, "RUNTIME_PORT_IN_USE")) {
+        this.event("Warning", "HostPortConflict", `Cannot start the pod: ${message}`);
+        return block("HostPortConflict", message);
+      }
+      this.event("Warning", "FailedCreatePodSandBox", message);
+      block(this.runtime === undefined ? "CreateContainerConfigError" : "ContainerCreating", message);
+    }
+  }
+
+  #runSpec({ spec: container, state }: ContainerWorker, sources: PodSources): RunSpec | Unresolved {
+    const { pod } = this;
+    const runtime = this.requireRuntime();
+    const { images } = runtime.manifest;
+    const defaults = this.dependencies.serviceEnvironment?.(pod) ?? {};
+    const environment = environmentOf(container, this.#facts(), sources, { passesPorts: !images, defaults });
+    if (isUnresolved(environment)) return environment;
+    const mounts = this.#volumes.mountsOf(pod, container, environment);
+    if (isUnresolved(mounts)) return mounts;
+    const spec = runSpecOf(pod, container, { run: state.nextRun, environment, mounts });
+    const refusal = runtime.refusal(spec);
+    if (refusal !== undefined) return { problem: `container ${container.name} cannot run: ${refusal}` };
+    if (images) return { ...spec, container: containerOf(pod, container, sources) };
+    const options = processOptionsOf(pod);
+    return isUnresolved(options) ? options : { ...spec, process: options };
+  }
+
+  /** Creates the volumes or rewrites their files. Resolves with the ConfigMaps and Secrets that were read. */
+  async #updateVolumes(): Promise<PodSources | Unresolved> {
+    const { objects, clock } = this.dependencies;
+    const dueIn = (delayMs: number): void => {
+      this.#volumesDueMs = Math.min(this.#volumesDueMs, clock.monotonicMs() + delayMs);
+    };
+    this.#volumesDueMs = Number.POSITIVE_INFINITY;
+    const result = await readSources(this.pod, objects)
+      .then(async (sources) => (await this.#volumes.update(this.#facts(), sources)) ?? sources)
+      .catch((error: unknown) => ({ problem: messageOf(error) }));
+    if (this.#volumes.hasTokens) dueIn(tokenRefreshMs);
+    if (isUnresolved(result)) {
+      this.event("Warning", "FailedMount", result.problem);
+      dueIn(5 * retryMs);
+    }
+    return result;
+  }
+
+  #plan(): PodPlan {
+    const nowMs = this.dependencies.clock.monotonicMs();
+    return planPod(this.pod.spec, (name) => this.#container(name).state.progress, nowMs);
+  }
+
+  #container(name: string): ContainerWorker {
+    return this.#containers.get(name) as ContainerWorker;
+  }
+
+  #facts(): PodFacts {
+    const { metadata } = this.pod;
+    const annotations = { ...metadata.annotations, ...this.annotations() };
+    return {
+      pod: { ...this.pod, metadata: { ...metadata, annotations } },
+      network: this.network ?? { address: "", ports: [] },
+      allocatable: this.dependencies.allocatable,
+    };
+  }
+
+  #untilDeadlineMs(): number {
+    const { activeDeadlineSeconds } = this.pod.spec;
+    const startMs = timeOf(this.pod.status?.startTime);
+    if (activeDeadlineSeconds === undefined || startMs === undefined) return Number.POSITIVE_INFINITY;
+    return startMs + activeDeadlineSeconds * 1000 - this.dependencies.clock.wallMs();
+  }
+}

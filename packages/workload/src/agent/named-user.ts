@@ -1,0 +1,39 @@
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { PodRuntimeError, type RequestedUser, type RunProcess } from "@revoada/fabric";
+import { defaultPath } from "./find-command.ts";
+
+const lookupTimeoutMs = 10_000;
+
+/** Asks the system's own tools, so that LDAP and other NSS sources work. Resolves with undefined for an unknown name. */
+async function query(command: string, ...args: readonly string[]): Promise<string | undefined> {
+  const options = { timeout: lookupTimeoutMs, env: { PATH: defaultPath } };
+  const result = await promisify(execFile)(command, args, options).catch(() => undefined);
+  return result?.stdout.trim();
+}
+
+function numericId(kind: "user" | "group", name: string): number {
+  if (/^\d{1,10}$/.test(name)) return Number(name);
+  throw new PodRuntimeError("RUNTIME_FORBIDDEN_USER", `${kind} ${JSON.stringify(name)} does not exist on this node`);
+}
+
+async function lookUpUser(name: string): Promise<RequestedUser> {
+  const [uid, gids] = await Promise.all([query("id", "-u", "--", name), query("id", "-G", "--", name)]);
+  if (uid === undefined || gids === undefined) return { uid: numericId("user", name) };
+  const [gid, ...groups] = gids.split(" ").map(Number) as [number, ...number[]];
+  // The daemon's own user needs no switch, which only root could make.
+  return Number(uid) === process.getuid?.() ? { uid: Number(uid) } : { uid: Number(uid), gid, groups };
+}
+
+async function lookUpGroup(name: string): Promise<number> {
+  const entry = await query("getent", "group", "--", name);
+  return numericId("group", entry?.split(":")[2] ?? name);
+}
+
+/** Resolves user and group names to ids. Rejects with `RUNTIME_FORBIDDEN_USER` for an unknown name. */
+export async function namedUser({ user, group }: RunProcess = {}): Promise<RequestedUser> {
+  return {
+    ...(user === undefined ? {} : await lookUpUser(user)),
+    ...(group === undefined ? {} : { gid: await lookUpGroup(group) }),
+  };
+}

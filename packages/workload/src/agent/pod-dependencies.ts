@@ -1,0 +1,46 @@
+import type { Clock, Logger, ObjectCatalog, PodRuntime } from "@revoada/fabric";
+import type { BackOffLimits } from "../core/agent/back-off.ts";
+import type { EventRecord } from "../events/event-record.ts";
+import type { FaceWorkerModule } from "../faces/worker.ts";
+import type { Pod } from "../types/pod.ts";
+import type { VolumeDependencies } from "./pod-volumes.ts";
+
+/** Permission to start a singleton pod, or the reason why it must wait. */
+export type SingletonVerdict = Admission | { readonly obstacle: string };
+
+/** Valid only during the session in which it was granted. */
+export interface Admission {
+  readonly fencingToken: number;
+  /** The session's sequence number in this process. */
+  readonly session: number;
+}
+
+/** Decides whether a singleton pod may run on this node. */
+export interface SingletonGuard {
+  /** Called before each start. */
+  admit(pod: Pod): Promise<SingletonVerdict>;
+  /** Called right before the start. False once the session has ended, because another node may have claimed the pod since. */
+  isValid(admission: Admission): boolean;
+  /** Releases a pod's claim. No process of the pod may be left or start later. */
+  release(uid: string): Promise<void>;
+}
+
+/** The node agent's services, shared by all pod workers. */
+export interface PodDependencies {
+  readonly nodeName: string;
+  readonly allocatable: Readonly<Record<string, string | number>>;
+  readonly runtimes: readonly PodRuntime[];
+  readonly runsAsNodeUser: boolean;
+  readonly objects: ObjectCatalog;
+  readonly serviceEnvironment: ((pod: Pod) => Readonly<Record<string, string>>) | undefined;
+  readonly drainMs: ((pod: Pod) => number) | undefined;
+  readonly loadWorker: ((face: string) => Promise<FaceWorkerModule>) | undefined;
+  readonly volumes: VolumeDependencies;
+  readonly singletons: SingletonGuard;
+  readonly backOff: BackOffLimits;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Schedules a status write. */
+  readonly report: (uid: string) => void;
+  readonly recordEvent: (event: EventRecord) => void;
+}
