@@ -93,7 +93,7 @@ describe("a pod that cannot start says why", () => {
     ],
     ["claim", { persistentVolumeClaim: { claimName: "disk" } }, 'persistentvolumeclaim "disk" not found'],
     ["config", { configMap: { name: "settings" } }, 'configmap "settings" not found'],
-    ["kind", { nfs: { server: "files", path: "/" } }, "volumes of the kind nfs do not run here"],
+    ["kind", { nfs: { server: "files", path: "/" } }, "volumes of the kind nfs are not supported"],
   ])("with a volume whose %s is not there: which one", async (what, source, problem) => {
     await fixture.create(`volume-${what}`, {
       volumes: [{ name: "data", ...source }],
@@ -129,7 +129,7 @@ describe("a program that misbehaves is contained, and its pod says how it ended"
     await fixture.pod("stubborn", isPodReady);
     await remove("stubborn", 1);
     const { message } = await fixture.event("ExceededGracePeriod", "stubborn");
-    expect(message).toBe("Container web did not end within 1s of SIGTERM, and was killed");
+    expect(message).toBe("Container web did not exit within 1s of SIGTERM and was killed");
   });
 
   test("one that forks, leaves its session and ends takes its children with it", async () => {

@@ -19,7 +19,7 @@ export interface FaceReport {
   readonly package: string;
   readonly name?: string;
   readonly api?: string;
-  readonly state: "starting" | "serving" | "failed";
+  readonly state: "starting" | "serving" | "loaded" | "failed";
   readonly endpoints: readonly string[];
   /** Why it is not served; it is tried again. */
   readonly error?: string;
@@ -37,16 +37,18 @@ export type FaceHostOptions = Omit<ServedFaceContext, "keys" | "node"> & {
 
 /** Serves the faces that a node's settings name. A face that cannot be served is shown in the status and tried again; it never ends the node. */
 export class FaceHost implements AsyncDisposable {
+  readonly settings: readonly FaceSetting[];
   readonly #faces: readonly HostedFace[];
 
-  private constructor(faces: readonly HostedFace[]) {
+  private constructor(settings: readonly FaceSetting[], faces: readonly HostedFace[]) {
+    this.settings = settings;
     this.#faces = faces;
   }
 
   static start(settings: readonly FaceSetting[], options: FaceHostOptions): FaceHost {
     const faces = settings.map((setting) => new HostedFace(setting, options));
     for (const face of faces) face.start();
-    return new FaceHost(faces);
+    return new FaceHost(settings, faces);
   }
 
   reports(): readonly FaceReport[] {
@@ -91,6 +93,7 @@ class HostedFace {
 
   async #serve(): Promise<void> {
     this.#face ??= await loadFace(this.#setting);
+    if (!this.#isServed) return;
     const { manifest } = this.#face;
     const { directory: root, catalog, node, logger, onServing, ...context } = this.#options;
     const directory = join(root, manifest.name);
@@ -115,10 +118,20 @@ class HostedFace {
     return {
       package: name,
       ...(this.#face === undefined ? {} : { name: this.#face.manifest.name, api: this.#face.manifest.api }),
-      state: this.#started !== undefined ? "serving" : this.#error === undefined ? "starting" : "failed",
+      state: this.#state(),
       endpoints: this.#started?.endpoints.map(show) ?? [],
       ...(this.#error === undefined ? {} : { error: this.#error }),
     };
+  }
+
+  get #isServed(): boolean {
+    return this.#setting.serve !== false && this.#setting.serve !== "false";
+  }
+
+  #state(): FaceReport["state"] {
+    if (this.#started !== undefined) return "serving";
+    if (this.#face !== undefined && !this.#isServed) return "loaded";
+    return this.#error === undefined ? "starting" : "failed";
   }
 
   async stop(): Promise<void> {

@@ -2,32 +2,36 @@ import { isFabricError, type ServedFace, type ServedFacePackage } from "@revoada
 import { FacePackageError } from "../errors.ts";
 import { importPackage, isPackageName, locatePackage } from "../packages.ts";
 
-/** One entry of the setting `faces`: a package, and what its face is told. */
+/** One entry of the setting `faces`: a package and the settings of its face. */
 export interface FaceSetting {
   readonly package: string;
+  /** `false` loads only the package's controller and pod worker. */
+  readonly serve?: unknown;
   readonly [name: string]: unknown;
 }
 
-/** Makes the face of a package. Rejects with `FACE_PACKAGE_INVALID`, or with what the package says of its settings. */
-export async function loadFace({ package: name, ...settings }: FaceSetting): Promise<ServedFace> {
-  if (!isPackageName(name)) throw new FacePackageError(name, "it is no name of a package");
-  const path = locatePackage(name);
-  if (path === undefined) throw new FacePackageError(name, "it is not installed here");
-  let loaded: Partial<ServedFacePackage>;
-  try {
-    loaded = await importPackage(path);
-  } catch (error) {
-    throw new FacePackageError(name, messageOf(error), error);
-  }
-  if (typeof loaded.servedFace !== "function") throw new FacePackageError(name, "it exports no function `servedFace`");
+/** Creates the face of a package. Rejects with `FACE_PACKAGE_INVALID`, or with the package's error for invalid settings. */
+export async function loadFace({ package: name, serve: _serve, ...settings }: FaceSetting): Promise<ServedFace> {
+  if (!isPackageName(name)) throw new FacePackageError(name, "it is not a package name");
+  const loaded = await importFaceModule<ServedFacePackage>(name, "servedFace");
   try {
     return loaded.servedFace(settings);
   } catch (error) {
-    if (isFabricError(error)) throw error;
-    throw new FacePackageError(name, messageOf(error), error);
+    throw isFabricError(error) ? error : packageError(name, error);
   }
 }
 
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+/** Imports a module of a face package and checks that it exports the function `required`. Rejects with `FACE_PACKAGE_INVALID`. */
+export async function importFaceModule<Module>(specifier: string, required: keyof Module & string): Promise<Module> {
+  const path = locatePackage(specifier);
+  if (path === undefined) throw new FacePackageError(specifier, "it is not installed here");
+  const loaded = await importPackage(path).catch((error: unknown) => {
+    throw packageError(specifier, error);
+  });
+  if (typeof loaded[required] === "function") return loaded as Module;
+  throw new FacePackageError(specifier, `it exports no function \`${required}\``);
+}
+
+function packageError(name: string, cause: unknown): FacePackageError {
+  return new FacePackageError(name, cause instanceof Error ? cause.message : String(cause), cause);
 }

@@ -1,16 +1,19 @@
 import type { Cluster } from "@revoada/cluster";
 import {
   isFabricError,
+  objectCatalog,
   privateCatalog,
-  type Clock,
+  type AgentAccess,
   type ClusterAccess,
   type ClusterNodes,
   type Duty,
   type FormatRegistry,
-  type Logger,
   type Random,
 } from "@revoada/fabric";
-import { foundWorkloads, workloadDuty, workloadKeys } from "@revoada/workload";
+import { foundWorkloads, sleep, type TaskContext, workloadDuty, workloadKeys } from "@revoada/workload";
+import { faceExtensions } from "../faces/extensions.ts";
+import { runFaceControllers } from "../faces/face-controllers.ts";
+import type { FaceHost } from "../faces/face-host.ts";
 import { storedObjectCodec } from "../faces/object-codec.ts";
 
 const retryMs = 500;
@@ -18,41 +21,54 @@ const retryMs = 500;
 export interface ControllerParts {
   readonly cluster: Cluster;
   readonly nodes: ClusterNodes;
-  readonly access: Pick<ClusterAccess, "certificateAuthority">;
+  readonly access: ClusterAccess;
+  readonly faces: Pick<FaceHost, "settings">;
+  readonly pods: { readonly agents: AgentAccess };
 }
 
-/** The duty that decides what runs where. It begins once the node's services have started. */
+/** The duty that runs the scheduler, the built-in controllers and the controllers of faces. Waits for the node's services. */
 export function controllersOf(parts: Promise<ControllerParts>, formats: FormatRegistry, random: Random): Duty {
   return {
     name: "workloads",
     kind: "singleton",
     async start(context) {
-      const { cluster, nodes, access } = await parts;
-      const placement = () => cluster.declaration.strategy.placement;
-      const duty = workloadDuty({
-        codec: storedObjectCodec(formats),
+      const { cluster, nodes, access, faces, pods } = await parts;
+      const { catalog, clock, logger } = context;
+      const codec = storedObjectCodec(formats);
+      const extensions = await faceExtensions(faces.settings);
+      const builtIn = await workloadDuty({
+        codec,
         nodes: () => nodes,
         random,
-        placement,
+        placement: () => cluster.declaration.strategy.placement,
         certificateAuthority: () => access.certificateAuthority(),
+      }).start(context);
+      const stop = new AbortController();
+      const faceControllers = runFaceControllers(extensions, {
+        ...{ nodes, access, clock, random, logger },
+        objects: objectCatalog(catalog, codec),
+        agents: pods.agents,
+        signal: AbortSignal.any([context.signal, stop.signal]),
       });
-      return duty.start(context);
+      return {
+        async [Symbol.asyncDispose]() {
+          stop.abort();
+          await Promise.all([builtIn[Symbol.asyncDispose](), faceControllers]);
+        },
+      };
     },
   };
 }
 
-/** Tells a new cluster that it has run programs from the start, as soon as it takes writes. What is stored in an older one starts only when it is applied again. */
-export async function markFounded(
-  cluster: Cluster,
-  { clock, logger, signal }: { readonly clock: Clock; readonly logger: Logger; readonly signal: AbortSignal },
-): Promise<void> {
-  while (!signal.aborted) {
+/** Marks a new cluster as having no dormant objects, as soon as it accepts writes. */
+export async function markFounded(cluster: Cluster, context: TaskContext): Promise<void> {
+  while (!context.signal.aborted) {
     try {
       return await foundWorkloads(privateCatalog(cluster.catalog(), workloadKeys));
     } catch (error) {
       if (!isFabricError(error) || !error.retryable)
-        return logger.error("programs applied before the first controller starts have to be applied again", { error });
+        return context.logger.error("failed to activate workloads; apply them again", { error });
     }
-    await new Promise<void>((resolve) => void clock.schedule(retryMs, resolve));
+    await sleep(retryMs, context);
   }
 }

@@ -112,7 +112,10 @@ export class ContainerWorker {
     if (run.cause === "session-ended")
       this.#warn("SessionEnded", `${container} was stopped because the node could not renew its session`);
     if ((run.leftBehind ?? 0) > 0)
-      this.#warn("ProcessesLeftBehind", `${container} left processes behind, which were killed: run it in the foreground`);
+      this.#warn(
+        "ProcessesLeftBehind",
+        `${container} left processes behind, which were killed: run it in the foreground`,
+      );
     this.stopProbes();
     this.state.end(run, clock.monotonicMs(), backOff);
   }

@@ -23,7 +23,12 @@ export class FacePod extends PodWorker {
     if (this.#worker === undefined && this.#loadError === undefined) return pod.status ?? {};
     const derived = podStatus({
       pod,
-      plan: { start: [], wakeAtMs: Number.POSITIVE_INFINITY, isInitialized: true, ...(this.isRemoved ? { outcome: "Failed" } : {}) },
+      plan: {
+        start: [],
+        wakeAtMs: Number.POSITIVE_INFINITY,
+        isInitialized: true,
+        ...(this.isRemoved ? { outcome: "Failed" } : {}),
+      },
       progress: (name) => this.#progress(name),
       network: this.network,
       runtime: this.runtime?.manifest.name ?? "none",

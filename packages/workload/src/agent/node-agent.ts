@@ -59,7 +59,7 @@ export interface NodeAgentOptions {
   /** Imports the worker of the face that a pod's `revoada.dev/worker` annotation names. */
   readonly loadWorker?: (face: string) => Promise<FaceWorkerModule>;
   /** Polled for pods that run without a quorum. Must return the same array while nothing has changed. */
-  readonly staticPods?: () => Promise<readonly Pod[]>;
+  readonly staticPods?: (logger: Logger) => Promise<readonly Pod[]>;
   /** Tells face workers that programs run as the daemon's user by default. */
   readonly runsAsNodeUser?: boolean;
   /** The resources available to pods, such as `{cpu: "4", memory: "8Gi"}`. Default: the whole machine. */

@@ -99,7 +99,11 @@ export class PodVolumes {
     return undefined;
   }
 
-  mountsOf(pod: Pod, container: Container, environment: Readonly<Record<string, string>>): readonly RunMount[] | Unresolved {
+  mountsOf(
+    pod: Pod,
+    container: Container,
+    environment: Readonly<Record<string, string>>,
+  ): readonly RunMount[] | Unresolved {
     const mounts: RunMount[] = [];
     for (const mount of container.volumeMounts ?? []) {
       if (this.#isSkipped(pod, mount.name)) continue;

@@ -82,7 +82,9 @@ export class PodWorkers {
     const runsByPod = new Map(held.map(({ pod, runs }) => [pod.id, runs]));
     const finishedMs = this.#dependencies.clock.wallMs();
     for (const known of running) {
-      const found = runsByPod.get(known.pod)?.find(({ program, run }) => program === known.program && run === known.run);
+      const found = runsByPod
+        .get(known.pod)
+        ?.find(({ program, run }) => program === known.program && run === known.run);
       const run = found ?? { ...known, state: "exited", exitCode: 137, finishedMs };
       if (run.state === "exited") this.#workers.get(known.pod)?.runs.observe(run);
     }

@@ -195,7 +195,18 @@ class SupervisedProcesses implements ProcessRuntime {
     const command = this.#commandOf(id, { ...spec, user: { ...spec.user, ...(await namedUser(spec.process)) } });
     await mkdir(command.scratch, { recursive: true });
     const logDirectory = this.#path(id, "logs", program);
-    const start: StartRun = { pod: id, program, run, command, limits, logDirectory, stdin, exclusive, stopAsGroup, keptRuns };
+    const start: StartRun = {
+      pod: id,
+      program,
+      run,
+      command,
+      limits,
+      logDirectory,
+      stdin,
+      exclusive,
+      stopAsGroup,
+      keptRuns,
+    };
     return statusOf(await this.#client.request<RunRecord>({ verb: "start", ...start }));
   }
 
@@ -249,7 +260,8 @@ class SupervisedProcesses implements ProcessRuntime {
     const { tailLines } = options;
     const directory = this.#path(id, "logs", program);
     for (const earlier of options.allRuns === true ? await this.#loggedRuns(id, program) : [])
-      if (earlier < run) yield* this.#logsAfter(id, program, earlier, { ...options, previous: true, skipLines: 0 }, signal);
+      if (earlier < run)
+        yield* this.#logsAfter(id, program, earlier, { ...options, previous: true, skipLines: 0 }, signal);
     const lines = tailLines === undefined ? 0 : await countLines(directory, run, options, signal);
     yield* this.#logsAfter(id, program, run, { ...options, skipLines: Math.max(0, lines - (tailLines ?? 0)) }, signal);
   }

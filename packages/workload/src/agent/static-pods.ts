@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type ObjectCatalog, type ResourceRef, updateObject } from "@revoada/fabric";
+import { type Logger, type ObjectCatalog, type ResourceRef, updateObject } from "@revoada/fabric";
 import { isSingletonPod } from "../contract/pod-marks.ts";
 import { pendingPod } from "../core/controllers/new-pod.ts";
 import { faultOf } from "../core/engine/check-object.ts";
@@ -52,12 +52,12 @@ export class StaticPods {
   }
 
   /** Polls `read` until the signal aborts, and applies its result whenever it is a different array. */
-  async run(read: (() => Promise<readonly Pod[]>) | undefined): Promise<void> {
+  async run(read: ((logger: Logger) => Promise<readonly Pod[]>) | undefined): Promise<void> {
     if (read === undefined) return this.#loaded.resolve();
     let applied: readonly Pod[] | undefined;
     while (!this.#options.signal.aborted) {
       await retry("failed to apply static pods", this.#options, async () => {
-        const pods = await read();
+        const pods = await read(this.#options.logger);
         if (pods !== applied) await this.#apply(pods.map((pod) => this.#bind(pod)));
         applied = pods;
       });
@@ -105,7 +105,8 @@ export class StaticPods {
     const strays = recovered.filter(({ pod }) => isStaticUid(pod.id) && !wanted.has(pod.id));
     await Promise.all(strays.map((stray) => workers.removeStray(stray)));
     if (signal.aborted) return;
-    for (const pod of pods) if (!this.has(refOf(pod))) this.#workers.set(keyOf(pod.metadata), workers.add(pod, recovered));
+    for (const pod of pods)
+      if (!this.has(refOf(pod))) this.#workers.set(keyOf(pod.metadata), workers.add(pod, recovered));
     workers.resync();
   }
 
@@ -128,7 +129,8 @@ export class StaticPods {
       { kind: "Pod", namespace, name },
       (current) => {
         const worker = this.#workers.get(key);
-        if (current === undefined) return worker?.deleted.aborted === false ? valueOf(worker.withStatus(worker.pod)) : "keep";
+        if (current === undefined)
+          return worker?.deleted.aborted === false ? valueOf(worker.withStatus(worker.pod)) : "keep";
         const stored = objectOf<Pod>(current);
         if (!isStaticUid(stored.metadata.uid ?? "")) return "keep";
         // Deleting a mirror does not stop the pod: the deletion completes, and the mirror is created again.

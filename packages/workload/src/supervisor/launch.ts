@@ -114,7 +114,11 @@ const shell = (script: string): readonly string[] => ["/bin/sh", "-c", script, "
 /** The chain of commands, each of which becomes the next one, that ends with the program. */
 function preparedChain(command: LaunchCommand, besidePid: number | undefined): readonly string[] {
   const isRoot = process.getuid?.() === 0;
-  const last = [...becomeUser(command.user), ...shell(`${takeEnvironment}; ${enter(command)}`), ...programArguments(command)];
+  const last = [
+    ...becomeUser(command.user),
+    ...shell(`${takeEnvironment}; ${enter(command)}`),
+    ...programArguments(command),
+  ];
   if (command.mounts.length === 0) {
     requireTools(["setpriv"], "supplementary groups");
     return last;

@@ -108,9 +108,9 @@ export class ProgramRun implements SupervisedRun {
     const isFirst = this.#cause === undefined;
     if (isFirst || cause === "session-ended") this.#cause = cause;
     if (isFirst && graceMs > 0 && !this.#isMainOver) {
- const pids = this.spec.stopAsGroup === true ? this.#family.list() : [this.#record.pid];
- for (const pid of pids) sendSignal(pid, signal);
-}
+      const pids = this.spec.stopAsGroup === true ? this.#family.list() : [this.#record.pid];
+      for (const pid of pids) sendSignal(pid, signal);
+    }
     const killAtMs = performance.now() + graceMs;
     if (killAtMs < this.#killAtMs) {
       this.#killAtMs = killAtMs;

@@ -75,7 +75,8 @@ export function planPod(spec: PodSpec, progress: (container: string) => Containe
   // Sidecars do not keep a pod alive, and are not started again once it is over.
   const outcome = outcomeOf(spec, progress);
   if (outcome !== undefined) return { start, wakeAtMs, isInitialized: true, outcome };
-  for (const container of spec.ephemeralContainers ?? []) if (progress(container.name).run === undefined) offer(container);
+  for (const container of spec.ephemeralContainers ?? [])
+    if (progress(container.name).run === undefined) offer(container);
   // Once a container has begun, init containers have done their part, and a sidecar that ended holds nobody up.
   const hasBegun = spec.containers.some(({ name }) => progress(name).run !== undefined);
   for (const container of spec.initContainers ?? []) {

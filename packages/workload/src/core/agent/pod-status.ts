@@ -92,7 +92,8 @@ function statusOf(container: Container, facts: StatusFacts): ContainerStatus {
   // Until the next run begins, the newest one is the last state of a container that waits.
   const last = state.waiting === undefined ? previous : (run ?? previous);
   const isRunning = state.running !== undefined;
-  const isDoneInit = facts.pod.spec.initContainers?.includes(container) === true && !isSidecar(container) && run?.exitCode === 0;
+  const isDoneInit =
+    facts.pod.spec.initContainers?.includes(container) === true && !isSidecar(container) && run?.exitCode === 0;
   return {
     name: container.name,
     state,
@@ -164,10 +165,13 @@ export function podStatus(facts: StatusFacts): PodStatus {
   const notes = [...new Set(containersOf(pod).flatMap(({ name }) => facts.progress(name).run?.notes ?? []))];
   const containerStatuses = pod.spec.containers.map((container) => statusOf(container, facts));
   const initContainerStatuses = (pod.spec.initContainers ?? []).map((container) => statusOf(container, facts));
-  const ephemeralContainerStatuses = (pod.spec.ephemeralContainers ?? []).map((container) => statusOf(container, facts));
+  const ephemeralContainerStatuses = (pod.spec.ephemeralContainers ?? []).map((container) =>
+    statusOf(container, facts),
+  );
   const sidecars = (pod.spec.initContainers ?? []).filter(isSidecar).map((container) => statusOf(container, facts));
   let conditions = pod.status?.conditions ?? [];
-  for (const one of conditionsOf(facts, [...sidecars, ...containerStatuses])) conditions = withCondition(conditions, one, timestamp(nowMs));
+  for (const one of conditionsOf(facts, [...sidecars, ...containerStatuses]))
+    conditions = withCondition(conditions, one, timestamp(nowMs));
   return {
     ...pod.status,
     phase: phaseOf(facts),

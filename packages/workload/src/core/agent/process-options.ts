@@ -35,7 +35,8 @@ export function processOptionsOf({ metadata }: Pod): RunProcess | Unresolved {
   } catch (error) {
     return invalid(messageOf(error));
   }
-  if (typeof options !== "object" || options === null || Array.isArray(options)) return invalid("expected a JSON object");
+  if (typeof options !== "object" || options === null || Array.isArray(options))
+    return invalid("expected a JSON object");
   for (const [name, value] of Object.entries(options)) {
     if (!Object.hasOwn(rules, name)) return invalid(`unknown field "${name}"`);
     const { expected, accepts } = rules[name as keyof RunProcess];

@@ -49,8 +49,9 @@ export function resolveUser(
   if (user.uid === node.uid && !allowNodeUser)
     return { refused: `user ${user.uid} is the user of the node, who can read its key and every Secret` };
   // A program that may run as root could switch to any id by itself.
-  const isAllowed = (id: number): boolean =>
-    allowNodeUser || allowedIds.some(({ from, to }) => id >= from && id <= to);
+  const isAllowed = (id: number): boolean => allowNodeUser || allowedIds.some(({ from, to }) => id >= from && id <= to);
   const refused = [user.uid, user.gid, ...user.groups].find((id) => !isAllowed(id));
-  return refused === undefined ? { user } : { refused: `programs may not run under the user or group id ${refused} on this node` };
+  return refused === undefined
+    ? { user }
+    : { refused: `programs may not run under the user or group id ${refused} on this node` };
 }
