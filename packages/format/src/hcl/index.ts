@@ -7,6 +7,7 @@ export { hclFormat } from "./adapter.ts";
 export { checkBody, expandBlocks, type HclBodySchema, requiredArgument, type ScopedBlock } from "./body.ts";
 export { HclError, HclValueError } from "./errors.ts";
 export { evaluateAs, evaluateHcl } from "./evaluate.ts";
+export { regexReplace } from "./functions/strings.ts";
 export { parseDurationNs } from "./functions/time.ts";
 export { hclToJson } from "./json.ts";
 export { parseHcl, parseHclExpression } from "./parse.ts";

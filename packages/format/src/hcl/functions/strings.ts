@@ -69,7 +69,7 @@ function trim(text: string, cutset: string): string {
 }
 
 /** Go's `ReplaceAllString`: RE2 syntax, with `$1`, `${1}` and `$name` in the replacement. */
-function regexReplace(text: string, pattern: string, replacement: string): string {
+export function regexReplace(text: string, pattern: string, replacement: string): string {
   const regex = compile(pattern);
   const names = new Map(Object.entries(regex.namedGroups()));
   const matcher = regex.matcher(text);

@@ -1,0 +1,91 @@
+import { posix } from "node:path";
+import { promisify } from "node:util";
+import { crc32, gunzip, inflateRaw } from "node:zlib";
+
+/** A regular file of an archive. `path` is relative and stays inside the destination. */
+export interface ArchiveFile {
+  readonly path: string;
+  readonly mode: number;
+  readonly bytes: Uint8Array;
+}
+
+const maxFiles = 4096;
+const tarBlockBytes = 512;
+
+/** Extracts the regular files of an archive. Rejects if it is damaged or expands to more than `maxBytes`. */
+export async function unpack(format: string, bytes: Uint8Array, maxBytes: number): Promise<ArchiveFile[]> {
+  const files: ArchiveFile[] = [];
+  const tooLarge = `the archive expands to more than ${maxBytes} bytes or ${maxFiles} files`;
+  let totalBytes = 0;
+  try {
+    for await (const file of entries(format, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), maxBytes)) {
+      totalBytes += file.bytes.length;
+      if (totalBytes > maxBytes || files.length === maxFiles) throw new Error(tooLarge);
+      if (file.path.split("/").includes("..")) throw new Error(`the archive entry "${file.path}" contains ".."`);
+      files.push({ path: posix.join(".", file.path), mode: file.mode & 0o777, bytes: file.bytes });
+    }
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === undefined) throw error;
+    throw new Error(code === "ERR_BUFFER_TOO_LARGE" ? tooLarge : `invalid ${format} archive`, { cause: error });
+  }
+  return files;
+}
+
+async function* entries(format: string, archive: Buffer, maxBytes: number): AsyncGenerator<ArchiveFile> {
+  if (format === "zip") yield* zipEntries(archive, maxBytes);
+  else if (format === "tar") yield* tarEntries(archive);
+  else if (format === "tar.gz" || format === "tgz") {
+    const headersBytes = 4 * tarBlockBytes * maxFiles;
+    yield* tarEntries(await promisify(gunzip)(archive, { maxOutputLength: maxBytes + headersBytes }));
+  } else throw new Error(`the archive format "${format}" is not supported: use tar, tar.gz, tgz or zip`);
+}
+
+/** POSIX ustar, with the long names of pax and GNU tar. */
+function* tarEntries(archive: Buffer): Generator<ArchiveFile> {
+  let longName: string | undefined;
+  for (let offset = 0; archive[offset];) {
+    const header = archive.subarray(offset, (offset += tarBlockBytes));
+    const text = (start: number, length: number): string => untilNul(header.subarray(start, start + length));
+    const octal = (start: number, length: number): number => Number.parseInt(text(start, length), 8);
+    const [size, type] = [octal(124, 12), text(156, 1)];
+    const checksum = header.reduce((sum, byte, index) => sum + (index >= 148 && index < 156 ? 0x20 : byte), 0);
+    const bytes = archive.subarray(offset, offset + size);
+    if (checksum !== octal(148, 8) || bytes.length !== size) throw new Error("invalid tar archive");
+    offset += Math.ceil(size / tarBlockBytes) * tarBlockBytes;
+    const prefix = text(257, 6) === "ustar" ? text(345, 155) : "";
+    if (type === "0" || type === "")
+      yield { path: longName ?? `${prefix}/${text(0, 100)}`, mode: octal(100, 8), bytes };
+    if (type === "x") longName = /^\d+ path=(.*)$/m.exec(bytes.toString())?.[1];
+    else longName = type === "L" ? untilNul(bytes) : undefined;
+  }
+}
+
+function untilNul(bytes: Buffer): string {
+  return bytes.toString().split("\0", 1).join("");
+}
+
+/** Reads the central directory (APPNOTE 4.3.12), which has the Unix modes that executables need. */
+async function* zipEntries(archive: Buffer, maxBytes: number): AsyncGenerator<ArchiveFile> {
+  const end = archive.lastIndexOf("PK\u0005\u0006");
+  if (end < 0) throw new Error("invalid zip archive");
+  let offset = archive.readUInt32LE(end + 16);
+  for (let left = archive.readUInt16LE(end + 10); left > 0; left--) {
+    const entry = archive.subarray(offset);
+    const nameEnd = 46 + entry.readUInt16LE(28);
+    offset += nameEnd + entry.readUInt16LE(30) + entry.readUInt16LE(32);
+    const path = entry.toString("utf8", 46, nameEnd).replaceAll("\\", "/");
+    const mode = entry.readUInt16LE(40) || 0o644;
+    if (path.endsWith("/") || ![0, 0o100000].includes(mode & 0o170000)) continue;
+    const [isEncrypted, method] = [(entry.readUInt16LE(8) & 1) === 1, entry.readUInt16LE(10)];
+    if (isEncrypted || (method !== 0 && method !== 8))
+      throw new Error(`"${path}" is encrypted or not compressed with deflate`);
+    const local = archive.subarray(entry.readUInt32LE(42));
+    const stored = local
+      .subarray(30 + local.readUInt16LE(26) + local.readUInt16LE(28))
+      .subarray(0, entry.readUInt32LE(20));
+    const bytes = method === 0 ? stored : await promisify(inflateRaw)(stored, { maxOutputLength: maxBytes });
+    if (crc32(bytes) !== entry.readUInt32LE(16)) throw new Error(`invalid zip archive: wrong checksum of "${path}"`);
+    yield { path, mode, bytes };
+  }
+}
