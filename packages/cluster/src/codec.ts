@@ -1,38 +1,15 @@
-import { InvalidValueError } from "@revoada/fabric";
-import { decode, encode, rfc8949EncodeOptions } from "cborg";
-import { TextTokenizer } from "./text-tokenizer.ts";
+import { decodeCbor, InvalidValueError } from "@revoada/fabric";
 
-const decodeOptions = {
-  strict: true,
-  allowIndefinite: false,
-  allowUndefined: false,
-  allowNaN: false,
-  allowInfinity: false,
-  allowBigInt: false,
-  rejectDuplicateMapKeys: true,
-};
+export { encodeCbor as encodeCanonical } from "@revoada/fabric";
 
-/** Canonical CBOR (RFC 8949 §4.2.1): one value has one encoding, so that what is hashed or signed is never in doubt. */
-export function encodeCanonical(value: unknown): Uint8Array {
-  return encode(value, { ...rfc8949EncodeOptions, float64: true });
-}
-
-/**
- * Decodes canonical CBOR strictly: no indefinite lengths, no duplicate keys, no tags, no floats, nothing behind the value.
- * Throws `FABRIC_INVALID_VALUE`, naming `path`.
- */
+/** Decodes untrusted CBOR. Throws `FABRIC_INVALID_VALUE`, naming `path`. */
 export function decodeCanonical(bytes: Uint8Array, path: string): unknown {
-  let value: unknown;
   try {
-    value = decode(bytes, { ...decodeOptions, tokenizer: new TextTokenizer(bytes, decodeOptions) });
+    return decodeCbor(bytes);
   } catch (error) {
-    throw new InvalidValueError(
-      path,
-      bytes,
-      `canonical CBOR (${error instanceof Error ? error.message : String(error)})`,
-    );
+    if (!(error instanceof InvalidValueError)) throw error;
+    throw new InvalidValueError(path, bytes, `canonical CBOR (${error.expected})`);
   }
-  return value;
 }
 
 /** The 8 bytes of a whole number, most significant first, so that numeric order is byte order. */

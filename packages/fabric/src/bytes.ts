@@ -32,6 +32,14 @@ export function copyBytes(source: Uint8Array, start = 0, end: number = source.le
   return copy;
 }
 
+const encoder = new TextEncoder();
+
+/** Encodes text as UTF-8, into an array from {@link allocateBytes} if it is ASCII. */
+export function encodeUtf8(text: string): Uint8Array {
+  const bytes = allocateBytes(text.length);
+  return encoder.encodeInto(text, bytes).read === text.length ? bytes : encoder.encode(text);
+}
+
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Recently decoded short ASCII strings, by hash. Field names, kinds and namespaces repeat in every object. */

@@ -7,6 +7,8 @@
  * @packageDocumentation
  */
 export { beginsWithByteOrderMark } from "./cbor-text.ts";
+export * from "./bytes.ts";
+export * from "./cbor.ts";
 export * from "./errors.ts";
 export * from "./chain-rules.ts";
 export * from "./check.ts";

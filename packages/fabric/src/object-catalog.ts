@@ -36,32 +36,25 @@ class WatchExpiredError extends FabricError {
 
 class DecodedObject implements CatalogObject {
   readonly ref: ResourceRef;
-  readonly #entry: CatalogEntry;
+  readonly revision: Revision;
+  readonly createRevision: Revision;
+  declare readonly lease?: NonNullable<CatalogObject["lease"]>;
   readonly #codec: ObjectCodec;
-  #value: ObjectValue | undefined;
+  /** The stored bytes, until they are decoded. */
+  #content: Uint8Array | ObjectValue;
 
   constructor(ref: ResourceRef, entry: CatalogEntry, codec: ObjectCodec) {
     this.ref = ref;
-    this.#entry = entry;
+    this.revision = entry.modRevision;
+    this.createRevision = entry.createRevision;
+    if (entry.lease !== undefined) this.lease = entry.lease;
     this.#codec = codec;
-  }
-
-  get revision(): Revision {
-    return this.#entry.modRevision;
-  }
-
-  get createRevision(): Revision {
-    return this.#entry.createRevision;
-  }
-
-  get lease(): NonNullable<CatalogObject["lease"]> {
-    // `lease` is optional: a missing one is undefined, as in any object without it.
-    return this.#entry.lease as NonNullable<CatalogObject["lease"]>;
+    this.#content = entry.value;
   }
 
   get value(): ObjectValue {
-    this.#value ??= this.#codec.decode(this.#entry.value, this.ref);
-    return this.#value;
+    if (this.#content instanceof Uint8Array) this.#content = this.#codec.decode(this.#content, this.ref);
+    return this.#content;
   }
 }
 
@@ -198,7 +191,7 @@ class KeyedObjects implements ObjectCatalog {
       if (batch.type === "reset") throw new WatchExpiredError(batch.reason, batch.revision);
       if (batch.type === "progress") yield batch;
       else {
-        const changes = batch.events.flatMap((event) => this.#change(event, selector) ?? []);
+        const changes = batch.events.map((event) => this.#change(event, selector)).filter((one) => one !== undefined);
         const { revision } = batch;
         yield changes.length === 0 ? { type: "progress", revision } : { type: "changes", revision, changes };
       }
@@ -208,11 +201,11 @@ class KeyedObjects implements ObjectCatalog {
   #change(event: CatalogEvent, selector: ResourceSelector): ObjectChange | undefined {
     const ref = findResourceRef(event.type === "put" ? event.entry.key : event.key);
     if (ref === undefined || !matchesSelector(selector, ref)) return undefined;
-    const previous =
-      event.previous === undefined ? {} : { previous: new DecodedObject(ref, event.previous, this.#codec) };
-    return event.type === "put"
-      ? { type: "put", object: new DecodedObject(ref, event.entry, this.#codec), ...previous }
-      : { type: "delete", ref, revision: event.modRevision, ...previous };
+    const previous = event.previous && new DecodedObject(ref, event.previous, this.#codec);
+    if (event.type === "delete")
+      return { type: "delete", ref, revision: event.modRevision, ...(previous && { previous }) };
+    const object = new DecodedObject(ref, event.entry, this.#codec);
+    return previous === undefined ? { type: "put", object } : { type: "put", object, previous };
   }
 }
 

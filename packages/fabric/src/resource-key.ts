@@ -1,22 +1,41 @@
+import { allocateBytes, copyBytes, decodeUtf8 } from "./bytes.ts";
 import { compareBytes } from "./compare-bytes.ts";
 import { InvalidValueError } from "./errors.ts";
 import type { ResourceRef, ResourceSelector } from "./resource.ts";
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder("utf-8", { fatal: true });
 
 /** Longest part of a name, in bytes. */
 export const maxNameLength = 253;
 
-const namePattern = /^[A-Za-z0-9]([A-Za-z0-9._:@-]{0,251}[A-Za-z0-9])?$/;
-const kindPattern = /^[A-Za-z][A-Za-z0-9]{0,62}$/;
-const groupPattern = /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/;
-const namespacePattern = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
-
-function checkPart(pattern: RegExp, expected: string, value: unknown, path: string): string {
-  if (typeof value === "string" && pattern.test(value) && !value.includes("..")) return value;
-  throw new InvalidValueError(path, value, expected);
+/** Creates the check of one part of a reference. It remembers the last valid value, because each layer checks a reference again. */
+function partCheck(field: string, pattern: RegExp, expected: string): (value: unknown, path: string) => string {
+  let lastValid = "a";
+  return (value, path) => {
+    if (value === lastValid) return lastValid;
+    if (typeof value !== "string" || !pattern.test(value) || value.includes(".."))
+      throw new InvalidValueError(`${path}.${field}`, value, expected);
+    lastValid = value;
+    return value;
+  };
 }
+
+const checkGroup = partCheck(
+  "group",
+  /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/,
+  "a DNS name of at most 253 characters",
+);
+const checkKind = partCheck("kind", /^[A-Za-z][A-Za-z0-9]{0,62}$/, "1 to 63 letters and digits, a letter first");
+const checkNamespace = partCheck(
+  "namespace",
+  /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/,
+  "a DNS label of at most 63 characters",
+);
+const checkName = partCheck(
+  "name",
+  /^[A-Za-z0-9](?:[A-Za-z0-9._:@-]{0,251}[A-Za-z0-9])?$/,
+  "1 to 253 of letters, digits, '.', '_', ':', '@' and '-', without '..'",
+);
 
 /**
  * Checks an untrusted reference, once and for all faces: lengths, alphabet, no `..`, no NUL, no separators.
@@ -28,28 +47,12 @@ export function parseResourceRef(value: unknown, path = "resource"): ResourceRef
   if (typeof value !== "object" || value === null)
     throw new InvalidValueError(path, value, "an object with kind and name");
   const { group, kind, name, namespace } = value as Record<string, unknown>;
-  return {
-    ...(group === undefined || group === ""
-      ? {}
-      : { group: checkPart(groupPattern, "a DNS name of at most 253 characters", group, `${path}.group`) }),
-    kind: checkPart(kindPattern, "1 to 63 letters and digits, a letter first", kind, `${path}.kind`),
-    name: checkPart(
-      namePattern,
-      "1 to 253 of letters, digits, '.', '_', ':', '@' and '-', without '..'",
-      name,
-      `${path}.name`,
-    ),
-    ...(namespace === undefined || namespace === ""
-      ? {}
-      : {
-          namespace: checkPart(
-            namespacePattern,
-            "a DNS label of at most 63 characters",
-            namespace,
-            `${path}.namespace`,
-          ),
-        }),
-  };
+  const ref: { -readonly [Part in keyof ResourceRef]: ResourceRef[Part] } =
+    group === undefined || group === ""
+      ? { kind: checkKind(kind, path), name: checkName(name, path) }
+      : { group: checkGroup(group, path), kind: checkKind(kind, path), name: checkName(name, path) };
+  if (namespace !== undefined && namespace !== "") ref.namespace = checkNamespace(namespace, path);
+  return ref;
 }
 
 /** One line for people: `Deployment.apps shop/web`, as the command line takes a kind and its group. */
@@ -65,10 +68,15 @@ function pushPart(target: number[], part: string): void {
 
 /** The catalog key of a resource: (group, kind, namespace, name), each as one length byte and its UTF-8 bytes. */
 export function resourceKey(ref: ResourceRef): Uint8Array {
-  const checked = parseResourceRef(ref);
-  const key: number[] = [];
-  for (const part of [checked.group ?? "", checked.kind, checked.namespace ?? "", checked.name]) pushPart(key, part);
-  return Uint8Array.from(key);
+  const { group = "", kind, namespace = "", name } = parseResourceRef(ref);
+  const key = allocateBytes(4 + group.length + kind.length + namespace.length + name.length);
+  let at = 0;
+  for (const part of [group, kind, namespace, name]) {
+    key[at++] = part.length;
+    // Valid parts are ASCII.
+    for (let index = 0; index < part.length; index++) key[at++] = part.charCodeAt(index);
+  }
+  return key;
 }
 
 /** The resource that a catalog key names. Throws `FABRIC_INVALID_VALUE` for bytes that no {@link resourceKey} gives. */
@@ -79,11 +87,7 @@ export function resourceRefOfKey(key: Uint8Array): ResourceRef {
     const length = key[offset] as number;
     const end = offset + 1 + length;
     if (end > key.length) throw new InvalidValueError("key", key, "four length-prefixed parts");
-    try {
-      parts.push(decoder.decode(key.subarray(offset + 1, end)));
-    } catch {
-      throw new InvalidValueError("key", key, "four parts of UTF-8");
-    }
+    parts.push(decodeUtf8(key, offset + 1, end));
     offset = end;
   }
   if (parts.length !== 4 || offset !== key.length)
@@ -147,7 +151,7 @@ function partEnds(key: Uint8Array): readonly number[] {
  * ```
  */
 export function resourcePrefixes(key: Uint8Array): readonly Uint8Array[] {
-  return [0, ...partEnds(key)].map((end) => key.subarray(0, end));
+  return [0, ...partEnds(key)].map((end) => copyBytes(key, 0, end));
 }
 
 /**
@@ -180,17 +184,8 @@ export function parseResourceSelector(value: unknown, path = "selector"): Resour
   if (typeof value !== "object" || value === null) throw new InvalidValueError(path, value, "an object");
   const { group, kind, namespace } = value as Record<string, unknown>;
   return {
-    ...(group === undefined
-      ? {}
-      : { group: group === "" ? "" : checkPart(groupPattern, "a DNS name, or empty", group, `${path}.group`) }),
-    ...(kind === undefined ? {} : { kind: checkPart(kindPattern, "1 to 63 letters and digits", kind, `${path}.kind`) }),
-    ...(namespace === undefined
-      ? {}
-      : {
-          namespace:
-            namespace === ""
-              ? ""
-              : checkPart(namespacePattern, "a DNS label, or empty", namespace, `${path}.namespace`),
-        }),
+    ...(group === undefined ? {} : { group: group === "" ? "" : checkGroup(group, path) }),
+    ...(kind === undefined ? {} : { kind: checkKind(kind, path) }),
+    ...(namespace === undefined ? {} : { namespace: namespace === "" ? "" : checkNamespace(namespace, path) }),
   };
 }

@@ -7,6 +7,8 @@ import { positionOf } from "./text.ts";
 /** Files that were joined have a byte-order mark each. */
 const space = /[ \t\r\n\ufeff]*/y;
 const number = /-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?/y;
+/** A string without escapes, control characters or surrogates. */
+const simpleString = /"[ !#-[\]-\ud7ff]*"/y;
 const word = /[a-zA-Z]+/y;
 
 const words: ReadonlyMap<string, PlainValue> = new Map<string, PlainValue>([
@@ -31,7 +33,7 @@ export class JsonReader {
 
   /** The offset of the next value, and past white space; undefined at the end. */
   nextOffset(): number | undefined {
-    this.#match(space);
+    this.#skipSpace();
     return this.#offset < this.#text.length ? this.#offset : undefined;
   }
 
@@ -62,6 +64,11 @@ export class JsonReader {
     throw new FormatInvalidError(this.#source, reason, positionOf(this.#text, offset));
   }
 
+  #skipSpace(): void {
+    const code = this.#text.charCodeAt(this.#offset);
+    if (code <= 0x20 || code === 0xfeff) this.#match(space);
+  }
+
   #match(pattern: RegExp): string {
     pattern.lastIndex = this.#offset;
     const found = pattern.exec(this.#text)?.[0] ?? "";
@@ -70,7 +77,7 @@ export class JsonReader {
   }
 
   #takes(character: string): boolean {
-    this.#match(space);
+    this.#skipSpace();
     if (this.#text[this.#offset] !== character) return false;
     this.#offset += 1;
     return true;
@@ -91,7 +98,7 @@ export class JsonReader {
     const object: Record<string, PlainValue> = {};
     if (this.#takes("}")) return object;
     do {
-      this.#match(space);
+      this.#skipSpace();
       const start = this.#offset;
       if (this.#text[start] !== '"') this.#expected("a key in double quotes");
       const key = this.#string();
@@ -117,6 +124,11 @@ export class JsonReader {
 
   #string(): string {
     const start = this.#offset;
+    simpleString.lastIndex = start;
+    if (simpleString.test(this.#text)) {
+      this.#offset = simpleString.lastIndex;
+      return this.#text.slice(start + 1, this.#offset - 1);
+    }
     this.#offset = this.#endOfString(start);
     let text: string;
     try {
@@ -141,6 +153,7 @@ export class JsonReader {
   #number(digits: string, offset: number): number | bigint {
     const value = Number(digits);
     if (!Number.isFinite(value)) return this.#refuse(`${describeValue(digits)} is larger than a double can be`, offset);
+    if (Number.isSafeInteger(value)) return doubleOf(value);
     // Longer ones take more than 64 bits.
     const integer = /^-?[0-9]{1,20}$/.test(digits) ? integerOf(BigInt(digits)) : undefined;
     return integer ?? doubleOf(value);

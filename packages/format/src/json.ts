@@ -1,12 +1,10 @@
 import type { FormatAdapter, PlainValue, ResourceDocument } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric";
+import { encodeUtf8, formatResourceRef } from "@revoada/fabric";
 import { FormatEmptyError, FormatInvalidError } from "./errors.ts";
 import { JsonReader } from "./json-text.ts";
 import { checkCount, PlainFault, toPlain } from "./plain.ts";
 import { resourcesOf } from "./resource-identity.ts";
 import { decodeText, positionOf } from "./text.ts";
-
-const encoder = new TextEncoder();
 
 /** `JSON.rawJSON`, which Node has and the types of TypeScript lack. */
 const { rawJSON } = JSON as typeof JSON & { readonly rawJSON: (text: string) => unknown };
@@ -21,7 +19,13 @@ export function jsonFormat(): FormatAdapter {
 
 /** Writes a value as `JSON.stringify` does, and whole numbers beyond 2^53 - 1 with all their digits. */
 export function writeJson(value: PlainValue, indent = 0): string {
+  // A replacer disables the fast path of `JSON.stringify`.
+  if (!hasBigInt(value)) return JSON.stringify(value, undefined, indent);
   return JSON.stringify(value, (_, item: unknown) => (typeof item === "bigint" ? rawJSON(String(item)) : item), indent);
+}
+
+function hasBigInt(value: unknown): boolean {
+  return typeof value === "object" && value !== null ? Object.values(value).some(hasBigInt) : typeof value === "bigint";
 }
 
 function decode(bytes: Uint8Array, source: string): readonly ResourceDocument[] {
@@ -55,5 +59,5 @@ function encode(documents: readonly ResourceDocument[]): Uint8Array {
     }
   });
   const [first] = values;
-  return encoder.encode(`${writeJson(values.length === 1 && first !== undefined ? first : values, 2)}\n`);
+  return encodeUtf8(`${writeJson(values.length === 1 && first !== undefined ? first : values, 2)}\n`);
 }

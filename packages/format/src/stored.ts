@@ -1,4 +1,6 @@
 import {
+  decodeCbor,
+  encodeCbor,
   type FormatRegistry,
   formatResourceRef,
   type PlainValue,
@@ -6,11 +8,9 @@ import {
   type ResourceFormat,
   type ResourceRef,
 } from "@revoada/fabric";
-import { decode, encode, rfc8949EncodeOptions } from "cborg";
 import { deflateSync, inflateSync } from "fflate";
 import { FormatInvalidError, StoredEncryptedError, StoredInvalidError, StoredNewerError } from "./errors.ts";
-import { maxDocumentBytes } from "./plain.ts";
-import { TextTokenizer } from "./text-tokenizer.ts";
+import { maxDocumentBytes, setField } from "./plain.ts";
 
 const storedVersion = 1;
 /** A version of its own, so that older releases know that they cannot read it. */
@@ -22,17 +22,6 @@ const exactContent = 1;
 const compressedFromBytes = 1_000_000;
 /** Most bytes that a compressed resource may grow to. */
 const maxInflatedBytes = 2 * maxDocumentBytes;
-
-const encodeOptions = { ...rfc8949EncodeOptions, float64: true };
-const decodeOptions = {
-  strict: true,
-  allowIndefinite: false,
-  allowUndefined: false,
-  allowNaN: false,
-  allowInfinity: false,
-  allowBigInt: true,
-  rejectDuplicateMapKeys: true,
-};
 
 /** A resource as the catalog stores it: the format in which it was applied, and either its value or its exact bytes. */
 export type StoredValue =
@@ -55,10 +44,14 @@ export type StoredValue =
  */
 export function encodeStored(format: ResourceFormat, document: ResourceDocument): Uint8Array {
   const { exact, value } = document;
-  const content = exact === undefined ? [valueContent, value] : [exactContent, exact];
-  const encoded = encode([storedVersion, format, ...content], encodeOptions);
+  const encoded = encodeCbor([
+    storedVersion,
+    format,
+    exact === undefined ? valueContent : exactContent,
+    exact ?? value,
+  ]);
   if (encoded.length <= compressedFromBytes) return encoded;
-  return encode([compressedVersion, encoded.length, deflateSync(encoded, { level: 1 })], encodeOptions);
+  return encodeCbor([compressedVersion, encoded.length, deflateSync(encoded, { level: 1 })]);
 }
 
 /** Decodes what {@link encodeStored} wrote. Throws `FACE_STORED_INVALID` or `FACE_NEWER_FORMAT`, naming `ref`. */
@@ -66,7 +59,7 @@ export function decodeStored(bytes: Uint8Array, ref: ResourceRef): StoredValue {
   if (encryptedMagic.every((byte, index) => bytes[index] === byte)) throw new StoredEncryptedError(ref);
   let fields: unknown;
   try {
-    fields = decode(bytes, { ...decodeOptions, tokenizer: new TextTokenizer(bytes, decodeOptions) });
+    fields = decodeCbor(bytes);
   } catch (error) {
     throw new StoredInvalidError(ref, error instanceof Error ? error.message : "not CBOR");
   }
@@ -123,8 +116,8 @@ export function storedBody(
 function sortKeys(value: PlainValue): PlainValue {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
   if (Array.isArray(value)) return (value as readonly PlainValue[]).map(sortKeys);
-  const fields = Object.entries(value as { readonly [key: string]: PlainValue });
-  return Object.fromEntries(
-    fields.toSorted(([one], [other]) => (one < other ? -1 : 1)).map(([key, item]) => [key, sortKeys(item)]),
-  );
+  const fields = value as { readonly [key: string]: PlainValue };
+  const sorted: Record<string, PlainValue> = {};
+  for (const key of Object.keys(fields).toSorted()) setField(sorted, key, sortKeys(fields[key] as PlainValue));
+  return sorted;
 }

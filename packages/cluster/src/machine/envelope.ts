@@ -1,3 +1,4 @@
+import { allocateBytes } from "@revoada/fabric";
 import { NewerCommandError } from "../errors.ts";
 
 /** Which part of the one machine a command is for. The numbers are the wire format and never change their meaning. */
@@ -23,7 +24,7 @@ const names = new Map(Object.entries(commandKinds).map(([name, kind]) => [kind a
 
 /** A command as it stands in the log: version, kind, body. */
 export function sealEnvelope(kind: CommandKind, body: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(body.length + 2);
+  const bytes = allocateBytes(body.length + 2);
   bytes[0] = envelopeVersion;
   bytes[1] = commandKinds[kind];
   bytes.set(body, 2);
@@ -32,11 +33,16 @@ export function sealEnvelope(kind: CommandKind, body: Uint8Array): Uint8Array {
 
 /** Opens a command of the log. Throws `RAFT_NEWER_COMMAND` for a version or kind that this build does not know. */
 export function openEnvelope(bytes: Uint8Array): { readonly kind: CommandKind; readonly body: Uint8Array } {
-  const [version, kind] = bytes;
+  return { kind: kindOf(bytes), body: bytes.subarray(2) };
+}
+
+function kindOf(bytes: Uint8Array): CommandKind {
+  const version = bytes[0];
+  const kind = bytes[1];
   if (version !== envelopeVersion) throw new NewerCommandError(`a command of version ${version ?? "none"}`);
   const name = names.get(kind ?? 0);
   if (name === undefined) throw new NewerCommandError(`a command of kind ${kind ?? "none"}`);
-  return { kind: name, body: bytes.subarray(2) };
+  return name;
 }
 
 /**
@@ -53,7 +59,7 @@ export const commandCodec: {
 } = {
   encodeCommand: (command) => command,
   decodeCommand(bytes) {
-    openEnvelope(bytes);
+    kindOf(bytes);
     return bytes;
   },
   encodeResult: (result) => result,
