@@ -42,6 +42,7 @@ import { LastChanges } from "./last-changes.ts";
 import { Lessor } from "./lessor.ts";
 import { LocalLeases } from "./local-leases.ts";
 import type { CatalogMachine } from "./machine.ts";
+import { keyOf } from "./recent-revisions.ts";
 import { errorOf } from "./refusal.ts";
 import { restoreCommands } from "./restore.ts";
 import { loadSnapshot, writeSnapshot } from "./snapshot.ts";
@@ -148,12 +149,11 @@ class LocalFront implements CatalogFront {
     });
     this.#lastChanges = new LastChanges(this.#state.revision);
     this.#unsubscribe = options.machine.subscribe({
-      keysChanged: (changes) => {
-        for (const { key, revision } of changes) this.#lastChanges.add(key, revision);
-      },
-      committed: () => {
+      committed: (revisions = []) => {
         const { base } = this.#state;
-        this.#hub.committed();
+        for (const { revision, events } of revisions)
+          for (const event of events) this.#lastChanges.add(keyOf(event), revision);
+        this.#hub.committed(revisions);
         if (this.#state.base !== base) this.#lastChanges.reset(this.#state.revision);
       },
       restored: () => {
@@ -201,7 +201,7 @@ class LocalFront implements CatalogFront {
 
   async get(key: Uint8Array, options: ReadOptions = {}): Promise<CatalogEntry | undefined> {
     checkKey(key);
-    await this.#arrive(options);
+    await this.#barrier(options);
     return readEntry(this.#store, this.#state, key);
   }
 
@@ -210,19 +210,18 @@ class LocalFront implements CatalogFront {
     checkCounter("limit", request.limit);
     checkCounter("maxBytes", request.maxBytes);
     checkCounter("revision", request.revision);
-    await this.#arrive(options);
+    await this.#barrier(options);
     const view = this.#store.view();
     try {
       const state = this.#state;
       const revision = request.revision ?? state.revision;
       if (revision > state.revision) throw new CatalogFutureRevisionError(revision, state.revision);
       if (revision < state.floor) throw new CatalogCompactedError(revision, state.floor);
-      const changedRevision = Math.min(this.#lastChanges.within(request.start, request.end), revision);
-      const reading = await inTurns(
-        rangeSteps(view, state, { ...request, revision }),
-        this.#options.clock,
-        options.signal,
-      );
+      const lastChange = this.#lastChanges.within(request.start, request.end);
+      const changedRevision = Math.min(lastChange, revision);
+      // The newest revision is cheaper to read, and the same if the range has not changed since.
+      const query = { ...request, revision: lastChange <= revision ? state.revision : revision };
+      const reading = await inTurns(rangeSteps(view, state, query), this.#options.clock, options.signal);
       return {
         revision: revision as Revision,
         ...reading,
@@ -285,7 +284,7 @@ class LocalFront implements CatalogFront {
   }
 
   async *snapshot(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<Uint8Array, void, undefined> {
-    await this.#arrive(options);
+    await this.#barrier(options);
     const view = this.#store.view();
     try {
       for (const chunk of writeSnapshot(view, this.#options.clusterId)) {
@@ -335,27 +334,23 @@ class LocalFront implements CatalogFront {
 
   /** A transaction that writes nothing needs no place in the log. */
   async #read(transaction: CatalogTransaction, signal: AbortSignal | undefined): Promise<TransactionResult> {
-    await this.#arrive(signalOf(signal));
+    await this.#barrier(signalOf(signal));
     const evaluation = evaluate(this.#store, this.#state, transaction);
     if ("refusal" in evaluation) throw errorOf(evaluation.refusal);
     return { succeeded: evaluation.succeeded, revision: this.revision(), results: evaluation.results };
   }
 
-  async #arrive(options: ReadOptions): Promise<void> {
-    options.signal?.throwIfAborted();
-    if (options.consistency !== "stale") await this.#options.readBarrier(signalOf(options.signal));
+  #barrier({ signal, consistency }: ReadOptions): Promise<unknown> | undefined {
+    signal?.throwIfAborted();
+    return consistency === "stale" ? undefined : this.#options.readBarrier(signalOf(signal));
   }
 
   async #propose(
     command: CatalogCommand,
-    { signal, timeoutMs }: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
+    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
   ): Promise<CommandOutcome> {
     const bytes = encodeCommand(command);
-    const answer = await this.#options.propose(bytes, {
-      ...signalOf(signal),
-      ...(timeoutMs === undefined ? {} : { timeoutMs }),
-      ...(usesLeases(command) ? { needs: "leases" } : {}),
-    });
+    const answer = await this.#options.propose(bytes, usesLeases(command) ? { ...options, needs: "leases" } : options);
     const outcome = decodeOutcome(answer);
     if (outcome === undefined)
       throw new CatalogInvalidResultError(`the answer of ${answer.length} bytes is no result of the catalog`);

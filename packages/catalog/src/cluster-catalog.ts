@@ -62,15 +62,15 @@ class SwitchingCatalog implements ClusterCatalog {
     return this.#current.counts();
   }
 
-  async get(...input: Parameters<Catalog["get"]>): ReturnType<Catalog["get"]> {
+  get(...input: Parameters<Catalog["get"]>): ReturnType<Catalog["get"]> {
     return this.#current.get(...input);
   }
 
-  async range(...input: Parameters<Catalog["range"]>): ReturnType<Catalog["range"]> {
+  range(...input: Parameters<Catalog["range"]>): ReturnType<Catalog["range"]> {
     return this.#current.range(...input);
   }
 
-  async txn(...input: Parameters<Catalog["txn"]>): ReturnType<Catalog["txn"]> {
+  txn(...input: Parameters<Catalog["txn"]>): ReturnType<Catalog["txn"]> {
     return this.#current.txn(...input);
   }
 

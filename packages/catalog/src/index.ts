@@ -39,5 +39,6 @@ export { localCatalog, type LocalCatalogOptions } from "./local-catalog.ts";
 export { catalogMachine, type CatalogMachine, type CatalogMachineListener, type LeaseChange } from "./machine.ts";
 export { remoteCatalog, type RemoteCatalog, type RemoteCatalogOptions } from "./peers/remote-catalog.ts";
 export { serveCatalog, type ServeCatalogOptions } from "./peers/serve-catalog.ts";
+export type { RevisionEvents } from "./recent-revisions.ts";
 export { memoryStore } from "./store/memory-store.ts";
 export type { WatchLimits } from "./watch-hub.ts";

@@ -1,54 +1,67 @@
-import { resourcePrefixes } from "@revoada/fabric";
+import { decodeUtf8, resourcePrefixes } from "@revoada/fabric";
 
-/** Groups, kinds and namespaces that are kept track of. */
 const maxPrefixes = 16_384;
 
-/**
- * The revision of the last change under each group, kind and namespace of resources.
- *
- * Knows the changes since it was made, and of those that it had no room for the latest revision: what it does not know of has not changed since `#floor`.
- */
+/** The revision of the last change under each group, kind and namespace. Prefixes that are not tracked have not changed since `#floor`. */
 export class LastChanges {
-  /** By prefix of the key; the one that changed last comes last. */
+  /** By key prefix, least recently changed first. */
   readonly #revisions = new Map<string, number>();
   readonly #maxPrefixes: number;
   #floor: number;
+  /** Consecutive changes in one namespace, which are entered together. */
+  #run: { readonly prefixes: readonly Uint8Array[]; revision: number } | undefined;
 
   constructor(revision: number, limit: number = maxPrefixes) {
     this.#floor = revision;
     this.#maxPrefixes = limit;
   }
 
-  /** Takes note of a change; revisions never fall. */
+  /** Records a change. Revisions must not decrease. */
   add(key: Uint8Array, revision: number): void {
-    for (const prefix of resourcePrefixes(key)) {
-      const name = nameOf(prefix);
-      this.#revisions.delete(name);
-      this.#revisions.set(name, revision);
+    const run = this.#run;
+    const namespace = run?.prefixes[3];
+    if (run !== undefined && namespace !== undefined && commonLength(key, namespace) === namespace.length) {
+      run.revision = revision;
+      return;
     }
-    for (const [name, dropped] of this.#revisions) {
-      if (this.#revisions.size <= this.#maxPrefixes) return;
-      this.#revisions.delete(name);
-      this.#floor = Math.max(this.#floor, dropped);
-    }
+    this.#endRun();
+    this.#run = { prefixes: resourcePrefixes(key), revision };
   }
 
-  /** Forgets everything: whatever is there counts as changed at `revision`. */
+  /** Treats every key as changed at `revision`. */
   reset(revision: number): void {
+    this.#run = undefined;
     this.#revisions.clear();
     this.#floor = revision;
   }
 
   /** The last change under the longest prefix that covers the whole range. Never earlier than the last change in the range. */
   within(start: Uint8Array, end: Uint8Array | undefined): number {
-    const common = end === undefined ? start : start.subarray(0, commonLength(start, end));
+    this.#endRun();
+    const common = end === undefined ? start : start.slice(0, commonLength(start, end));
     const covering = resourcePrefixes(common).at(-1) as Uint8Array;
     return this.#revisions.get(nameOf(covering)) ?? this.#floor;
   }
+
+  #endRun(): void {
+    if (this.#run === undefined) return;
+    for (const name of this.#run.prefixes.map(nameOf)) {
+      this.#revisions.delete(name);
+      this.#revisions.set(name, this.#run.revision);
+    }
+    this.#run = undefined;
+    if (this.#revisions.size <= this.#maxPrefixes) return;
+    for (const [name, dropped] of this.#revisions) {
+      this.#revisions.delete(name);
+      this.#floor = Math.max(this.#floor, dropped);
+      if (this.#revisions.size <= this.#maxPrefixes) return;
+    }
+  }
 }
 
+/** Prefixes that are not UTF-8 may share a name, which only makes their last change appear later. */
 function nameOf(prefix: Uint8Array): string {
-  return Buffer.from(prefix.buffer, prefix.byteOffset, prefix.length).toString("latin1");
+  return decodeUtf8(prefix, 0, prefix.length);
 }
 
 function commonLength(left: Uint8Array, right: Uint8Array): number {

@@ -1,8 +1,10 @@
 import {
   InvariantError,
   type ApplyContext,
+  type CatalogEvent,
   type CatalogTransaction,
   type Lease,
+  type Revision,
   type StoreReader,
   type StoreTransaction,
   type SubMachine,
@@ -14,28 +16,21 @@ import { evaluate, revisionAfter, type Change } from "./core/evaluate.ts";
 import { attachKey, detachAllKeys, fenceRefusal, readLease, writeLease } from "./core/lease-records.ts";
 import { expireLeases, grantLease, revokeLease, type LeaseEnd } from "./core/leasing.ts";
 import { catalogLimits } from "./core/limits.ts";
-import { readState } from "./core/read.ts";
+import { entryOf, readState } from "./core/read.ts";
 import { encodeCurrent, encodeHistory, encodeState, encodeVersion, type CatalogState } from "./core/records.ts";
 import { beginStage, commitStage, stageChunk } from "./core/restoring.ts";
 import { encodeOutcome, type CommandOutcome, type Refusal } from "./core/result.ts";
 import { allTrees, historyKey, metaTree, slotTrees, stateKey, versionKey } from "./core/store-keys.ts";
+import type { RevisionEvents } from "./recent-revisions.ts";
 
 /** Hears of what happened to the catalog's trees, after it is committed. */
 export interface CatalogMachineListener {
-  /** Commands that changed the catalog have been committed. */
-  committed(): void;
+  /** A batch of commands was committed. Events carry `previous` only if the command had to read it. */
+  committed(revisions?: readonly RevisionEvents[]): void;
   /** The store was replaced as a whole. */
   restored(): void;
   /** Leases were granted or have ended. Called before `committed`. */
   leasesChanged?(change: LeaseChange): void;
-  /** Keys were written or deleted, in the order of their revisions. Called before `committed`. */
-  keysChanged?(changes: readonly KeyChange[]): void;
-}
-
-/** A key that was written or deleted, and the revision of that. */
-export interface KeyChange {
-  readonly key: Uint8Array;
-  readonly revision: number;
 }
 
 /** What became of leases in one committed batch. */
@@ -69,17 +64,17 @@ function writeChanges(transaction: StoreTransaction, state: CatalogState, change
   const { current, history, versions } = slotTrees[state.slot];
   const revision = state.revision + 1;
   let keys = state.keys;
-  const attached = new Map<number, number>();
-  const count = (lease: number | undefined, by: number): void => {
-    if (lease !== undefined) attached.set(lease, (attached.get(lease) ?? 0) + by);
-  };
-  for (const [place, change] of changes.entries()) {
+  /** How many keys each lease gains. */
+  let attached: Map<number, number> | undefined;
+  for (let place = 0; place < changes.length; place++) {
+    const change = changes[place] as Change;
     const { key, leaseBefore } = change;
     const lease = change.type === "put" ? change.lease : undefined;
     if (lease !== leaseBefore) {
       attachKey(transaction, key, leaseBefore, lease);
-      count(leaseBefore, -1);
-      count(lease, 1);
+      attached ??= new Map();
+      if (leaseBefore !== undefined) attached.set(leaseBefore, (attached.get(leaseBefore) ?? 0) - 1);
+      if (lease !== undefined) attached.set(lease, (attached.get(lease) ?? 0) + 1);
     }
     transaction.put(history, historyKey(revision, place), encodeHistory(change));
     transaction.put(versions, versionKey(key, revision), encodeVersion({ place, deleted: change.type === "delete" }));
@@ -92,7 +87,7 @@ function writeChanges(transaction: StoreTransaction, state: CatalogState, change
     transaction.put(current, key, encodeCurrent({ createRevision, modRevision: revision, version, place, lease }));
     if (version === 1) keys++;
   }
-  for (const [id, by] of attached) countKeys(transaction, id, by);
+  attached?.forEach((by, id) => countKeys(transaction, id, by));
   return { ...state, revision, keys };
 }
 
@@ -103,16 +98,24 @@ function countKeys(transaction: StoreTransaction, id: number, by: number): void 
   writeLease(transaction, { ...lease, keys: lease.keys + by });
 }
 
+function eventOf(state: CatalogState, change: Change): CatalogEvent {
+  const modRevision = state.revision as Revision;
+  if (change.type === "delete") return { type: "delete", key: change.key, modRevision };
+  const { key, value, createRevision, version, lease, previous } = change;
+  const entry = entryOf(state, key, { createRevision, modRevision, version, place: 0, lease }, value);
+  return previous === undefined ? { type: "put", entry } : { type: "put", entry, previous };
+}
+
 /** What the commands of one batch did. Listeners are told once the batch is committed. */
-class BatchNews {
+class BatchEffects {
   readonly granted: Lease[] = [];
   readonly ended: Lease[] = [];
-  readonly changes: KeyChange[] = [];
+  readonly revisions: RevisionEvents[] = [];
 
   /** Writes the changes of one transaction as one revision. */
   readonly write = (transaction: StoreTransaction, state: CatalogState, changes: readonly Change[]): CatalogState => {
     const after = writeChanges(transaction, state, changes);
-    for (const { key } of changes) this.changes.push({ key, revision: after.revision });
+    this.revisions.push({ revision: after.revision as Revision, events: changes.map((one) => eventOf(after, one)) });
     return after;
   };
 }
@@ -121,7 +124,7 @@ function applyTransaction(
   transaction: StoreTransaction,
   state: CatalogState,
   command: CatalogTransaction,
-  news: BatchNews,
+  effects: BatchEffects,
 ): CommandOutcome {
   const fault = checkTransaction(command);
   if (fault !== undefined) return refused(fault);
@@ -129,7 +132,7 @@ function applyTransaction(
   if ("refusal" in evaluation) return refused(evaluation.refusal);
   const { succeeded, results, changes } = evaluation;
   const revision = revisionAfter(state, evaluation);
-  if (changes.length > 0) writeState(transaction, news.write(transaction, state, changes));
+  if (changes.length > 0) writeState(transaction, effects.write(transaction, state, changes));
   return { type: "txn", result: { succeeded, revision, results } };
 }
 
@@ -155,11 +158,11 @@ function applyGrant(
   transaction: StoreTransaction,
   command: Extract<CatalogCommand, { type: "grant" }>,
   context: ApplyContext,
-  news: BatchNews,
+  effects: BatchEffects,
 ): CommandOutcome {
   const granted = grantLease(transaction, command, context);
   if ("refusal" in granted) return refused(granted.refusal);
-  news.granted.push(granted);
+  effects.granted.push(granted);
   return { type: "granted", lease: granted };
 }
 
@@ -167,11 +170,11 @@ function settleEnd(
   transaction: StoreTransaction,
   before: CatalogState,
   end: LeaseEnd | { readonly refusal: Refusal },
-  news: BatchNews,
+  effects: BatchEffects,
 ): CommandOutcome {
   if ("refusal" in end) return refused(end.refusal);
   if (end.state !== before) writeState(transaction, end.state);
-  news.ended.push(...end.ended);
+  effects.ended.push(...end.ended);
   return { type: "ended", leases: end.ended.map(({ id }) => id), revision: end.state.revision };
 }
 
@@ -192,13 +195,13 @@ function applyCommand(
   transaction: StoreTransaction,
   command: CatalogCommand,
   context: ApplyContext,
-  news: BatchNews,
+  effects: BatchEffects,
 ): CommandOutcome {
   if (!context.writable && (command.type !== "txn" || writes(command.transaction))) return readOnly;
   const state = readState(transaction);
   switch (command.type) {
     case "txn":
-      return applyTransaction(transaction, state, command.transaction, news);
+      return applyTransaction(transaction, state, command.transaction, effects);
     case "compact":
       return applyCompaction(transaction, state, command);
     case "restore-begin":
@@ -208,11 +211,11 @@ function applyCommand(
     case "restore-commit":
       return applyRestoreCommit(transaction, state, command);
     case "grant":
-      return applyGrant(transaction, command, context, news);
+      return applyGrant(transaction, command, context, effects);
     case "revoke":
-      return settleEnd(transaction, state, revokeLease(transaction, state, command.lease, news.write), news);
+      return settleEnd(transaction, state, revokeLease(transaction, state, command.lease, effects.write), effects);
     case "expire":
-      return settleEnd(transaction, state, expireLeases(transaction, state, command, context, news.write), news);
+      return settleEnd(transaction, state, expireLeases(transaction, state, command, context, effects.write), effects);
   }
 }
 
@@ -224,7 +227,7 @@ function applyCommand(
 export function catalogMachine(): CatalogMachine {
   const listeners = new Set<CatalogMachineListener>();
   let changed = false;
-  let news = new BatchNews();
+  let effects = new BatchEffects();
   return {
     name: "catalog",
     trees: allTrees,
@@ -234,22 +237,21 @@ export function catalogMachine(): CatalogMachine {
         return encodeOutcome(refused({ code: "CATALOG_INVALID_COMMAND", message: "the bytes are no catalog command" }));
       }
       changed = true;
-      return encodeOutcome(applyCommand(transaction, command, context, news));
+      return encodeOutcome(applyCommand(transaction, command, context, effects));
     },
     committed() {
       if (!changed) return;
       changed = false;
-      const told = news;
-      news = new BatchNews();
-      if (told.granted.length > 0 || told.ended.length > 0) {
-        for (const listener of listeners) listener.leasesChanged?.(told);
+      const batch = effects;
+      effects = new BatchEffects();
+      if (batch.granted.length > 0 || batch.ended.length > 0) {
+        for (const listener of listeners) listener.leasesChanged?.(batch);
       }
-      if (told.changes.length > 0) for (const listener of listeners) listener.keysChanged?.(told.changes);
-      for (const listener of listeners) listener.committed();
+      for (const listener of listeners) listener.committed(batch.revisions);
     },
     restored(_store: StoreReader) {
       changed = false;
-      news = new BatchNews();
+      effects = new BatchEffects();
       for (const listener of listeners) listener.restored();
     },
     subscribe(listener) {

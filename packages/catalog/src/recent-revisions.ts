@@ -4,39 +4,56 @@ import type { CatalogEvent, Revision } from "@revoada/fabric";
 export interface RevisionEvents {
   readonly revision: Revision;
   readonly events: readonly CatalogEvent[];
-  readonly bytes: number;
 }
 
-/** The newest revisions, decoded once for all watchers; bounded in number and bytes. */
+/** Approximate memory that an event holds. */
+export function sizeOf(event: CatalogEvent): number {
+  const own = event.type === "put" ? event.entry.key.length + event.entry.value.length : event.key.length;
+  return own + (event.previous?.value.length ?? 0) + 128;
+}
+
+export function keyOf(event: CatalogEvent): Uint8Array {
+  return event.type === "put" ? event.entry.key : event.key;
+}
+
+/** A ring of the newest consecutive revisions, shared by all watchers and bounded in count and bytes. */
 export class RecentRevisions {
-  readonly #maxCount: number;
+  readonly #ring: (RevisionEvents | undefined)[];
   readonly #maxBytes: number;
-  /** Oldest first. */
-  readonly #items = new Map<number, RevisionEvents>();
+  #first = 0;
+  #end = 0;
   #bytes = 0;
 
   constructor(limits: { readonly count: number; readonly bytes: number }) {
-    this.#maxCount = limits.count;
+    this.#ring = Array.from({ length: Math.max(1, limits.count) }, () => undefined);
     this.#maxBytes = limits.bytes;
   }
 
   push(item: RevisionEvents): void {
-    this.#items.set(item.revision, item);
-    this.#bytes += item.bytes;
-    for (const [revision, { bytes }] of this.#items) {
-      if (this.#items.size <= this.#maxCount && this.#bytes <= this.#maxBytes) return;
-      this.#items.delete(revision);
-      this.#bytes -= bytes;
+    if (item.revision !== this.#end) {
+      this.clear();
+      this.#first = item.revision;
+      this.#end = item.revision;
+    }
+    this.dropBefore(item.revision + 1 - this.#ring.length);
+    this.#ring[this.#end++ % this.#ring.length] = item;
+    for (const event of item.events) this.#bytes += sizeOf(event);
+    while (this.#bytes > this.#maxBytes) this.dropBefore(this.#first + 1);
+  }
+
+  at(revision: number): RevisionEvents | undefined {
+    return revision >= this.#first && revision < this.#end ? this.#ring[revision % this.#ring.length] : undefined;
+  }
+
+  dropBefore(revision: number): void {
+    for (; this.#first < Math.min(revision, this.#end); this.#first++) {
+      const slot = this.#first % this.#ring.length;
+      for (const event of (this.#ring[slot] as RevisionEvents).events) this.#bytes -= sizeOf(event);
+      this.#ring[slot] = undefined;
     }
   }
 
-  /** The changes of a revision, or undefined where they are not held. */
-  at(revision: number): RevisionEvents | undefined {
-    return this.#items.get(revision);
-  }
-
   clear(): void {
-    this.#items.clear();
-    this.#bytes = 0;
+    this.dropBefore(this.#end);
   }
 }

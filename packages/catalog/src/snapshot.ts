@@ -1,6 +1,6 @@
 import { createHash, type Hash } from "node:crypto";
-import type { CatalogEntry, ClusterId, StoreReader } from "@revoada/fabric";
-import { compareBytes, concatBytes, copyBytes, equalBytes, readUint32, writeUint32 } from "./core/bytes.ts";
+import { type CatalogEntry, type ClusterId, copyBytes, type StoreReader } from "@revoada/fabric";
+import { compareBytes, concatBytes, equalBytes, readUint32, writeUint32 } from "./core/bytes.ts";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./core/cbor.ts";
 import type { StagedEntry } from "./core/command.ts";
 import { catalogLimits, keyFault } from "./core/limits.ts";
@@ -184,7 +184,7 @@ function readEntryRow(row: unknown): StagedEntry | undefined {
   const [key, value, ...numbers] = row as unknown[];
   if (!isBytes(key) || !isBytes(value) || !numbers.every(isCounter)) return undefined;
   if (keyFault(key) !== undefined || value.length > catalogLimits.valueBytes) return undefined;
-  return { key: copyBytes(key), value: copyBytes(value) };
+  return { key, value };
 }
 
 /**

@@ -1,11 +1,11 @@
 import type { CatalogEntry, CatalogEvent, Clock, MachineStore, Metrics, Revision, WatchBatch } from "@revoada/fabric";
-import { inRange, type KeyRange } from "./core/bytes.ts";
+import { compareBytes, inRange, type KeyRange } from "./core/bytes.ts";
 import { catalogLimits } from "./core/limits.ts";
 import { rangeSteps, readHistory, readPrevious, readState, type HistoryItem } from "./core/read.ts";
 import type { CatalogState } from "./core/records.ts";
 import { inTurns } from "./in-turns.ts";
-import { RecentRevisions, type RevisionEvents } from "./recent-revisions.ts";
-import { Watcher, type WatchSource } from "./watcher.ts";
+import { keyOf, RecentRevisions, type RevisionEvents, sizeOf } from "./recent-revisions.ts";
+import { type KeySpan, Watcher, type WatchSource } from "./watcher.ts";
 
 /** Bounds of watching. None of them grows with the number of slow watchers: whoever lags reads from the store. */
 export interface WatchLimits {
@@ -29,11 +29,6 @@ export interface WatchHubOptions {
 /** Records, and bytes of them, looked through in one go before other work gets its turn. */
 const scanRecords = 4_096;
 const scanBytes = 1_048_576;
-
-function sizeOf(event: CatalogEvent): number {
-  const own = event.type === "put" ? event.entry.key.length + event.entry.value.length : event.key.length;
-  return own + (event.previous?.value.length ?? 0) + 128;
-}
 
 /** Where watchers get their batches from: the newest revisions in memory, older ones from the store's history. */
 export class WatchHub implements WatchSource {
@@ -72,11 +67,11 @@ export class WatchHub implements WatchSource {
   }
 
   /** Commands have been committed: takes in what they changed and wakes those whom it concerns. */
-  committed(): void {
+  committed(revisions: readonly RevisionEvents[]): void {
     const before = this.#state;
     this.#state = readState(this.#store);
-    if (before.slot !== this.#state.slot || this.#state.revision < before.revision) this.#recent.clear();
-    else if (this.#watchers.size > 0) this.#takeIn(before.revision + 1);
+    if (before.base !== this.#state.base || this.#state.revision < before.revision) this.#recent.clear();
+    else if (this.#watchers.size > 0) this.#retain(revisions);
     for (const watcher of this.#watchers) watcher.advance();
   }
 
@@ -153,40 +148,50 @@ export class WatchHub implements WatchSource {
     const first = found[0];
     if (first === undefined) return { next: this.#state.revision + 1 };
     const revision = first.revision as Revision;
-    return { batch: { type: "events", revision, events: this.#withPrevious(found) }, next: revision + 1 };
+    return {
+      batch: {
+        type: "events",
+        revision,
+        events: this.#withPrevious(
+          found.map(({ event }) => event),
+          revision,
+        ),
+      },
+      next: revision + 1,
+    };
   }
 
   /** Adds the values that changes replaced, as long as they stay within bounds. */
-  #withPrevious(items: readonly HistoryItem[]): readonly CatalogEvent[] {
+  #withPrevious(events: readonly CatalogEvent[], revision: number): readonly CatalogEvent[] {
     let bytes = 0;
-    return items.map(({ event, revision }) => {
+    return events.map((event) => {
       if (bytes > catalogLimits.previousBytes) return event;
-      const previous = readPrevious(this.#store, this.#state, keyOf(event), revision);
+      const previous = lacksPrevious(event)
+        ? readPrevious(this.#store, this.#state, keyOf(event), revision)
+        : event.previous;
       bytes += previous?.value.length ?? 0;
       return previous === undefined || bytes > catalogLimits.previousBytes ? event : { ...event, previous };
     });
   }
 
-  #takeIn(from: number): void {
-    let items: HistoryItem[] = [];
-    const push = (): void => {
-      if (items.length === 0) return;
-      const events = this.#withPrevious(items);
-      const bytes = events.reduce((sum, event) => sum + sizeOf(event), 0);
-      const taken: RevisionEvents = { revision: (items[0] as HistoryItem).revision as Revision, events, bytes };
-      this.#recent.push(taken);
-      items = [];
-    };
-    for (const item of readHistory(this.#store, this.#state, from)) {
-      if (items.length > 0 && items[0]?.revision !== item.revision) push();
-      items.push(item);
+  /** Keeps the revisions that some watcher has yet to read. A watcher whose range is untouched skips the batch. */
+  #retain(revisions: readonly RevisionEvents[]): void {
+    const span = spanOf(revisions);
+    if (span === undefined) return;
+    const from = (revisions[0] as RevisionEvents).revision;
+    let oldest = Number.POSITIVE_INFINITY;
+    for (const watcher of this.#watchers) oldest = Math.min(oldest, watcher.skipUnrelated(from, span));
+    this.#recent.dropBefore(oldest);
+    for (const item of revisions) {
+      const { revision, events } = item;
+      if (revision < oldest) continue;
+      this.#recent.push(events.some(lacksPrevious) ? { revision, events: this.#withPrevious(events, revision) } : item);
     }
-    push();
   }
 
   #scheduleProgress(): void {
     this.#cancelProgress = this.clock.schedule(this.#progressIntervalMs, () => {
-      for (const watcher of this.#watchers) watcher.tellProgress();
+      for (const watcher of this.#watchers) watcher.requestProgress();
       this.#scheduleProgress();
     });
   }
@@ -197,6 +202,20 @@ export class WatchHub implements WatchSource {
   }
 }
 
-function keyOf(event: CatalogEvent): Uint8Array {
-  return event.type === "put" ? event.entry.key : event.key;
+/** The smallest range that holds all changed keys. */
+function spanOf(revisions: readonly RevisionEvents[]): KeySpan | undefined {
+  let span: { first: Uint8Array; last: Uint8Array } | undefined;
+  for (const { events } of revisions) {
+    for (const event of events) {
+      const key = keyOf(event);
+      span ??= { first: key, last: key };
+      if (compareBytes(key, span.first) < 0) span.first = key;
+      else if (compareBytes(key, span.last) > 0) span.last = key;
+    }
+  }
+  return span;
+}
+
+function lacksPrevious(event: CatalogEvent): boolean {
+  return event.previous === undefined && (event.type === "delete" || event.entry.version > 1);
 }

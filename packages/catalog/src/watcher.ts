@@ -1,5 +1,5 @@
 import type { CatalogEntry, Clock, Revision, WatchBatch } from "@revoada/fabric";
-import type { KeyRange } from "./core/bytes.ts";
+import { boundsOf, compareBytes, type KeyRange } from "./core/bytes.ts";
 import type { CatalogState } from "./core/records.ts";
 
 /** What a watcher needs of the hub. */
@@ -9,6 +9,12 @@ export interface WatchSource {
   readonly lagRevisions: number;
   scan(range: KeyRange, from: number): { readonly batch?: WatchBatch; readonly next: number };
   entries(range: KeyRange): Promise<readonly CatalogEntry[]>;
+}
+
+/** The lowest and highest of a set of keys. */
+export interface KeySpan {
+  readonly first: Uint8Array;
+  readonly last: Uint8Array;
 }
 
 type Step = IteratorResult<WatchBatch, undefined>;
@@ -28,7 +34,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   /** The next revision to look at. */
   #next: number;
   /** Up to where the consumer knows what happened. */
-  #told: number;
+  #delivered: number;
   /** True once it has seen all that there was: from then on it may not lag. */
   #live = false;
   #replaced = false;
@@ -36,25 +42,42 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   #ended = false;
   /** Wakes the call that waits. */
   #wake: (() => void) | undefined;
-  /** Calls of `next` run one after the other. */
-  #tail: Promise<unknown> = Promise.resolve();
+  /** The last call of `next`, until it resolves. Calls run in order. */
+  #pending: Promise<Step> | undefined;
   readonly #onAbort = (): void => this.#end();
 
   constructor(source: WatchSource, range: KeyRange, fromRevision: number, signal: AbortSignal, onEnd: () => void) {
     this.#source = source;
     this.#range = range;
     this.#next = fromRevision;
-    this.#told = fromRevision - 1;
+    this.#delivered = fromRevision - 1;
     this.#signal = signal;
     this.#onEnd = onEnd;
     if (signal.aborted) this.#ended = true;
     else signal.addEventListener("abort", this.#onAbort, { once: true });
   }
 
-  next(): Promise<Step> {
-    const step = this.#tail.then(() => this.#step());
-    this.#tail = step.catch(() => {});
-    return step;
+  async next(): Promise<Step> {
+    if (this.#pending === undefined && !this.#ended && this.#resetReason() === undefined) {
+      const batch = this.#takeOrEnd();
+      if (batch !== undefined) return { done: false, value: batch };
+    }
+    const run = (): Promise<Step> => this.#step();
+    const step = this.#pending?.then(run, run) ?? run();
+    this.#pending = step;
+    try {
+      return await step;
+    } finally {
+      if (this.#pending === step) this.#pending = undefined;
+    }
+  }
+
+  /** Skips the revisions from `from` on if it is up to date and none of their keys is in its range. Returns the next revision it needs. */
+  skipUnrelated(from: number, { first, last }: KeySpan): number {
+    const { start, end } = boundsOf(this.#range);
+    if (this.#next === from && (compareBytes(last, start) < 0 || compareBytes(first, end) >= 0))
+      this.#next = this.#source.state.revision + 1;
+    return this.#next;
   }
 
   async return(): Promise<Step> {
@@ -80,8 +103,8 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   }
 
   /** Lets a consumer that waits know how far nothing has happened. */
-  tellProgress(): void {
-    if (this.#wake === undefined || this.#next - 1 <= this.#told) return;
+  requestProgress(): void {
+    if (this.#wake === undefined || this.#next - 1 <= this.#delivered) return;
     this.#progressDue = true;
     this.#wake();
   }
@@ -102,20 +125,29 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     }
   }
 
+  #takeOrEnd(): WatchBatch | undefined {
+    try {
+      return this.#take();
+    } catch (error) {
+      this.#end();
+      throw error;
+    }
+  }
+
   #take(): WatchBatch | undefined {
     const { batch, next } = this.#source.scan(this.#range, this.#next);
     // A start in the future is waited for.
     this.#next = Math.max(this.#next, next);
     if (next > this.#source.state.revision) this.#live = true;
     if (batch !== undefined) {
-      this.#told = this.#next - 1;
+      this.#delivered = this.#next - 1;
       return batch;
     }
     if (!this.#progressDue) return undefined;
     this.#progressDue = false;
-    if (this.#next - 1 <= this.#told || this.#next - 1 > this.#source.state.revision) return undefined;
-    this.#told = this.#next - 1;
-    return { type: "progress", revision: this.#told as Revision };
+    if (this.#next - 1 <= this.#delivered || this.#next - 1 > this.#source.state.revision) return undefined;
+    this.#delivered = this.#next - 1;
+    return { type: "progress", revision: this.#delivered as Revision };
   }
 
   #resetReason(): Extract<WatchBatch, { type: "reset" }>["reason"] | undefined {
@@ -132,7 +164,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     this.#replaced = false;
     this.#progressDue = false;
     this.#next = revision + 1;
-    this.#told = revision;
+    this.#delivered = revision;
     this.#live = true;
     const entries = await this.#source.entries(this.#range);
     return this.#ended ? undefined : { type: "reset", revision, reason, entries };

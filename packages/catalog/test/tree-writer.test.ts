@@ -1,6 +1,6 @@
 import { seededRandom } from "@revoada/fabric/memory";
 import { describe, expect, test } from "vitest";
-import { ChangePacker, unpackChanges } from "../src/store/tree/changes.ts";
+import { Memtable } from "../src/store/memtable.ts";
 import { decodeDirectory, readHeader } from "../src/store/tree/header.ts";
 import { NodeFile } from "../src/store/tree/node-file.ts";
 import { DamagedNodeError } from "../src/store/tree/node.ts";
@@ -29,12 +29,12 @@ const contents = (trees: StoredTrees, reverse = false): [string, string][] =>
   ]);
 
 /** Changes as they come from the main thread: `null` removes. */
-function changesOf(changes: ReadonlyMap<string, string | null>, cleared = false): readonly Uint8Array[] {
-  const packer = new ChangePacker();
-  packer.tree("t", cleared);
+function changesOf(changes: ReadonlyMap<string, string | null>, cleared = false) {
+  const table = new Memtable();
+  if (cleared) table.clear("t");
   for (const [key, value] of sorted(changes))
-    packer.change(Buffer.from(key), value === null ? null : Buffer.from(value));
-  return packer.slabs;
+    table.put("t", Buffer.from(key), value === null ? null : Buffer.from(value));
+  return table.image();
 }
 
 function sorted<V>(map: ReadonlyMap<string, V>): [string, V][] {
@@ -70,7 +70,7 @@ test("a tree holds what a map would after any changes, forwards, backwards, by k
     const isCleared = round % 15 === 14;
     const changes = randomChanges(random, 1 + (random.uint32() % (round % 3 === 0 ? 1_500 : 30)));
     model = changed(isCleared ? new Map() : model, changes);
-    writer.write(unpackChanges(changesOf(changes, isCleared)), Infinity);
+    writer.write(Memtable.changesOf(changesOf(changes, isCleared)), Infinity);
     const trees = opened(file);
     const expected = sorted(model);
     expect(contents(trees)).toEqual(expected);
@@ -99,11 +99,11 @@ test("a tree whose records were all removed is gone, and so is what it took", ()
   const file = created();
   const writer = new TreeWriter(file);
   const keys = Array.from({ length: 20_000 }, (_, index) => `key ${index}`);
-  writer.write(unpackChanges(changesOf(new Map(keys.map((key) => [key, "v".repeat(200)])))), Infinity);
+  writer.write(Memtable.changesOf(changesOf(new Map(keys.map((key) => [key, "v".repeat(200)])))), Infinity);
   expect(file.length).toBeGreaterThan(4_000_000);
-  writer.write(unpackChanges(changesOf(new Map(keys.map((key) => [key, null])))), Infinity);
+  writer.write(Memtable.changesOf(changesOf(new Map(keys.map((key) => [key, null])))), Infinity);
   expect(opened(file).trees()).toEqual([]);
-  for (let round = 0; round < 4; round++) writer.write(unpackChanges(changesOf(new Map([["k", "v"]]))), Infinity);
+  for (let round = 0; round < 4; round++) writer.write(Memtable.changesOf(changesOf(new Map([["k", "v"]]))), Infinity);
   expect(file.length).toBeLessThan(100_000);
 });
 
@@ -112,10 +112,10 @@ test("a state that somebody reads stays whole while others are written", () => {
   const file = created();
   const writer = new TreeWriter(file);
   const first = randomChanges(random, 2_000);
-  writer.write(unpackChanges(changesOf(first)), Infinity);
+  writer.write(Memtable.changesOf(changesOf(first)), Infinity);
   const reader = opened(file);
   for (let round = 0; round < 20; round++)
-    writer.write(unpackChanges(changesOf(randomChanges(random, 500))), reader.generation);
+    writer.write(Memtable.changesOf(changesOf(randomChanges(random, 500))), reader.generation);
   expect(contents(reader)).toEqual(sorted(changed(new Map(), first)));
 });
 
@@ -127,7 +127,7 @@ describe("damage", () => {
   for (let round = 0; round < 4; round++) {
     const changes = randomChanges(random, 1_000);
     model = changed(model, changes);
-    writer.write(unpackChanges(changesOf(changes)), Infinity);
+    writer.write(Memtable.changesOf(changesOf(changes)), Infinity);
   }
   const expected = sorted(model);
 
@@ -202,11 +202,11 @@ describe("a write that fails", () => {
       file.beforeSync = (sync) => {
         if (sync === at) throw new Error("EIO");
       };
-      expect(() => writer.write(unpackChanges(changesOf(changes)), Infinity)).toThrow("EIO");
+      expect(() => writer.write(Memtable.changesOf(changesOf(changes)), Infinity)).toThrow("EIO");
       // Whatever of it has reached the disk: one of the two states is there.
       const left = contents(opened(file.afterPowerCut(() => random.float() < 0.5)));
       expect([sorted(before), sorted(model)]).toContainEqual(left);
-      writer.write(unpackChanges(changesOf(changes)), Infinity);
+      writer.write(Memtable.changesOf(changesOf(changes)), Infinity);
       expect(contents(opened(file))).toEqual(sorted(model));
     }
   });
@@ -226,7 +226,7 @@ test("a power cut at any sync leaves the last state that was written, or the one
         expect([before, after]).toContainEqual(left);
       }
     };
-    writer.write(unpackChanges(changesOf(changes)), Infinity);
+    writer.write(Memtable.changesOf(changesOf(changes)), Infinity);
     model = changed(model, changes);
     expect(contents(opened(file.afterPowerCut(() => false)))).toEqual(after);
   }
@@ -235,16 +235,16 @@ test("a power cut at any sync leaves the last state that was written, or the one
 test("a replacement is seen by nobody before it is put in force, and its room is given back where it is given up", () => {
   const file = created();
   const writer = new TreeWriter(file);
-  writer.write(unpackChanges(changesOf(new Map([["old", "1"]]))), Infinity);
+  writer.write(Memtable.changesOf(changesOf(new Map([["old", "1"]]))), Infinity);
   const rows = (name: string, count: number): Map<string, string> =>
     new Map(Array.from({ length: count }, (_, index) => [`${name} ${index}`, "v".repeat(100)]));
-  writer.fill(unpackChanges(changesOf(rows("a", 3_000))), Infinity);
+  writer.fill(Memtable.changesOf(changesOf(rows("a", 3_000))), Infinity);
   expect(contents(opened(file))).toEqual([["old", "1"]]);
   writer.abandon();
   const { length } = file;
-  writer.fill(unpackChanges(changesOf(rows("b", 1_500))), Infinity);
-  writer.fill(unpackChanges(changesOf(rows("c", 1_500))), Infinity);
-  writer.write(unpackChanges(changesOf(new Map([["late", "1"]]))), Infinity);
+  writer.fill(Memtable.changesOf(changesOf(rows("b", 1_500))), Infinity);
+  writer.fill(Memtable.changesOf(changesOf(rows("c", 1_500))), Infinity);
+  writer.write(Memtable.changesOf(changesOf(new Map([["late", "1"]]))), Infinity);
   writer.replace(Infinity);
   expect(contents(opened(file))).toEqual(sorted(new Map([...rows("b", 1_500), ...rows("c", 1_500)])));
   expect(file.length).toBeLessThan(1.5 * length);

@@ -12,9 +12,10 @@ export function equalBytes(left: Uint8Array, right: Uint8Array): boolean {
   return left.length === right.length && compareBytes(left, right) === 0;
 }
 
-/** A copy that shares nothing with its source; `slice` of a Node Buffer would be a view. */
-export function copyBytes(bytes: Uint8Array): Uint8Array {
-  return new Uint8Array(bytes);
+export function countZeros(bytes: Uint8Array): number {
+  let zeros = 0;
+  for (let index = 0; index < bytes.length; index++) if (bytes[index] === 0) zeros++;
+  return zeros;
 }
 
 /** The smallest byte string above `bytes`. */

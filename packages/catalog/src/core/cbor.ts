@@ -1,28 +1,14 @@
-import { decode, encode, rfc8949EncodeOptions } from "cborg";
-import { TextTokenizer } from "./text-tokenizer.ts";
+import { decodeCbor, InvalidValueError } from "@revoada/fabric";
 
-const encodeOptions = { ...rfc8949EncodeOptions, float64: true };
-const decodeOptions = {
-  strict: true,
-  allowIndefinite: false,
-  allowUndefined: false,
-  allowNaN: false,
-  allowInfinity: false,
-  allowBigInt: false,
-  rejectDuplicateMapKeys: true,
-};
+export { encodeCbor as encodeCanonical } from "@revoada/fabric";
 
-/** Canonical CBOR (RFC 8949 §4.2.1): one value has one encoding. */
-export function encodeCanonical(value: unknown): Uint8Array {
-  return encode(value, encodeOptions);
-}
-
-/** Decodes strictly, one value and nothing behind it; undefined where the bytes are not that. */
+/** Decodes exactly one value. Returns undefined for malformed bytes. */
 export function decodeCanonical(bytes: Uint8Array): unknown {
   try {
-    return decode(bytes, { ...decodeOptions, tokenizer: new TextTokenizer(bytes, decodeOptions) });
-  } catch {
-    return undefined;
+    return decodeCbor(bytes);
+  } catch (error) {
+    if (error instanceof InvalidValueError) return undefined;
+    throw error;
   }
 }
 

@@ -19,7 +19,11 @@ function invalid(message: string): Refusal {
 
 /** True where the transaction can change something. */
 export function writes(transaction: CatalogTransaction): boolean {
-  return [...transaction.then, ...transaction.else].some((operation) => operation.type !== "get");
+  return transaction.then.some(isWrite) || transaction.else.some(isWrite);
+}
+
+function isWrite(operation: CatalogOperation): boolean {
+  return operation.type !== "get";
 }
 
 function faultOf(fault: "empty" | "too long" | undefined, length: number): Refusal | undefined {
@@ -64,6 +68,7 @@ function sizeOf(item: Compare | CatalogOperation): number {
 
 /** A key may be put once, and not where it is deleted too: the order of operations would then decide. */
 function checkDuplicates(operations: readonly CatalogOperation[]): Refusal | undefined {
+  if (operations.length < 2) return undefined;
   const puts = operations
     .filter((one) => one.type === "put")
     .map((one) => one.key)
@@ -98,12 +103,13 @@ export function checkTransaction(transaction: CatalogTransaction): Refusal | und
     }
   }
   let bytes = 0;
-  for (const item of [...compare, ...then, ...otherwise]) bytes += sizeOf(item);
   for (const one of compare) {
+    bytes += sizeOf(one);
     const fault = faultOf(keyFault(one.key), one.key.length);
     if (fault !== undefined) return fault;
   }
-  for (const operation of [...then, ...otherwise]) {
+  for (const operation of otherwise.length === 0 ? then : [...then, ...otherwise]) {
+    bytes += sizeOf(operation);
     const fault = checkOperation(operation);
     if (fault !== undefined) return fault;
   }

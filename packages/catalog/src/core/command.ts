@@ -89,14 +89,16 @@ function commandFields(command: CatalogCommand): readonly unknown[] {
   }
 }
 
+function attachesLease(operation: CatalogOperation): boolean {
+  return operation.type === "put" && operation.lease !== undefined;
+}
+
 /** True where a release without leases would not know the command. */
 export function usesLeases(command: CatalogCommand): boolean {
   switch (command.type) {
     case "txn": {
       const { then, else: otherwise, fence } = command.transaction;
-      return (
-        fence !== undefined || [...then, ...otherwise].some((one) => one.type === "put" && one.lease !== undefined)
-      );
+      return fence !== undefined || then.some(attachesLease) || otherwise.some(attachesLease);
     }
     case "compact":
       return command.fence !== undefined;
@@ -172,7 +174,8 @@ function decodeTransaction(fields: readonly unknown[]): CatalogCommand | undefin
   const then = decodeList(fields[1], decodeOperation);
   const otherwise = decodeList(fields[2], decodeOperation);
   if (compare === undefined || then === undefined || otherwise === undefined) return undefined;
-  return { type: "txn", transaction: { compare, then, else: otherwise, ...(fence === undefined ? {} : { fence }) } };
+  const transaction = { compare, then, else: otherwise };
+  return { type: "txn", transaction: fence === undefined ? transaction : { ...transaction, fence } };
 }
 
 function decodeCompaction([revision, sweep, fenced]: readonly unknown[], count: number): CatalogCommand | undefined {
@@ -210,11 +213,12 @@ function isBytesOf(value: unknown, length: number): value is Uint8Array {
 export function decodeCommand(bytes: Uint8Array): CatalogCommand | undefined {
   const all = decodeCanonical(bytes);
   if (!Array.isArray(all) || all[0] !== commandVersion) return undefined;
-  const [first, second, third] = (all as unknown[]).slice(2);
-  const count = all.length - 2;
+  const fields = (all as unknown[]).slice(2);
+  const [first, second, third] = fields;
+  const count = fields.length;
   switch (all[1]) {
     case kinds.txn:
-      return decodeTransaction((all as unknown[]).slice(2));
+      return decodeTransaction(fields);
     case kinds.compact:
       return decodeCompaction([first, second, third], count);
     case kinds["restore-begin"]:
@@ -228,7 +232,7 @@ export function decodeCommand(bytes: Uint8Array): CatalogCommand | undefined {
     case kinds["restore-commit"]:
       return count === 1 && isBytesOf(first, stageIdBytes) ? { type: "restore-commit", id: first } : undefined;
     default:
-      return decodeLeaseCommand(all[1], (all as unknown[]).slice(2));
+      return decodeLeaseCommand(all[1], fields);
   }
 }
 

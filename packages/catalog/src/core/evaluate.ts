@@ -10,8 +10,8 @@ import type {
 import { boundsOf, compareBytes, equalBytes, type KeyRange } from "./bytes.ts";
 import { fenceRefusal, leaseNotFound, readLease } from "./lease-records.ts";
 import { catalogLimits } from "./limits.ts";
-import { currentKeys, entryOf, readCurrent, readEntry } from "./read.ts";
-import type { CatalogState } from "./records.ts";
+import { currentKeys, entryOf, loadCurrent, readCurrent, readEntry } from "./read.ts";
+import type { CatalogState, CurrentRecord } from "./records.ts";
 import type { Refusal } from "./result.ts";
 import { SortedMap } from "./sorted-map.ts";
 
@@ -26,6 +26,8 @@ export type Change =
       readonly lease?: number | undefined;
       /** The lease that the key was attached to before. */
       readonly leaseBefore?: number | undefined;
+      /** The replaced value, if it was read for the result. */
+      readonly previous?: CatalogEntry | undefined;
     }
   | { readonly type: "delete"; readonly key: Uint8Array; readonly leaseBefore?: number | undefined };
 
@@ -63,11 +65,11 @@ function holds(reader: StoreReader, state: CatalogState, compare: Compare): bool
 class BranchRun {
   readonly #reader: StoreReader;
   readonly #state: CatalogState;
-  readonly #pending = new SortedMap<Change>();
+  #sortedChanges: SortedMap<Change> | undefined;
   readonly #changes: Change[] = [];
   readonly #results: OperationResult[] = [];
   /** How many keys each lease gets; those that it loses are not set off. */
-  readonly #attached = new Map<number, number>();
+  #attached: Map<number, number> | undefined;
   #resultBytes = 0;
   #previousBytes = 0;
 
@@ -95,17 +97,20 @@ class BranchRun {
     }
   }
 
-  #add(change: Change): void {
-    this.#pending.put(change.key, change);
-    this.#changes.push(change);
+  /** The changes so far by key. Built on demand: most transactions only put. */
+  get #pending(): SortedMap<Change> {
+    const sorted = (this.#sortedChanges ??= new SortedMap());
+    for (const change of this.#changes.slice(sorted.size)) sorted.put(change.key, change);
+    return sorted;
   }
 
   #put({ key, value, lease }: Extract<CatalogOperation, { type: "put" }>): Refusal | undefined {
     const record = readCurrent(this.#reader, this.#state, key);
     const fault = lease === undefined || lease === record?.lease ? undefined : this.#attach(lease);
     if (fault !== undefined) return fault;
+    const previous = record === undefined ? undefined : this.#previous(key, record);
     const created = this.#state.revision + 1;
-    this.#add({
+    this.#changes.push({
       type: "put",
       key,
       value,
@@ -113,17 +118,23 @@ class BranchRun {
       version: (record?.version ?? 0) + 1,
       lease,
       leaseBefore: record?.lease,
+      previous,
     });
-    const previous = record === undefined ? undefined : readEntry(this.#reader, this.#state, key);
-    this.#previousBytes += previous?.value.length ?? 0;
-    const told = previous !== undefined && this.#previousBytes <= catalogLimits.previousBytes;
-    this.#results.push(told ? { type: "put", previous } : { type: "put" });
+    this.#results.push(previous === undefined ? { type: "put" } : { type: "put", previous });
     return undefined;
+  }
+
+  #previous(key: Uint8Array, record: CurrentRecord): CatalogEntry | undefined {
+    if (this.#previousBytes > catalogLimits.previousBytes) return undefined;
+    const entry = loadCurrent(this.#reader, this.#state, key, record);
+    this.#previousBytes += entry.value.length;
+    return this.#previousBytes > catalogLimits.previousBytes ? undefined : entry;
   }
 
   #attach(id: number): Refusal | undefined {
     const lease = readLease(this.#reader, id);
     if (lease === undefined) return leaseNotFound(id);
+    this.#attached ??= new Map();
     const attached = (this.#attached.get(id) ?? 0) + 1;
     this.#attached.set(id, attached);
     if (lease.keys + attached <= catalogLimits.leaseKeys) return undefined;
@@ -137,7 +148,7 @@ class BranchRun {
       if (this.#changes.length >= catalogLimits.changes) {
         return { code: "CATALOG_TOO_LARGE", message: `more than ${catalogLimits.changes} keys would change` };
       }
-      this.#add({ type: "delete", key, leaseBefore: record.lease });
+      this.#changes.push({ type: "delete", key, leaseBefore: record.lease });
       deleted++;
     }
     this.#results.push({ type: "delete", deleted });

@@ -1,4 +1,4 @@
-import { boundsOf } from "./bytes.ts";
+import { boundsOf, countZeros } from "./bytes.ts";
 
 /** Bounds of everything that a caller may ask of the catalog. */
 export const catalogLimits = {
@@ -37,10 +37,8 @@ const boundBytes = 1_024;
 /** What is wrong with a key, or undefined where it is fine. */
 export function keyFault(key: Uint8Array): "empty" | "too long" | undefined {
   if (key.length === 0) return "empty";
-  if (key.length > catalogLimits.keyBytes) return "too long";
-  let length = key.length;
-  for (const byte of key) if (byte === 0) length++;
-  return length > catalogLimits.keyBytes ? "too long" : undefined;
+  if (2 * key.length <= catalogLimits.keyBytes) return undefined;
+  return key.length + countZeros(key) > catalogLimits.keyBytes ? "too long" : undefined;
 }
 
 /** What is wrong with a range; its start may be empty only where an end is given. */

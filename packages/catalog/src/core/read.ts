@@ -4,9 +4,10 @@ import {
   type CatalogEvent,
   type LeaseId,
   type Revision,
+  type StoreRange,
   type StoreReader,
 } from "@revoada/fabric";
-import { boundsOf, inRange, successor, type KeyRange } from "./bytes.ts";
+import { boundsOf, equalBytes, inRange, successor, type KeyRange } from "./bytes.ts";
 import {
   decodeCurrent,
   decodeHistory,
@@ -40,21 +41,21 @@ interface Place {
 }
 
 /** Records of a restore bear revision 0. */
-function told(state: CatalogState, revision: number): Revision {
+function effectiveRevision(state: CatalogState, revision: number): Revision {
   return (revision === 0 ? state.base : revision) as Revision;
 }
 
 const noValue = new Uint8Array(0);
 
 export function entryOf(state: CatalogState, key: Uint8Array, record: CurrentRecord, value: Uint8Array): CatalogEntry {
-  return {
+  const entry = {
     key,
     value,
-    createRevision: told(state, record.createRevision),
-    modRevision: told(state, record.modRevision),
+    createRevision: effectiveRevision(state, record.createRevision),
+    modRevision: effectiveRevision(state, record.modRevision),
     version: record.version,
-    ...(record.lease === undefined ? {} : { lease: record.lease as LeaseId }),
   };
+  return record.lease === undefined ? entry : { ...entry, lease: record.lease as LeaseId };
 }
 
 function loadEntry(reader: StoreReader, state: CatalogState, { key, revision, place }: Place): CatalogEntry {
@@ -62,7 +63,18 @@ function loadEntry(reader: StoreReader, state: CatalogState, { key, revision, pl
   const record = bytes === undefined ? undefined : decodeHistory(bytes);
   if (record?.type !== "put")
     throw new InvariantError(`catalog: revision ${revision} lacks the value of place ${place}`);
-  return entryOf(state, key, { ...record, modRevision: revision, place }, record.value);
+  const { createRevision, version, lease } = record;
+  return entryOf(state, key, { createRevision, modRevision: revision, version, place, lease }, record.value);
+}
+
+/** Loads the value that the current record of a key points to. */
+export function loadCurrent(
+  reader: StoreReader,
+  state: CatalogState,
+  key: Uint8Array,
+  record: CurrentRecord,
+): CatalogEntry {
+  return loadEntry(reader, state, { key, revision: record.modRevision, place: record.place });
 }
 
 export function readCurrent(reader: StoreReader, state: CatalogState, key: Uint8Array): CurrentRecord | undefined {
@@ -73,8 +85,7 @@ export function readCurrent(reader: StoreReader, state: CatalogState, key: Uint8
 /** The newest value of a key. */
 export function readEntry(reader: StoreReader, state: CatalogState, key: Uint8Array): CatalogEntry | undefined {
   const record = readCurrent(reader, state, key);
-  if (record === undefined) return undefined;
-  return loadEntry(reader, state, { key, revision: record.modRevision, place: record.place });
+  return record === undefined ? undefined : loadCurrent(reader, state, key, record);
 }
 
 /** Live keys of a range and their records, without values. */
@@ -117,26 +128,52 @@ function* placesAt(
     }
     return;
   }
-  const { versions } = slotTrees[state.slot];
   const bounds = boundsOf(range);
   const end = versionBound(bounds.end);
-  // From key to key by seeking: a key with a long history costs no more than another.
   for (let start = versionBound(bounds.start); ;) {
-    const [next] = [...reader.range(versions, { start, end, limit: 1 })];
-    if (next === undefined) return;
-    const found = parseVersionKey(next.key);
-    if (found === undefined) throw new InvariantError("catalog: a stored version key cannot be read");
-    const place = placeAt(reader, state, found.key, revision);
+    const key = yield* scanVersions(reader, state, { start, end }, revision);
+    if (key === undefined) return;
+    const place = placeAt(reader, state, key, revision);
     if (place !== undefined) yield place;
-    start = successor(versionKey(found.key, Number.MAX_SAFE_INTEGER));
+    start = successor(versionKey(key, Number.MAX_SAFE_INTEGER));
   }
+}
+
+/** Beyond this many versions of a key, seeking is faster than scanning. */
+const maxScannedVersions = 8;
+
+/** Yields the version of each key at `revision`. Stops at the first key with a long history and returns that key. */
+function* scanVersions(
+  reader: StoreReader,
+  state: CatalogState,
+  range: StoreRange,
+  revision: number,
+): Generator<Place, Uint8Array | undefined, undefined> {
+  let key: Uint8Array = noValue;
+  let visible: Place | undefined;
+  let scanned = 0;
+  for (const stored of reader.range(slotTrees[state.slot].versions, range)) {
+    const version = parseVersionKey(stored.key);
+    if (version === undefined) throw new InvariantError("catalog: a stored version key cannot be read");
+    if (!equalBytes(version.key, key)) {
+      if (visible !== undefined) yield visible;
+      key = version.key;
+      visible = undefined;
+      scanned = 0;
+    }
+    if (++scanned > maxScannedVersions) return key;
+    if (version.revision > revision) continue;
+    const { place, deleted } = decodeVersion(stored.value);
+    visible = deleted ? undefined : { key, revision: version.revision, place };
+  }
+  if (visible !== undefined) yield visible;
+  return undefined;
 }
 
 /** All live entries in key order, one at a time. */
 export function* readEntries(reader: StoreReader, state: CatalogState): Generator<CatalogEntry, void, undefined> {
   for (const { key, value } of reader.range(slotTrees[state.slot].current)) {
-    const record = decodeCurrent(value);
-    yield loadEntry(reader, state, { key, revision: record.modRevision, place: record.place });
+    yield loadCurrent(reader, state, key, decodeCurrent(value));
   }
 }
 
@@ -184,14 +221,38 @@ export function* rangeSteps(
       if (entry !== undefined && !isFull) entries.push(entry);
       bytes += size;
       unpaced += size;
+      if (isFull) {
+        const total = query.count === false ? entries.length : yield* countSteps(reader, state, query);
+        if (total !== undefined) return { entries, more: true, count: total };
+      }
     }
-    if (isFull && query.count === false) break;
     if (count % stepKeys === 0 || unpaced > stepBytes) {
       unpaced = 0;
       yield;
     }
   }
-  return { entries, more: isFull, count: query.count === false ? entries.length : count };
+  return { entries, more: isFull, count };
+}
+
+/** Counts a range without scanning it: takes the store's current count and undoes the later changes. Undefined if a scan is cheaper. */
+function* countSteps(
+  reader: StoreReader,
+  state: CatalogState,
+  query: RangeQuery,
+): Generator<void, number | undefined, undefined> {
+  const { revision = state.revision } = query;
+  let count = reader.count?.(slotTrees[state.slot].current, boundsOf(query));
+  if (count === undefined || state.revision - revision > count) return undefined;
+  let work = 0;
+  for (const { event } of readHistory(reader, state, revision + 1)) {
+    if (event.type === "delete") count += Number(inRange(event.key, query));
+    else if (event.entry.version === 1) count -= Number(inRange(event.entry.key, query));
+    work += stepBytes / stepKeys + (event.type === "put" ? event.entry.value.length : 0);
+    if (work < stepBytes) continue;
+    work = 0;
+    yield;
+  }
+  return count;
 }
 
 function readPlace(reader: StoreReader, state: CatalogState, place: Place, isKeyOnly: boolean): CatalogEntry {

@@ -1,4 +1,4 @@
-import { InvariantError } from "@revoada/fabric";
+import { allocateBytes, InvariantError } from "@revoada/fabric";
 import { readCounter, readUint32, writeCounter, writeUint32 } from "./bytes.ts";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
 import type { Slot } from "./store-keys.ts";
@@ -110,8 +110,7 @@ export function decodeCurrent(bytes: Uint8Array): CurrentRecord {
   const modRevision = readCounter(bytes, 9);
   const version = readCounter(bytes, 17);
   if (createRevision === undefined || modRevision === undefined || version === undefined) throw corrupt("key record");
-  const record = { createRevision, modRevision, version, place: readUint32(bytes, 25) };
-  return lease === undefined ? record : { ...record, lease };
+  return { createRevision, modRevision, version, place: readUint32(bytes, 25), lease };
 }
 
 /** One change of one key, as history keeps it. */
@@ -135,7 +134,7 @@ export function encodeHistory(record: HistoryRecord): Uint8Array {
   const valueLength = record.type === "put" ? record.value.length : 0;
   const lease = record.type === "put" ? record.lease : undefined;
   const head = historyHead + (lease === undefined ? 0 : leaseBytes);
-  const bytes = new Uint8Array(head + record.key.length + valueLength);
+  const bytes = allocateBytes(head + record.key.length + valueLength);
   bytes[0] = lease === undefined ? recordVersion : leasedVersion;
   bytes[1] = record.type === "put" ? putKind : deleteKind;
   bytes[2] = record.key.length >>> 8;
@@ -162,8 +161,8 @@ export function decodeHistory(bytes: Uint8Array): HistoryRecord {
   const createRevision = readCounter(bytes, 4);
   const version = readCounter(bytes, 12);
   if (bytes[1] !== putKind || createRevision === undefined || version === undefined) throw corrupt("history record");
-  const record = { type: "put", key, createRevision, version, value: bytes.subarray(keyEnd) } as const;
-  return isLeased ? { ...record, lease: readCounter(bytes, historyHead) } : record;
+  const lease = isLeased ? readCounter(bytes, historyHead) : undefined;
+  return { type: "put", key, createRevision, version, value: bytes.subarray(keyEnd), lease };
 }
 
 /** What (key, revision) points to. */

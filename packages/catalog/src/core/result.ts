@@ -122,14 +122,14 @@ export function decodeEntry(value: unknown): CatalogEntry | undefined {
   if (!isBytes(key) || !isBytes(bytes) || !isCounter(version)) return undefined;
   if (!isCounter(createRevision) || !isCounter(modRevision)) return undefined;
   if (value.length === 6 && !isCounter(lease)) return undefined;
-  return {
+  const entry = {
     key,
     value: bytes,
     createRevision: createRevision as Revision,
     modRevision: modRevision as Revision,
     version,
-    ...(lease === undefined ? {} : { lease: lease as LeaseId }),
   };
+  return lease === undefined ? entry : { ...entry, lease: lease as LeaseId };
 }
 
 function decodeResult(value: unknown): OperationResult | undefined {

@@ -1,4 +1,5 @@
-import { readCounter, readUint32, writeCounter, writeUint32 } from "./bytes.ts";
+import { allocateBytes, copyBytes } from "@revoada/fabric";
+import { countZeros, readCounter, readUint32, writeCounter, writeUint32 } from "./bytes.ts";
 
 /**
  * Where the catalog keeps what, in the one store.
@@ -63,11 +64,10 @@ export function parseHistoryKey(key: Uint8Array): { readonly revision: number; r
  * 0x00 becomes 0x00 0xff and 0x00 0x01 ends the key, which keeps the order of the plain keys.
  */
 export function versionKey(key: Uint8Array, revision: number): Uint8Array {
-  let zeros = 0;
-  for (const byte of key) if (byte === 0) zeros++;
-  const encoded = new Uint8Array(key.length + zeros + 10);
+  const encoded = allocateBytes(key.length + countZeros(key) + 10);
   let at = 0;
-  for (const byte of key) {
+  for (let index = 0; index < key.length; index++) {
+    const byte = key[index] as number;
     encoded[at++] = byte;
     if (byte === 0) encoded[at++] = 0xff;
   }
@@ -86,7 +86,7 @@ export function versionBound(key: Uint8Array): Uint8Array {
 export function parseVersionKey(
   encoded: Uint8Array,
 ): { readonly key: Uint8Array; readonly revision: number } | undefined {
-  const key = new Uint8Array(encoded.length);
+  const key = allocateBytes(encoded.length);
   let length = 0;
   for (let at = 0; at < encoded.length; at++) {
     const byte = encoded[at] as number;
@@ -101,7 +101,7 @@ export function parseVersionKey(
     }
     if (mark !== 1 || encoded.length !== at + 9) return undefined;
     const revision = readCounter(encoded, at + 1);
-    return revision === undefined ? undefined : { key: key.slice(0, length), revision };
+    return revision === undefined ? undefined : { key: copyBytes(key, 0, length), revision };
   }
   return undefined;
 }

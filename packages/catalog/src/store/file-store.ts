@@ -1,6 +1,7 @@
 import { existsSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import {
+  copyBytes,
   type FabricError,
   InvalidValueError,
   InvariantError,
@@ -11,26 +12,25 @@ import {
   silentLogger,
   silentMetrics,
   type StoreRange,
+  type StoreReader,
   type StoreReplacement,
   type StoreTransaction,
   type StoreView,
 } from "@revoada/fabric";
 import { type DirectoryLock, lockDirectory, makeDirectories } from "@revoada/fabric/node";
-import { copyBytes } from "../core/bytes.ts";
 import type { SortedEntry } from "../core/sorted-map.ts";
 import { CatalogStoreBackpressureError, CatalogStoreClosedError, CatalogStoreCorruptError } from "../errors.ts";
-import { LayerDraft } from "./draft.ts";
 import { FileReplacement } from "./file-replacement.ts";
-import { type Layer, LayeredReader, type TreeChanges } from "./layer.ts";
-import { ChangePacker } from "./tree/changes.ts";
+import { LayeredReader } from "./layer.ts";
+import { Memtable } from "./memtable.ts";
+import { CheckedTransaction } from "./transaction.ts";
 import { decodeDirectory, type Header, readHeader } from "./tree/header.ts";
 import { isLmdbFile } from "./tree/lmdb-import.ts";
 import { NodeFile } from "./tree/node-file.ts";
-import { DamagedNodeError } from "./tree/node.ts";
 import { StoredTrees } from "./tree/stored-trees.ts";
 import { createStoreFile, syncDirectory, SystemFile } from "./tree/system-file.ts";
 import { WritingThread } from "./tree/thread-client.ts";
-import { ReaderView } from "./view.ts";
+import { CopyingReader } from "./view.ts";
 
 /** How a store in a file is opened. */
 export interface FileStoreOptions {
@@ -44,19 +44,17 @@ export interface FileStoreOptions {
   readonly damaged?: "reject" | "replace";
   /** Called once when damage is found while the store is in use: it has to be closed and opened again. */
   readonly onDamage?: (damage: FabricError) => void;
-  /** Committed bytes in memory at which a flush begins by itself; 8 MiB unless given. */
+  /** Committed bytes in memory at which a flush begins by itself; 4 MiB unless given. */
   readonly flushBytes?: number;
   /** Committed bytes in memory beyond which transactions are refused; 256 MiB unless given. */
   readonly waitingBytes?: number;
-  /** Bytes of the file that are kept in memory once they were read and checked; 16 MiB unless given. */
+  /** Bytes of the file that are kept in memory once they were read and checked; 8 MiB unless given. */
   readonly cacheBytes?: number;
   readonly logger?: Logger;
   readonly metrics?: Metrics;
 }
 
 const mebibyte = 1_048_576;
-/** Changes packed for the writing thread in one go before other work gets its turn. */
-const packedRecords = 512;
 /** Files up to this size are checked as a whole before they are used, larger ones while they are. */
 const checkedAtOnceBytes = 128 * mebibyte;
 /** What is checked in one go of the writing thread: a flush has to wait for no more than that. */
@@ -151,14 +149,6 @@ function markOf(path: string): string {
   return `${path}.is-damaged`;
 }
 
-/** Committed changes that are on their way to the disk, or will be. */
-interface Waiting {
-  readonly layer: ReadonlyMap<string, TreeChanges>;
-  readonly bytes: number;
-}
-
-const nothingWaits: Waiting = { layer: new Map(), bytes: 0 };
-
 class FileStore implements MachineStore {
   readonly durable = true;
   readonly #path: string;
@@ -176,9 +166,11 @@ class FileStore implements MachineStore {
   /** Started when there is something to write. */
   #thread: WritingThread | undefined;
   #stored: StoredTrees;
-  #active: Waiting = nothingWaits;
+  #active = new Memtable();
   /** What the flush under way writes, or what the one that failed did not. */
-  #frozen: Waiting | undefined;
+  #frozen: Memtable | undefined;
+  /** Reads what has been committed. */
+  #committed: LayeredReader;
   #flushing: Promise<void> | undefined;
   /** The flush that is about to begin: everybody who asks meanwhile shares it. */
   #nextFlush: Promise<void> | undefined;
@@ -193,19 +185,22 @@ class FileStore implements MachineStore {
     this.#path = path;
     this.#lock = lock;
     this.#thread = thread;
-    this.#flushBytes = options.flushBytes ?? 8 * mebibyte;
+    this.#flushBytes = options.flushBytes ?? 4 * mebibyte;
     this.#waitingBytes = options.waitingBytes ?? 256 * mebibyte;
     this.#onDamage = options.onDamage ?? (() => undefined);
     this.#logger = options.logger ?? silentLogger;
     this.#metrics = options.metrics ?? silentMetrics;
     this.#file = new SystemFile(path, "r");
-    this.#nodes = new NodeFile(this.#file, options.cacheBytes ?? 16 * mebibyte);
-    this.#stored = this.#reading(() => this.#stateOf(readHeader(this.#file)));
+    this.#nodes = new NodeFile(this.#file, options.cacheBytes ?? 8 * mebibyte, (cause) =>
+      this.#foundDamage(new CatalogStoreCorruptError(`${path} is damaged: ${cause.message}`, { cause })),
+    );
+    this.#stored = this.#stateOf(readHeader(this.#file));
+    this.#committed = this.#snapshot();
     if (this.#file.length > checkedAtOnceBytes) void this.#verify();
   }
 
   get(tree: string, key: Uint8Array): Uint8Array | undefined {
-    const found = this.#reading(() => this.#reader().get(tree, key));
+    const found = this.#reader().get(tree, key);
     return found === undefined ? undefined : copyBytes(found);
   }
 
@@ -219,28 +214,29 @@ class FileStore implements MachineStore {
   }
 
   count(tree: string, range?: StoreRange): number {
-    return this.#reading(() => this.#reader().count(tree, range));
+    return this.#reader().count(tree, range);
   }
 
   trees(): readonly string[] {
-    return this.#reading(() => this.#reader().trees());
+    return this.#reader().trees();
   }
 
   transact<T>(body: (transaction: StoreTransaction) => T): T {
     this.#check();
     if (this.#transacting) throw new InvariantError("store: a transaction was begun inside another one");
     if (this.#damage !== undefined) throw this.#damage;
-    const waitingBytes = this.#active.bytes + (this.#frozen?.bytes ?? 0);
+    const waitingBytes = this.#active.usedBytes + (this.#frozen?.usedBytes ?? 0);
     if (waitingBytes > this.#waitingBytes) throw new CatalogStoreBackpressureError(waitingBytes, this.#waitingBytes);
-    const draft = new LayerDraft(this.#active.layer, { layers: this.#below(), base: this.#stored });
+    const active = this.#active;
+    const transaction = new CheckedTransaction(new LayeredReader(active.latest, this.#below()), active);
     this.#transacting = true;
     try {
-      const result = this.#reading(() => body(draft));
-      this.#active = { layer: draft.commit(), bytes: this.#active.bytes + draft.bytes };
-      if (this.#active.bytes >= this.#flushBytes) this.#flushInBackground();
+      const result = active.atomically(() => body(transaction));
+      this.#committed = this.#snapshot();
+      if (active.usedBytes >= this.#flushBytes) this.#flushInBackground();
       return result;
     } finally {
-      draft.discard();
+      transaction.dispose();
       this.#transacting = false;
     }
   }
@@ -249,16 +245,12 @@ class FileStore implements MachineStore {
     const reader = this.#reader();
     const { generation } = this.#stored;
     this.#readers.set(generation, (this.#readers.get(generation) ?? 0) + 1);
-    const view: StoreView = new ReaderView(
-      reader,
-      () => {
-        this.#views.delete(view);
-        const left = (this.#readers.get(generation) ?? 1) - 1;
-        if (left === 0) this.#readers.delete(generation);
-        else this.#readers.set(generation, left);
-      },
-      (read) => this.#reading(read),
-    );
+    const view: StoreView = new CopyingReader(reader, "view", () => {
+      this.#views.delete(view);
+      const left = (this.#readers.get(generation) ?? 1) - 1;
+      if (left === 0) this.#readers.delete(generation);
+      else this.#readers.set(generation, left);
+    });
     this.#views.add(view);
     return view;
   }
@@ -270,10 +262,7 @@ class FileStore implements MachineStore {
     const writing = this.#writing();
     return new FileReplacement({
       check: () => this.#check(),
-      fill: async (slabs) => {
-        const order = { type: "fill", slabs, oldest: this.#oldestRead() } as const;
-        await writing.ask(order, buffersOf(slabs));
-      },
+      fill: async (image) => void (await writing.ask({ type: "fill", image, oldest: this.#oldestRead() })),
       commit: () => this.#replaceAll(),
       abandon: () => writing.ask({ type: "abandon" }).then(() => undefined),
       ended: () => (this.#isReplacing = false),
@@ -337,9 +326,10 @@ class FileStore implements MachineStore {
     await this.#idle();
     await this.#alone(async () => {
       const header = (await this.#writing().ask({ type: "replace", oldest: this.#oldestRead() })) as Header;
-      this.#stored = this.#reading(() => this.#stateOf(header));
-      this.#active = nothingWaits;
+      this.#stored = this.#stateOf(header);
+      this.#active = new Memtable();
       this.#frozen = undefined;
+      this.#committed = this.#snapshot();
       // Whatever was damaged is not in force any more.
       this.#damage = undefined;
       rmSync(markOf(this.#path), { force: true });
@@ -362,23 +352,24 @@ class FileStore implements MachineStore {
     // What an earlier flush could not write comes first.
     const isRepeated = this.#frozen !== undefined;
     if (!isRepeated) {
-      if (this.#active.layer.size === 0) return;
+      if (this.#active.isEmpty) return;
       this.#frozen = this.#active;
-      this.#active = nothingWaits;
+      this.#active = new Memtable();
     }
-    const { layer, bytes } = this.#frozen as Waiting;
+    const frozen = this.#frozen as Memtable;
     try {
-      const slabs = await pack(layer);
-      const order = { type: "write", slabs, oldest: this.#oldestRead() } as const;
-      const header = (await this.#writing().ask(order, buffersOf(slabs))) as Header;
-      this.#stored = this.#reading(() => this.#stateOf(header));
+      const order = { type: "write", image: frozen.image(), oldest: this.#oldestRead() } as const;
+      const header = (await this.#writing().ask(order)) as Header;
+      this.#stored = this.#stateOf(header);
     } catch (error) {
       this.#failed(error);
       throw error;
     }
     this.#frozen = undefined;
+    this.#committed = this.#snapshot();
+    if (this.#views.size === 0) frozen.free();
     this.#isFailing = false;
-    this.#metrics.count("revoada_catalog_flushed_bytes", bytes);
+    this.#metrics.count("revoada_catalog_flushed_bytes", frozen.usedBytes);
     if (isRepeated) await this.#write();
   }
 
@@ -400,18 +391,6 @@ class FileStore implements MachineStore {
       else this.#logger.warn("the store could not be checked", { error });
     } finally {
       view.dispose();
-    }
-  }
-
-  /** Runs what reads the file; damage is told as such, and noted for the next opening. */
-  #reading<T>(read: () => T): T {
-    try {
-      return read();
-    } catch (error) {
-      if (!(error instanceof DamagedNodeError)) throw error;
-      throw this.#foundDamage(
-        new CatalogStoreCorruptError(`${this.#path} is damaged: ${error.message}`, { cause: error }),
-      );
     }
   }
 
@@ -438,13 +417,17 @@ class FileStore implements MachineStore {
     return Math.min(this.#stored.generation, ...this.#readers.keys());
   }
 
-  #below(): readonly Layer[] {
-    return this.#frozen === undefined ? [] : [this.#frozen.layer];
+  #below(): StoreReader {
+    return this.#frozen === undefined ? this.#stored : new LayeredReader(this.#frozen.latest, this.#stored);
+  }
+
+  #snapshot(): LayeredReader {
+    return new LayeredReader(this.#active.snapshot(), this.#below());
   }
 
   #reader(): LayeredReader {
     this.#check();
-    return new LayeredReader([this.#active.layer, ...this.#below()], this.#stored);
+    return this.#committed;
   }
 
   #check(): void {
@@ -454,22 +437,4 @@ class FileStore implements MachineStore {
 
 function nextTurn(): Promise<void> {
   return new Promise((done) => setImmediate(done));
-}
-
-function buffersOf(slabs: readonly Uint8Array<ArrayBuffer>[]): readonly ArrayBuffer[] {
-  return slabs.map(({ buffer }) => buffer);
-}
-
-/** Packs a layer for the writing thread. It does not change any more, so that other work gets its turn in between. */
-async function pack(layer: ReadonlyMap<string, TreeChanges>): Promise<readonly Uint8Array<ArrayBuffer>[]> {
-  const packer = new ChangePacker();
-  let packed = 0;
-  for (const [tree, { cleared, changes }] of layer) {
-    packer.tree(tree, cleared);
-    for (const { key, value } of changes.entries()) {
-      packer.change(key, value);
-      if (++packed % packedRecords === 0) await nextTurn();
-    }
-  }
-  return packer.slabs;
 }

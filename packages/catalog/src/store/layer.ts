@@ -1,28 +1,26 @@
 import type { StoreRange, StoreReader } from "@revoada/fabric";
 import { compareBytes } from "../core/bytes.ts";
-import { type SortedEntry, SortedMap } from "../core/sorted-map.ts";
+import type { SortedEntry, SortedRange } from "../core/sorted-map.ts";
 
-/** Changes of one tree on top of what lies below: null marks a deletion. */
-export interface TreeChanges {
-  /** True where nothing below shows through. */
+/** `null` marks a deletion. */
+type Changes = IterableIterator<SortedEntry<Uint8Array | null>>;
+
+/** The changes that a layer has for one tree. */
+export interface LayerTree {
+  /** True if it hides everything below it. */
   readonly cleared: boolean;
-  readonly changes: SortedMap<Uint8Array | null>;
+  entries(range: SortedRange): Changes;
 }
 
-/** Changes of many trees, by name. Once it is in force it never changes. */
+/** Changes on top of other layers or of the file. */
 export interface Layer {
-  get(tree: string): TreeChanges | undefined;
-  keys(): Iterable<string>;
+  /** `null` if the layer hides the key, `undefined` if the layers below decide. */
+  get(tree: string, key: Uint8Array): Uint8Array | null | undefined;
+  tree(name: string): LayerTree | undefined;
+  names(): Iterable<string>;
 }
 
-/** What lies below everything in a store that keeps all in memory. */
-export const nothingBelow: StoreReader = {
-  get: () => undefined,
-  range: () => [],
-  trees: () => [],
-};
-
-/** How many keys a reader has in a range; it may know without looking at each. */
+/** Counts the keys of a range, by scanning if the reader has no faster way. */
 export function countOf(reader: StoreReader, tree: string, range: StoreRange = {}): number {
   if (reader.count !== undefined) return reader.count(tree, range);
   let count = 0;
@@ -30,107 +28,69 @@ export function countOf(reader: StoreReader, tree: string, range: StoreRange = {
   return count;
 }
 
-/** Reads layers, the newest first, over what is stored below them. Yields the bytes that are held, not copies. */
+/** Reads a layer on top of another reader. Returns views, not copies. */
 export class LayeredReader implements StoreReader {
-  readonly #layers: readonly Layer[];
+  readonly #layer: Layer;
   readonly #base: StoreReader;
 
-  constructor(layers: readonly Layer[], base: StoreReader) {
-    this.#layers = layers;
+  constructor(layer: Layer, base: StoreReader) {
+    this.#layer = layer;
     this.#base = base;
   }
 
   get(tree: string, key: Uint8Array): Uint8Array | undefined {
-    for (const layer of this.#layers) {
-      const changes = layer.get(tree);
-      const found = changes?.changes.get(key);
-      if (found !== undefined) return found ?? undefined;
-      if (changes?.cleared === true) return undefined;
-    }
-    return this.#base.get(tree, key);
+    const found = this.#layer.get(tree, key);
+    return found === undefined ? this.#base.get(tree, key) : (found ?? undefined);
   }
 
-  *range(tree: string, range: StoreRange = {}): Generator<SortedEntry<Uint8Array>, void, undefined> {
-    const { start, end, limit = Number.POSITIVE_INFINITY } = range;
-    const reverse = range.reverse === true;
-    const sources: Iterator<SortedEntry<Uint8Array | null>>[] = [];
-    let closed = false;
-    for (const layer of this.#layers) {
-      const changes = layer.get(tree);
-      if (changes === undefined) continue;
-      sources.push(changes.changes.entries({ start, end, reverse }));
-      closed = changes.cleared;
-      if (closed) break;
-    }
-    if (!closed) sources.push(this.#base.range(tree, { ...bounds(start, end), reverse })[Symbol.iterator]());
-    let yielded = 0;
-    if (limit <= 0) return;
-    for (const entry of merge(sources, reverse)) {
-      if (entry.value === null) continue;
-      yield { key: entry.key, value: entry.value };
-      if (++yielded >= limit) return;
-    }
+  range(tree: string, range: StoreRange = {}): Iterable<SortedEntry<Uint8Array>> {
+    const top = this.#layer.tree(tree);
+    if (top === undefined) return this.#base.range(tree, range);
+    const below = top.cleared ? [] : this.#base.range(tree, { ...range, limit: Number.POSITIVE_INFINITY });
+    return merge(top.entries(range), below[Symbol.iterator](), range);
   }
 
-  /** Counts below, and looks at each change on top. */
-  count(tree: string, { start, end }: StoreRange = {}): number {
-    const range = bounds(start, end);
-    const changed = new SortedMap<boolean>();
-    let closed = false;
-    for (const layer of this.#layers) {
-      const changes = layer.get(tree);
-      if (changes === undefined) continue;
-      for (const { key, value } of changes.changes.entries(range)) {
-        if (changed.get(key) === undefined) changed.put(key, value !== null);
-      }
-      closed = changes.cleared;
-      if (closed) break;
-    }
-    let count = closed ? 0 : countOf(this.#base, tree, range);
-    for (const { key, value: isThere } of changed.entries()) {
-      const wasThere = !closed && this.#base.get(tree, key) !== undefined;
-      count += Number(isThere) - Number(wasThere);
+  /** Takes the count of the base and corrects it for each change in the range. */
+  count(tree: string, range: Pick<StoreRange, "start" | "end"> = {}): number {
+    const top = this.#layer.tree(tree);
+    const isCleared = top?.cleared === true;
+    let count = isCleared ? 0 : countOf(this.#base, tree, range);
+    for (const { key, value } of top?.entries(range) ?? []) {
+      const existed = !isCleared && this.#base.get(tree, key) !== undefined;
+      count += Number(value !== null) - Number(existed);
     }
     return count;
   }
 
   trees(): readonly string[] {
-    const names = new Set(this.#base.trees());
-    for (const layer of this.#layers) for (const name of layer.keys()) names.add(name);
+    const names = new Set([...this.#base.trees(), ...this.#layer.names()]);
     return [...names].filter((name) => [...this.range(name, { limit: 1 })].length > 0).toSorted();
   }
 }
 
-function bounds(start: Uint8Array | undefined, end: Uint8Array | undefined): StoreRange {
-  return { ...(start === undefined ? {} : { start }), ...(end === undefined ? {} : { end }) };
-}
-
-/** Merges sorted sources; of equal keys the first source's counts. Closes all of them when it ends, however it ends. */
-function* merge<V>(
-  sources: readonly Iterator<SortedEntry<V>>[],
-  reverse: boolean,
-): Generator<SortedEntry<V>, void, undefined> {
-  try {
-    const heads = sources.map((source) => source.next());
-    for (;;) {
-      let least: SortedEntry<V> | undefined;
-      for (const head of heads) {
-        if (head.done === true) continue;
-        if (least === undefined || isBefore(head.value.key, least.key, reverse)) least = head.value;
-      }
-      if (least === undefined) return;
-      yield least;
-      for (const [index, head] of heads.entries()) {
-        if (head.done === true || compareBytes(head.value.key, least.key) !== 0) continue;
-        heads[index] = (sources[index] as Iterator<SortedEntry<V>>).next();
-      }
+/** Merges two sorted sources. Of equal keys the one from `top` wins. */
+function* merge(
+  top: Changes,
+  below: Iterator<SortedEntry<Uint8Array>>,
+  { reverse = false, limit = Number.POSITIVE_INFINITY }: StoreRange,
+): Generator<SortedEntry<Uint8Array>, void, undefined> {
+  const direction = reverse ? -1 : 1;
+  let upper = nextOf(top);
+  let lower = nextOf(below);
+  for (let left = limit; left > 0;) {
+    const order = upper === undefined ? 1 : lower === undefined ? -1 : direction * compareBytes(upper.key, lower.key);
+    const entry = order <= 0 ? upper : lower;
+    if (entry === undefined) return;
+    if (entry.value !== null) {
+      yield entry as SortedEntry<Uint8Array>;
+      if (--left === 0) return;
     }
-  } finally {
-    for (const source of sources) source.return?.();
+    if (order <= 0) upper = nextOf(top);
+    if (order >= 0) lower = nextOf(below);
   }
 }
 
-function isBefore(left: Uint8Array, right: Uint8Array, reverse: boolean): boolean {
-  const order = compareBytes(left, right);
-  return reverse ? order > 0 : order < 0;
+function nextOf<T>(iterator: Iterator<T>): T | undefined {
+  const step = iterator.next();
+  return step.done === true ? undefined : step.value;
 }

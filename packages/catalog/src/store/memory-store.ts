@@ -2,128 +2,171 @@ import {
   InvariantError,
   type MachineStore,
   type StoreRange,
+  type StoreReader,
   type StoreReplacement,
   type StoreTransaction,
   type StoreView,
 } from "@revoada/fabric";
-import { copyBytes } from "../core/bytes.ts";
 import { SortedMap, type SortedEntry } from "../core/sorted-map.ts";
 import { CatalogStoreClosedError } from "../errors.ts";
+import { type ChangeSink, CheckedTransaction } from "./transaction.ts";
+import { CopyingReader } from "./view.ts";
 import { checkStoreKey, checkTreeName } from "./check-key.ts";
-import { copied, LayerDraft } from "./draft.ts";
-import { LayeredReader, nothingBelow, type TreeChanges } from "./layer.ts";
-import { ReaderView } from "./view.ts";
 
-/**
- * Makes a store that lives and ends with the process: trees that are copied on write, so that views and rollback are free.
- *
- * For the simulator, for tests and for clusters that keep nothing.
- */
+/** Creates a store of copy-on-write trees in memory, for tests, the simulator and clusters without durable state. */
 export function memoryStore(): MachineStore {
   return new MemoryStore();
 }
 
+/** One state of the store. */
+class MemoryTrees implements StoreReader, ChangeSink {
+  readonly #trees: Map<string, SortedMap<Uint8Array>>;
+  /** Trees that are not shared with the previous state. */
+  readonly #owned = new Set<string>();
+  readonly #copy: (bytes: Uint8Array) => Uint8Array;
+
+  constructor(copy: (bytes: Uint8Array) => Uint8Array, previous?: MemoryTrees) {
+    this.#copy = copy;
+    this.#trees = new Map(previous === undefined ? [] : previous.#trees);
+  }
+
+  get(tree: string, key: Uint8Array): Uint8Array | undefined {
+    return this.#trees.get(tree)?.get(key);
+  }
+
+  range(tree: string, range: StoreRange = {}): Iterable<SortedEntry<Uint8Array>> {
+    const entries = this.#trees.get(tree)?.entries(range);
+    return (range.limit === undefined ? entries : entries?.take(Math.max(0, range.limit))) ?? [];
+  }
+
+  trees(): readonly string[] {
+    return [...this.#trees].flatMap(([name, { size }]) => (size > 0 ? name : [])).toSorted();
+  }
+
+  put(tree: string, key: Uint8Array, value: Uint8Array | null): void {
+    let records = this.#trees.get(tree);
+    if (records === undefined || !this.#owned.has(tree)) {
+      records = records?.clone() ?? new SortedMap();
+      this.#trees.set(tree, records);
+      this.#owned.add(tree);
+    }
+    if (value === null) records.delete(key);
+    else records.put(this.#copy(key), this.#copy(value));
+  }
+
+  clear(tree: string): void {
+    this.#trees.delete(tree);
+  }
+}
+
+/** A pooled copy would keep the short-lived bytes around it alive. */
+function unpooledCopy(bytes: Uint8Array): Uint8Array {
+  return new Uint8Array(bytes);
+}
+
 class MemoryStore implements MachineStore {
   readonly durable = false;
-  #trees: ReadonlyMap<string, TreeChanges> = new Map();
-  #closed = false;
+  /** Undefined once closed. */
+  #trees: MemoryTrees | undefined = new MemoryTrees(unpooledCopy);
   #transacting = false;
 
   get(tree: string, key: Uint8Array): Uint8Array | undefined {
-    const found = this.#reader().get(tree, key);
-    return found === undefined ? undefined : copyBytes(found);
+    return this.view().get(tree, key);
   }
 
   *range(tree: string, range?: StoreRange): Generator<SortedEntry<Uint8Array>, void, undefined> {
-    for (const entry of copied(this.#reader().range(tree, range))) {
+    for (const entry of this.view().range(tree, range)) {
       yield entry;
-      this.#check();
+      this.#current();
     }
   }
 
   trees(): readonly string[] {
-    return this.#reader().trees();
+    return this.#current().trees();
   }
 
   transact<T>(body: (transaction: StoreTransaction) => T): T {
-    this.#check();
-    if (this.#transacting) throw new InvariantError("store: a transaction was begun inside another one");
-    const draft = new LayerDraft(this.#trees);
+    const next = new MemoryTrees(unpooledCopy, this.#current());
+    if (this.#transacting) throw new InvariantError("store: transactions cannot be nested");
+    const transaction = new CheckedTransaction(next, next);
     this.#transacting = true;
     try {
-      const result = body(draft);
-      this.#trees = draft.commit();
+      const result = body(transaction);
+      this.#trees = next;
       return result;
     } finally {
-      draft.discard();
+      transaction.dispose();
       this.#transacting = false;
     }
   }
 
   view(): StoreView {
-    return new ReaderView(this.#reader(), () => {});
+    return new CopyingReader(this.#current(), "view");
   }
 
   async replace(): Promise<StoreReplacement> {
-    this.#check();
+    this.#current();
     return new MemoryReplacement((trees) => {
-      this.#check();
+      this.#current();
       this.#trees = trees;
     });
   }
 
   async flush(): Promise<void> {
-    this.#check();
+    this.#current();
   }
 
   async close(): Promise<void> {
-    this.#closed = true;
-    this.#trees = new Map();
+    this.#trees = undefined;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  #reader(): LayeredReader {
-    this.#check();
-    return new LayeredReader([this.#trees], nothingBelow);
-  }
-
-  #check(): void {
-    if (this.#closed) throw new CatalogStoreClosedError("store");
+  #current(): MemoryTrees {
+    if (this.#trees === undefined) throw new CatalogStoreClosedError("store");
+    return this.#trees;
   }
 }
 
 const slabBytes = 65_536;
 
-/** Trees that are filled beside those in force, and then take their place: the old ones are the garbage collector's. */
+/** Fills a new state, which replaces the current one at `commit`. */
 class MemoryReplacement implements StoreReplacement {
-  readonly #install: (trees: ReadonlyMap<string, TreeChanges>) => void;
-  readonly #trees = new Map<string, SortedMap<Uint8Array | null>>();
+  readonly #install: (trees: MemoryTrees) => void;
+  /** Undefined once committed or abandoned. */
+  #trees: MemoryTrees | undefined = new MemoryTrees((bytes) => this.#copy(bytes));
   #slab = new Uint8Array(0);
   #at = 0;
-  #over = false;
 
-  constructor(install: (trees: ReadonlyMap<string, TreeChanges>) => void) {
+  constructor(install: (trees: MemoryTrees) => void) {
     this.#install = install;
   }
 
   put(tree: string, key: Uint8Array, value: Uint8Array): void {
-    this.#check();
     checkStoreKey(key);
-    let changes = this.#trees.get(tree);
-    if (changes === undefined) {
-      checkTreeName(tree);
-      changes = new SortedMap();
-      this.#trees.set(tree, changes);
-    }
-    changes.put(this.#copied(key), this.#copied(value));
+    checkTreeName(tree);
+    this.#current().put(tree, key, value);
   }
 
-  /** Copies into slabs: a million small buffers of their own would keep the garbage collector busy for longer than anybody may wait. */
-  #copied(bytes: Uint8Array): Uint8Array {
-    if (bytes.length > slabBytes / 4) return copyBytes(bytes);
+  async drained(): Promise<void> {
+    this.#current();
+  }
+
+  async commit(): Promise<void> {
+    const trees = this.#current();
+    this.#trees = undefined;
+    this.#install(trees);
+  }
+
+  async abandon(): Promise<void> {
+    this.#trees = undefined;
+  }
+
+  /** Copies into slabs: a million separate buffers would cause long garbage collection pauses. */
+  #copy(bytes: Uint8Array): Uint8Array {
+    if (bytes.length > slabBytes / 4) return unpooledCopy(bytes);
     if (this.#at + bytes.length > this.#slab.length) {
       this.#slab = new Uint8Array(slabBytes);
       this.#at = 0;
@@ -134,22 +177,8 @@ class MemoryReplacement implements StoreReplacement {
     return copy;
   }
 
-  async drained(): Promise<void> {
-    this.#check();
-  }
-
-  async commit(): Promise<void> {
-    this.#check();
-    this.#over = true;
-    this.#install(new Map([...this.#trees].map(([name, changes]) => [name, { cleared: false, changes }])));
-  }
-
-  async abandon(): Promise<void> {
-    this.#over = true;
-    this.#trees.clear();
-  }
-
-  #check(): void {
-    if (this.#over) throw new CatalogStoreClosedError("replacement");
+  #current(): MemoryTrees {
+    if (this.#trees === undefined) throw new CatalogStoreClosedError("replacement");
+    return this.#trees;
   }
 }

@@ -1,58 +1,49 @@
-import type { StoreRange, StoreReader, StoreView } from "@revoada/fabric";
-import { copyBytes } from "../core/bytes.ts";
+import { copyBytes, type StoreRange, type StoreReader, type StoreView } from "@revoada/fabric";
 import type { SortedEntry } from "../core/sorted-map.ts";
 import { CatalogStoreClosedError } from "../errors.ts";
-import { copied } from "./draft.ts";
 import { countOf } from "./layer.ts";
 
-/** A view over a reader that does not change; `release` is called once. */
-export class ReaderView implements StoreView {
+/** Hands out copies of what a reader holds, until it is disposed of. */
+export class CopyingReader implements StoreView {
   #reader: StoreReader | undefined;
-  readonly #release: () => void;
-  readonly #reading: <T>(read: () => T) => T;
+  readonly #name: "view" | "transaction";
+  readonly #onDispose: (() => void) | undefined;
 
-  /** `reading` runs whatever reads, and may replace the errors of that. */
-  constructor(reader: StoreReader, release: () => void, reading: <T>(read: () => T) => T = (read) => read()) {
+  constructor(reader: StoreReader, name: "view" | "transaction", onDispose?: () => void) {
     this.#reader = reader;
-    this.#release = release;
-    this.#reading = reading;
+    this.#name = name;
+    this.#onDispose = onDispose;
   }
 
   get(tree: string, key: Uint8Array): Uint8Array | undefined {
-    const found = this.#reading(() => this.#open().get(tree, key));
+    const found = this.source().get(tree, key);
     return found === undefined ? undefined : copyBytes(found);
   }
 
   *range(tree: string, range?: StoreRange): Generator<SortedEntry<Uint8Array>, void, undefined> {
-    const entries = copied(this.#open().range(tree, range));
-    try {
-      for (;;) {
-        this.#open();
-        const step = this.#reading(() => entries.next());
-        if (step.done === true) return;
-        yield step.value;
-      }
-    } finally {
-      entries.return();
+    for (const { key, value } of this.source().range(tree, range)) {
+      yield { key: copyBytes(key), value: copyBytes(value) };
+      this.source();
     }
   }
 
   count(tree: string, range?: StoreRange): number {
-    return this.#reading(() => countOf(this.#open(), tree, range));
+    return countOf(this.source(), tree, range);
   }
 
   trees(): readonly string[] {
-    return this.#reading(() => this.#open().trees());
+    return this.source().trees();
   }
 
   dispose(): void {
     if (this.#reader === undefined) return;
     this.#reader = undefined;
-    this.#release();
+    this.#onDispose?.();
   }
 
-  #open(): StoreReader {
-    if (this.#reader === undefined) throw new CatalogStoreClosedError("view");
+  /** Throws `CATALOG_STORE_CLOSED` after `dispose`. */
+  protected source(): StoreReader {
+    if (this.#reader === undefined) throw new CatalogStoreClosedError(this.#name);
     return this.#reader;
   }
 }

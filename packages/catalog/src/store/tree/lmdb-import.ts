@@ -1,10 +1,9 @@
 import { crc32 } from "node:zlib";
 import { compareBytes } from "../../core/bytes.ts";
-import type { TreeChanges } from "./changes.ts";
 import { NewerFileError } from "./header.ts";
 import { DamagedNodeError, type NodeRecord } from "./node.ts";
 import type { ReadableFile } from "./node-file.ts";
-import type { TreeChange } from "./update-tree.ts";
+import type { TreeChange, TreeChanges } from "./update-tree.ts";
 
 /*
  * Reads stores of earlier releases, which were LMDB files, without LMDB: it maps a file into memory, and an unreadable sector ends the process then.

@@ -19,8 +19,11 @@ export class NodeFile {
   /** By place in the file; the one that was read first comes first. */
   readonly #cached = new Map<number, Cached>();
   #bytes = 0;
+  readonly #onDamage: (damage: DamagedNodeError) => Error;
 
-  constructor(file: ReadableFile, cacheBytes: number) {
+  /** `onDamage` returns the error to throw for a damaged node. */
+  constructor(file: ReadableFile, cacheBytes: number, onDamage = (damage: DamagedNodeError): Error => damage) {
+    this.#onDamage = onDamage;
     this.#file = file;
     this.#cacheBytes = cacheBytes;
   }
@@ -60,17 +63,19 @@ export class NodeFile {
       read = this.#file.read(bytes, at);
     } catch (cause) {
       const reason = cause instanceof Error ? cause.message : String(cause);
-      throw new DamagedNodeError(`${length} bytes at ${at} cannot be read: ${reason}`, { cause });
+      throw this.#onDamage(new DamagedNodeError(`${length} bytes at ${at} cannot be read: ${reason}`, { cause }));
     }
     if (read !== length || checkOf(bytes) !== check)
-      throw new DamagedNodeError(`${length} bytes at ${at} are not what was written`);
+      throw this.#onDamage(new DamagedNodeError(`${length} bytes at ${at} are not what was written`));
     return new TreeNode(bytes);
   }
 
   /** Second chance: what was used since it was last looked at goes to the end of the line. */
   #evict(): void {
+    // Evicts in bulk, because each new iterator of a Map has to skip the deleted entries at its start.
+    const targetBytes = 0.95 * this.#cacheBytes;
     for (const [at, cached] of this.#cached) {
-      if (this.#bytes <= this.#cacheBytes || this.#cached.size === 1) return;
+      if (this.#bytes <= targetBytes || this.#cached.size === 1) return;
       if (cached.used) {
         cached.used = false;
         this.#cached.delete(at);

@@ -1,4 +1,5 @@
 import { crc32 } from "node:zlib";
+import { readUint32 } from "../../core/bytes.ts";
 
 /*
  * The nodes of a stored tree. The main thread and the writing thread both load this file: it imports nothing of other packages.
@@ -44,14 +45,21 @@ export function encodeRef({ at, length, check, count, born }: NodeRef): Uint8Arr
 
 export function decodeRef(value: Uint8Array): NodeRef {
   if (value.length !== refBytes) throw new DamagedNodeError("a reference has another length");
-  const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
+  return readRef(value, 0);
+}
+
+function readRef(bytes: Uint8Array, offset: number): NodeRef {
   return {
-    at: bytes.readUIntBE(0, 6),
-    length: bytes.readUInt32BE(6),
-    check: bytes.readUInt32BE(10),
-    count: bytes.readUIntBE(refCountAt, 6),
-    born: bytes.readUIntBE(20, 6),
+    at: readUint48(bytes, offset),
+    length: readUint32(bytes, offset + 6),
+    check: readUint32(bytes, offset + 10),
+    count: readUint48(bytes, offset + refCountAt),
+    born: readUint48(bytes, offset + 20),
   };
+}
+
+function readUint48(bytes: Uint8Array, offset: number): number {
+  return readUint32(bytes, offset) * 0x1_0000 + (((bytes[offset + 4] as number) << 8) | (bytes[offset + 5] as number));
 }
 
 export function checkOf(bytes: Uint8Array): number {
@@ -62,12 +70,13 @@ export function checkOf(bytes: Uint8Array): number {
 export class TreeNode {
   readonly level: number;
   readonly count: number;
-  readonly #bytes: Buffer;
+  readonly #bytes: Uint8Array;
   readonly #first: number;
 
   /** Takes bytes whose sum was checked. */
   constructor(bytes: Buffer) {
-    this.#bytes = bytes;
+    // `subarray` of a plain array is faster than that of a Buffer.
+    this.#bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
     this.level = bytes[0] as number;
     this.count = bytes.readUIntBE(1, 3);
     this.#first = headBytes + 4 * this.count;
@@ -88,17 +97,17 @@ export class TreeNode {
   }
 
   refAt(index: number): NodeRef {
-    return decodeRef(this.valueAt(index));
+    return readRef(this.#bytes, this.startAt(index + 1) - refBytes);
   }
 
   /** Records of level 0 that a record stands for. */
   countAt(index: number): number {
-    return this.level === 0 ? 1 : this.#bytes.readUIntBE(this.startAt(index + 1) - refBytes + refCountAt, 6);
+    return this.level === 0 ? 1 : readUint48(this.#bytes, this.startAt(index + 1) - refBytes + refCountAt);
   }
 
   /** Copies records as they are stored, from one up to another. */
   copyRecords(target: Uint8Array, at: number, from: number, to: number): void {
-    this.#bytes.copy(target, at, this.startAt(from), this.startAt(to));
+    target.set(this.#bytes.subarray(this.startAt(from), this.startAt(to)), at);
   }
 
   /** The first record whose key is not below `key`; `count` where there is none. */
@@ -134,16 +143,7 @@ export class TreeNode {
 
   /** Where a record begins, and the one before it ends. */
   startAt(index: number): number {
-    return index === 0 ? this.#first : this.#end(index - 1);
-  }
-
-  #end(index: number): number {
-    const at = headBytes + 4 * index;
-    const bytes = this.#bytes;
-    return (
-      (bytes[at] as number) * 0x100_0000 +
-      (((bytes[at + 1] as number) << 16) | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number))
-    );
+    return index === 0 ? this.#first : readUint32(this.#bytes, headBytes + 4 * (index - 1));
   }
 
   #keyLength(start: number): number {

@@ -24,7 +24,11 @@ export class WritingThread {
 
   constructor(path: string) {
     this.#path = path;
-    this.#worker = new Worker(threadUrl, { workerData: { path }, name: "revoada-store" });
+    this.#worker = new Worker(threadUrl, {
+      workerData: { path },
+      name: "revoada-store",
+      resourceLimits: { maxYoungGenerationSizeMb: 3 },
+    });
     // A store that nobody closed must not keep its process from ending.
     this.#worker.unref();
     this.#exited = once(this.#worker, "exit").catch(() => undefined);
@@ -39,9 +43,9 @@ export class WritingThread {
   }
 
   /** Resolves with what the order brings. Rejects with `CATALOG_STORE_CORRUPT`, `CATALOG_NEWER_FORMAT` or `CATALOG_STORE_FAILED`. */
-  ask(order: Order, transfer: readonly ArrayBuffer[] = []): Promise<Header | boolean | undefined> {
+  ask(order: Order): Promise<Header | boolean | undefined> {
     const turn = this.#turn.then(async () => {
-      const answer = await this.#send(order, transfer);
+      const answer = await this.#send(order);
       if (answer.ok) return answer.result;
       throw this.#errorOf(answer);
     });
@@ -56,12 +60,12 @@ export class WritingThread {
     await this.#exited;
   }
 
-  #send(order: Order, transfer: readonly ArrayBuffer[]): Promise<Answer> {
+  #send(order: Order): Promise<Answer> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     return new Promise((resolve, reject) => {
       this.#pending = { resolve, reject };
       this.#worker.ref();
-      this.#worker.postMessage(order, transfer);
+      this.#worker.postMessage(order, "image" in order ? [order.image.buffer] : []);
     });
   }
 

@@ -3,7 +3,7 @@
  */
 import { rmSync } from "node:fs";
 import { parentPort, workerData } from "node:worker_threads";
-import { unpackChanges } from "./changes.ts";
+import { Memtable, type MemtableImage } from "../memtable.ts";
 import { type Header, NewerFileError } from "./header.ts";
 import { importLmdb, isLmdbFile } from "./lmdb-import.ts";
 import { DamagedNodeError } from "./node.ts";
@@ -14,7 +14,7 @@ import { TreeWriter } from "./tree-writer.ts";
 export type Order =
   /** Takes over the file of an earlier release. */
   | { readonly type: "open" }
-  | { readonly type: "write" | "fill"; readonly slabs: readonly Uint8Array[]; readonly oldest: number }
+  | { readonly type: "write" | "fill"; readonly image: MemtableImage; readonly oldest: number }
   | { readonly type: "replace"; readonly oldest: number }
   | { readonly type: "abandon" }
   /** Checks so many bytes of the state in force, and then the next ones. The answer is false once all are checked. */
@@ -72,9 +72,9 @@ function carryOut(order: Order): Header | boolean | undefined {
       takeOver();
       return store().header;
     case "write":
-      return store().write(unpackChanges(order.slabs), order.oldest);
+      return store().write(Memtable.changesOf(order.image), order.oldest);
     case "fill":
-      store().fill(unpackChanges(order.slabs), order.oldest);
+      store().fill(Memtable.changesOf(order.image), order.oldest);
       return undefined;
     case "replace":
       return store().replace(order.oldest);
@@ -103,5 +103,7 @@ parentPort?.on("message", (order: Order) => {
       ...(error instanceof NewerFileError ? { newerFormat: error.found } : {}),
     };
   }
+  // Frees the image without waiting for the garbage collector.
+  if ("image" in order) order.image.buffer.transfer(0);
   parentPort?.postMessage(answer, []);
 });

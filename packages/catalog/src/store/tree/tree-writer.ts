@@ -1,4 +1,3 @@
-import type { TreeChanges } from "./changes.ts";
 import {
   decodeDirectory,
   type Directory,
@@ -13,7 +12,7 @@ import { NodeFile, type ReadableFile } from "./node-file.ts";
 import { checkOf, DamagedNodeError, type NodeRef, TreeNode } from "./node.ts";
 import type { TreeRoot } from "./read-tree.ts";
 import { type Extent, Space } from "./space.ts";
-import { type NodeSpace, releaseTree, updateTree } from "./update-tree.ts";
+import { type NodeSpace, releaseTree, type TreeChanges, updateTree } from "./update-tree.ts";
 
 /** The file of a store, as its only writer sees it. */
 export interface WritableFile extends ReadableFile {
@@ -36,7 +35,7 @@ const spareBytes = 1_048_576;
 const runBytes = 262_144;
 /** Leaves up to this size are read into the same room, one after the other. */
 const roomBytes = 16_384;
-const cacheBytes = 8_388_608;
+const cacheBytes = 2_097_152;
 
 /**
  * Writes the states of a store, one after the other.

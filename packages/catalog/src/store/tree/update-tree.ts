@@ -19,6 +19,14 @@ export interface TreeChange {
   readonly value: Uint8Array | null;
 }
 
+/** The changes of one tree, in key order. */
+export interface TreeChanges {
+  readonly tree: string;
+  /** True if the tree is emptied first. */
+  readonly cleared: boolean;
+  readonly changes: Iterable<TreeChange>;
+}
+
 /** A node is full from here on. A record that is larger has a node of its own. */
 const leafBytes = 4_096;
 /** A branch costs one node on each way down, and holds little beside keys. */

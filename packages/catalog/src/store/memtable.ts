@@ -1,0 +1,261 @@
+/*
+ * The writer thread loads this file too, so it imports only types.
+ *
+ * The arena is addressed in 32-bit words, and address 0 means "none".
+ *   node     key (zero-padded, before the address), newest version, key length, next node on each level
+ *   version  previous version, value length or -1 for a deletion, value
+ */
+import type { SortedEntry, SortedRange } from "../core/sorted-map.ts";
+import type { Layer, LayerTree } from "./layer.ts";
+import type { TreeChanges } from "./tree/update-tree.ts";
+
+const keyLengthAt = 1;
+const nextAt = 2;
+const valueLengthAt = 1;
+const valueAt = 2;
+const deleted = -1;
+/** Each level links a quarter of the nodes of the level below. */
+const levels = 9;
+const minBytes = 65_536;
+
+/** The key that is searched, padded like stored keys so that both compare by words. Longer than any stored key. */
+const probeBytes = new Uint8Array(2_048);
+const probeWords = new Int32Array(probeBytes.buffer);
+/** The last node before the searched key, on each level. */
+const path = new Int32Array(levels);
+
+interface List {
+  readonly head: number;
+  readonly cleared: boolean;
+}
+
+/** A copy of a memtable that can be transferred to another thread. */
+export interface MemtableImage {
+  readonly buffer: ArrayBuffer;
+  readonly lists: ReadonlyMap<string, List>;
+}
+
+function wordsFor(bytes: number): number {
+  return (bytes + 3) >> 2;
+}
+
+/**
+ * Changes that have not been flushed: one skip list per tree, in a single append-only buffer that the garbage collector need not trace.
+ *
+ * A write adds a version to its key. Addresses only grow, so a snapshot is the address at which it was taken.
+ */
+export class Memtable {
+  #bytes: Uint8Array<ArrayBuffer>;
+  #words: Int32Array;
+  #end = 1;
+  /** Copied on write, because snapshots share it. */
+  #lists: ReadonlyMap<string, List> = new Map();
+  #random = 1;
+
+  constructor(buffer: ArrayBuffer = new ArrayBuffer(minBytes)) {
+    this.#bytes = new Uint8Array(buffer);
+    this.#words = new Int32Array(buffer);
+  }
+
+  /** The changes in an image, by tree and in key order. */
+  static *changesOf({ buffer, lists }: MemtableImage): Generator<TreeChanges, void, undefined> {
+    const table = new Memtable(buffer);
+    for (const [tree, { head, cleared }] of lists)
+      yield { tree, cleared, changes: table.#entries(head, {}, Number.POSITIVE_INFINITY) };
+  }
+
+  get usedBytes(): number {
+    return 4 * this.#end;
+  }
+
+  get isEmpty(): boolean {
+    return this.#lists.size === 0;
+  }
+
+  /** Always shows the newest versions. */
+  readonly latest: Layer = this.#layer(() => this.#lists, Number.POSITIVE_INFINITY);
+
+  /** Shows the current versions, whatever is written later. */
+  snapshot(): Layer {
+    const lists = this.#lists;
+    return this.#layer(() => lists, this.#end);
+  }
+
+  /** Copies key and value. `null` records a deletion. */
+  put(tree: string, key: Uint8Array, value: Uint8Array | null): void {
+    const { head } = this.#lists.get(tree) ?? this.#addList(tree, false);
+    const node = this.#find(head, key) || this.#insert(key);
+    const version = this.#allocate(valueAt + wordsFor(value?.length ?? 0));
+    const words = this.#words;
+    words[version] = words[node] as number;
+    words[version + valueLengthAt] = value?.length ?? deleted;
+    if (value !== null) this.#bytes.set(value, 4 * (version + valueAt));
+    words[node] = version;
+  }
+
+  clear(tree: string): void {
+    this.#addList(tree, true);
+  }
+
+  /** Runs `body` and undoes its writes if it throws. */
+  atomically<T>(body: () => T): T {
+    const lists = this.#lists;
+    const end = this.#end;
+    try {
+      return body();
+    } catch (error) {
+      this.#lists = lists;
+      for (const { head } of lists.values()) {
+        for (let node = this.#next(head); node !== 0; node = this.#next(node))
+          this.#words[node] = this.#versionBefore(node, end);
+      }
+      throw error;
+    }
+  }
+
+  image(): MemtableImage {
+    return { buffer: this.#bytes.buffer.slice(0, this.usedBytes), lists: this.#lists };
+  }
+
+  /** Frees the arena without waiting for a full garbage collection. No snapshot may be read afterwards. */
+  free(): void {
+    this.#bytes.buffer.transfer(0);
+  }
+
+  #layer(lists: () => ReadonlyMap<string, List>, end: number): Layer {
+    return {
+      names: () => lists().keys(),
+      get: (tree, key) => {
+        const list = lists().get(tree);
+        if (list === undefined) return undefined;
+        const value = this.#valueOf(this.#find(list.head, key), end);
+        return value === undefined && list.cleared ? null : value;
+      },
+      tree: (name): LayerTree | undefined => {
+        const list = lists().get(name);
+        return list && { cleared: list.cleared, entries: (range) => this.#entries(list.head, range, end) };
+      },
+    };
+  }
+
+  *#entries(head: number, range: SortedRange, end: number): Generator<SortedEntry<Uint8Array | null>, void, undefined> {
+    const isReverse = range.reverse === true;
+    const bound = isReverse ? range.start : range.end;
+    let node = isReverse
+      ? this.#before(head, range.end)
+      : this.#next(range.start === undefined ? head : this.#before(head, range.start));
+    while (node !== 0 && node !== head) {
+      if (bound !== undefined && this.#compare(node, setProbe(bound)) < 0 === isReverse) return;
+      const key = this.#keyOf(node);
+      const value = this.#valueOf(node, end);
+      if (value !== undefined) yield { key, value };
+      node = isReverse ? this.#before(head, key) : this.#next(node);
+    }
+  }
+
+  /** The node of `key`, or 0. Fills `path`. */
+  #find(head: number, key: Uint8Array): number {
+    const node = this.#next(this.#before(head, key));
+    return node !== 0 && this.#compare(node, key.length) === 0 ? node : 0;
+  }
+
+  /** The last node below `key` (the last of all without a key), or the head. Fills `path`. */
+  #before(head: number, key: Uint8Array | undefined): number {
+    const words = this.#words;
+    const length = key === undefined ? 0 : setProbe(key);
+    let node = head;
+    let limit = 0;
+    for (let level = levels - 1; level >= 0; level--) {
+      let next = words[node + nextAt + level] as number;
+      while (next !== limit && (key === undefined || this.#compare(next, length) < 0)) {
+        node = next;
+        next = words[node + nextAt + level] as number;
+      }
+      limit = next;
+      path[level] = node;
+    }
+    return node;
+  }
+
+  /** Compares the key of a node with the probe. */
+  #compare(node: number, probeLength: number): number {
+    const words = this.#words;
+    const length = words[node + keyLengthAt] as number;
+    const start = node - wordsFor(length);
+    const shared = wordsFor(Math.min(length, probeLength));
+    let word = 0;
+    while (word < shared && words[start + word] === probeWords[word]) word++;
+    if (word === shared) return length - probeLength;
+    let at = 4 * word;
+    while (this.#bytes[4 * start + at] === probeBytes[at]) at++;
+    return (this.#bytes[4 * start + at] as number) - (probeBytes[at] as number);
+  }
+
+  /** Links a new node behind `path`. */
+  #insert(key: Uint8Array): number {
+    this.#random = (Math.imul(this.#random, 1_664_525) + 1_013_904_223) | 0;
+    const height = Math.min(levels, 1 + (Math.clz32(this.#random) >> 1));
+    const start = this.#allocate(wordsFor(key.length) + nextAt + height);
+    const node = start + wordsFor(key.length);
+    const words = this.#words;
+    this.#bytes.set(key, 4 * start);
+    words[node + keyLengthAt] = key.length;
+    for (let level = 0; level < height; level++) {
+      const link = (path[level] as number) + nextAt + level;
+      words[node + nextAt + level] = words[link] as number;
+      words[link] = node;
+    }
+    return node;
+  }
+
+  #next(node: number): number {
+    return this.#words[node + nextAt] as number;
+  }
+
+  #keyOf(node: number): Uint8Array {
+    const length = this.#words[node + keyLengthAt] as number;
+    const start = 4 * (node - wordsFor(length));
+    return this.#bytes.subarray(start, start + length);
+  }
+
+  #valueOf(node: number, end: number): Uint8Array | null | undefined {
+    const version = this.#versionBefore(node, end);
+    if (version === 0) return undefined;
+    const length = this.#words[version + valueLengthAt] as number;
+    const start = 4 * (version + valueAt);
+    return length === deleted ? null : this.#bytes.subarray(start, start + length);
+  }
+
+  #versionBefore(node: number, end: number): number {
+    let version = this.#words[node] as number;
+    while (version >= end) version = this.#words[version] as number;
+    return version;
+  }
+
+  #addList(tree: string, cleared: boolean): List {
+    const list = { head: this.#allocate(nextAt + levels), cleared };
+    this.#lists = new Map(this.#lists).set(tree, list);
+    return list;
+  }
+
+  #allocate(words: number): number {
+    const address = this.#end;
+    this.#end += words;
+    if (this.#end > this.#words.length) {
+      // Pages that are never written cost no memory, so generous growth is cheaper than copying often.
+      const larger = new Uint8Array(this.usedBytes + Math.min(127 * this.usedBytes, 1 << 26));
+      larger.set(this.#bytes);
+      this.#bytes = larger;
+      this.#words = new Int32Array(larger.buffer);
+    }
+    return address;
+  }
+}
+
+/** Loads the probe and returns its length. Cutting an overlong key does not change its order among stored keys. */
+function setProbe(key: Uint8Array): number {
+  const length = Math.min(key.length, probeBytes.length - 4);
+  probeWords[length >> 2] = 0;
+  probeBytes.set(length === key.length ? key : key.subarray(0, length));
+  return length;
+}
