@@ -11,6 +11,7 @@ import {
   parseFence,
   parseLeaseId,
   parseRevision,
+  type ReadOptions,
   type Revision,
 } from "@revoada/fabric";
 import type { BodyReader } from "./body-reader.ts";
@@ -19,10 +20,10 @@ import type { WantedResource } from "./read-body.ts";
 
 /** How often an apply is tried while others change the same resources. */
 const maxAttempts = 8;
-const lookBatch = 256;
+const readBatch = 256;
 
 /** The lease that the resources are attached to, and the fence that has to hold. */
-interface Terms {
+interface WriteConditions {
   readonly lease?: LeaseId;
   readonly fence?: Fence;
 }
@@ -34,18 +35,19 @@ export async function applyBody(
   signal: AbortSignal | undefined,
 ): Promise<readonly AppliedResource[]> {
   const ifRevision = input.ifRevision === undefined ? undefined : parseRevision(input.ifRevision, "ifRevision");
-  const terms: Terms = {
+  const conditions: WriteConditions = {
     ...(input.lease === undefined ? {} : { lease: parseLeaseId(input.lease) }),
     ...(input.fence === undefined ? {} : { fence: parseFence(input.fence) }),
   };
   // The catalog refuses these when it writes. An apply that changes nothing has to be refused too.
-  if (!parts.catalog.leases.supported && (terms.lease ?? terms.fence) !== undefined) throw new LeasesUnsupportedError();
+  if (!parts.catalog.leases.supported && (conditions.lease ?? conditions.fence) !== undefined)
+    throw new LeasesUnsupportedError();
   const wanted = await parts.reader.read(input);
   signal?.throwIfAborted();
   for (let attempt = 0; attempt < maxAttempts; attempt++) {
     // The first read costs no round trip. If this replica is behind, the conditions of the transaction fail and the next read is linearizable.
     const fresh = attempt > 0;
-    const current = await look(parts, wanted, fresh, signal);
+    const current = await readCurrent(parts, wanted, fresh, signal);
     const conflict = wanted.find((_, index) => ifRevision !== undefined && revisionOf(current[index]) !== ifRevision);
     if (conflict !== undefined) {
       if (!fresh) continue;
@@ -55,13 +57,13 @@ export async function applyBody(
         `expected revision ${ifRevision}, it is at ${found === 0 ? "none" : found}`,
       );
     }
-    const changed = wanted.filter(({ value }, index) => !isAsWanted(current[index], value, terms.lease));
+    const changed = wanted.filter(({ value }, index) => !isAsWanted(current[index], value, conditions.lease));
     // Only a linearizable read proves that nothing changes, and only the log that a fence holds.
     if (changed.length === 0 && !fresh) continue;
     const revision =
-      changed.length === 0 && terms.fence === undefined
+      changed.length === 0 && conditions.fence === undefined
         ? (0 as Revision)
-        : await write(parts.catalog, { wanted, current, changed, terms }, signal);
+        : await write(parts.catalog, { wanted, current, changed, conditions }, signal);
     if (revision === undefined) continue;
     return wanted.map((one, index) => outcomeOf(one, current[index], changed.includes(one), revision));
   }
@@ -72,20 +74,19 @@ export async function applyBody(
 }
 
 /** What the catalog holds of them, some hundred at a time, so that other events are handled in between. */
-async function look(
+async function readCurrent(
   { catalog, clock }: { readonly catalog: Catalog; readonly clock: Clock },
   wanted: readonly WantedResource[],
   fresh: boolean,
   signal: AbortSignal | undefined,
 ): Promise<readonly (CatalogEntry | undefined)[]> {
-  const options = {
-    consistency: fresh ? "linearizable" : "stale",
-    ...(signal === undefined ? {} : { signal }),
-  } as const;
+  const consistency = fresh ? "linearizable" : "stale";
+  const options: ReadOptions = signal === undefined ? { consistency } : { consistency, signal };
+  if (wanted.length === 1) return [await catalog.get((wanted[0] as WantedResource).key, options)];
   const found: (CatalogEntry | undefined)[] = [];
-  for (let start = 0; start < wanted.length; start += lookBatch) {
+  for (let start = 0; start < wanted.length; start += readBatch) {
     if (start > 0) await new Promise<void>((resolve) => clock.nextTurn(resolve));
-    const batch = wanted.slice(start, start + lookBatch);
+    const batch = wanted.slice(start, start + readBatch);
     found.push(...(await Promise.all(batch.map(({ key }) => catalog.get(key, options)))));
   }
   return found;
@@ -98,12 +99,12 @@ async function write(
     readonly wanted: readonly WantedResource[];
     readonly current: readonly (CatalogEntry | undefined)[];
     readonly changed: readonly WantedResource[];
-    readonly terms: Terms;
+    readonly conditions: WriteConditions;
   },
   signal: AbortSignal | undefined,
 ): Promise<Revision | undefined> {
-  const { wanted, current, changed, terms } = work;
-  const { lease, fence } = terms;
+  const { wanted, current, changed, conditions } = work;
+  const { lease, fence } = conditions;
   const compare = wanted.map(({ key }, index): Compare => ({
     key,
     target: "modRevision",

@@ -117,20 +117,16 @@ class PureRaftFace implements Face {
 
   async get(ref: ResourceRef, options: FaceReadOptions = {}): Promise<StoredResource> {
     this.#requireLife();
-    const { format, consistency, signal } = options;
+    const { format } = options;
     const checked = parseResourceRef(ref);
     if (format !== undefined) this.#formats.get(format);
-    const { entries, ageMs } = await this.#catalog.range(
-      { start: resourceKey(checked) },
-      {
-        ...(consistency === undefined ? {} : { consistency }),
-        ...(signal === undefined ? {} : { signal }),
-      },
-    );
-    const [entry] = entries;
+    const key = resourceKey(checked);
+    // Only a range tells the age of a stale read.
+    const stale = options.consistency === "stale" ? await this.#catalog.range({ start: key }, options) : undefined;
+    const entry = stale === undefined ? await this.#catalog.get(key, options) : stale.entries[0];
     if (entry === undefined) throw new FaceResourceNotFoundError(checked);
     const found = resourceOf(this.#formats, entry, { format, strict: true, ref: checked });
-    return consistency === "stale" ? { ...found, ageMs } : found;
+    return stale === undefined ? found : { ...found, ageMs: stale.ageMs };
   }
 
   async list(

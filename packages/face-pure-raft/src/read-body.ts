@@ -16,12 +16,19 @@ export interface WantedResource {
 export function readBody(formats: FormatRegistry, input: BodyInput): readonly WantedResource[] {
   const source = input.source ?? `${input.format} body`;
   const documents = formats.get(input.format).decode(input.body, source);
+  if (documents.length > 1) checkUnique(documents, source);
+  return documents.map((document) => ({
+    ref: document.ref,
+    key: resourceKey(document.ref),
+    value: encodeStored(input.format, document),
+  }));
+}
+
+function checkUnique(documents: readonly { readonly ref: ResourceRef }[], source: string): void {
   const seen = new Set<string>();
-  return documents.map((document) => {
-    const key = resourceKey(document.ref);
-    const name = Buffer.from(key).toString("latin1");
-    if (seen.has(name)) throw new FaceDuplicateResourceError(document.ref, source);
+  for (const { ref } of documents) {
+    const name = `${ref.group ?? ""}/${ref.kind}/${ref.namespace ?? ""}/${ref.name}`;
+    if (seen.has(name)) throw new FaceDuplicateResourceError(ref, source);
     seen.add(name);
-    return { ref: document.ref, key, value: encodeStored(input.format, document) };
-  });
+  }
 }

@@ -11,7 +11,7 @@ const headBytes = 4;
 /** A frame's head: its length in 4 bytes, most significant first. */
 export function frameHead(length: number): Uint8Array {
   const head = new Uint8Array(headBytes);
-  new DataView(head.buffer).setUint32(0, length);
+  for (let at = 0; at < headBytes; at++) head[at] = length >>> (24 - 8 * at);
   return head;
 }
 
@@ -21,6 +21,8 @@ export function frameHead(length: number): Uint8Array {
  */
 export class FrameReader {
   #pieces: Uint8Array[] = [];
+  /** Bytes of the first piece that were consumed. */
+  #offset = 0;
   #held = 0;
   #greeted = false;
   /** Length of the frame under way, once its head is complete. */
@@ -43,8 +45,7 @@ export class FrameReader {
     for (;;) {
       if (this.#expected === undefined) {
         if (this.#held < headBytes) return;
-        const head = this.#take(headBytes);
-        this.#expected = new DataView(head.buffer, head.byteOffset).getUint32(0);
+        this.#expected = this.#take(headBytes).reduce((length, byte) => length * 256 + byte, 0);
         if (this.#expected > maxFrameBytes) {
           throw new ControlProtocolError(`a frame of ${this.#expected} bytes, at most ${maxFrameBytes}`);
         }
@@ -57,10 +58,21 @@ export class FrameReader {
   }
 
   #take(length: number): Uint8Array {
-    const all = this.#pieces.length === 1 ? (this.#pieces[0] as Uint8Array) : concatenate(this.#pieces, this.#held);
+    let first = this.#pieces[0] ?? new Uint8Array(0);
+    if (this.#pieces.length > 1) {
+      const { buffer, byteOffset } = Buffer.concat(this.#pieces.with(0, first.subarray(this.#offset)));
+      first = new Uint8Array(buffer, byteOffset, this.#held);
+      this.#pieces = [first];
+      this.#offset = 0;
+    }
+    const taken = first.subarray(this.#offset, this.#offset + length);
     this.#held -= length;
-    this.#pieces = this.#held === 0 ? [] : [all.subarray(length)];
-    return all.subarray(0, length);
+    this.#offset += length;
+    if (this.#held === 0) {
+      this.#pieces = [];
+      this.#offset = 0;
+    }
+    return taken;
   }
 }
 
@@ -71,14 +83,4 @@ function checkPreface(found: Uint8Array): void {
   if (found[versionAt] !== preface[versionAt]) {
     throw new ControlProtocolError(`it speaks version ${found[versionAt]}, this program version ${preface[versionAt]}`);
   }
-}
-
-function concatenate(pieces: readonly Uint8Array[], length: number): Uint8Array {
-  const all = new Uint8Array(length);
-  let offset = 0;
-  for (const piece of pieces) {
-    all.set(piece, offset);
-    offset += piece.length;
-  }
-  return all;
 }

@@ -23,11 +23,15 @@ export interface FramedSocketEvents {
   readonly onClosed: (error: Error | undefined) => void;
 }
 
+const batchBytes = 65_536;
+
 /** Frames over a socket, with backpressure on what is sent. A peer that breaks the protocol is cut off. */
 export class FramedSocket {
   readonly #socket: Socket;
   readonly #reader = new FrameReader();
   readonly #events: FramedSocketEvents;
+  #unsent: Uint8Array[] = [];
+  #unsentBytes = 0;
   #closed = false;
   #fault: Error | undefined;
   #drains: (() => void)[] = [];
@@ -68,15 +72,25 @@ export class FramedSocket {
     const bytes = encodeWire([type, id, ...rest]);
     if (bytes.length > maxFrameBytes) throw new ControlTooLargeError(bytes.length, maxFrameBytes);
     if (this.#closed || this.#socket.writableEnded || this.#socket.destroyed) return Promise.resolve();
-    this.#socket.cork();
-    this.#socket.write(frameHead(bytes.length));
-    const hasRoom = this.#socket.write(bytes);
-    this.#socket.uncork();
-    return hasRoom ? Promise.resolve() : new Promise((resolve) => this.#drains.push(resolve));
+    if (this.#unsent.length === 0) process.nextTick(() => this.#flush());
+    this.#unsent.push(frameHead(bytes.length), bytes);
+    this.#unsentBytes += bytes.length;
+    if (this.#unsentBytes >= batchBytes) this.#flush();
+    return this.#socket.writableNeedDrain ? new Promise((resolve) => this.#drains.push(resolve)) : Promise.resolve();
+  }
+
+  /** Writes the frames of this tick with one system call. */
+  #flush(): void {
+    if (this.#unsent.length === 0) return;
+    const bytes = Buffer.concat(this.#unsent);
+    this.#unsent = [];
+    this.#unsentBytes = 0;
+    if (this.#socket.writable) this.#socket.write(bytes);
   }
 
   /** Ends in order: what was sent still arrives. */
   end(): void {
+    this.#flush();
     this.#socket.end();
   }
 

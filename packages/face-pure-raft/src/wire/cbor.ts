@@ -20,5 +20,7 @@ export function decodeWire(bytes: Uint8Array): unknown {
 
 /** An object without its undefined fields: CBOR would carry them, and no reader takes them. */
 export function compact(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+  const defined: Record<string, unknown> = {};
+  for (const name in fields) if (fields[name] !== undefined) defined[name] = fields[name];
+  return defined;
 }

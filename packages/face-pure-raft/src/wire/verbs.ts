@@ -1,5 +1,6 @@
 import {
   type AppliedResource,
+  copyBytes,
   type Face,
   type Fence,
   FieldReader,
@@ -225,7 +226,7 @@ function parseStored(value: unknown, path: string): StoredResource {
     revision: parseRevision(fields.take("revision"), fields.at("revision")),
     format: fields.string("format", { maxLength: maxFormatLength }) as ResourceFormat,
     // A view keeps the whole frame, in which many others stand, alive, and may be a Buffer: neither is the caller's business.
-    body: new Uint8Array(body),
+    body: copyBytes(body),
     ...given("lease", takeLease(fields)),
     ...takeAge(fields),
   };
