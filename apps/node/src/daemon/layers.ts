@@ -49,6 +49,13 @@ export interface LayerOptions {
   readonly metrics: Metrics;
 }
 
+const raftLimits = {
+  // A snapshot flushes the store, which rewrites every leaf that was touched since the last one.
+  minSnapshotIntervalMs: 1_000,
+  // Entries that stay cached for long are promoted by the garbage collector. Followers that lag further are served from the log's files.
+  cacheBytes: 256 * 1024,
+};
+
 /** The layers of this node: TLS, gossip, Raft over the write-ahead log, the store in a file, and the raw face. */
 export function nodeLayers(options: LayerOptions): ClusterLayers {
   const { node, store, clock, random, logger, metrics } = options;
@@ -96,6 +103,7 @@ export function nodeLayers(options: LayerOptions): ClusterLayers {
         codec: commandCodec,
         electionTimeoutMs: declaration.strategy.consensus.electionTimeoutMs,
         snapshotIntervalEntries: declaration.strategy.consensus.snapshotIntervalEntries,
+        limits: raftLimits,
         ...(founding ? { bootstrap: loneVoter } : {}),
         logStore: logStores(options, groupIdOf(genesis.clusterId)),
         groupId: groupIdOf(genesis.clusterId),

@@ -116,17 +116,20 @@ function boundsOf(name: string): readonly number[] {
   return boundsByUnit.find(([unit]) => unit.test(name))?.[1] ?? countBounds;
 }
 
+/** The labels that were rendered last: the writes of a batch all count under the same ones. */
+let rendered = { labels: {} as Labels, count: 0, text: "" };
+
 function labelText(labels: Labels): string {
-  return Object.entries(labels)
-    .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(
-      ([name, value]) =>
-        `${name}="${value
-          .replaceAll("\\", "\\\\")
-          .replaceAll("\n", String.raw`\n`)
-          .replaceAll('"', String.raw`\"`)}"`,
-    )
-    .join(",");
+  const names = Object.keys(labels);
+  if (names.length !== rendered.count || names.some((name) => labels[name] !== rendered.labels[name])) {
+    const pairs = names.toSorted().map((name) => `${name}="${escapeLabel(labels[name] as string)}"`);
+    rendered = { labels: { ...labels }, count: names.length, text: pairs.join(",") };
+  }
+  return rendered.text;
+}
+
+function escapeLabel(value: string): string {
+  return value.replaceAll(/["\\\n]/g, (character) => (character === "\n" ? "\\n" : `\\${character}`));
 }
 
 function braced(...parts: readonly string[]): string {

@@ -48,6 +48,11 @@ export interface RaftLimits extends CoreLimits {
   readonly proposalTimeoutMs: number;
   /** Applied entries that stay in the log after a compaction, for followers that are a little behind. */
   readonly trailingEntries: number;
+  /**
+   * Minimum time between two snapshots; default 0. Under a load that reaches `snapshotIntervalEntries` faster, snapshots are delayed and the log keeps
+   * all entries since the previous one.
+   */
+  readonly minSnapshotIntervalMs?: number;
   readonly snapshotChunkBytes: number;
   readonly maxSnapshotBytes: number;
   readonly snapshotRequestTimeoutMs: number;
@@ -197,7 +202,8 @@ function limitsFor(electionTimeoutMs: number, snapshotIntervalEntries: number, g
     ...given,
   };
   for (const [name, value] of Object.entries(limits)) {
-    if (name !== "trailingEntries") checkPositive(`limits.${name}`, value as number);
+    if (name !== "trailingEntries" && name !== "minSnapshotIntervalMs")
+      checkPositive(`limits.${name}`, value as number);
   }
   for (const name of ["maxCommandBytes", "maxForwardBytes"] as const) {
     const bytes = limits[name];

@@ -402,7 +402,7 @@ export class Replica<Command, Result> {
       case "read-log":
         return void this.#readLog(effect);
       case "snapshot-save":
-        return void this.#snapshots.save();
+        return this.#snapshots.save();
       case "snapshot-send":
         return void this.#snapshots.send(effect);
       case "snapshot-cancel":

@@ -55,6 +55,8 @@ export class Snapshots<Command, Result> {
   #offered: ReceivedSnapshot | undefined;
   #installing: Promise<void> | undefined;
   #saving: Promise<void> | undefined;
+  #lastSave = { atMs: Number.NEGATIVE_INFINITY, index: 0 };
+  #cancelDelayedSave: (() => void) | undefined;
   #opened = false;
   #stopped = false;
   #released: Promise<void> = Promise.resolve();
@@ -92,6 +94,7 @@ export class Snapshots<Command, Result> {
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
+    this.#cancelDelayedSave?.();
     this.#sender.stop();
     this.#released = Promise.all([this.#library.stop(), this.#receiver.stop(), this.#installing, this.#saving]).then(
       () => undefined,
@@ -105,17 +108,24 @@ export class Snapshots<Command, Result> {
   }
 
   /** Makes what was applied durable, so that the log before it can go. */
-  save(): Promise<void> {
-    const saving = this.#save();
-    this.#saving = saving;
-    return saving;
+  save(): void {
+    const { clock, limits } = this.#dependencies;
+    const delayMs = this.#lastSave.atMs + (limits.minSnapshotIntervalMs ?? 0) - clock.monotonicMs();
+    this.#cancelDelayedSave?.();
+    if (delayMs <= 0) this.#saving = this.#save(Number.POSITIVE_INFINITY);
+    else {
+      this.#cancelDelayedSave = clock.schedule(delayMs, () => {
+        this.#saving = this.#save(this.#lastSave.index);
+      });
+    }
   }
 
-  async #save(): Promise<void> {
-    const { logger, metrics } = this.#dependencies;
+  async #save(keepAfterIndex: number): Promise<void> {
+    const { clock, logger, metrics } = this.#dependencies;
     try {
       const index = this.#runner.machine.durable ? await this.#flushMachine() : await this.#saveFile();
-      const base = this.#dependencies.baseAt(this.#compactableIndex(index));
+      this.#lastSave = { atMs: clock.monotonicMs(), index };
+      const base = this.#dependencies.baseAt(Math.min(keepAfterIndex, this.#compactableIndex(index)));
       if (base !== undefined) await this.#dependencies.compact(base);
       if (!this.#runner.machine.durable) await removeOldSnapshots(this.#dependencies, this.#dependencies.firstIndex());
       metrics.count("revoada_raft_snapshots_total", 1, { kind: "saved" });

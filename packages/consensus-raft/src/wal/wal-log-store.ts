@@ -24,7 +24,7 @@ export interface WalOptions {
   readonly segmentBytes?: number;
   /** By how much a segment is filled with zeros ahead of need; 4 MiB by default, at most a segment. */
   readonly allocateBytes?: number;
-  /** Of recent entries kept in memory; 16 MiB by default. */
+  /** Memory for the newest durable entries. Default: 256 KiB; a replica has its own cache in front of this one. */
   readonly cacheBytes?: number;
   /** At most so much goes into one flush, unless a single batch is larger; 8 MiB by default. */
   readonly flushBytes?: number;
@@ -49,7 +49,7 @@ export function engineOptions(
     directory: options.directory ?? "wal",
     segmentBytes: options.segmentBytes ?? 64 << 20,
     allocateBytes: options.allocateBytes ?? Math.min(options.segmentBytes ?? 64 << 20, 4 << 20),
-    cacheBytes: options.cacheBytes ?? 16 << 20,
+    cacheBytes: options.cacheBytes ?? 256 << 10,
     flushBytes: options.flushBytes ?? 8 << 20,
     logger: options.logger ?? silentLogger,
     metrics: options.metrics ?? silentMetrics,
