@@ -462,9 +462,6 @@ importers:
       '@noble/hashes':
         specifier: 'catalog:'
         version: 2.4.0
-      cborg:
-        specifier: 'catalog:'
-        version: 6.1.5
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
