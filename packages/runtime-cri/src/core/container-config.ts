@@ -1,0 +1,120 @@
+import { PodRuntimeError, type RunLimits, type RunPod, type RunSpec, type SecurityProfile } from "@revoada/fabric";
+import type { Image, Message } from "./messages.ts";
+import { namespacesOf, podLabels } from "./sandbox-config.ts";
+
+/** `Attach` must repeat how the container was created, and CRI does not report it. */
+export const ttyLabel = "revoada.dev/tty";
+export const stdinLabel = "revoada.dev/stdin";
+
+const cpuPeriodMicroseconds = 100_000;
+const profileTypes: Readonly<Record<string, number>> = { RuntimeDefault: 0, Unconfined: 1, Localhost: 2 };
+const propagations: Readonly<Record<string, number>> = { HostToContainer: 1, Bidirectional: 2 };
+
+/** CRI runtimes protect only the paths that their client lists. */
+const maskedPaths = [
+  ..."acpi asound interrupts kcore keys latency_stats sched_debug scsi timer_list timer_stats"
+    .split(" ")
+    .map((name) => `/proc/${name}`),
+  "/sys/devices/virtual/powercap",
+  "/sys/firmware",
+];
+const readonlyPaths = ["bus", "fs", "irq", "sys", "sysrq-trigger"].map((name) => `/proc/${name}`);
+
+/** Paths on the node. */
+export interface ContainerFiles {
+  readonly hosts: string;
+  readonly terminationMessage: string;
+  readonly seccompProfiles: string;
+}
+
+function resourcesOf({ cpuMillis = 0, cpuRequestMillis = cpuMillis, memoryBytes }: RunLimits): Message {
+  return {
+    cpuPeriod: cpuPeriodMicroseconds,
+    // The kernel accepts quotas from 1 ms and shares from 2 to 2^18.
+    cpuQuota: cpuMillis === 0 ? 0 : Math.max(1000, (cpuMillis * cpuPeriodMicroseconds) / 1000),
+    cpuShares: Math.min(2 ** 18, Math.max(2, Math.floor((cpuRequestMillis * 1024) / 1000))),
+    memoryLimitInBytes: memoryBytes,
+    // When the node runs out of memory, containers without a limit are killed first and the daemon last.
+    oomScoreAdj: memoryBytes === undefined ? 1000 : 500,
+  };
+}
+
+function userOf({ user = {}, container }: RunSpec, image: Image): Message {
+  const uid = user.uid ?? image.uid?.value ?? (image.username === "" ? 0 : undefined);
+  if (container?.security?.runAsNonRoot === true && (uid ?? 0) === 0) {
+    const reason = uid === 0 ? "would run as root" : `its image has the non-numeric user "${image.username}"`;
+    throw new PodRuntimeError("RUNTIME_FORBIDDEN_USER", `container has runAsNonRoot and ${reason}: set runAsUser`);
+  }
+  // Naming the image's user would discard the image's group, but CRI takes a group only with a user.
+  if (user.uid === undefined && user.gid === undefined) return {};
+  return {
+    ...(uid === undefined ? { runAsUsername: image.username } : { runAsUser: { value: uid } }),
+    ...(user.gid === undefined ? {} : { runAsGroup: { value: user.gid } }),
+  };
+}
+
+function profileOf(profile: SecurityProfile | undefined, prefix = ""): Message | undefined {
+  if (profile === undefined) return undefined;
+  const { type, localhostProfile = "" } = profile;
+  if (!Object.hasOwn(profileTypes, type) || localhostProfile.split("/").includes(".."))
+    throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `invalid security profile ${JSON.stringify(profile)}`);
+  return { profileType: profileTypes[type], localhostRef: type === "Localhost" ? prefix + localhostProfile : "" };
+}
+
+function securityOf(pod: RunPod, spec: RunSpec, image: Image, files: ContainerFiles): Message {
+  const security = spec.container?.security ?? {};
+  const isUnmasked = security.privileged === true || security.procMount === "Unmasked";
+  return {
+    ...userOf(spec, image),
+    ...(isUnmasked ? {} : { maskedPaths, readonlyPaths }),
+    supplementalGroups: spec.user?.groups,
+    namespaceOptions: namespacesOf(pod),
+    capabilities: security.capabilities,
+    privileged: security.privileged,
+    readonlyRootfs: security.readOnlyRootFilesystem,
+    noNewPrivs: security.allowPrivilegeEscalation === false,
+    selinuxOptions: security.seLinuxOptions,
+    seccomp: profileOf(security.seccompProfile ?? { type: "Unconfined" }, `${files.seccompProfiles}/`),
+    apparmor: profileOf(security.appArmorProfile),
+  };
+}
+
+function mountsOf({ mounts, container = {} }: RunSpec, files: ContainerFiles): readonly Message[] {
+  const managed = [
+    { containerPath: "/etc/hosts", hostPath: files.hosts, selinuxRelabel: true },
+    { containerPath: container.terminationMessagePath ?? "", hostPath: files.terminationMessage, selinuxRelabel: true },
+  ];
+  return [
+    ...mounts.map(({ source, path, readOnly, isOfHost }) => ({
+      containerPath: path.startsWith("/") ? path : `/${path}`,
+      hostPath: source,
+      readonly: readOnly,
+      selinuxRelabel: !isOfHost,
+      propagation: propagations[container.mountPropagation?.[path] ?? ""],
+    })),
+    ...managed.filter(({ containerPath }) => containerPath !== "" && !mounts.some(({ path }) => path === containerPath)),
+  ];
+}
+
+/** Throws `RUNTIME_FORBIDDEN_USER` or `RUNTIME_UNSUPPORTED` if the container must not start. */
+export function containerConfig(pod: RunPod, spec: RunSpec, image: Image, files: ContainerFiles): Message {
+  const { name, run, command, args, stdin } = spec;
+  const { tty = false, stdinOnce, unsupported = [] } = spec.container ?? {};
+  if (unsupported.length > 0)
+    throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `${unsupported.join(" and ")} are not supported`);
+  return {
+    metadata: { name, attempt: run },
+    image: { image: image.id, userSpecifiedImage: spec.image },
+    command,
+    args,
+    workingDir: spec.workingDirectory,
+    envs: Object.entries(spec.environment).map(([key, value]) => ({ key, value })),
+    mounts: mountsOf(spec, files),
+    labels: { ...podLabels(pod), "io.kubernetes.container.name": name, [ttyLabel]: `${tty}`, [stdinLabel]: `${stdin}` },
+    logPath: `${name}/${run}.log`,
+    stdin,
+    stdinOnce,
+    tty,
+    linux: { resources: resourcesOf(spec.limits), securityContext: securityOf(pod, spec, image, files) },
+  };
+}

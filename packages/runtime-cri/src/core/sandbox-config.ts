@@ -1,0 +1,115 @@
+import type { RunPod } from "@revoada/fabric";
+import type { Message } from "./messages.ts";
+
+/** Tells this node's sandboxes from those of other clients of the runtime. */
+export const ownerLabel = "revoada.dev/owner";
+/** The `RunPod` as JSON, from which a restarted node recovers it. */
+export const podAnnotation = "revoada.dev/pod";
+
+const clusterDomain = "cluster.local";
+const namespaceMode = { pod: 0, container: 1, node: 2 } as const;
+/** Resolvers ignore further servers. */
+const maxNameServers = 3;
+
+/** The content of a `resolv.conf`. */
+export interface Resolver {
+  readonly servers: readonly string[];
+  readonly searches: readonly string[];
+  readonly options: readonly string[];
+}
+
+/** The name servers available to pods. */
+export interface PodDns {
+  /** Servers for `cluster.local`. Without any, pods use the node's resolver. */
+  readonly clusterServers: readonly string[];
+  readonly node: Resolver;
+}
+
+export function resolverOf({ namespace, sandbox }: RunPod, { clusterServers, node }: PodDns): Resolver {
+  const none = { servers: [], searches: [], options: [] };
+  const extra = sandbox?.dns ?? { base: "cluster", ...none };
+  const cluster = {
+    servers: clusterServers.slice(0, Math.max(1, maxNameServers - extra.servers.length)),
+    searches: [`${namespace}.svc.${clusterDomain}`, `svc.${clusterDomain}`, clusterDomain, ...node.searches],
+    options: ["ndots:5"],
+  };
+  const base = { cluster: clusterServers.length > 0 ? cluster : node, node, none }[extra.base];
+  const options = new Map([...base.options, ...extra.options].map((option) => [option.split(":")[0], option]));
+  return {
+    servers: [...new Set([...base.servers, ...extra.servers])].slice(0, maxNameServers),
+    searches: [...new Set([...base.searches, ...extra.searches])],
+    options: [...options.values()],
+  };
+}
+
+/** The pod's host names, the fully qualified one first. */
+function hostNames({ name, namespace, sandbox = {} }: RunPod): readonly string[] {
+  const { hostname = name, subdomain = "" } = sandbox;
+  return subdomain === "" ? [hostname] : [`${hostname}.${subdomain}.${namespace}.svc.${clusterDomain}`, hostname];
+}
+
+/** The pod's `/etc/hosts`. A pod on the host's network starts from the node's file. */
+export function hostsFile(pod: RunPod, address: string, nodeHosts: string): string {
+  const own = ["127.0.0.1\tlocalhost", "::1\tlocalhost ip6-localhost ip6-loopback", [address, ...hostNames(pod)].join("\t")];
+  const aliases = (pod.sandbox?.hostAliases ?? []).map(({ ip, hostnames = [] }) => [ip, ...hostnames].join("\t"));
+  return [...(pod.hostNetwork ? [nodeHosts] : own), ...aliases, ""].join("\n");
+}
+
+export function namespacesOf({ hostNetwork, sandbox = {} }: RunPod): Message {
+  return {
+    network: namespaceMode[hostNetwork ? "node" : "pod"],
+    pid: namespaceMode[sandbox.processNamespace ?? "container"],
+    ipc: namespaceMode[sandbox.hostIpc === true ? "node" : "pod"],
+  };
+}
+
+/** The labels that `crictl` and log collectors read. */
+export function podLabels({ id, name, namespace }: RunPod): Readonly<Record<string, string>> {
+  return { "io.kubernetes.pod.name": name, "io.kubernetes.pod.namespace": namespace, "io.kubernetes.pod.uid": id };
+}
+
+/** A port of the node that leads to a pod. */
+export interface PortMapping {
+  readonly protocol: "TCP" | "UDP";
+  readonly hostPort: number;
+  /** Empty for all addresses of the node. */
+  readonly hostIp: string;
+  readonly containerPort: number;
+}
+
+export function portMappings({ ports, sandbox }: RunPod): readonly PortMapping[] {
+  return ports.flatMap(({ protocol, hostPort, containerPort }) => {
+    if (hostPort === undefined) return [];
+    const hostIp = sandbox?.hostPortAddresses?.[`${hostPort}/${protocol}`] ?? "";
+    return [{ protocol, hostPort, containerPort, hostIp: hostIp === "0.0.0.0" ? "" : hostIp }];
+  });
+}
+
+export interface SandboxPlacement {
+  readonly owner: string;
+  readonly attempt: number;
+  readonly logDirectory: string;
+  readonly cgroupParent: string;
+  readonly dns: PodDns;
+}
+
+export function sandboxConfig(pod: RunPod, placement: SandboxPlacement): Message {
+  const { id, name, namespace, hostNetwork, sandbox = {} } = pod;
+  const { owner, attempt, logDirectory, cgroupParent, dns } = placement;
+  // The default of Docker and containerd 2, on which images that listen on port 80 without root rely.
+  const defaultSysctls = hostNetwork ? {} : { "net.ipv4.ip_unprivileged_port_start": "0" };
+  return {
+    metadata: { name, namespace, uid: id, attempt },
+    hostname: hostNetwork ? "" : hostNames(pod).at(sandbox.hostnameIsFqdn === true ? 0 : -1),
+    logDirectory,
+    dnsConfig: resolverOf(pod, dns),
+    portMappings: portMappings(pod).map((port) => ({ ...port, protocol: port.protocol === "TCP" ? 0 : 1 })),
+    labels: { ...podLabels(pod), [ownerLabel]: owner },
+    annotations: { [podAnnotation]: JSON.stringify(pod) },
+    linux: {
+      cgroupParent,
+      securityContext: { namespaceOptions: namespacesOf(pod), privileged: sandbox.privileged },
+      sysctls: { ...defaultSysctls, ...sandbox.sysctls },
+    },
+  };
+}

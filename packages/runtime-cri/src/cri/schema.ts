@@ -1,0 +1,97 @@
+/**
+ * The fields of CRI v1 (`runtime.v1` of kubernetes/cri-api) that this package uses. Messages with the same wire format share one definition, and enums are
+ * plain integers.
+ */
+export const schema: string = `
+syntax = "proto3";
+message Empty {}
+message Id { string id = 1; bool verbose = 2; }
+message Url { string url = 1; }
+message Integer { int64 value = 1; }
+message Version { string runtimeName = 2; string runtimeVersion = 3; }
+message StatusRequest { bool verbose = 1; }
+message Status { map<string, string> info = 2; }
+
+message Namespaces { int32 network = 1; int32 pid = 2; int32 ipc = 3; }
+message Profile { int32 profileType = 1; string localhostRef = 2; }
+message SandboxConfig {
+  message Metadata { string name = 1; string uid = 2; string namespace = 3; uint32 attempt = 4; }
+  message Dns { repeated string servers = 1; repeated string searches = 2; repeated string options = 3; }
+  message Port { int32 protocol = 1; int32 containerPort = 2; int32 hostPort = 3; string hostIp = 4; }
+  message Security { Namespaces namespaceOptions = 1; bool privileged = 6; }
+  message Linux { string cgroupParent = 1; Security securityContext = 2; map<string, string> sysctls = 3; }
+  Metadata metadata = 1; string hostname = 2; string logDirectory = 3; Dns dnsConfig = 4; repeated Port portMappings = 5;
+  map<string, string> labels = 6; map<string, string> annotations = 7; Linux linux = 8;
+}
+message RunSandbox { SandboxConfig config = 1; }
+message SandboxStatus {
+  message Network { string ip = 1; }
+  message Body { int32 state = 3; Network network = 5; }
+  Body status = 1;
+}
+message Sandboxes {
+  message Item {
+    string id = 1; SandboxConfig.Metadata metadata = 2; int32 state = 3;
+    map<string, string> labels = 5; map<string, string> annotations = 6;
+  }
+  repeated Item items = 1;
+}
+
+message ImageSpec { string image = 1; string userSpecifiedImage = 18; }
+message ContainerConfig {
+  message Metadata { string name = 1; uint32 attempt = 2; }
+  message Variable { string key = 1; string value = 2; }
+  message Mount { string containerPath = 1; string hostPath = 2; bool readonly = 3; bool selinuxRelabel = 4; int32 propagation = 5; }
+  message Resources {
+    int64 cpuPeriod = 1; int64 cpuQuota = 2; int64 cpuShares = 3; int64 memoryLimitInBytes = 4; int64 oomScoreAdj = 5;
+    int64 memorySwapLimitInBytes = 10;
+  }
+  message Capabilities { repeated string add = 1; repeated string drop = 2; }
+  message SeLinux { string user = 1; string role = 2; string type = 3; string level = 4; }
+  message Security {
+    Capabilities capabilities = 1; bool privileged = 2; Namespaces namespaceOptions = 3; SeLinux selinuxOptions = 4;
+    Integer runAsUser = 5; string runAsUsername = 6; bool readonlyRootfs = 7; repeated int64 supplementalGroups = 8;
+    bool noNewPrivs = 11; Integer runAsGroup = 12; repeated string maskedPaths = 13; repeated string readonlyPaths = 14;
+    Profile seccomp = 15; Profile apparmor = 16;
+  }
+  message Linux { Resources resources = 1; Security securityContext = 2; }
+  Metadata metadata = 1; ImageSpec image = 2; repeated string command = 3; repeated string args = 4; string workingDir = 5;
+  repeated Variable envs = 6; repeated Mount mounts = 7; map<string, string> labels = 9; string logPath = 11;
+  bool stdin = 12; bool stdinOnce = 13; bool tty = 14; Linux linux = 15;
+}
+message CreateContainer { string sandboxId = 1; ContainerConfig config = 2; SandboxConfig sandboxConfig = 3; }
+message StopContainer { string id = 1; int64 timeout = 2; }
+message Containers {
+  message Item { string id = 1; string sandboxId = 2; ContainerConfig.Metadata metadata = 3; ImageSpec image = 4; string imageRef = 5; int32 state = 6; }
+  repeated Item items = 1;
+}
+message ContainerStatus {
+  message Body {
+    string id = 1; ContainerConfig.Metadata metadata = 2; int32 state = 3; int64 startedAt = 5; int64 finishedAt = 6;
+    int32 exitCode = 7; string imageRef = 9; string reason = 10; map<string, string> labels = 12;
+  }
+  Body status = 1; map<string, string> info = 2;
+}
+message Statistics {
+  message Attributes { string id = 1; }
+  message Cpu { Integer usageCoreNanoSeconds = 2; }
+  message Memory { Integer workingSetBytes = 2; }
+  message Item { Attributes attributes = 1; Cpu cpu = 2; Memory memory = 3; }
+  repeated Item items = 1;
+}
+message Exec { string id = 1; repeated string cmd = 2; bool tty = 3; bool stdin = 4; bool stdout = 5; bool stderr = 6; }
+message Attach { string id = 1; bool stdin = 2; bool tty = 3; bool stdout = 4; bool stderr = 5; }
+
+message Image { string id = 1; uint64 size = 4; Integer uid = 5; string username = 6; bool pinned = 8; }
+message ImageRequest { ImageSpec image = 1; }
+message ImageStatus { Image image = 1; }
+message PullImage {
+  message Auth { string username = 1; string password = 2; }
+  ImageSpec image = 1; Auth auth = 2;
+}
+message Filesystems {
+  message Identifier { string mountpoint = 1; }
+  message Item { Identifier fsId = 2; }
+  repeated Item items = 1;
+}
+`;
