@@ -1,6 +1,9 @@
 /**
- * Runs pods through containerd or CRI-O.
+ * Runs pods through containerd or CRI-O: the `PodRuntime` seam over CRI v1.
  *
  * @packageDocumentation
  */
-export {};
+export type { PodDns, PortMapping, Resolver } from "./core/sandbox-config.ts";
+export type { ImageRetention } from "./images.ts";
+export { inspectRuntime, type RuntimeInfo } from "./inspect.ts";
+export { type CriRuntime, criRuntime, type CriRuntimeOptions } from "./runtime.ts";

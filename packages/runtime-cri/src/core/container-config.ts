@@ -92,7 +92,9 @@ function mountsOf({ mounts, container = {} }: RunSpec, files: ContainerFiles): r
       selinuxRelabel: !isOfHost,
       propagation: propagations[container.mountPropagation?.[path] ?? ""],
     })),
-    ...managed.filter(({ containerPath }) => containerPath !== "" && !mounts.some(({ path }) => path === containerPath)),
+    ...managed.filter(
+      ({ containerPath }) => containerPath !== "" && !mounts.some(({ path }) => path === containerPath),
+    ),
   ];
 }
 

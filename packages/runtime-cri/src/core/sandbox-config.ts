@@ -50,7 +50,11 @@ function hostNames({ name, namespace, sandbox = {} }: RunPod): readonly string[]
 
 /** The pod's `/etc/hosts`. A pod on the host's network starts from the node's file. */
 export function hostsFile(pod: RunPod, address: string, nodeHosts: string): string {
-  const own = ["127.0.0.1\tlocalhost", "::1\tlocalhost ip6-localhost ip6-loopback", [address, ...hostNames(pod)].join("\t")];
+  const own = [
+    "127.0.0.1\tlocalhost",
+    "::1\tlocalhost ip6-localhost ip6-loopback",
+    [address, ...hostNames(pod)].join("\t"),
+  ];
   const aliases = (pod.sandbox?.hostAliases ?? []).map(({ ip, hostnames = [] }) => [ip, ...hostnames].join("\t"));
   return [...(pod.hostNetwork ? [nodeHosts] : own), ...aliases, ""].join("\n");
 }

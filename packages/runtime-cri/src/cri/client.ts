@@ -14,7 +14,7 @@ const messageTypes: Readonly<Record<Method, readonly [request: string, response:
   StopPodSandbox: ["Id", "Empty"],
   RemovePodSandbox: ["Id", "Empty"],
   PodSandboxStatus: ["Id", "SandboxStatus"],
-  ListPodSandbox: ["Empty", "Sandboxes"],
+  ListPodSandbox: ["ListSandboxes", "Sandboxes"],
   CreateContainer: ["CreateContainer", "Id"],
   StartContainer: ["Id", "Empty"],
   StopContainer: ["StopContainer", "Empty"],
@@ -83,7 +83,10 @@ export class CriClient implements Disposable {
       throw new FabricError(status === grpcStatus.notFound ? "CRI_NOT_FOUND" : "CRI_FAILED", message);
     }
     const type = this.#types.lookupType(responseType);
-    return type.toObject(type.decode(bytes.subarray(prefixBytes)), { longs: Number, defaults: true }) as Responses[Name];
+    return type.toObject(type.decode(bytes.subarray(prefixBytes)), {
+      longs: Number,
+      defaults: true,
+    }) as Responses[Name];
   }
 
   [Symbol.dispose](): void {

@@ -29,6 +29,10 @@ message SandboxStatus {
   message Body { int32 state = 3; Network network = 5; }
   Body status = 1;
 }
+message ListSandboxes {
+  message Filter { map<string, string> labelSelector = 3; }
+  Filter filter = 1;
+}
 message Sandboxes {
   message Item {
     string id = 1; SandboxConfig.Metadata metadata = 2; int32 state = 3;
@@ -44,7 +48,6 @@ message ContainerConfig {
   message Mount { string containerPath = 1; string hostPath = 2; bool readonly = 3; bool selinuxRelabel = 4; int32 propagation = 5; }
   message Resources {
     int64 cpuPeriod = 1; int64 cpuQuota = 2; int64 cpuShares = 3; int64 memoryLimitInBytes = 4; int64 oomScoreAdj = 5;
-    int64 memorySwapLimitInBytes = 10;
   }
   message Capabilities { repeated string add = 1; repeated string drop = 2; }
   message SeLinux { string user = 1; string role = 2; string type = 3; string level = 4; }

@@ -32,7 +32,7 @@ async function readErrorStream(client: SpdyClient, headers: Readonly<Record<stri
 export async function commandStream(
   url: string,
   { stdin, tty }: { readonly stdin: boolean; readonly tty: boolean },
-  onAbandoned?: () => void,
+  onEnd?: (isAbandoned: boolean) => void,
 ): Promise<AgentStream> {
   const client = await SpdyClient.connect(url, "v4.channel.k8s.io");
   const queue = new FrameQueue();
@@ -44,19 +44,20 @@ export async function commandStream(
     (channel) => client.open({ streamtype: channel }, (bytes) => queue.push({ channel, bytes })).ended,
   );
   let isFinished = false;
-  void Promise.all([status, ...outputs]).then(([text]) => {
+  const finish = (isAbandoned: boolean): void => {
+    if (!isFinished) onEnd?.(isAbandoned);
     isFinished = true;
+    client.close();
+  };
+  void Promise.all([status, ...outputs]).then(([text]) => {
+    finish(false);
     void queue.push(exitOf(text));
     queue.end();
-    client.close();
   });
   return queuedStream({
     queue,
     send: async ({ channel, bytes }) => inputs.get(channel)?.write(bytes),
-    async close() {
-      if (!isFinished) onAbandoned?.();
-      client.close();
-    },
+    close: async () => finish(true),
   });
 }
 

@@ -11,6 +11,8 @@ const startTimeoutMs = 30_000;
 
 /** The daemon's side of the watchdog process (`main.ts`), which runs only while there are exclusive containers. */
 export class Watchdog {
+  /** Changes whenever the deadline has lapsed: another node may have taken a pod over, for example during a long pull. */
+  session = 0;
   readonly #directory: string;
   readonly #guarded: Set<string>;
   #process: { readonly child: ChildProcess; readonly ready: Promise<void> } | undefined;
@@ -27,23 +29,24 @@ export class Watchdog {
   }
 
   extend(untilNs: bigint): void {
+    if (this.#hasLapsed()) this.session += 1;
     this.#untilNs = untilNs;
     if (this.#guarded.size > 0) this.#writeDeadlines();
   }
 
   /** Throws `RUNTIME_SESSION_ENDED` unless an exclusive container may start now. */
-  assertSession(): void {
-    if (process.hrtime.bigint() >= this.#before(termBeforeEndMs))
+  assertSession(session: number = this.session): void {
+    if (this.#hasLapsed() || session !== this.session)
       throw new PodRuntimeError("RUNTIME_SESSION_ENDED", "the node's session has expired");
   }
 
   /** Call before the container starts, so that it never runs unguarded. */
-  async guard(containerId: string): Promise<void> {
+  async guard(containerId: string, session: number): Promise<void> {
     this.#writeDeadlines();
     writeFileSync(this.#marker(containerId), "");
     this.#guarded.add(containerId);
     await this.ensureRunning();
-    this.assertSession();
+    this.assertSession(session);
   }
 
   /** Call once the container cannot run any more. Returns true if the watchdog stopped it. */
@@ -90,6 +93,10 @@ export class Watchdog {
     const path = join(this.#directory, "deadlines");
     writeFileSync(`${path}.new`, `${this.#before(termBeforeEndMs)} ${this.#before(killBeforeEndMs)}`);
     renameSync(`${path}.new`, path);
+  }
+
+  #hasLapsed(): boolean {
+    return process.hrtime.bigint() >= this.#before(termBeforeEndMs);
   }
 
   #before(marginMs: number): bigint {

@@ -1,0 +1,187 @@
+import { existsSync } from "node:fs";
+import { open, rename, stat } from "node:fs/promises";
+import { constants } from "node:os";
+import { join } from "node:path";
+import type { AgentFrame, AgentStream, RunExecOptions, RunLogOptions, RunStatus } from "@revoada/fabric";
+import { PodRuntimeError } from "@revoada/fabric";
+import { countLines, readLog, type RunEnd } from "@revoada/fabric/runtime";
+import { stdinLabel, ttyLabel } from "./core/container-config.ts";
+import { containerState, type ContainerStatus } from "./core/messages.ts";
+import { type CriClient, ignoreNotFound } from "./cri/client.ts";
+import { commandStream } from "./cri/streams.ts";
+import { ExecSessions } from "./exec-sessions.ts";
+import { killContainer, signalContainer } from "./watchdog/cgroup.ts";
+import type { Watchdog } from "./watchdog/watchdog.ts";
+
+const maxTerminationMessageBytes = 4096;
+/** How long the runtime may take to confirm an exit after the grace period. */
+const stopTimeoutMs = 30_000;
+/** Keeps timers below their overflow at 2^31 ms. */
+const maxGraceMs = 2 ** 30;
+const killedExitCode = 137;
+
+export interface ContainerContext {
+  readonly client: CriClient;
+  readonly watchdog: Watchdog;
+  readonly onExit: (status: RunStatus) => void;
+}
+
+export function terminationMessagePath(directory: string, run: number): string {
+  return join(directory, `${run}.message`);
+}
+
+async function readTerminationMessage(path: string): Promise<string> {
+  await using file = await open(path).catch(() => undefined);
+  const read = await file?.read(Buffer.alloc(maxTerminationMessageBytes));
+  return read?.buffer.toString("utf8", 0, read.bytesRead) ?? "";
+}
+
+/** One run of a container. */
+export class Container implements RunEnd {
+  readonly id: string;
+  status: RunStatus;
+  readonly #context: ContainerContext;
+  readonly #directory: string;
+  readonly #labels: Readonly<Record<string, string>>;
+  readonly #exitListeners = new Set<() => void>();
+  readonly #execs = new ExecSessions();
+  #isStopping = false;
+
+  /** Counts as running until `observe` or `refresh` finds otherwise. */
+  constructor(context: ContainerContext, pod: string, directory: string, { status, info }: ContainerStatus) {
+    const { pid = 0 } = JSON.parse(info["info"] ?? "{}") as { pid?: number };
+    this.id = status.id;
+    this.#context = context;
+    this.#directory = directory;
+    this.#labels = status.labels;
+    this.status = {
+      pod,
+      program: status.metadata.name,
+      run: status.metadata.attempt,
+      state: "running",
+      startedMs: Math.floor(status.startedAt / 1e6),
+      containerId: status.id,
+      imageId: status.imageRef,
+      ...(pid > 0 ? { pid } : {}),
+      notes: [],
+    };
+  }
+
+  isOver(): boolean {
+    return this.status.state === "exited";
+  }
+
+  onOver(listener: () => void): () => void {
+    this.#exitListeners.add(listener);
+    return () => this.#exitListeners.delete(listener);
+  }
+
+  /** A hint that is far cheaper than asking the runtime. */
+  hasLostProcess(): boolean {
+    return this.status.pid !== undefined && !existsSync(`/proc/${this.status.pid}`);
+  }
+
+  async refresh(): Promise<void> {
+    await this.observe(await this.#context.client.call("ContainerStatus", { id: this.id }).catch(ignoreNotFound));
+  }
+
+  /** Records and reports an exit, once. Undefined means that the container was removed from the runtime. */
+  async observe(response: ContainerStatus | undefined): Promise<void> {
+    if (response !== undefined && response.status.state !== containerState.exited) return;
+    const message = await readTerminationMessage(terminationMessagePath(this.#directory, this.status.run));
+    if (this.isOver()) return;
+    const { exitCode = killedExitCode, finishedAt = Date.now() * 1e6, reason } = response?.status ?? {};
+    const signal = Object.entries(constants.signals).find(([, number]) => number === exitCode - 128)?.[0];
+    const cause = this.#causeOfExit(reason);
+    this.status = {
+      ...this.status,
+      state: "exited",
+      exitCode,
+      finishedMs: Math.floor(finishedAt / 1e6),
+      ...(signal === undefined ? {} : { signal }),
+      ...(cause === undefined ? {} : { cause }),
+      ...(message === "" ? {} : { message }),
+    };
+    for (const listener of this.#exitListeners) listener();
+    this.#context.onExit(this.status);
+  }
+
+  /** The kill at the end of the grace period goes to the cgroup, so it happens even if the runtime hangs. */
+  async stop(options: { readonly graceMs: number; readonly signal?: string }): Promise<void> {
+    if (this.isOver()) return;
+    this.#isStopping = true;
+    const graceMs = Math.min(options.graceMs, maxGraceMs);
+    const { promise: finished, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(() => {
+      killContainer(this.id);
+      resolve();
+    }, graceMs).unref();
+    this.onOver(() => {
+      clearTimeout(timer);
+      resolve();
+    });
+    // StopContainer always sends the stop signal of the image.
+    if (options.signal !== undefined) {
+      signalContainer(this.id, options.signal);
+      await finished;
+    }
+    const request = { id: this.id, timeout: Math.ceil(graceMs / 1000) };
+    await this.#context.client
+      .call("StopContainer", request, { timeoutMs: graceMs + stopTimeoutMs })
+      .catch(ignoreNotFound);
+    await this.refresh();
+  }
+
+  async exec({ command, stdin, tty }: RunExecOptions): Promise<AgentStream> {
+    const request = { id: this.id, cmd: command, stdin, tty, stdout: true, stderr: !tty };
+    const { url } = await this.#context.client.call("Exec", request);
+    const end = this.#execs.begin(this.id, this.status.pid ?? 0);
+    return commandStream(url, request, end).catch((error: unknown) => {
+      end(false);
+      throw error;
+    });
+  }
+
+  async attach(wantsStdin: boolean): Promise<AgentStream> {
+    const tty = this.#labels[ttyLabel] === "true";
+    const stdin = wantsStdin && this.#labels[stdinLabel] === "true";
+    const request = { id: this.id, stdin, tty, stdout: true, stderr: !tty };
+    return commandStream((await this.#context.client.call("Attach", request)).url, request);
+  }
+
+  async *logs(options: RunLogOptions, signal: AbortSignal): AsyncGenerator<AgentFrame> {
+    const { previous = false, allRuns = false, follow = false, tailLines } = options;
+    const { run: newest, program } = this.status;
+    const wanted = previous ? [newest - 1] : allRuns ? [newest - 1, newest] : [newest];
+    const runs = wanted.filter((run) => run === newest || existsSync(this.#logPath(run)));
+    if (runs.length === 0) throw new PodRuntimeError("RUNTIME_NOT_RUNNING", `container ${program} has no previous run`);
+    for (const run of runs) {
+      const excess =
+        tailLines === undefined ? 0 : (await countLines(this.#directory, run, options, signal)) - tailLines;
+      const selection = { ...options, follow: follow && run === newest, skipLines: Math.max(0, excess) };
+      yield* readLog(this.#directory, run, selection, signal, this);
+    }
+  }
+
+  /** Starts a new log file if the current one exceeds `maxBytes`, and keeps two older ones. */
+  async rotateLog(maxBytes: number): Promise<void> {
+    const path = this.#logPath(this.status.run);
+    const size = (await stat(path).catch(() => undefined))?.size;
+    if (size !== undefined) {
+      if (size <= maxBytes) return;
+      if (existsSync(`${path}.1`)) await rename(`${path}.1`, `${path}.2`);
+      await rename(path, `${path}.1`);
+    }
+    await this.#context.client.call("ReopenContainerLog", { id: this.id });
+  }
+
+  #causeOfExit(reason: string | undefined): RunStatus["cause"] {
+    if (this.#context.watchdog.release(this.id)) return "session-ended";
+    if (reason === "OOMKilled") return "out-of-memory";
+    return this.#isStopping ? "stopped" : undefined;
+  }
+
+  #logPath(run: number): string {
+    return join(this.#directory, `${run}.log`);
+  }
+}

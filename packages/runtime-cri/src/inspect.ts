@@ -1,0 +1,36 @@
+import { ownerLabel } from "./core/sandbox-config.ts";
+import { CriClient } from "./cri/client.ts";
+
+const timeoutMs = 10_000;
+
+/** What a container runtime reports about itself. */
+export interface RuntimeInfo {
+  /** `containerd` or `cri-o`. */
+  readonly name: string;
+  readonly version: string;
+  readonly cniConfigDirectory: string;
+  /** Undefined if the runtime does not report it. */
+  readonly cgroupDriver: "cgroupfs" | "systemd" | undefined;
+  /** True if another client, such as a kubelet, has pods in it. */
+  readonly hasForeignPods: boolean;
+}
+
+/** Queries the runtime at a socket and changes nothing. Rejects with `RUNTIME_UNAVAILABLE`. */
+export async function inspectRuntime(socket: string): Promise<RuntimeInfo> {
+  using client = new CriClient(socket);
+  const { runtimeName, runtimeVersion } = await client.call("Version", {}, { timeoutMs });
+  const { info } = await client.call("Status", { verbose: true }, { timeoutMs });
+  const { items } = await client.call("ListPodSandbox", {}, { timeoutMs });
+  const { cni, containerd } = JSON.parse(info["config"] ?? "{}") as {
+    cni?: { confDir?: string };
+    containerd?: { defaultRuntimeName: string; runtimes: Record<string, { options?: { SystemdCgroup?: boolean } }> };
+  };
+  const usesSystemd = containerd?.runtimes[containerd.defaultRuntimeName]?.options?.SystemdCgroup === true;
+  return {
+    name: runtimeName,
+    version: runtimeVersion,
+    cniConfigDirectory: cni?.confDir ?? "/etc/cni/net.d",
+    cgroupDriver: containerd === undefined ? undefined : usesSystemd ? "systemd" : "cgroupfs",
+    hasForeignPods: items.some(({ labels }) => labels[ownerLabel] === undefined),
+  };
+}

@@ -1,0 +1,343 @@
+import { mkdir, rm } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  type AgentFrame,
+  type AgentStream,
+  type HeldPod,
+  type Logger,
+  type PodNetwork,
+  type PodRuntime,
+  PodRuntimeError,
+  type RunExecOptions,
+  type RunLogOptions,
+  type RunPod,
+  type RunSpec,
+  type RunStartOptions,
+  type RunStatus,
+  type RunUsage,
+  silentLogger,
+} from "@revoada/fabric";
+import type { Container } from "./container.ts";
+import { containerState, type SandboxItem, sandboxReady } from "./core/messages.ts";
+import { ownerLabel, podAnnotation, type PodDns, type PortMapping, portMappings } from "./core/sandbox-config.ts";
+import { CriClient } from "./cri/client.ts";
+import { portStream } from "./cri/streams.ts";
+import { type ImageRetention, Images } from "./images.ts";
+import { inspectRuntime, type RuntimeInfo } from "./inspect.ts";
+import { cgroupOf, ownerOf, removeCgroups } from "./owner.ts";
+import { Sandbox, type SandboxContext } from "./sandbox.ts";
+import { signalProcess } from "./watchdog/cgroup.ts";
+import { Watchdog } from "./watchdog/watchdog.ts";
+
+/** CRI has no exit events before containerd 1.7, so main processes are polled often and the runtime rarely. */
+const processPollMs = 100;
+const relistMs = 2_000;
+const imageCollectionMs = 300_000;
+
+/** Options of {@link criRuntime}. */
+export interface CriRuntimeOptions {
+  readonly socket: string;
+  /** Holds logs and generated files, and identifies this client's pods in the runtime. */
+  readonly directory: string;
+  /** The node's IP address. */
+  readonly address: string;
+  /** Default: the runtime copies the node's `resolv.conf`. */
+  readonly dns?: () => PodDns;
+  /** Resolves with `host:port` of a registry that is tried first, with the origin's host in front of the repository. */
+  readonly mirror?: () => Promise<string>;
+  /** Awaited before a sandbox is created. Rejects while pods cannot get an address. */
+  readonly networkReady?: () => Promise<void>;
+  /** Called when the result of `hostPorts()` may have changed. */
+  readonly onHostPorts?: () => void;
+  /** The size at which a log is rotated. Default: 10 MiB. */
+  readonly logFileBytes?: number;
+  readonly logger?: Logger;
+}
+
+/** A pod runtime on top of containerd or CRI-O. */
+export interface CriRuntime extends PodRuntime {
+  readonly info: RuntimeInfo;
+  /** Why the runtime failed its last periodic check; undefined if it passed. */
+  readonly problem: string | undefined;
+  /** For pod networks that forward host ports without CNI's `portmap`. */
+  hostPorts(): readonly (PortMapping & { readonly address: string })[];
+  /** Deletes unused images and returns their ids. Also runs every five minutes. */
+  collectImages(retention?: Partial<ImageRetention>): Promise<readonly string[]>;
+  /** Stops and removes all pods, and deletes the pulled images and the directory. */
+  shutdown(options: { readonly graceMs: number }): Promise<void>;
+}
+
+/** Connects to a CRI v1 runtime and recovers the pods that were started with the same directory. Rejects with `RUNTIME_UNAVAILABLE`. */
+export async function criRuntime(options: CriRuntimeOptions): Promise<CriRuntime> {
+  const info = await inspectRuntime(options.socket);
+  await mkdir(options.directory, { recursive: true, mode: 0o700 });
+  const runtime = new Runtime(options, info);
+  try {
+    await runtime.open();
+    return runtime;
+  } catch (error) {
+    await runtime[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+function overlaps(a: PortMapping, b: PortMapping): boolean {
+  return (
+    a.protocol === b.protocol &&
+    a.hostPort === b.hostPort &&
+    (a.hostIp === b.hostIp || a.hostIp === "" || b.hostIp === "")
+  );
+}
+
+class Runtime implements CriRuntime {
+  readonly manifest = { name: "cri", images: true, memoryLimits: true, containment: true, sessions: true };
+  readonly info: RuntimeInfo;
+  readonly #options: CriRuntimeOptions;
+  readonly #context: SandboxContext;
+  readonly #sandboxes = new Map<string, Sandbox>();
+  readonly #listeners = new Set<(status: RunStatus) => void>();
+  readonly #failures = new Map<string, string>();
+  readonly #closed = new AbortController();
+  #loops: readonly Promise<void>[] = [];
+
+  constructor(options: CriRuntimeOptions, info: RuntimeInfo) {
+    const directory = resolve(options.directory);
+    const client = new CriClient(options.socket);
+    const owner = ownerOf(directory);
+    this.info = info;
+    this.#options = options;
+    this.#context = {
+      client,
+      owner,
+      directory,
+      hostAddress: options.address,
+      cgroupParent: { cgroupfs: cgroupOf(owner), systemd: "revoada.slice", default: "" }[
+        info.cgroupDriver ?? "default"
+      ],
+      images: new Images(client, join(directory, "images.json"), options.mirror),
+      watchdog: new Watchdog(join(directory, "watchdog")),
+      dns: options.dns ?? (() => ({ clusterServers: [], node: { servers: [], searches: [], options: [] } })),
+      onExit: (status) => this.#listeners.forEach((listener) => listener(status)),
+    };
+  }
+
+  async open(): Promise<void> {
+    const { client, watchdog } = this.#context;
+    const containers = (await client.call("ListContainers")).items;
+    for (const item of await this.#listSandboxes()) {
+      const sandbox = new Sandbox(this.#context, JSON.parse(item.annotations[podAnnotation] ?? "") as RunPod);
+      await sandbox.recover(item, containers);
+      this.#sandboxes.set(sandbox.pod.id, sandbox);
+    }
+    const { logFileBytes = 10 * 1024 * 1024 } = this.#options;
+    this.#loops = [
+      this.#every(processPollMs, "detect exits", async () => {
+        for (const container of this.#running()) if (container.hasLostProcess()) await container.refresh();
+      }),
+      this.#every(processPollMs, "run the watchdog", () => watchdog.ensureRunning()),
+      this.#every(relistMs, "list containers", () => this.#relist()),
+      this.#every(relistMs, "rotate logs", () =>
+        Promise.all(this.#running().map((one) => one.rotateLog(logFileBytes))),
+      ),
+      this.#every(imageCollectionMs, "delete unused images", () => this.collectImages()),
+    ];
+  }
+
+  get problem(): string | undefined {
+    return this.#failures.get("list containers");
+  }
+
+  refusal({ image = "" }: Pick<RunSpec, "image">): string | undefined {
+    return image === "" ? "it has no image, and a pod cannot mix containers and processes" : undefined;
+  }
+
+  async prepare(pod: RunPod): Promise<PodNetwork> {
+    if (!pod.hostNetwork) await this.#options.networkReady?.();
+    this.#assertPortsFree(pod);
+    const sandbox = this.#sandboxes.get(pod.id) ?? new Sandbox(this.#context, pod);
+    this.#sandboxes.set(pod.id, sandbox);
+    await sandbox.prepare();
+    this.#announcePorts(sandbox);
+    return sandbox.held().network;
+  }
+
+  async start(pod: string, spec: RunSpec, options: RunStartOptions = {}): Promise<RunStatus> {
+    return this.#sandbox(pod).start(spec, options);
+  }
+
+  async stop(pod: string, program: string, options: Parameters<PodRuntime["stop"]>[2]): Promise<void> {
+    await this.#sandboxes.get(pod)?.containers.get(program)?.stop(options);
+  }
+
+  async signal(pod: string, program: string, signal: string): Promise<void> {
+    const { pid } = this.#runningContainer(pod, program).status;
+    if (pid === undefined) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `${this.info.name} reports no process ids`);
+    signalProcess(pid, signal);
+  }
+
+  async release(pod: string): Promise<void> {
+    const sandbox = this.#sandboxes.get(pod);
+    await sandbox?.stop();
+    this.#announcePorts(sandbox);
+  }
+
+  async remove(pod: string): Promise<void> {
+    const sandbox = this.#sandboxes.get(pod);
+    await sandbox?.remove();
+    this.#sandboxes.delete(pod);
+    this.#announcePorts(sandbox);
+  }
+
+  async pods(): Promise<readonly HeldPod[]> {
+    return [...this.#sandboxes.values()].map((sandbox) => sandbox.held());
+  }
+
+  onExit(listener: (status: RunStatus) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  async *logs(pod: string, program: string, options: RunLogOptions, signal: AbortSignal): AsyncGenerator<AgentFrame> {
+    const container = this.#sandbox(pod).containers.get(program);
+    if (container === undefined) throw new PodRuntimeError("RUNTIME_NOT_RUNNING", `container ${program} never ran`);
+    yield* container.logs(options, signal);
+  }
+
+  async exec(pod: string, program: string, options: RunExecOptions): Promise<AgentStream> {
+    return this.#runningContainer(pod, program).exec(options);
+  }
+
+  async attach(pod: string, program: string, options: { readonly stdin: boolean }): Promise<AgentStream> {
+    return this.#runningContainer(pod, program).attach(options.stdin);
+  }
+
+  async forward(pod: string, containerPort: number): Promise<AgentStream> {
+    const sandbox = this.#sandbox(pod);
+    if (sandbox.running().length === 0)
+      throw new PodRuntimeError("RUNTIME_NOT_RUNNING", `pod ${sandbox.pod.name} has no running container`);
+    const { url } = await this.#context.client.call("PortForward", { id: sandbox.id });
+    return portStream(url, containerPort);
+  }
+
+  async statistics(): Promise<readonly RunUsage[]> {
+    const { items } = await this.#context.client.call("ListContainerStats");
+    const byId = new Map(items.map((item) => [item.attributes.id, item]));
+    return this.#running().map(({ id, status: { pod, program } }) => {
+      const cpuNanoseconds = byId.get(id)?.cpu?.usageCoreNanoSeconds?.value;
+      const memoryBytes = byId.get(id)?.memory?.workingSetBytes?.value;
+      return {
+        pod,
+        program,
+        ...(cpuNanoseconds === undefined ? {} : { cpuNanoseconds }),
+        ...(memoryBytes === undefined ? {} : { memoryBytes }),
+      };
+    });
+  }
+
+  async extendSession(untilNs: bigint): Promise<void> {
+    this.#context.watchdog.extend(untilNs);
+  }
+
+  hostPorts(): ReturnType<CriRuntime["hostPorts"]> {
+    return [...this.#sandboxes.values()]
+      .filter(({ isStopped, address, pod }) => !isStopped && address !== "" && !pod.hostNetwork)
+      .flatMap(({ pod, address }) => portMappings(pod).map((port) => ({ ...port, address })));
+  }
+
+  collectImages(retention?: Partial<ImageRetention>): Promise<readonly string[]> {
+    return this.#context.images.collect(retention);
+  }
+
+  async shutdown({ graceMs }: { readonly graceMs: number }): Promise<void> {
+    await Promise.allSettled(this.#running().map((container) => container.stop({ graceMs })));
+    await Promise.all([...this.#sandboxes.keys()].map((pod) => this.remove(pod)));
+    await this.collectImages({ maxUnusedMs: 0, minUnusedMs: 0 });
+    await this[Symbol.asyncDispose]();
+    removeCgroups(this.#context.owner);
+    await rm(this.#context.directory, { recursive: true, force: true });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#closed.abort();
+    this.#context.client[Symbol.dispose]();
+    await Promise.all(this.#loops);
+  }
+
+  /** Finds containers and sandboxes that ended unnoticed. Judges only what existed before the lists were requested. */
+  async #relist(): Promise<void> {
+    const { client, watchdog } = this.#context;
+    const [running, guarded] = [this.#running(), watchdog.guarded()];
+    const sandboxes = [...this.#sandboxes.values()]
+      .filter((one) => !one.isStopped)
+      .map((one) => [one.id, one] as const);
+    const states = new Map((await client.call("ListContainers")).items.map(({ id, state }) => [id, state]));
+    for (const container of running) {
+      const state = states.get(container.id);
+      if (state === containerState.unknown) await container.stop({ graceMs: 0 });
+      else if (state !== containerState.running) await container.refresh();
+    }
+    for (const id of guarded) if (!states.has(id)) watchdog.release(id);
+    const ready = new Set(
+      (await this.#listSandboxes()).filter(({ state }) => state === sandboxReady).map(({ id }) => id),
+    );
+    for (const [id, sandbox] of sandboxes) {
+      if (id === "" || ready.has(id)) continue;
+      await sandbox.stop(id);
+      this.#announcePorts(sandbox);
+    }
+  }
+
+  async #listSandboxes(): Promise<readonly SandboxItem[]> {
+    const filter = { labelSelector: { [ownerLabel]: this.#context.owner } };
+    return (await this.#context.client.call("ListPodSandbox", { filter })).items;
+  }
+
+  /** Repeats a task until the runtime is disposed of. Logs only the first of consecutive failures. */
+  async #every(intervalMs: number, task: string, run: () => Promise<unknown>): Promise<void> {
+    const { logger = silentLogger } = this.#options;
+    const { signal } = this.#closed;
+    for (;;) {
+      try {
+        await sleep(this.#failures.has(task) ? Math.max(intervalMs, relistMs) : intervalMs, undefined, { signal });
+        await run();
+        this.#failures.delete(task);
+      } catch (error) {
+        if (signal.aborted) return;
+        if (!this.#failures.has(task)) logger.warn("container maintenance failed", { task, error });
+        this.#failures.set(task, (error as Error).message);
+      }
+    }
+  }
+
+  #assertPortsFree(pod: RunPod): void {
+    const wanted = portMappings(pod);
+    for (const { pod: other, isStopped } of this.#sandboxes.values()) {
+      if (isStopped || other.id === pod.id) continue;
+      const taken = portMappings(other).find((port) => wanted.some((own) => overlaps(own, port)));
+      if (taken !== undefined)
+        throw new PodRuntimeError("RUNTIME_PORT_IN_USE", `host port ${taken.hostPort} is used by pod ${other.name}`);
+    }
+  }
+
+  #announcePorts(sandbox: Sandbox | undefined): void {
+    if (sandbox !== undefined && portMappings(sandbox.pod).length > 0) this.#options.onHostPorts?.();
+  }
+
+  #running(): readonly Container[] {
+    return [...this.#sandboxes.values()].flatMap((sandbox) => sandbox.running());
+  }
+
+  #sandbox(pod: string): Sandbox {
+    const sandbox = this.#sandboxes.get(pod);
+    if (sandbox === undefined) throw new PodRuntimeError("RUNTIME_POD_NOT_FOUND", `pod ${pod} has no sandbox`);
+    return sandbox;
+  }
+
+  #runningContainer(pod: string, program: string): Container {
+    const container = this.#sandbox(pod).containers.get(program);
+    if (container === undefined || container.isOver())
+      throw new PodRuntimeError("RUNTIME_NOT_RUNNING", `container ${program} is not running`);
+    return container;
+  }
+}

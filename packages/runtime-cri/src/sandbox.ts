@@ -1,0 +1,227 @@
+import { chmod, mkdir, readdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { HeldPod, RunPod, RunSpec, RunStartOptions, RunStatus } from "@revoada/fabric";
+import { isFabricError, PodRuntimeError } from "@revoada/fabric";
+import { Container, type ContainerContext, terminationMessagePath } from "./container.ts";
+import { containerConfig } from "./core/container-config.ts";
+import { type ContainerItem, type Message, type SandboxItem, sandboxReady } from "./core/messages.ts";
+import { hostsFile, ownerLabel, type PodDns, sandboxConfig } from "./core/sandbox-config.ts";
+import { ignoreNotFound } from "./cri/client.ts";
+import type { Images } from "./images.ts";
+import { killContainer, readIfPresent } from "./watchdog/cgroup.ts";
+
+export interface SandboxContext extends ContainerContext {
+  readonly images: Images;
+  readonly owner: string;
+  readonly directory: string;
+  readonly hostAddress: string;
+  readonly cgroupParent: string;
+  readonly dns: () => PodDns;
+}
+
+/** Ids and names become paths. */
+function assertName(name: string): void {
+  if (!/^\w[\w.-]*$/.test(name)) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `invalid name "${name}"`);
+}
+
+/** Sets the mode regardless of the umask: the container may run as any user. */
+async function writeShared(path: string, text: string, mode: number): Promise<void> {
+  await writeFile(path, text);
+  await chmod(path, mode);
+}
+
+function startError(error: unknown): unknown {
+  if (!isFabricError(error, "CRI_FAILED", "CRI_NOT_FOUND")) return error;
+  const isMissing = /executable file .*not found|exec: .*no such file/.test(error.message);
+  return new PodRuntimeError(isMissing ? "RUNTIME_COMMAND_NOT_FOUND" : "RUNTIME_START_FAILED", error.message);
+}
+
+/** A pod's sandbox and the newest run of each of its containers. */
+export class Sandbox {
+  readonly pod: RunPod;
+  readonly containers: Map<string, Container> = new Map();
+  /** The runtime's id; empty until the sandbox exists. */
+  id = "";
+  address = "";
+  /** Its address and host ports are free. */
+  isStopped = false;
+  readonly #context: SandboxContext;
+  readonly #directory: string;
+  #attempt = -1;
+  /** A start failed midway, so the runtime may have a container that is not tracked here. */
+  #isUncertain = false;
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor(context: SandboxContext, pod: RunPod) {
+    assertName(pod.id);
+    this.pod = pod;
+    this.#context = context;
+    this.#directory = join(context.directory, "pods", pod.id);
+  }
+
+  held(): HeldPod {
+    const ports = this.pod.ports.map((port) => ({ ...port, port: port.containerPort }));
+    const network = { address: this.address, hostAddress: this.#context.hostAddress, ports };
+    return { pod: this.pod, network, runs: [...this.containers.values()].map(({ status }) => status) };
+  }
+
+  /** Takes over what a previous process created. */
+  async recover({ id, metadata }: SandboxItem, containers: readonly ContainerItem[]): Promise<void> {
+    await this.#adopt(id, metadata.attempt);
+    await this.#recoverContainers(containers);
+  }
+
+  /** Creates the sandbox unless a ready one exists. One that died, as after a reboot, is replaced. */
+  prepare(): Promise<void> {
+    return this.#serialize(async () => {
+      const existing = await this.#list();
+      const ready = existing.find(({ state }) => state === sandboxReady);
+      if (ready?.id === this.id) return;
+      if (ready !== undefined) return this.#adopt(ready.id, ready.metadata.attempt);
+      const attempt = this.#attempt + 1;
+      const config = this.#config(attempt);
+      await this.#removeSandboxes(existing);
+      await mkdir(join(this.#directory, "logs"), { recursive: true });
+      await this.#adopt((await this.#context.client.call("RunPodSandbox", { config })).id, attempt);
+    });
+  }
+
+  async start(spec: RunSpec, options: RunStartOptions): Promise<RunStatus> {
+    const { client, images, watchdog } = this.#context;
+    assertName(spec.name);
+    const known = this.#existingRun(spec);
+    if (known !== undefined) return known;
+    if (spec.exclusive) watchdog.assertSession();
+    const session = watchdog.session;
+    const image = await images.ensure(spec.image ?? "", spec.container ?? {}, options);
+    const config = containerConfig(this.pod, spec, image, {
+      hosts: join(this.#directory, "hosts"),
+      terminationMessage: terminationMessagePath(this.#logDirectory(spec.name), spec.run),
+      seccompProfiles: "/var/lib/kubelet/seccomp",
+    });
+    return this.#serialize(async () => {
+      options.signal?.throwIfAborted();
+      if (this.#isUncertain) await this.#recoverContainers((await client.call("ListContainers")).items);
+      const recovered = this.#existingRun(spec);
+      if (recovered !== undefined) return recovered;
+      try {
+        const id = await this.#create(spec, config);
+        options.onEvent?.("Created", `Created container: ${spec.name}`);
+        if (spec.exclusive) await watchdog.guard(id, session);
+        await client.call("StartContainer", { id });
+        await this.#track(id);
+        return this.#existingRun(spec) as RunStatus;
+      } catch (error) {
+        this.#isUncertain = true;
+        throw startError(error);
+      }
+    });
+  }
+
+  /** Kills the containers and frees the address. Does nothing if the sandbox `id` was replaced meanwhile. */
+  stop(id: string = this.id): Promise<void> {
+    return this.#serialize(async () => {
+      if (this.isStopped || id === "" || id !== this.id) return;
+      await this.#context.client.call("StopPodSandbox", { id }).catch(ignoreNotFound);
+      this.isStopped = true;
+    });
+  }
+
+  remove(): Promise<void> {
+    for (const container of this.running()) killContainer(container.id);
+    return this.#serialize(async () => {
+      await this.#removeSandboxes(await this.#list());
+      await rm(this.#directory, { recursive: true, force: true });
+    });
+  }
+
+  running(): readonly Container[] {
+    return [...this.containers.values()].filter((container) => !container.isOver());
+  }
+
+  #existingRun({ name, run }: RunSpec): RunStatus | undefined {
+    const status = this.containers.get(name)?.status;
+    if (status?.run === run) return status;
+    if (status?.state === "running")
+      throw new PodRuntimeError("RUNTIME_ALREADY_RUNNING", `run ${status.run} of container ${name} is still running`);
+    return undefined;
+  }
+
+  async #create({ name, run }: RunSpec, config: Message): Promise<string> {
+    const directory = this.#logDirectory(name);
+    await mkdir(directory, { recursive: true });
+    // The files of the previous run stay for `logs --previous`.
+    for (const file of await readdir(directory))
+      if (Number.parseInt(file, 10) < run - 1) await rm(join(directory, file));
+    await writeShared(terminationMessagePath(directory, run), "", 0o666);
+    const request = { sandboxId: this.id, config, sandboxConfig: this.#config(this.#attempt) };
+    return (await this.#context.client.call("CreateContainer", request)).id;
+  }
+
+  /** Makes a container the newest run of its name and deletes the run before it. One that never started is deleted instead. */
+  async #track(id: string): Promise<void> {
+    const { client } = this.#context;
+    const response = await client.call("ContainerStatus", { id, verbose: true });
+    if (response.status.startedAt <= 0) return void (await client.call("RemoveContainer", { id }));
+    const { name } = response.status.metadata;
+    const previous = this.containers.get(name);
+    const container = new Container(this.#context, this.pod.id, this.#logDirectory(name), response);
+    this.containers.set(name, container);
+    await container.observe(response);
+    // If this fails, the dead container goes with its sandbox.
+    if (previous !== undefined) await client.call("RemoveContainer", { id: previous.id }).catch(() => undefined);
+  }
+
+  async #recoverContainers(all: readonly ContainerItem[]): Promise<void> {
+    const own = all.filter(({ sandboxId }) => sandboxId === this.id);
+    for (const { id, metadata } of own.toSorted((a, b) => a.metadata.attempt - b.metadata.attempt))
+      if (metadata.attempt > (this.containers.get(metadata.name)?.status.run ?? -1)) await this.#track(id);
+    this.#isUncertain = false;
+  }
+
+  async #adopt(id: string, attempt: number): Promise<void> {
+    const { client, hostAddress } = this.#context;
+    const { status } = await client.call("PodSandboxStatus", { id });
+    this.address = this.pod.hostNetwork ? hostAddress : (status.network?.ip ?? "");
+    const [path, hosts] = [
+      join(this.#directory, "hosts"),
+      hostsFile(this.pod, this.address, readIfPresent("/etc/hosts")),
+    ];
+    await mkdir(this.#directory, { recursive: true });
+    // Running containers may have appended to it.
+    if (!readIfPresent(path).startsWith(hosts)) await writeShared(path, hosts, 0o644);
+    this.id = id;
+    this.#attempt = attempt;
+    this.isStopped = false;
+  }
+
+  async #list(): Promise<readonly SandboxItem[]> {
+    const { client, owner } = this.#context;
+    const labelSelector = { [ownerLabel]: owner, "io.kubernetes.pod.uid": this.pod.id };
+    return (await client.call("ListPodSandbox", { filter: { labelSelector } })).items;
+  }
+
+  async #removeSandboxes(sandboxes: readonly SandboxItem[]): Promise<void> {
+    for (const { id } of sandboxes) {
+      await this.#context.client.call("StopPodSandbox", { id }).catch(ignoreNotFound);
+      await this.#context.client.call("RemovePodSandbox", { id }).catch(ignoreNotFound);
+    }
+    for (const container of this.running()) await container.observe(undefined);
+  }
+
+  #config(attempt: number): Message {
+    const { owner, cgroupParent, dns } = this.#context;
+    const logDirectory = join(this.#directory, "logs");
+    return sandboxConfig(this.pod, { owner, attempt, cgroupParent, logDirectory, dns: dns() });
+  }
+
+  #logDirectory(container: string): string {
+    return join(this.#directory, "logs", container);
+  }
+
+  #serialize<Result>(operation: () => Promise<Result>): Promise<Result> {
+    const result = this.#queue.then(operation);
+    this.#queue = result.catch(() => undefined);
+    return result;
+  }
+}

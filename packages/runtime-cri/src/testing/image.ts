@@ -1,0 +1,58 @@
+import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { chmodSync, copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+/** The content of an image besides busybox. */
+export interface ImageRecipe {
+  /** The full name, with registry and tag. */
+  readonly name: string;
+  /** `Entrypoint`, `Cmd`, `User` and so on, as in the OCI image specification. */
+  readonly config?: Readonly<Record<string, unknown>>;
+  /** Adds files to the root directory. */
+  readonly populate?: (root: string) => void;
+}
+
+export const busybox = "/bin/busybox";
+
+/** Writes an OCI archive whose one layer holds the host's static busybox. */
+export function buildImage(archive: string, { name, config, populate }: ImageRecipe): void {
+  const work = `${archive}.build`;
+  const root = join(work, "root");
+  for (const folder of ["bin", "etc", "tmp", "usr", "../blobs/sha256"])
+    mkdirSync(join(root, folder), { recursive: true });
+  chmodSync(join(root, "tmp"), 0o1777);
+  writeFileSync(join(root, "etc/passwd"), "root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n");
+  writeFileSync(join(root, "etc/group"), "root:x:0:\nnogroup:x:65534:\n");
+  copyFileSync(busybox, join(root, busybox));
+  for (const applet of execFileSync(busybox, ["--list"], { encoding: "utf8" }).trim().split("\n"))
+    if (applet !== "busybox") symlinkSync("busybox", join(root, "bin", applet));
+  populate?.(root);
+  execFileSync("tar", ["-cf", join(work, "layer"), "-C", root, "."]);
+
+  const addBlob = (type: string, content: Buffer | string): { mediaType: string; digest: string; size: number } => {
+    const hash = createHash("sha256").update(content).digest("hex");
+    writeFileSync(join(work, "blobs/sha256", hash), content);
+    return {
+      mediaType: `application/vnd.oci.image.${type}`,
+      digest: `sha256:${hash}`,
+      size: Buffer.byteLength(content),
+    };
+  };
+  const layer = addBlob("layer.v1.tar", readFileSync(join(work, "layer")));
+  const image = {
+    architecture: process.arch === "x64" ? "amd64" : process.arch,
+    os: "linux",
+    config: { Env: ["PATH=/usr/sbin:/usr/bin:/bin"], ...config },
+    rootfs: { type: "layers", diff_ids: [layer.digest] },
+  };
+  const manifest = { schemaVersion: 2, config: addBlob("config.v1+json", JSON.stringify(image)), layers: [layer] };
+  const entry = {
+    ...addBlob("manifest.v1+json", JSON.stringify(manifest)),
+    annotations: { "io.containerd.image.name": name },
+  };
+  writeFileSync(join(work, "index.json"), JSON.stringify({ schemaVersion: 2, manifests: [entry] }));
+  writeFileSync(join(work, "oci-layout"), JSON.stringify({ imageLayoutVersion: "1.0.0" }));
+  execFileSync("tar", ["-cf", archive, "-C", work, "oci-layout", "index.json", "blobs"]);
+  rmSync(work, { recursive: true });
+}
