@@ -3,4 +3,19 @@
  *
  * @packageDocumentation
  */
-export {};
+export { foreignCniConfigs } from "./cni-config.ts";
+export type { RoutingMode } from "./core/nodes.ts";
+export { serviceEnvironment } from "./core/service-environment.ts";
+export type { HostPort } from "./core/service-rules.ts";
+export { type Endpoint, type NetworkObject, readServices, type Service, type ServicePort } from "./core/services.ts";
+export { DnsServer, type SocketAddress } from "./dns-server.ts";
+export {
+  KernelNetwork,
+  type KernelNetworkOptions,
+  type KernelNetworkState,
+  removeKernelNetwork,
+  whyNoKernelNetwork,
+} from "./kernel-network.ts";
+export { type NetworkState, NodePortProxy } from "./node-port-proxy.ts";
+export { withdrawNode } from "./pod-range.ts";
+export { readResolvConf, type ResolvConf } from "./resolv-conf.ts";

@@ -1,0 +1,29 @@
+import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { formatCidr } from "./core/ipv4.ts";
+import { bridgeName, type Topology } from "./links.ts";
+
+/** Runtimes use the first configuration in lexical order. */
+export const cniFileName = "00-revoada.conflist";
+
+/** The network configurations in a directory that this package did not write. */
+export async function foreignCniConfigs(directory: string): Promise<readonly string[]> {
+  const names = await readdir(directory).catch(() => []);
+  return names.filter((name) => /\.(conf|conflist|json)$/.test(name) && name !== cniFileName);
+}
+
+/** Masquerading and host ports are in the nftables table, so no plugin needs iptables. */
+export async function writeCniConfig(
+  directory: string,
+  { self, mtu }: Topology,
+  leaseDirectory: string,
+): Promise<void> {
+  const ipam = { type: "host-local", ranges: [[{ subnet: formatCidr(self.pods) }]], dataDir: leaseDirectory };
+  const plugins = [{ type: "bridge", bridge: bridgeName, isDefaultGateway: true, hairpinMode: true, mtu, ipam }];
+  const config = `${JSON.stringify({ cniVersion: "0.4.0", name: "revoada", plugins }, undefined, 2)}\n`;
+  const path = join(directory, cniFileName);
+  if ((await readFile(path, "utf8").catch(() => "")) === config) return;
+  await mkdir(directory, { recursive: true });
+  await writeFile(`${path}.new`, config);
+  await rename(`${path}.new`, path);
+}

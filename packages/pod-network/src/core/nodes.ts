@@ -1,0 +1,46 @@
+import { text } from "./fields.ts";
+import { addressAt, type Cidr, contains, parseCidr } from "./ipv4.ts";
+import type { NetworkObject } from "./services.ts";
+
+/** On a Node that takes part in the pod network: its {@link RoutingMode}. */
+export const modeAnnotation = "revoada.dev/pod-network";
+/** The node's address with the prefix length of its link, such as `192.0.2.7/24`. */
+export const underlayAnnotation = "revoada.dev/underlay";
+
+/** How pods on other nodes are reached. `auto` routes directly within a subnet and uses VXLAN across subnets. */
+export type RoutingMode = "auto" | "direct" | "vxlan";
+
+/** A node of the pod network. */
+export interface NetworkNode {
+  readonly name: string;
+  readonly address: string;
+  /** The subnet of `address`. */
+  readonly link: Cidr;
+  readonly pods: Cidr;
+  readonly mode: string;
+}
+
+/** The nodes that have joined the pod network, sorted by their pod range. */
+export function readNodes(objects: readonly NetworkObject[]): readonly NetworkNode[] {
+  return objects
+    .filter(({ ref }) => ref.kind === "Node")
+    .flatMap(({ ref, value }) => {
+      const underlay = text(value, "metadata", "annotations", underlayAnnotation).trim();
+      const mode = text(value, "metadata", "annotations", modeAnnotation);
+      const [link, pods] = [parseCidr(underlay), parseCidr(text(value, "spec", "podCIDR"))];
+      if (link === undefined || pods === undefined) return [];
+      return [{ name: ref.name, address: underlay.replace(/\/.*/, ""), link, pods, mode }];
+    })
+    .toSorted((a, b) => a.pods.base - b.pods.base);
+}
+
+/** The address of a node's bridge, which is the router and the name server of its pods. */
+export function gatewayOf({ pods }: Pick<NetworkNode, "pods">): string {
+  return addressAt(pods, 1);
+}
+
+/** Symmetric, so that packets return the way they came and pass reverse-path filters. */
+export function isDirect(a: NetworkNode, b: NetworkNode): boolean {
+  if (a.mode === "vxlan" || b.mode === "vxlan") return false;
+  return (a.mode === "direct" && b.mode === "direct") || (contains(a.link, b.address) && contains(b.link, a.address));
+}

@@ -1,0 +1,154 @@
+import type { CatalogObject } from "@revoada/fabric";
+import { field, list, positiveInteger, text } from "./fields.ts";
+import { formatCidr, isAddress, parseCidr } from "./ipv4.ts";
+
+/** A pod or another address behind a Service. */
+export interface Endpoint {
+  readonly address: string;
+  readonly hostname: string;
+  readonly node: string;
+  readonly podUid: string;
+  /** `draining`: terminating, and still passing its readiness probe. */
+  readonly state: "ready" | "draining" | "unready";
+  /** By the name of the Service's port. */
+  readonly ports: ReadonlyMap<string, number | undefined>;
+}
+
+/** One port of a Service. */
+export interface ServicePort {
+  readonly name: string;
+  /** `tcp`, `udp` or `sctp`. */
+  readonly protocol: string;
+  readonly port: number;
+  readonly nodePort: number | undefined;
+}
+
+/** A Service with its endpoints. Names, addresses and numbers are validated, so they are safe in an nftables script. */
+export interface Service {
+  readonly namespace: string;
+  readonly name: string;
+  readonly clusterIp: string | undefined;
+  readonly isHeadless: boolean;
+  readonly externalName: string | undefined;
+  readonly externalIps: readonly string[];
+  readonly loadBalancerIps: readonly string[];
+  /** Who may use `loadBalancerIps`; undefined for everybody. */
+  readonly sourceRanges: readonly string[] | undefined;
+  readonly isExternalLocal: boolean;
+  readonly isInternalLocal: boolean;
+  readonly affinitySeconds: number | undefined;
+  readonly ports: readonly ServicePort[];
+  readonly endpoints: readonly Endpoint[];
+}
+
+/** Where a connection goes. */
+export interface Backend {
+  readonly address: string;
+  readonly port: number;
+  readonly node: string;
+}
+
+/** The part of a catalog object that is read. */
+export type NetworkObject = Pick<CatalogObject, "ref" | "value">;
+
+const maxPort = 65_535;
+const labelPattern = /^[a-z0-9-]{1,63}$/;
+const domainPattern = /^(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*$/;
+
+function endpointOf(entry: unknown, address: unknown, state: Endpoint["state"], group: unknown): readonly Endpoint[] {
+  if (!isAddress(address)) return [];
+  const ports = new Map(
+    list(group, "ports").map((one) => [text(one, "name"), positiveInteger(field(one, "port"), maxPort)]),
+  );
+  const hostname = labelPattern.test(text(entry, "hostname")) ? text(entry, "hostname") : address.replaceAll(".", "-");
+  return [{ address, hostname, node: text(entry, "nodeName"), podUid: text(entry, "targetRef", "uid"), state, ports }];
+}
+
+function sliceEndpoints({ value }: NetworkObject): readonly Endpoint[] {
+  return list(value, "endpoints").flatMap((entry) => {
+    const isDraining = ["serving", "terminating"].every((name) => field(entry, "conditions", name) === true);
+    const state = field(entry, "conditions", "ready") !== false ? "ready" : isDraining ? "draining" : "unready";
+    return endpointOf(entry, list(entry, "addresses")[0], state, value);
+  });
+}
+
+function legacyEndpoints({ value }: NetworkObject): readonly Endpoint[] {
+  return list(value, "subsets").flatMap((subset) =>
+    list(subset, "addresses").flatMap((entry) => endpointOf(entry, field(entry, "ip"), "ready", subset)),
+  );
+}
+
+function portsOf(spec: unknown): readonly ServicePort[] {
+  const hasNodePorts = ["NodePort", "LoadBalancer"].includes(text(spec, "type"));
+  return list(spec, "ports").flatMap((entry) => {
+    const protocol = text(entry, "protocol").toLowerCase() || "tcp";
+    const port = positiveInteger(field(entry, "port"), maxPort);
+    if (port === undefined || !["tcp", "udp", "sctp"].includes(protocol)) return [];
+    const nodePort = hasNodePorts ? positiveInteger(field(entry, "nodePort"), maxPort) : undefined;
+    return [{ name: text(entry, "name"), protocol, port, nodePort }];
+  });
+}
+
+function serviceOf({ ref, value }: NetworkObject, endpoints: readonly Endpoint[]): Service {
+  const { spec } = value;
+  const [type, clusterIp] = [text(spec, "type"), text(spec, "clusterIP")];
+  const externalName = text(spec, "externalName").replace(/\.$/, "");
+  const ingress = type === "LoadBalancer" ? list(value, "status", "loadBalancer", "ingress") : [];
+  const ranges = list(spec, "loadBalancerSourceRanges");
+  const timeout = positiveInteger(field(spec, "sessionAffinityConfig", "clientIP", "timeoutSeconds"), 86_400);
+  return {
+    namespace: ref.namespace ?? "default",
+    name: ref.name,
+    clusterIp: isAddress(clusterIp) ? clusterIp : undefined,
+    isHeadless: clusterIp === "None",
+    externalName: type === "ExternalName" && domainPattern.test(externalName) ? externalName : undefined,
+    externalIps: list(spec, "externalIPs").filter(isAddress),
+    loadBalancerIps: ingress
+      .filter((one) => text(one, "ipMode") !== "Proxy")
+      .map((one) => field(one, "ip"))
+      .filter(isAddress),
+    sourceRanges: ranges.length === 0 ? undefined : ranges.flatMap((range) => parseCidr(range) ?? []).map(formatCidr),
+    isExternalLocal: text(spec, "externalTrafficPolicy") === "Local",
+    isInternalLocal: text(spec, "internalTrafficPolicy") === "Local",
+    affinitySeconds: text(spec, "sessionAffinity") === "ClientIP" ? (timeout ?? 10_800) : undefined,
+    ports: portsOf(spec),
+    endpoints,
+  };
+}
+
+function serviceKey({ ref, value }: NetworkObject): string {
+  const name =
+    ref.kind === "EndpointSlice" ? text(value, "metadata", "labels", "kubernetes.io/service-name") : ref.name;
+  return `${ref.namespace ?? "default"}/${name}`;
+}
+
+/** Joins Services with their EndpointSlices, or with their Endpoints if they have no slice. Malformed parts are skipped. */
+export function readServices(objects: readonly NetworkObject[]): readonly Service[] {
+  return [...Map.groupBy(objects, serviceKey)]
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([, group]) => {
+      const kinds = Map.groupBy(group, ({ ref }) => ref.kind);
+      const endpoints =
+        kinds.get("EndpointSlice")?.flatMap(sliceEndpoints) ?? kinds.get("Endpoints")?.flatMap(legacyEndpoints);
+      return (kinds.get("Service") ?? []).map((object) => serviceOf(object, endpoints ?? []));
+    })
+    .filter(({ name, namespace }) => labelPattern.test(name) && labelPattern.test(namespace));
+}
+
+/**
+ * The backends for new connections: the ready endpoints, or else those that drain.
+ *
+ * Endpoints on dead nodes are a last resort. This needs no quorum, and still reaches the only pod of a node whose daemon merely restarts.
+ */
+export function backendsOf(
+  endpoints: readonly Endpoint[],
+  portName: string,
+  deadNodes: ReadonlySet<string>,
+): readonly Backend[] {
+  const rankOf = ({ state, node }: Endpoint): number => (state === "ready" ? 0 : 1) + (deadNodes.has(node) ? 2 : 0);
+  const usable = endpoints.filter(({ state, ports }) => state !== "unready" && ports.get(portName) !== undefined);
+  const best = Math.min(...new Set(usable.map(rankOf)));
+  return usable
+    .filter((endpoint) => rankOf(endpoint) === best)
+    .map(({ address, ports, node }) => ({ address, node, port: ports.get(portName) as number }));
+}

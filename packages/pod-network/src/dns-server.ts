@@ -1,0 +1,231 @@
+import { randomInt } from "node:crypto";
+import { createSocket } from "node:dgram";
+import { on, once } from "node:events";
+import { connect, createServer, isIPv6, type Socket } from "node:net";
+import dns, { type Answer, type Packet, type Question } from "dns-packet";
+import { clusterDomain, DnsZone, isClusterName } from "./core/dns-zone.ts";
+import type { Service } from "./core/services.ts";
+
+const ttl = 5;
+const rcode = { ok: 0, formatError: 1, serverFailure: 2, nameError: 3, notImplemented: 4 } as const;
+const rcodeMask = 0x000f;
+const opcodeMask = 0x7800;
+/** Without EDNS (RFC 1035), and the largest size that avoids fragmentation with it. */
+const udpBytes = { plain: 512, edns: 1232 } as const;
+const maxTcpBytes = 65_535;
+const upstreamTimeoutMs = 2_000;
+const idleTimeoutMs = 10_000;
+const maxConcurrency = 512;
+const maxAliases = 8;
+
+/** Tells resolvers how long they may cache a negative answer (RFC 2308). */
+const authority: Answer = {
+  type: "SOA",
+  name: clusterDomain,
+  ttl,
+  data: { mname: `ns.dns.${clusterDomain}`, rname: `hostmaster.${clusterDomain}`, serial: 1, minimum: ttl },
+};
+
+/** An IP address and a port. */
+export interface SocketAddress {
+  readonly host: string;
+  readonly port: number;
+}
+
+type Transport = "udp" | "tcp";
+type Result = { readonly code: number; readonly answers: readonly Answer[] };
+
+function framed(message: Buffer): Buffer {
+  return Buffer.concat([Buffer.from([message.length >> 8, message.length & 255]), message]);
+}
+
+async function* messagesOf(socket: Socket): AsyncGenerator<Buffer> {
+  let pending = Buffer.alloc(0);
+  for await (const chunk of socket) {
+    pending = Buffer.concat([pending, chunk as Buffer]);
+    while (pending.length >= 2 && pending.length >= 2 + pending.readUInt16BE(0)) {
+      const end = 2 + pending.readUInt16BE(0);
+      yield pending.subarray(2, end);
+      pending = pending.subarray(end);
+    }
+  }
+}
+
+/** Each query has its own connected socket, and so a random source port. */
+async function exchange(
+  query: Buffer,
+  { host, port }: SocketAddress,
+  transport: Transport,
+): Promise<Buffer | undefined> {
+  const signal = AbortSignal.timeout(upstreamTimeoutMs);
+  if (transport === "tcp") {
+    const socket = connect({ host, port, signal });
+    socket.write(framed(query));
+    for await (const reply of messagesOf(socket)) return reply;
+    return undefined;
+  }
+  await using socket = createSocket(isIPv6(host) ? "udp6" : "udp4");
+  socket.once("connect", () => socket.send(query)).connect(port, host);
+  for await (const [reply] of on(socket, "message", { signal }) as AsyncIterable<[Buffer]>)
+    if (reply.subarray(0, 2).equals(query.subarray(0, 2))) return reply;
+  return undefined;
+}
+
+function encodeReply(query: Packet, { code, answers }: Result, transport: Transport): Buffer {
+  const edns = query.additionals?.find((record) => record.type === "OPT");
+  const udpLimit = Math.min(udpBytes.edns, Math.max(udpBytes.plain, edns?.udpPayloadSize ?? 0));
+  const isAuthoritative = code === rcode.ok || code === rcode.nameError;
+  const echoed = (query.flags ?? 0) & (opcodeMask | dns.RECURSION_DESIRED);
+  const reply = {
+    type: "response" as const,
+    id: query.id,
+    flags: echoed | dns.RECURSION_AVAILABLE | (isAuthoritative ? dns.AUTHORITATIVE_ANSWER : 0) | code,
+    questions: query.questions?.slice(0, 1),
+    answers: [...answers],
+    authorities: isAuthoritative && answers.length === 0 ? [authority] : [],
+    additionals: edns === undefined ? [] : [{ ...edns, udpPayloadSize: udpBytes.edns, options: [] }],
+  };
+  // Resolvers that never retry over TCP still get some of the records.
+  while (reply.answers.length > 0 && dns.encodingLength(reply) > (transport === "udp" ? udpLimit : maxTcpBytes)) {
+    reply.answers.length = Math.floor(reply.answers.length * 0.75);
+    reply.flags |= dns.TRUNCATED_RESPONSE;
+  }
+  return dns.encode(reply);
+}
+
+/** Answers for `cluster.local` over UDP and TCP, and forwards other queries. */
+export class DnsServer implements AsyncDisposable {
+  readonly #udp = createSocket("udp4");
+  readonly #tcp = createServer({ allowHalfOpen: true }, (socket) => void this.#serve(socket));
+  readonly #connections = new Set<Socket>();
+  readonly #host: string;
+  #services: readonly Service[] = [];
+  #zone: DnsZone | undefined;
+  #upstreams: readonly SocketAddress[] = [];
+  /** The index of the upstream that answered last. */
+  #preferred = 0;
+  #forwarding = 0;
+
+  private constructor(host: string) {
+    this.#host = host;
+    this.#tcp.maxConnections = maxConcurrency;
+    // Errors after the start concern a single client, which retries.
+    this.#tcp.on("error", () => undefined);
+    this.#udp.on("error", () => undefined);
+    this.#udp.on("message", (query, { port, address }) => {
+      this.#reply(query, "udp")
+        .then((reply) => this.#udp.send(reply, port, address))
+        .catch(() => undefined);
+    });
+  }
+
+  /** Port 0 picks a free one. */
+  static async listen({ host, port }: SocketAddress): Promise<DnsServer> {
+    const server = new DnsServer(host);
+    try {
+      await once(server.#tcp.listen(port, host), "listening");
+      const bound = once(server.#udp, "listening");
+      server.#udp.bind(server.port, host);
+      await bound;
+      return server;
+    } catch (error) {
+      await server[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  get port(): number {
+    return (this.#tcp.address() as { port: number }).port;
+  }
+
+  update(services: readonly Service[], upstreams: readonly SocketAddress[] = []): void {
+    this.#services = services;
+    this.#upstreams = upstreams;
+    this.#zone = undefined;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const socket of this.#connections) socket.destroy();
+    await Promise.all([this.#tcp[Symbol.asyncDispose](), this.#udp[Symbol.asyncDispose]()]);
+  }
+
+  async #serve(socket: Socket): Promise<void> {
+    this.#connections.add(socket.setTimeout(idleTimeoutMs, () => socket.destroy()));
+    try {
+      for await (const query of messagesOf(socket)) {
+        const reply = framed(await this.#reply(query, "tcp"));
+        await new Promise((resolve) => void socket.write(reply, resolve));
+      }
+    } catch {
+      // A malformed query ends the connection.
+    }
+    this.#connections.delete(socket.destroy());
+  }
+
+  /** Rejects for messages that get no reply. */
+  async #reply(message: Buffer, transport: Transport): Promise<Buffer> {
+    const query = dns.decode(message);
+    if (query.type !== "query") throw new Error("not a query");
+    const fail = (code: number): Buffer => encodeReply(query, { code, answers: [] }, transport);
+    const [question, ...others] = query.questions ?? [];
+    if (((query.flags ?? 0) & opcodeMask) !== 0) return fail(rcode.notImplemented);
+    if (question === undefined || others.length > 0) return fail(rcode.formatError);
+    if (this.#isLocal(question.name)) return encodeReply(query, await this.#resolve(question, 0), transport);
+    return (await this.#forward(message, transport)) ?? fail(rcode.serverFailure);
+  }
+
+  #lookup(name: string): ReturnType<DnsZone["lookup"]> {
+    this.#zone ??= new DnsZone(this.#services, this.#host);
+    return this.#zone.lookup(name);
+  }
+
+  #isLocal(name: string): boolean {
+    return isClusterName(name) || this.#lookup(name) !== undefined;
+  }
+
+  async #resolve({ name, type }: Question, aliases: number): Promise<Result> {
+    if (aliases > maxAliases) return { code: rcode.serverFailure, answers: [] };
+    if (!this.#isLocal(name)) return this.#resolveUpstream({ name, type });
+    if (type === "SOA" && name.toLowerCase() === clusterDomain) return { code: rcode.ok, answers: [authority] };
+    const records = this.#lookup(name)?.map((record) => ({ ...record, name, ttl }) as Answer);
+    if (records === undefined) return { code: rcode.nameError, answers: [] };
+    const [first] = records;
+    // Stub resolvers do not follow an alias themselves.
+    if (first?.type === "CNAME" && type !== "CNAME") {
+      const target = await this.#resolve({ name: first.data, type }, aliases + 1);
+      return { code: target.code, answers: [first, ...target.answers] };
+    }
+    const answers = records.filter((record) => record.type === type);
+    // Most clients use the first address.
+    const start = randomInt(Math.max(1, answers.length));
+    return { code: rcode.ok, answers: [...answers.slice(start), ...answers.slice(0, start)] };
+  }
+
+  async #resolveUpstream(question: Question, transport: Transport = "udp"): Promise<Result> {
+    const query = dns.encode({
+      type: "query",
+      id: randomInt(2 ** 16),
+      flags: dns.RECURSION_DESIRED,
+      questions: [question],
+    });
+    const reply = await this.#forward(query, transport);
+    if (reply === undefined) return { code: rcode.serverFailure, answers: [] };
+    const { flags = 0, answers = [] } = dns.decode(reply);
+    if (transport === "udp" && (flags & dns.TRUNCATED_RESPONSE) !== 0) return this.#resolveUpstream(question, "tcp");
+    return { code: flags & rcodeMask, answers };
+  }
+
+  async #forward(query: Buffer, transport: Transport): Promise<Buffer | undefined> {
+    if (this.#forwarding >= maxConcurrency) return undefined;
+    const upstreams = [...this.#upstreams.entries()];
+    for (const [index, upstream] of [...upstreams.slice(this.#preferred), ...upstreams.slice(0, this.#preferred)]) {
+      this.#forwarding += 1;
+      const reply = await exchange(query, upstream, transport).catch(() => undefined);
+      this.#forwarding -= 1;
+      if (reply === undefined) continue;
+      this.#preferred = index;
+      return reply;
+    }
+    return undefined;
+  }
+}

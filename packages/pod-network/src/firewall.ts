@@ -1,0 +1,44 @@
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { run, succeeds } from "./command.ts";
+import { deleteTableScript, type Table, tableName, updateScript } from "./core/nft-table.ts";
+import { type Rules, staleUdpFlows } from "./core/service-rules.ts";
+
+/** Keeps this package's nftables table up to date. It touches no other table. */
+export class Firewall {
+  readonly #scriptPath: string;
+  /** Undefined while the kernel's state is unknown. */
+  #table: Table | undefined;
+  #udpFlows: Rules["udpFlows"] = new Map();
+
+  constructor(directory: string) {
+    this.#scriptPath = join(directory, "update.nft");
+  }
+
+  async apply({ table, udpFlows }: Rules): Promise<void> {
+    const script = updateScript(this.#table, table);
+    if (script === "") return;
+    this.#table = undefined;
+    await this.#execute(script);
+    this.#table = table;
+    // `conntrack` is optional, and also fails if nothing matches.
+    for (const filter of staleUdpFlows(this.#udpFlows, udpFlows)) await succeeds(`conntrack -D -p udp ${filter}`);
+    this.#udpFlows = udpFlows;
+  }
+
+  /** Notices `nft flush ruleset`, which reloading the host's firewall usually runs. The next `apply` then restores the table. */
+  async verify(): Promise<void> {
+    const chain = await run(`nft list chain ${tableName} nat-output`).catch(() => "");
+    if (!chain.includes("goto")) this.#table = undefined;
+  }
+
+  async remove(): Promise<void> {
+    await this.#execute(deleteTableScript);
+  }
+
+  /** `nft -f -` opens `/dev/stdin`, which fails for the socket that Node gives a child. */
+  async #execute(script: string): Promise<void> {
+    await writeFile(this.#scriptPath, script);
+    await run(["nft", "-f", this.#scriptPath]);
+  }
+}

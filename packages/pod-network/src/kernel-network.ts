@@ -1,0 +1,167 @@
+import { createHash } from "node:crypto";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { InvalidValueError, type ObjectCatalog } from "@revoada/fabric";
+import { cniFileName, writeCniConfig } from "./cni-config.ts";
+import { run } from "./command.ts";
+import { type Cidr, formatCidr, isAddress, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
+import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core/nodes.ts";
+import { dnsPort, type HostPort, serviceRules } from "./core/service-rules.ts";
+import { DnsServer } from "./dns-server.ts";
+import { Firewall } from "./firewall.ts";
+import {
+  findUnderlay,
+  removeLinks,
+  syncBridge,
+  syncRoutes,
+  type Topology,
+  type Underlay,
+  vxlanOverheadBytes,
+} from "./links.ts";
+import type { NetworkState } from "./node-port-proxy.ts";
+import { claimPodRange, nodeRangeBits } from "./pod-range.ts";
+
+/** Written before the first change to the host. Holds the path of the CNI configuration. */
+const receiptName = "installed";
+
+/** Options of {@link KernelNetwork}. */
+export interface KernelNetworkOptions {
+  readonly node: { readonly name: string; readonly address: string };
+  readonly objects: Pick<ObjectCatalog, "list" | "write">;
+  /** Holds the address leases of pods. */
+  readonly directory: string;
+  /** The pod addresses of the whole cluster, such as `10.244.0.0/16`. */
+  readonly range: string;
+  readonly mode: RoutingMode;
+  /** Where the container runtime reads its CNI configuration; undefined on a node without one. */
+  readonly cniDirectory: string | undefined;
+  /** Aborts requests to the catalog. */
+  readonly signal: AbortSignal;
+}
+
+/** The input of {@link KernelNetwork.sync}. */
+export interface KernelNetworkState extends NetworkState {
+  readonly hostPorts: readonly HostPort[];
+  /** TCP endpoints, as `address:port`, that no Service may take over. */
+  readonly reserved: readonly string[];
+  /** The name servers for queries outside the cluster's domain. */
+  readonly upstreams: readonly string[];
+}
+
+/** Why {@link KernelNetwork} cannot work on this host; undefined if it can. Changes nothing. */
+export async function whyNoKernelNetwork(address: string): Promise<string | undefined> {
+  if (process.platform !== "linux") return "nftables needs Linux";
+  if (process.getuid?.() !== 0) return "nftables needs root";
+  if (!isAddress(address)) return `the pod network needs an IPv4 address, not ${address}`;
+  return Promise.all([run("nft list tables"), run("ip -Version")]).then(
+    () => undefined,
+    (error: Error) => error.message,
+  );
+}
+
+/** Removes the links, routes, rules and files that a {@link KernelNetwork} with this directory created. Does nothing if it created none. */
+export async function removeKernelNetwork(directory: string): Promise<void> {
+  const cniFile = await readFile(join(directory, receiptName), "utf8").catch(() => undefined);
+  if (cniFile === undefined) return;
+  if (cniFile.endsWith(cniFileName)) await rm(cniFile, { force: true });
+  await new Firewall(directory).remove();
+  await removeLinks();
+  await rm(directory, { recursive: true, force: true });
+}
+
+/**
+ * A node's part of the pod network: its address range, bridge, routes, Service rules and DNS server.
+ *
+ * Disposing of it stops only the DNS server. Packets keep flowing while the node restarts.
+ */
+export class KernelNetwork implements AsyncDisposable {
+  readonly #options: KernelNetworkOptions;
+  readonly #range: Cidr;
+  readonly #owner: string;
+  readonly #firewall: Firewall;
+  #underlay: Underlay | undefined;
+  #dns: { readonly host: string; readonly server: DnsServer } | undefined;
+  /** The topology that the kernel has, as JSON. */
+  #applied = "";
+  #ready: { readonly podRange: string; readonly nameServers: readonly string[] } | undefined;
+
+  constructor(options: KernelNetworkOptions) {
+    const range = parseCidr(options.range);
+    if (range === undefined || range.bits >= nodeRangeBits)
+      throw new InvalidValueError("range", options.range, `an IPv4 network larger than a /${nodeRangeBits}`);
+    this.#options = options;
+    this.#range = range;
+    this.#owner = createHash("sha256").update(resolve(options.directory)).digest("hex").slice(0, 12);
+    this.#firewall = new Firewall(options.directory);
+  }
+
+  /** Defined once pods can start. The second name server is another node's, which answers while this one restarts. */
+  get ready(): { readonly podRange: string; readonly nameServers: readonly string[] } | undefined {
+    return this.#ready;
+  }
+
+  /** Applies what has changed. On a node without a range, it claims one and expects another call with the updated Node. Calls must not overlap. */
+  async sync(state: KernelNetworkState): Promise<void> {
+    const { node, objects, mode, signal } = this.#options;
+    const range = this.#range;
+    const underlay = (this.#underlay ??= await findUnderlay(node.address, range, this.#owner));
+    const nodes = readNodes(state.nodes).filter(({ pods }) => isWithin(pods, range));
+    const self = nodes.find(({ name }) => name === node.name);
+    if (self?.mode !== mode || `${self.address}/${self.link.bits}` !== underlay.cidr)
+      return claimPodRange(objects, { node: node.name, range, mode, underlay: underlay.cidr }, signal);
+
+    const peers = nodes.filter(({ pods, address }) => !overlaps(pods, self.pods) && !isLoopback(address));
+    const mtu = underlay.mtu - (mode === "direct" ? 0 : vxlanOverheadBytes);
+    const topology: Topology = { owner: this.#owner, self, peers, range, device: underlay.device, mtu };
+    const hasChanged = JSON.stringify(topology) !== this.#applied;
+    if (hasChanged) await this.#install(topology);
+    await this.#firewall.apply(serviceRules({ ...state, self, range }));
+    await this.#serveDns(self, state);
+    const alive = peers.filter(({ name }) => !state.deadNodes.has(name));
+    const standby = alive.find(({ pods }) => pods.base > self.pods.base) ?? alive[0];
+    this.#ready = {
+      podRange: formatCidr(self.pods),
+      nameServers: (standby === undefined ? [self] : [self, standby]).map(gatewayOf),
+    };
+    // Last, so that an unreachable peer does not keep pods from starting.
+    if (hasChanged) await syncRoutes(topology);
+    this.#applied = JSON.stringify(topology);
+  }
+
+  /** Makes the next `sync` repair what others have changed on the host. */
+  async recheck(): Promise<void> {
+    this.#applied = "";
+    await this.#firewall.verify();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#dns?.server[Symbol.asyncDispose]();
+    this.#dns = undefined;
+  }
+
+  async #install(topology: Topology): Promise<void> {
+    const { directory, cniDirectory } = this.#options;
+    if (this.#ready === undefined) {
+      await mkdir(directory, { recursive: true });
+      await writeFile(
+        join(directory, receiptName),
+        cniDirectory === undefined ? "" : resolve(cniDirectory, cniFileName),
+      );
+    }
+    await syncBridge(topology);
+    if (cniDirectory !== undefined) await writeCniConfig(cniDirectory, topology, resolve(directory, "leases"));
+  }
+
+  async #serveDns(self: NetworkNode, { services, upstreams }: KernelNetworkState): Promise<void> {
+    const host = gatewayOf(self);
+    if (this.#dns?.host !== host) {
+      await this[Symbol.asyncDispose]();
+      this.#dns = { host, server: await DnsServer.listen({ host, port: dnsPort }) };
+    }
+    // The host may itself be configured to ask this server.
+    this.#dns.server.update(
+      services,
+      upstreams.filter((one) => one !== host).map((one) => ({ host: one, port: 53 })),
+    );
+  }
+}

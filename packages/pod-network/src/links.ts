@@ -1,0 +1,162 @@
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { FabricError } from "@revoada/fabric";
+import { run, succeeds } from "./command.ts";
+import { addressAt, type Cidr, formatCidr, overlaps, parseCidr } from "./core/ipv4.ts";
+import { gatewayOf, isDirect, type NetworkNode } from "./core/nodes.ts";
+
+export const bridgeName = "revoada0";
+const vxlanName = "revoada-vxlan";
+const vxlanSettings = "id 7276 dstport 4789 nolearning";
+export const vxlanOverheadBytes = 50;
+/** Tags the routes of this package, so that they are found again after a crash. Unassigned in `rtnetlink.h`. */
+const routeProtocol = 114;
+
+interface Link {
+  readonly ifname: string;
+  readonly mtu: number;
+  readonly ifalias?: string;
+  readonly addr_info: readonly { readonly family: string; readonly local: string; readonly prefixlen: number }[];
+}
+
+/** The interface over which other nodes are reached. */
+export interface Underlay {
+  readonly device: string;
+  /** The node's address and the prefix length of its subnet. */
+  readonly cidr: string;
+  readonly mtu: number;
+}
+
+async function ipJson<Item>(query: string): Promise<readonly Item[]> {
+  return JSON.parse(await run(`ip -json ${query}`)) as Item[];
+}
+
+/** Runs all commands, even if one fails: a single bad peer must not cut off the others. */
+async function batch(program: "ip" | "bridge", commands: readonly string[]): Promise<void> {
+  if (commands.length > 0) await run(`${program} -force -batch -`, `${commands.join("\n")}\n`);
+}
+
+function addressesOf(link: Link | undefined): readonly string[] {
+  return (link?.addr_info ?? [])
+    .filter(({ family }) => family === "inet")
+    .map(({ local, prefixlen }) => `${local}/${prefixlen}`);
+}
+
+/** Derived from the address, so that nodes need not exchange MAC addresses. */
+function macOf(address: string): string {
+  return ["02", "72", ...address.split(".").map((part) => Number(part).toString(16).padStart(2, "0"))].join(":");
+}
+
+/** Rejects with `NETWORK_UNUSABLE` if the pod range would shadow a network of the host, or if the bridge belongs to another owner. */
+export async function findUnderlay(address: string, range: Cidr, owner: string): Promise<Underlay> {
+  const [bridge] = await ipJson<Link>(`link show ${bridgeName}`).catch(() => []);
+  if ((bridge?.ifalias ?? owner) !== owner)
+    throw new FabricError(
+      "NETWORK_UNUSABLE",
+      `the link ${bridgeName} belongs to another node on this machine: stop that node and delete the link`,
+    );
+  const links = (await ipJson<Link>("address")).filter(({ ifname }) => ifname !== bridgeName && ifname !== vxlanName);
+  const all = links.flatMap((link) => addressesOf(link).map((cidr) => ({ device: link.ifname, cidr, mtu: link.mtu })));
+  const clash = all.find(({ cidr }) => overlaps(parseCidr(cidr) as Cidr, range));
+  if (clash !== undefined)
+    throw new FabricError(
+      "NETWORK_UNUSABLE",
+      `pod range ${formatCidr(range)} overlaps ${clash.cidr} on ${clash.device}: choose another one`,
+    );
+  const own = all.find(({ device, cidr }) => device !== "lo" && cidr.startsWith(`${address}/`));
+  // Behind one-to-one NAT, no interface has the advertised address.
+  return own ?? { device: "", cidr: `${address}/32`, mtu: Math.min(1500, ...all.map(({ mtu }) => mtu)) };
+}
+
+async function enableForwarding(): Promise<void> {
+  const forwarding = "/proc/sys/net/ipv4/ip_forward";
+  if (readFileSync(forwarding, "utf8").trim() !== "1") writeFileSync(forwarding, "1");
+  // Without it, replies between two pods on the bridge bypass the translation of Service addresses.
+  if (!existsSync("/proc/sys/net/bridge")) await run("modprobe br_netfilter");
+}
+
+function linkCommands(
+  links: readonly Link[],
+  name: string,
+  type: string,
+  cidr: string,
+  mtu: number,
+): readonly string[] {
+  const existing = links.find(({ ifname }) => ifname === name);
+  const isCurrent = addressesOf(existing).includes(cidr);
+  return [
+    ...(existing !== undefined && !isCurrent ? [`link delete ${name}`] : []),
+    ...(isCurrent
+      ? []
+      : [
+          `link add ${name} address ${macOf(cidr.replace(/\/.*/, ""))} type ${type}`,
+          `address add ${cidr} dev ${name}`,
+        ]),
+    `link set ${name} mtu ${mtu} up`,
+  ];
+}
+
+export interface Topology {
+  readonly owner: string;
+  readonly self: NetworkNode;
+  readonly peers: readonly NetworkNode[];
+  readonly range: Cidr;
+  readonly device: string;
+  readonly mtu: number;
+}
+
+/** Creates or repairs the bridge. */
+export async function syncBridge({ owner, self, mtu }: Topology): Promise<void> {
+  await enableForwarding();
+  const cidr = `${gatewayOf(self)}/${self.pods.bits}`;
+  const commands = linkCommands(await ipJson("address"), bridgeName, "bridge nf_call_iptables 1", cidr, mtu);
+  await batch("ip", [...commands, `link set ${bridgeName} alias ${owner}`]);
+}
+
+/** The VXLAN link exists only while a peer needs it. Each end has the first address of its node's pod range. */
+async function syncTunnels({ self, peers, mtu }: Topology): Promise<void> {
+  const links = await ipJson<Link>("address");
+  const remotes = new Map(
+    peers.filter((peer) => !isDirect(self, peer)).map((peer) => [addressAt(peer.pods, 0), peer.address]),
+  );
+  if (remotes.size === 0)
+    return batch("ip", links.some(({ ifname }) => ifname === vxlanName) ? [`link delete ${vxlanName}`] : []);
+  await batch("ip", linkCommands(links, vxlanName, `vxlan ${vxlanSettings}`, `${addressAt(self.pods, 0)}/32`, mtu));
+  const known = await ipJson<{ dst: string }>(`-4 neighbor show dev ${vxlanName} nud permanent`);
+  const stale = known.map(({ dst }) => dst).filter((end) => !remotes.has(end));
+  await batch("ip", [
+    ...stale.map((end) => `neighbor delete ${end} dev ${vxlanName}`),
+    ...[...remotes.keys()].map((end) => `neighbor replace ${end} lladdr ${macOf(end)} dev ${vxlanName} nud permanent`),
+  ]);
+  await batch("bridge", [
+    ...stale.map((end) => `fdb delete ${macOf(end)} dev ${vxlanName}`),
+    ...[...remotes].map(([end, address]) => `fdb replace ${macOf(end)} dev ${vxlanName} dst ${address}`),
+  ]);
+}
+
+/** Makes the tunnels and routes match the peers. */
+export async function syncRoutes(topology: Topology): Promise<void> {
+  const { self, peers, range, device } = topology;
+  await syncTunnels(topology);
+  const wanted = new Set([range, ...peers.map(({ pods }) => pods)].map(formatCidr));
+  const existing = await ipJson<{ dst: string }>(`route show proto ${routeProtocol}`);
+  const nextHop = (peer: NetworkNode): string => {
+    if (!isDirect(self, peer)) return `${addressAt(peer.pods, 0)} dev ${vxlanName} onlink`;
+    return device === "" ? peer.address : `${peer.address} dev ${device} onlink`;
+  };
+  const commands = [
+    ...existing.filter(({ dst }) => !wanted.has(dst)).map(({ dst }) => `route delete ${dst}`),
+    // Keeps packets for unassigned ranges off the default route.
+    `route replace unreachable ${formatCidr(range)}`,
+    ...peers.map((peer) => `route replace ${formatCidr(peer.pods)} via ${nextHop(peer)}`),
+  ];
+  await batch(
+    "ip",
+    commands.map((command) => `${command} proto ${routeProtocol}`),
+  );
+}
+
+export async function removeLinks(): Promise<void> {
+  await run(`ip route flush proto ${routeProtocol}`);
+  for (const name of [vxlanName, bridgeName])
+    if (await succeeds(`ip link show ${name}`)) await run(`ip link delete ${name}`);
+}
