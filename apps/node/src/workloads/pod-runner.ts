@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { ClusterKeys } from "../access/cluster-access.ts";
+import { agentExtensions } from "../faces/extensions.ts";
 import type { NodeConfig } from "../config/config.ts";
 import {
   privateCatalog,
@@ -23,6 +23,7 @@ import {
   serveAgentCalls,
   type AgentRequest,
   type NodeAgent,
+  type NodeAgentOptions,
   type ProcessRuntime,
   type ServedAgentCalls,
 } from "@revoada/workload/agent";
@@ -50,7 +51,10 @@ export interface PodRunnerOptions {
   readonly processes: NodeConfig["processes"];
   readonly config?: NodeConfig;
   readonly nodes?: ClusterNodes;
-  readonly access?: ClusterKeys;
+  readonly faces?: NodeConfig["faces"];
+  readonly issueToken?: NodeAgentOptions["issueToken"];
+  /** The URL of this node's registry, which mirrors images. */
+  readonly registryUrl?: () => Promise<string>;
   readonly formation: () => Formation;
   readonly transport: Transport;
   readonly catalog: Catalog;
@@ -144,6 +148,12 @@ export class PodRunner implements AsyncDisposable {
     const runtime = await this.#openRuntime(address);
     if (this.#abort.signal.aborted) return;
     this.#agent = nodeAgent({
+      ...agentExtensions({
+        faces: this.#options.config?.faces ?? this.#options.faces,
+        directory,
+        processes: this.#options.processes,
+      }),
+      issueToken: this.#options.issueToken,
       node: { id: node.id, name: node.name, address },
       objects,
       runtimes: runtime === undefined ? [] : [runtime],
