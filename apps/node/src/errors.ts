@@ -1,6 +1,6 @@
 import { FabricError, shortId, type NodeId } from "@revoada/fabric";
 
-/** The command line asks for something that does not exist or leaves out something that must be there. */
+/** Invalid command-line usage. */
 export class CliUsageError extends FabricError {}
 
 /** A file that the command line names cannot be read or written. */
@@ -10,7 +10,7 @@ export class CliFileError extends FabricError {
   }
 }
 
-/** A file that the command line names is larger than what is taken. */
+/** An input file exceeds the size limit. */
 export class CliFileTooLargeError extends FabricError {
   constructor(path: string, bytes: number, limitBytes: number) {
     super("CLI_FILE_TOO_LARGE", `${path} has ${bytes} bytes, at most ${limitBytes} are taken`);
@@ -58,7 +58,7 @@ export class NewerFormatError extends FabricError {
 /** The node file fails its check. */
 export class NodeFileCorruptError extends FabricError {
   constructor(path: string, why: string) {
-    super("NODE_FILE_CORRUPT", `${path} cannot be believed: ${why}`);
+    super("NODE_FILE_CORRUPT", `${path} is corrupt: ${why}`);
   }
 }
 
@@ -69,14 +69,14 @@ export class WrongKeyError extends FabricError {
   }
 }
 
-/** The node gave its place up; its key and its votes are not used again. */
+/** The node has left its cluster and cannot restart. */
 export class NodeLeftError extends FabricError {
   constructor(directory: string, cluster: string) {
     super("NODE_LEFT", `the node of ${directory} left cluster ${cluster}: start with an empty directory to join again`);
   }
 }
 
-/** The log is not the one that this node voted from: it is gone, or another's. */
+/** The log is missing or belongs to another store. */
 export class OtherStoreError extends FabricError {
   constructor(directory: string, found: string, expected: string) {
     super(
@@ -86,7 +86,7 @@ export class OtherStoreError extends FabricError {
   }
 }
 
-/** A directory that exists, holds other things, and is therefore not made into a data directory. */
+/** The directory is not empty and is not a data directory. */
 export class ForeignDirectoryError extends FabricError {
   constructor(directory: string, entry: string) {
     super(
@@ -103,7 +103,7 @@ export class DataUnavailableError extends FabricError {
   }
 }
 
-/** An address that a node's own server should listen on cannot be taken. */
+/** The admin server cannot bind its address. */
 export class AdminListenError extends FabricError {
   constructor(address: string, cause: unknown) {
     super("NODE_ADMIN_UNAVAILABLE", `cannot listen on ${address} for administration: ${reasonOf(cause)}`, { cause });
@@ -117,21 +117,21 @@ export class FaceDoesNotListenError extends FabricError {
   }
 }
 
-/** A part of the node stopped by itself: the node cannot go on. */
+/** A component failed and the node must stop. */
 export class NodeFailedError extends FabricError {
   constructor(code: string, message: string, cause?: unknown) {
     super(code, message, cause === undefined ? {} : { cause });
   }
 }
 
-/** A request for an operator's signature, or an answer to one, that cannot be used. */
+/** An invalid signing request or response file. */
 export class OperatorFileError extends FabricError {
   constructor(file: string, why: string) {
     super("OPERATOR_FILE_INVALID", `${file}: ${why}`);
   }
 }
 
-/** A key that is not in force as an operator's in the chain that it was to sign. */
+/** The key is not an active operator key. */
 export class OperatorKeyError extends FabricError {
   constructor(key: NodeId, inForce: readonly NodeId[]) {
     super(
@@ -170,21 +170,21 @@ function reasonOf(error: unknown): string {
   }
 }
 
-/** What --bootstrap-expect is told cannot work. */
+/** Invalid `--bootstrap-expect` settings. */
 export class ExpectInvalidError extends FabricError {
   constructor(message: string) {
     super("NODE_EXPECT_INVALID", message);
   }
 }
 
-/** Nodes that were to found one cluster together do not agree; none was founded. */
+/** A bootstrap node refused the genesis. No cluster was created. */
 export class ExpectRefusedError extends FabricError {
   constructor(node: NodeId, why: string) {
     super("NODE_EXPECT_REFUSED", `${shortId(node)} does not agree: ${why}`);
   }
 }
 
-/** Not all nodes that were to found a cluster together were there in time; none was founded. */
+/** A bootstrap node did not respond in time. No cluster was created. */
 export class ExpectTimeoutError extends FabricError {
   constructor(missing: readonly NodeId[], timeoutMs: number) {
     const names = missing.map(shortId).join(", ");
@@ -198,21 +198,21 @@ export class ExpectTimeoutError extends FabricError {
   }
 }
 
-/** A node whose settings came from a program, not from a command line and a file. */
+/** The node was started programmatically and has no settings to reload. */
 export class NotReloadableError extends FabricError {
   constructor() {
     super("NODE_NOT_RELOADABLE", "the settings of this node cannot be read again: it was started by a program");
   }
 }
 
-/** A switch to another declaration was taken back: the new shape did not stand in time. */
+/** A declaration switch did not converge in time and was rolled back. */
 export class SwitchUndoneError extends FabricError {
   constructor(reason: string) {
     super("CLUSTER_SWITCH_UNDONE", `the switch was taken back: ${reason}`);
   }
 }
 
-/** A switch was neither confirmed nor taken back while it was waited for. */
+/** Timed out waiting for a declaration switch. */
 export class SwitchUnfinishedError extends FabricError {
   constructor(waitedMs: number, missing: string | undefined) {
     const why = missing === undefined ? "" : `: ${missing}`;
@@ -220,17 +220,17 @@ export class SwitchUnfinishedError extends FabricError {
   }
 }
 
-/** Nothing has an id that begins like this. */
+/** No id has this prefix. */
 export class UnknownIdError extends FabricError {
   constructor(what: string, given: string) {
     super("NODE_UNKNOWN_ID", `no ${what} has an id that begins with ${given}`);
   }
 }
 
-/** The beginning of an id fits several. */
+/** Several ids have this prefix. */
 export class AmbiguousIdError extends FabricError {
   constructor(what: string, given: string, found: readonly string[]) {
-    super("NODE_AMBIGUOUS_ID", `${found.length} ${what}s have ids that begin with ${given}: give more of it`);
+    super("NODE_AMBIGUOUS_ID", `${found.length} ${what}s have ids that begin with ${given}: use a longer prefix`);
   }
 }
 
@@ -270,7 +270,7 @@ export class PodCallEndedError extends FabricError {
   }
 }
 
-/** The node waits for others to found its cluster with. */
+/** The node is waiting for other bootstrap nodes. */
 export class NodeFormingError extends FabricError {
   constructor(awaits: string) {
     super("NODE_FORMING", `still forming: ${awaits}`, { retryable: true });

@@ -3,14 +3,14 @@ import { open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { CliFileError, CliFileTooLargeError } from "./errors.ts";
 
-/** The bytes of a file that somebody named, at most `limitBytes`. Rejects with `CLI_FILE_UNAVAILABLE` or `CLI_FILE_TOO_LARGE`. */
+/** Reads a file of at most `limitBytes`. Rejects with `CLI_FILE_UNAVAILABLE` or `CLI_FILE_TOO_LARGE`. */
 export async function readBounded(path: string, limitBytes: number, shownPath: string = path): Promise<Uint8Array> {
   try {
     const file = await open(path, "r");
     try {
       const chunks: Uint8Array[] = [];
       let total = 0;
-      // A size that is asked beforehand is no bound: the file may be a pipe, or grow meanwhile.
+      // Count while reading: the file may be a pipe, or may grow.
       for await (const chunk of file.createReadStream({ autoClose: false }) as AsyncIterable<Uint8Array>) {
         total += chunk.length;
         if (total > limitBytes)
@@ -27,7 +27,7 @@ export async function readBounded(path: string, limitBytes: number, shownPath: s
   }
 }
 
-/** Writes a file so that it appears whole and durable, or stays as it was. */
+/** Writes a file atomically and durably. */
 export async function writeDurably(
   path: string,
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -37,7 +37,7 @@ export async function writeDurably(
   const file = await open(temporary, "wx", options.mode);
   try {
     try {
-      // Whatever the umask is.
+      // Override the umask.
       await file.chmod(options.mode);
       for await (const chunk of chunks) await file.writeFile(chunk);
       await file.sync();
@@ -52,7 +52,7 @@ export async function writeDurably(
   await syncFolder(dirname(path));
 }
 
-/** Puts one file in the place of another, durably. */
+/** Renames a file over another, durably. */
 export async function replaceDurably(from: string, to: string): Promise<void> {
   await rename(from, to);
   await syncFolder(dirname(to));

@@ -4,18 +4,18 @@ import { pathToFileURL } from "node:url";
 
 const packageName = /^(?:@[a-z0-9~-][a-z0-9._~-]*\/)?[a-z0-9~-][a-z0-9._~-]*$/;
 
-/** True for what can be the name of a package that is installed, and for nothing of Node itself. */
+/** Whether a string is a valid package name and not a Node builtin. */
 export function isPackageName(name: string): boolean {
   return packageName.test(name) && !isBuiltin(name);
 }
 
-/** The file of a package: installed beside the project that the node is run from, or beside the node. Undefined where it is in neither place. */
+/** Resolves a package from the working directory, then from the node's installation. */
 export function locatePackage(name: string): string | undefined {
   for (const base of [join(process.cwd(), "noop.js"), import.meta.filename]) {
     try {
       return createRequire(base).resolve(name);
     } catch {
-      // The next place.
+      // Try the next location.
     }
   }
   return undefined;

@@ -4,7 +4,7 @@ interface Manifest {
   readonly version: string;
 }
 
-// Read, not imported: the manifest stands outside of what is compiled.
+// Read at run time, because package.json is outside the compiled tree.
 const manifest = JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8")) as Manifest;
 
 /** The version of this program. */

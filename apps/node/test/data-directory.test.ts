@@ -37,10 +37,10 @@ describe("a node file", () => {
     for (let position = 0; position < bytes.length; position += 1) {
       const damaged = Uint8Array.from(bytes);
       damaged[position] = (damaged[position] ?? 0) ^ 0x40;
-      expect(() => decodeNodeFile(damaged, "node.rvd")).toThrow(/^node\.rvd (cannot be believed|has format)/);
-      expect(() => decodeNodeFile(bytes.subarray(0, position), "node.rvd")).toThrow(/cannot be believed/);
+      expect(() => decodeNodeFile(damaged, "node.rvd")).toThrow(/^node\.rvd (is corrupt|has format)/);
+      expect(() => decodeNodeFile(bytes.subarray(0, position), "node.rvd")).toThrow(/is corrupt/);
     }
-    expect(() => decodeNodeFile(Buffer.concat([bytes, Buffer.alloc(1)]), "node.rvd")).toThrow(/cannot be believed/);
+    expect(() => decodeNodeFile(Buffer.concat([bytes, Buffer.alloc(1)]), "node.rvd")).toThrow(/is corrupt/);
   });
 
   test("of a later format says so", () => {

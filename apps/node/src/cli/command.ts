@@ -5,11 +5,11 @@ export interface FlagSpec {
   /** Long name, without dashes. */
   readonly name: string;
   readonly short?: string;
-  /** What the value is called in the help. */
+  /** The placeholder shown in help. */
   readonly value?: string;
   readonly summary: string;
   readonly choices?: readonly string[];
-  /** What a shell completes the value with. */
+  /** The kind of shell completion for the value. */
   readonly completes?: "file" | "directory";
   /** May be given several times; the values are kept in order. */
   readonly repeatable?: boolean;
@@ -19,10 +19,10 @@ export interface FlagSpec {
 export interface ArgumentSpec {
   readonly name: string;
   readonly required: boolean;
-  /** Of the last one: several may be given. */
+  /** Only the last argument may be repeatable. */
   readonly repeatable?: boolean;
   readonly choices?: readonly string[];
-  /** What a shell completes it with; kinds, nodes and pods are asked of the node. */
+  /** The kind of shell completion. Kinds, nodes and pods are fetched from the daemon. */
   readonly completes?: "file" | "directory" | "kind" | "node" | "pod";
 }
 
@@ -35,7 +35,7 @@ export interface ExampleSpec {
 export interface Invocation {
   readonly io: CliIo;
   readonly arguments: readonly string[];
-  /** The value of a flag; undefined where it was not given. The last one counts. */
+  /** The last value given for a flag, if any. */
   value(flag: string): string | undefined;
   values(flag: string): readonly string[];
   has(flag: string): boolean;

@@ -6,13 +6,13 @@ export const shells = ["bash", "zsh", "fish"] as const;
 
 export type Shell = (typeof shells)[number];
 
-/** What a shell asks of the node for an argument. Nothing is offered where no node answers. */
+/** Commands that fetch completions from the daemon. */
 const asked = {
   node: "revoada get nodes -o name",
   pod: "revoada get pods -o name",
 } as const;
 
-/** A completion script, made from the commands themselves. `kinds`: what to offer where a kind is meant. */
+/** Generates a completion script. `kinds` lists the resource kinds to offer. */
 export function renderCompletion(
   shell: Shell,
   commands: readonly CommandSpec[],
@@ -22,7 +22,7 @@ export function renderCompletion(
     case "bash":
       return renderBash(commands, kinds);
     case "zsh":
-      // zsh runs bash completions as they are; one script is one thing less that can be wrong.
+      // zsh can run bash completions, so both share one script.
       return `#compdef revoada\nautoload -U +X bashcompinit && bashcompinit\n${renderBash(commands, kinds)}`;
     case "fish":
       return renderFish(commands, kinds);

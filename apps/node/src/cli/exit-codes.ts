@@ -1,6 +1,6 @@
 import { isFabricError } from "@revoada/fabric";
 
-/** What the process ends with. Documented in the README and in `revoada --help`. */
+/** Process exit codes. Documented in the README and in `revoada --help`. */
 export const exitCodes = {
   ok: 0,
   /** The operation failed. */
@@ -12,7 +12,7 @@ export const exitCodes = {
   notFound: 4,
   /** No quorum, or the outcome of a write is unknown. */
   noQuorum: 5,
-  /** Somebody else was first. */
+  /** A concurrent change won. */
   conflict: 6,
   /** A broken invariant. */
   broken: 70,
@@ -64,13 +64,13 @@ export function exitCodeOf(error: unknown): number {
 
 /** The table of the help. */
 export const exitCodeTable: readonly (readonly [string, string])[] = [
-  [String(exitCodes.ok), "it was done"],
+  [String(exitCodes.ok), "success"],
   [String(exitCodes.failed), "it failed"],
-  [String(exitCodes.usage), "the input is wrong: flags, settings, names or files"],
+  [String(exitCodes.usage), "invalid flags, settings, names or files"],
   [String(exitCodes.unreachable), "no daemon answers for the data directory"],
   [String(exitCodes.notFound), "there is no such resource, lease, token or node"],
   [String(exitCodes.noQuorum), "no quorum, or the outcome of a write is unknown"],
-  [String(exitCodes.conflict), "somebody else changed it first"],
+  [String(exitCodes.conflict), "conflict with a concurrent change"],
   [String(exitCodes.broken), "an invariant is broken; the daemon stopped itself"],
   ["130, 143", "interrupted: a client at once, a daemon only at the second signal"],
 ];

@@ -2,10 +2,10 @@ import { commandName, type CommandSpec, type FlagSpec } from "./command.ts";
 import { exitCodeTable } from "./exit-codes.ts";
 import { commonFlags } from "./parse.ts";
 
-/** A text is not read well in longer lines. */
+/** The maximum line width. */
 const widestText = 120;
 
-/** Narrower than this a second column is no help: it begins below the first then. */
+/** If less room is left, the second column moves below the first. */
 const leastColumn = 30;
 
 /** Words in lines of at most `width` characters; a longer word has a line of its own. */
@@ -52,7 +52,7 @@ function usageOf(command: CommandSpec): string {
   return `revoada ${commandName(command)}${argumentsText}${command.flags.length > 0 ? " [flags]" : ""}`;
 }
 
-/** The help of everything: what the program is and which commands there are, in lines of at most `width` characters. */
+/** Renders the top-level help, wrapped to `width`. */
 export function renderOverview(
   commands: readonly CommandSpec[],
   group: readonly string[] = [],
@@ -81,7 +81,7 @@ export function renderOverview(
 /** The help of one command, in lines of at most `width` characters. */
 export function renderCommandHelp(command: CommandSpec, width: number = Number.POSITIVE_INFINITY): string {
   const lines = [...wrap(command.summary, width), "", `Usage: ${usageOf(command)}`];
-  // The details are one text: where lines end is the terminal's matter.
+  // Details are joined and rewrapped to the terminal's width.
   if (command.details !== undefined) lines.push("", ...wrap(command.details.join(" "), Math.min(width, widestText)));
   const flags = [...command.flags, ...commonFlags];
   lines.push(

@@ -1,6 +1,6 @@
 import { isatty } from "node:tty";
 
-/** Where a command writes to. */
+/** An output stream of a command. */
 export interface CliOutput {
   write(data: string | Uint8Array): void;
   readonly isTerminal: boolean;
@@ -10,22 +10,22 @@ export interface CliOutput {
   readonly rows: number;
 }
 
-/** The terminal at which somebody types. */
+/** The user's terminal. */
 export interface CliTerminal {
-  /** Gives each key to the command at once, Ctrl-C included, until it is called with false. */
+  /** Switches raw mode, in which every key, including Ctrl-C, goes to the command. */
   setRaw(isRaw: boolean): void;
   /** Calls `listener` when the size has changed, until the returned function is called. */
   onResize(listener: () => void): () => void;
 }
 
-/** Everything that a command may know of the process around it. */
+/** A command's streams and environment. */
 export interface CliIo {
   readonly stdout: CliOutput;
   readonly stderr: CliOutput;
   readonly stdin: AsyncIterable<Uint8Array>;
   /** Stops reading `stdin`, which would keep the process alive. */
   readonly closeStdin: () => void;
-  /** Absent where standard input or output is none. */
+  /** Absent if stdin or stdout is not a terminal. */
   readonly terminal?: CliTerminal;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly workingDirectory: string;
@@ -60,7 +60,7 @@ export function processIo(signal: AbortSignal): CliIo {
   return {
     stdout: output(process.stdout),
     stderr: output(process.stderr),
-    // Opened only where it is read: an open one keeps the process alive.
+    // Opened lazily, because an open stdin keeps the process alive.
     get stdin() {
       return process.stdin;
     },

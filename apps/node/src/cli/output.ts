@@ -3,17 +3,17 @@ import { writeJson, writeYaml } from "@revoada/format";
 import type { FlagSpec } from "./command.ts";
 import type { CliIo, CliOutput } from "./io.ts";
 
-/** Output formats for programs. */
+/** Machine-readable output formats. */
 export type OutputFormat = "json" | "yaml";
 
 const outputFormats: readonly OutputFormat[] = ["json", "yaml"];
 
-/** The flag of commands that show something. */
+/** `--output`. */
 export const outputFlag: FlagSpec = {
   name: "output",
   short: "o",
   value: "FORMAT",
-  summary: "for programs instead of people",
+  summary: "machine-readable output",
   choices: outputFormats,
 };
 
@@ -44,7 +44,7 @@ export function oneLine(text: string): string {
   return text.replaceAll(/[\u0000-\u001F\u007F-\u009F\u2028\u2029]+/g, " ").trim();
 }
 
-/** One cell: its text, and how it is shown where there are colours. */
+/** A table cell with an optional style. */
 export type Cell = string | { readonly text: string; readonly style: Style };
 
 function cellText(cell: Cell): string {
@@ -66,13 +66,13 @@ export function formatSpan(milliseconds: number): string {
   return hours < 48 ? `${hours}h${minutes % 60}m` : `${Math.floor(hours / 24)}d${hours % 24}h`;
 }
 
-/** How long ago a time in the notation of Kubernetes was. */
+/** The age of a Kubernetes timestamp. */
 export function ageOf(time: string | null | undefined, nowMs: number): string {
   const timeMs = Date.parse(time ?? "");
   return Number.isNaN(timeMs) ? "unknown" : formatSpan(Math.max(0, nowMs - timeMs));
 }
 
-/** Lines of a table: headings, then rows, columns two spaces apart, nothing behind the last. */
+/** Renders a table with two spaces between columns and no trailing whitespace. */
 export function renderTable(
   headings: readonly string[],
   rows: readonly (readonly Cell[])[],
@@ -120,7 +120,7 @@ function jsonValue(value: PlainValue): PlainValue {
   return value;
 }
 
-/** A value for programs. */
+/** Serializes a value in a machine-readable format. */
 export function renderValue(value: PlainValue, format: OutputFormat): string {
   const plain = jsonValue(value);
   return format === "json" ? `${writeJson(plain, 2)}\n` : writeYaml(plain);

@@ -29,7 +29,7 @@ export function parseCommandLine(words: readonly string[], commands: readonly Co
   if (first.startsWith("-")) {
     throw new CliUsageError(
       "CLI_UNKNOWN_FLAG",
-      `unknown flag ${printable(first)}: flags stand behind a command (try revoada --help)`,
+      `unknown flag ${printable(first)}: flags go after the command (try revoada --help)`,
     );
   }
   const command = findCommand(words, commands);
@@ -48,7 +48,7 @@ function helpFor(words: readonly string[], commands: readonly CommandSpec[]): Pa
   return command === undefined ? explainGroup([...words, "--help"], commands) : { type: "help", command };
 }
 
-/** For words that name no command: the help of a group such as `chain`, or an error with what was probably meant. */
+/** Handles words that name no command: returns a group's help, or throws with a suggestion. */
 function explainGroup(words: readonly string[], commands: readonly CommandSpec[]): ParsedLine {
   const [first = "", second] = words;
   const group = commands.filter(({ path }) => path.length > 1 && path[0] === first);

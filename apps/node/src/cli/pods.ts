@@ -10,7 +10,7 @@ export const containerFlag: FlagSpec = {
   name: "container",
   short: "c",
   value: "NAME",
-  summary: "the container, where the pod has several",
+  summary: "the container, if the pod has several",
 };
 
 const defaultContainerAnnotation = "kubectl.kubernetes.io/default-container";
@@ -39,7 +39,7 @@ export async function findPod(invocation: Invocation, node: NodeClient): Promise
   });
 }
 
-/** The container that is meant: the one that is named, the one that an annotation makes the default, or the first one. */
+/** Selects the named container, else the annotated default, else the first. */
 function containerOf(invocation: Invocation, { metadata, spec }: Pod): string {
   const main = spec.containers.map(({ name }) => name);
   const all = [...main, ...(spec.initContainers ?? []).map(({ name }: Container) => name)];

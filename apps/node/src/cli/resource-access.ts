@@ -19,7 +19,10 @@ import type { FlagSpec, Invocation } from "./command.ts";
 import { defaultNamespace } from "./commands/common.ts";
 import { findKind, type KnownKind } from "./kinds.ts";
 
-export const staleFlag: FlagSpec = { name: "stale", summary: "answer from this node at once, even if it is behind" };
+export const staleFlag: FlagSpec = {
+  name: "stale",
+  summary: "read from this node without a quorum; the result may be stale",
+};
 export const allNamespacesFlag: FlagSpec = {
   name: "all-namespaces",
   short: "A",
@@ -46,13 +49,13 @@ export function targetsOf(words: readonly string[]): readonly Target[] {
   });
 }
 
-/** How a read is answered, as the flags of the command say. */
+/** Read options from the flags. */
 export function readOptions(invocation: Invocation): FaceReadOptions {
   const consistency = invocation.has("stale") ? "stale" : "linearizable";
   return { consistency, signal: invocation.io.signal };
 }
 
-/** Where a resource may be found that was named without its group or namespace. */
+/** Candidate references for a resource named without group or namespace. */
 function placesOf(invocation: Invocation, known: KnownKind, name: string): readonly ResourceRef[] {
   const asked = invocation.value("namespace");
   const otherwise = known.isNamespaced === true ? [defaultNamespace, ""] : [""];
@@ -62,7 +65,7 @@ function placesOf(invocation: Invocation, known: KnownKind, name: string): reado
   );
 }
 
-/** Calls `ask` for each place where a resource may be, until it is found. Rejects with the first place's `FACE_RESOURCE_NOT_FOUND`. */
+/** Tries `ask` on each candidate reference. Rejects with the first `FACE_RESOURCE_NOT_FOUND` if none exists. */
 export async function atItsPlace<T>(
   invocation: Invocation,
   node: Pick<NodeClient, "face">,
@@ -82,10 +85,10 @@ export async function atItsPlace<T>(
   throw missing;
 }
 
-/** What a list found. */
+/** The result of a list. */
 export interface Listing {
   readonly revision: Revision;
-  /** How far this node may be behind, where it answered alone. */
+  /** The maximum staleness of a stale read. */
   readonly ageMs?: number;
   readonly items: readonly StoredResource[];
 }
@@ -140,7 +143,7 @@ export function valueOf({
   return defaultFormats().get(format).decode(body, formatResourceRef(ref))[0]?.value ?? null;
 }
 
-/** How far an answer of this node alone may be behind the cluster. */
+/** Describes the staleness of a stale read. */
 export function renderAge(ageMs: number): string {
   return ageMs === 0
     ? "read from this node alone; up to date"

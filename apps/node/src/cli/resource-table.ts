@@ -28,7 +28,7 @@ export class ResourceTable {
     this.#options = options;
   }
 
-  /** Lines of some resources; the first ones begin with the headings. */
+  /** Renders rows. The first call also renders the headings. */
   render(resources: readonly ShownResource[]): string {
     const rows = resources.map((one) => this.#cells(one));
     const head = this.#widths === undefined ? [this.#headings()] : [];
@@ -43,7 +43,7 @@ export class ResourceTable {
     return `${lines.map(render).join("\n")}\n`;
   }
 
-  /** Kubectl shows the node of a pod only if asked; here it tells which machine does the work. */
+  /** Unlike kubectl, always shows a pod's node. */
   #isShown({ name, priority }: Column): boolean {
     return priority === 0 || this.#options.isWide || (name === "Node" && this.#options.known.kind === "Pod");
   }

@@ -1,4 +1,4 @@
-/** How many single-character edits lead from one text to the other. */
+/** The edit distance between two strings. */
 function editDistance(a: string, b: string): number {
   let previous = Array.from({ length: b.length + 1 }, (_, index) => index);
   for (let row = 1; row <= a.length; row += 1) {

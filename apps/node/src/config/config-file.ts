@@ -4,15 +4,14 @@ import { ConfigInvalidError } from "../errors.ts";
 import { readBounded } from "../files.ts";
 import { settings, type SettingName } from "./settings.ts";
 
-/** A value of a file and the place that it stands at: `revoada.yaml:3:9`. */
+/** A value from a file, with its position, such as `revoada.yaml:3:9`. */
 export interface FileValue {
   readonly value: unknown;
   readonly source: string;
-  /** The place of what stands under a path in the value, or of the closest thing around it that is there. */
+  /** The position of a nested field, or of its nearest existing ancestor. */
   readonly placeOf: (path: readonly string[]) => string;
 }
 
-/** Larger files are no configurations. */
 const maxFileBytes = 1024 * 1024;
 
 /**
@@ -59,7 +58,7 @@ export async function readPlainFile(shownPath: string, path: string): Promise<Fi
   };
 }
 
-/** What stands under a path; where nothing does, the closest thing around it. */
+/** The YAML node at a path, or its nearest existing ancestor. */
 function nodeAt(document: Document, path: readonly string[]): Node | undefined {
   for (let length = path.length; length >= 0; length -= 1) {
     const node: unknown = document.getIn(path.slice(0, length), true);

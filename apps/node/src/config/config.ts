@@ -20,7 +20,7 @@ import {
   type SettingValue,
 } from "./settings.ts";
 
-/** What a daemon is told. What is undefined was not said by anybody and depends on the data directory. */
+/** A daemon's settings. Absent ones default to the values in the data directory. */
 export interface NodeConfig {
   readonly dataDir: string;
   readonly bootstrap: boolean;
@@ -36,9 +36,9 @@ export interface NodeConfig {
   readonly topology?: string;
   readonly topologyPackages?: readonly string[];
   readonly minNodes?: number;
-  /** A name, a path, or a value out of a file with the place that it stands at. */
+  /** A name, a path, or an inline strategy with its position. */
   readonly strategy?: string | FileValue;
-  /** What is to go over the strategy's own autopilot. */
+  /** Overrides of the strategy's autopilot. */
   readonly autopilot?: AutopilotStrategy;
   readonly listen?: string;
   readonly advertise?: string;
@@ -46,7 +46,7 @@ export interface NodeConfig {
   readonly adminListen: string;
   readonly name?: string;
   readonly faces?: readonly FaceSetting[];
-  /** `off` unless told. */
+  /** Default: `off`. */
   readonly processes?: ProcessMode;
   readonly containers?: string;
   readonly podNetwork?: (typeof podNetworkModes)[number];
@@ -70,27 +70,27 @@ export interface NodeConfig {
 export interface ConfigSources {
   /** Text of a flag by its long name. */
   readonly flag: (name: string) => string | undefined;
-  /** Every text of a flag that may be given several times; only what `flag` gives, unless there is this. */
+  /** All values of a repeatable flag. Defaults to the single value of `flag`. */
   readonly flags?: (name: string) => readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly workingDirectory: string;
 }
 
-/** A value that was found, and where. */
+/** A raw value and its source. */
 interface Found {
   readonly value: unknown;
   readonly layer: "file" | "environment" | "flag";
   readonly source: string;
-  /** What a path in it is relative to. */
+  /** The base for relative paths. */
   readonly folder: string;
-  /** Where it stands in a file, for values that hold others. */
+  /** Positions of nested fields, for values from a file. */
   readonly placeOf?: FileValue["placeOf"];
 }
 
-/** One setting, what it is, and who said so. */
+/** A setting's effective value and its source. */
 export interface ExplainedSetting {
   readonly name: SettingName;
-  /** Absent where nobody said anything and no default stands in: the data directory, or the cluster, decides then. */
+  /** Absent if unset and without a default. */
   readonly value?: unknown;
   readonly layer: "default" | Found["layer"];
   /** `--zone`, `REVOADA_ZONE`, or file, line and column; absent for defaults. */
@@ -184,11 +184,11 @@ function assemble(find: (name: SettingName) => Found | undefined, workingDirecto
     logLevel: read("logLevel") ?? "info",
   };
   checkEntrances(config, find);
-  // With exact optional properties, what nobody said is absent rather than undefined.
+  // Drop undefined values: the optional properties are exact.
   return Object.fromEntries(Object.entries(config).filter(([, value]) => value !== undefined)) as unknown as NodeConfig;
 }
 
-/** A node comes to its cluster in one way. */
+/** Checks that at most one of bootstrap, bootstrap-expect and join is set. */
 function checkEntrances(
   config: Pick<
     { readonly [Name in SettingName]?: unknown },
@@ -225,12 +225,12 @@ function parsed<T>(setting: Setting<T>, found: Found): T {
   }
 }
 
-/** A token is told from a path by its first letters; every token begins so. */
+/** Tokens have a fixed prefix; anything else is a path. */
 function looksLikePath(join: string): boolean {
   return !/^\s*rvd\d{1,4}[A-Za-z0-9_-]/.test(join);
 }
 
-/** Names stay names; what looks like a file is found from where it was said. */
+/** Resolves a strategy path against `folder`, and leaves names unchanged. */
 function located(strategy: string, folder: string): string {
   return looksLikeFile(strategy) ? resolve(folder, strategy) : strategy;
 }
@@ -239,7 +239,7 @@ function nonEmpty(value: string | undefined): string | undefined {
   return value === undefined || value === "" ? undefined : value;
 }
 
-/** The data directory that a client command means. */
+/** The data directory of a client command. */
 export function dataDirectoryOf(sources: ConfigSources): string {
   const { environment, workingDirectory } = sources;
   checkVariables(environment);

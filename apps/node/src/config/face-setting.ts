@@ -1,7 +1,7 @@
 import type { FaceSetting } from "../faces/load.ts";
 import { UnfitSetting } from "./unfit-setting.ts";
 
-/** Faces of this project, by the names that people use. */
+/** Short names of the built-in faces. */
 const knownFaces: Readonly<Record<string, string>> = {
   kubernetes: "@revoada/face-k8s",
   nomad: "@revoada/face-nomad",
@@ -9,7 +9,7 @@ const knownFaces: Readonly<Record<string, string>> = {
   supervisor: "@revoada/face-bare-metal",
 };
 
-const expected = "a package, and what its face is told: kubernetes?listen=127.0.0.1:6443";
+const expected = "a package and its settings, such as kubernetes?listen=127.0.0.1:6443";
 const maxFaces = 16;
 
 /** Faces as a file lists them (`- package: kubernetes`), or as texts such as `kubernetes?listen=127.0.0.1:6443`. */

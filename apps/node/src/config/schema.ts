@@ -16,7 +16,10 @@ function tagged(tag: string, value: string, rest: Readonly<Record<string, Schema
 }
 
 const timing = {
-  electionTimeoutMs: integer(1, "base of the election timeout, milliseconds; a node draws from one to two of it"),
+  electionTimeoutMs: integer(
+    1,
+    "election timeout in milliseconds; each node picks between one and two times this value",
+  ),
   snapshotIntervalEntries: integer(1, "committed entries between two compactions of the log"),
 };
 
@@ -32,13 +35,13 @@ const autopilotSchema: Schema = {
   },
 };
 
-/** Whether the numbers make sense together is for the node: a schema cannot say it. */
+/** Constraints between fields are checked by the node. */
 const strategySchema: Schema = object(
   {
     name: { type: "string", minLength: 1, maxLength: 64 },
     consensus: {
       oneOf: [
-        tagged("protocol", "raft", { quorumSize: integer(1, "how many vote; odd"), ...timing }),
+        tagged("protocol", "raft", { quorumSize: integer(1, "number of voters; odd"), ...timing }),
         tagged("protocol", "standalone", timing),
       ],
     },
@@ -46,19 +49,19 @@ const strategySchema: Schema = object(
       phiThreshold: {
         type: "number",
         exclusiveMinimum: 0,
-        description: "suspicion from which a silent node is a suspect",
+        description: "phi value at which a silent node becomes a suspect",
       },
-      gossipCadenceMs: integer(1, "between two rounds of gossip, milliseconds"),
-      failureDetectorTimeoutMs: integer(1, "the earliest silence that may be suspicious, milliseconds"),
-      suspicionMs: integer(1, "how long a silent suspect lives, milliseconds"),
+      gossipCadenceMs: integer(1, "gossip interval in milliseconds"),
+      failureDetectorTimeoutMs: integer(1, "minimum silence before a node is suspected, in milliseconds"),
+      suspicionMs: integer(1, "time from suspect to dead, in milliseconds"),
     }),
     content: object({ syncCadenceMs: integer(1, "milliseconds"), gcRetentionMs: integer(1, "milliseconds") }),
     attestation: object(
       {
-        sealIntervalMs: integer(1, "between two seals of the chain, milliseconds"),
+        sealIntervalMs: integer(1, "interval between chain seals, in milliseconds"),
         requireOperatorSignature: {
           type: "boolean",
-          description: "what no failure forces needs an operator's signature; see --operator-key",
+          description: "require an operator's signature for role changes not caused by a failure; see --operator-key",
         },
       },
       ["requireOperatorSignature"],
@@ -72,10 +75,7 @@ const strategySchema: Schema = object(
         tagged("policy", "none"),
       ],
     },
-    reconciliationCadenceMs: integer(
-      1,
-      "how often the leader compares the formation with what it should be, milliseconds",
-    ),
+    reconciliationCadenceMs: integer(1, "interval at which the leader reconciles the formation, in milliseconds"),
     autopilot: autopilotSchema,
   },
   ["autopilot"],
@@ -85,13 +85,12 @@ const address: Schema = { type: "string", pattern: String.raw`^(\[[0-9a-fA-F:.]+
 const size: Schema = { anyOf: [{ type: "string" }, { type: "integer", minimum: 2 ** 20 }], examples: ["20Gi"] };
 const path: Schema = { type: "string", minLength: 1, maxLength: 4096 };
 
-/** A list, or its texts in one with commas between them. */
+/** A list, or a comma-separated string. */
 function texts(description: string): Schema {
   const text: Schema = { type: "string", minLength: 1, maxLength: 400 };
   return { description, oneOf: [text, { type: "array", maxItems: 64, items: text }] };
 }
 
-/** What each setting may be in a file. */
 const placeName: Schema = { type: "string", pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$" };
 
 const shapes: Readonly<Record<SettingName, Schema>> = {
@@ -166,7 +165,7 @@ export function configSchema(): Schema {
   return {
     $schema: "https://json-schema.org/draft/2020-12/schema",
     title: "Revoada node",
-    description: "Settings of a node. Flags and REVOADA_ variables go over them.",
+    description: "Settings of a node. Flags and REVOADA_ variables override them.",
     type: "object",
     additionalProperties: false,
     properties,

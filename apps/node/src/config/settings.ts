@@ -36,17 +36,17 @@ export const processModes = ["off", "on", "own-user"] as const;
 
 export type ProcessMode = (typeof processModes)[number];
 
-/** What a log line must at least be worth to be written. */
+/** Log levels, from most to least verbose. */
 export const logLevels = ["debug", "info", "warn", "error", "silent"] as const;
 
 export type LogLevel = (typeof logLevels)[number];
 
-/** One setting: its name in files, its flag, its variable, and how an untrusted value becomes one that is right. */
+/** A setting's flag and parser. */
 export interface Setting<T> {
   readonly flag: FlagSpec;
   /** Throws {@link UnfitSetting}. Texts come from flags and variables, anything from files. */
   readonly parse: (value: unknown) => T;
-  /** True for paths that a file means relative to itself. */
+  /** Paths in a configuration file are relative to that file. */
   readonly isPath?: boolean;
 }
 
@@ -75,12 +75,12 @@ const parsePlace = text("1 to 64 of letters, digits, '.', '_' and '-'", (value) 
 
 export const settings: Settings = {
   dataDir: { flag: dataDirectoryFlag, parse: somePath, isPath: true },
-  bootstrap: { flag: { name: "bootstrap", summary: "found a cluster whose first node this is" }, parse: parseSwitch },
+  bootstrap: { flag: { name: "bootstrap", summary: "create a new cluster with this node" }, parse: parseSwitch },
   join: {
     flag: {
       name: "join",
       value: "TOKEN|FILE",
-      summary: "enter the cluster of a join token, or of a file that holds one",
+      summary: "join a cluster with a token, or a file that contains one",
       completes: "file",
     },
     parse: text(
@@ -92,7 +92,7 @@ export const settings: Settings = {
     flag: {
       name: "bootstrap-expect",
       value: "N",
-      summary: "found a cluster together with N - 1 other nodes, none of which is first",
+      summary: "create a cluster once N nodes, including this one, are up",
     },
     parse: integer(1, 64),
   },
@@ -100,7 +100,7 @@ export const settings: Settings = {
     flag: {
       name: "seed",
       value: "[ID@]HOST:PORT",
-      summary: "another node to begin with; repeatable",
+      summary: "a node to contact at startup; repeatable",
       repeatable: true,
     },
     parse: list("host:port, or a node id, @ and host:port", (value) => void parseSeed(value)),
@@ -118,7 +118,7 @@ export const settings: Settings = {
     flag: {
       name: "libp2p-listen",
       value: "ADDRESS",
-      summary: "look for other nodes in a DHT, whose libp2p listens here",
+      summary: "enable DHT discovery, with libp2p listening on this address",
     },
     parse: address,
   },
@@ -126,7 +126,7 @@ export const settings: Settings = {
     flag: {
       name: "libp2p-peer",
       value: "MULTIADDR",
-      summary: "another node's libp2p, to enter the DHT by; repeatable",
+      summary: "a bootstrap peer of the DHT; repeatable",
       repeatable: true,
     },
     parse: list("host:port or a multiaddr such as /ip4/10.0.0.1/tcp/7401", requirePeer),
@@ -155,7 +155,7 @@ export const settings: Settings = {
     flag: {
       name: "operator-key",
       value: "FILE",
-      summary: "to found a cluster whose strategy requires operator signatures: an operator's public key; repeatable",
+      summary: "an operator's public key, for a new cluster that requires operator signatures; repeatable",
       repeatable: true,
       completes: "file",
     },
@@ -166,7 +166,7 @@ export const settings: Settings = {
     flag: {
       name: "topology",
       value: "NAME",
-      summary: "the shape to found, or the package of one (default: as many masters as the strategy has voters)",
+      summary: "the topology of a new cluster, or its package (default: as many masters as the strategy has voters)",
     },
     parse: name,
   },
@@ -174,7 +174,7 @@ export const settings: Settings = {
     flag: {
       name: "topology-package",
       value: "PACKAGE",
-      summary: "a package whose topologies this node may load where its cluster is switched to one; repeatable",
+      summary: "a topology package that this node may load when the cluster switches to it; repeatable",
       repeatable: true,
     },
     parse: list("the name of a package", (value) => void name(value)),
@@ -183,7 +183,7 @@ export const settings: Settings = {
     flag: {
       name: "min-nodes",
       value: "N",
-      summary: "how many nodes the first shape needs, where the topology leaves it open",
+      summary: "the minimum number of nodes, if the topology does not fix it",
     },
     parse: integer(1, 1024),
   },
@@ -191,7 +191,7 @@ export const settings: Settings = {
     flag: {
       name: "strategy",
       value: "NAME|FILE",
-      summary: "how to converge: homelab, solo, datacenter or a file (default: homelab)",
+      summary: "timings and number of voters: homelab, solo, datacenter or a file (default: homelab)",
       completes: "file",
     },
     parse: parseStrategySetting,
@@ -200,7 +200,7 @@ export const settings: Settings = {
     flag: {
       name: "autopilot",
       value: "NAME=VALUE,…",
-      summary: "how seats are dealt with, over what the strategy says: minQuorum=3,upgradeMigration=false",
+      summary: "overrides of the strategy's autopilot, such as minQuorum=3,upgradeMigration=false",
     },
     parse: parseAutopilotSetting,
   },
@@ -216,7 +216,7 @@ export const settings: Settings = {
     flag: {
       name: "advertise",
       value: "ADDRESS",
-      summary: "what peers are told to connect to (default: where it listens)",
+      summary: "the address that peers connect to (default: the listen address)",
     },
     parse: address,
   },
@@ -240,8 +240,7 @@ export const settings: Settings = {
     flag: {
       name: "name",
       value: "NAME",
-      summary:
-        "what people call this node, unique in the cluster (default: the host's name and the first letters of the id)",
+      summary: "the node's name, unique in the cluster (default: host name and id prefix)",
     },
     parse: text("1 to 63 of a-z, 0-9 and '-', a letter or digit at both ends", (value) =>
       /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(value),
@@ -342,7 +341,7 @@ export const settings: Settings = {
     flag: {
       name: "zone",
       value: "NAME",
-      summary: "where this node stands, for placement (default: as before, else default)",
+      summary: "the node's zone, for placement (default: the previous value, else default)",
     },
     parse: parsePlace,
   },
@@ -350,7 +349,7 @@ export const settings: Settings = {
     flag: {
       name: "rack",
       value: "NAME",
-      summary: "the rack within the zone, for rack-aware placement (default: as before, else none)",
+      summary: "the node's rack, for rack-aware placement (default: the previous value, else none)",
     },
     parse: parsePlace,
   },
@@ -358,7 +357,7 @@ export const settings: Settings = {
     flag: {
       name: "upgrade-version",
       value: "VERSION",
-      summary: "what this node is taken for in an upgrade (default: the version of revoada)",
+      summary: "the version that upgrade migration compares (default: the version of revoada)",
     },
     parse: text(
       "a version such as 1.10.2, at most 64 characters",
@@ -385,7 +384,7 @@ export const settings: Settings = {
     flag: {
       name: "chain-archive-dir",
       value: "DIR",
-      summary: "where old blocks of the chain are archived, which are dropped then (default: none ever is by itself)",
+      summary: "archive old chain blocks here and drop them from the replicas (default: off)",
       completes: "directory",
     },
     parse: somePath,
@@ -395,19 +394,19 @@ export const settings: Settings = {
     flag: {
       name: "chain-keep-blocks",
       value: "N",
-      summary: `how many sealed blocks are kept where old ones are archived (default: ${defaultKeepBlocks})`,
+      summary: `how many sealed blocks to keep when archiving (default: ${defaultKeepBlocks})`,
     },
     parse: integer(16, 1e9),
   },
   logLevel: {
-    flag: { name: "log-level", value: "LEVEL", summary: "what is logged", choices: logLevels },
+    flag: { name: "log-level", value: "LEVEL", summary: "the minimum level of log messages", choices: logLevels },
     parse: oneOf(logLevels),
   },
 };
 
 export type SettingName = keyof Settings;
 
-/** What a setting's value is once it is understood. */
+/** The parsed type of a setting. */
 export type SettingValue<Name extends SettingName> = ReturnType<Settings[Name]["parse"]>;
 
 /** The variable of a setting: `REVOADA_ADMIN_LISTEN` for `adminListen`. */

@@ -3,13 +3,13 @@ import { createKubeconfig, kubernetesEndpointKey } from "../access/kubeconfig.ts
 import { NoKubernetesError } from "../errors.ts";
 import type { NodeServices } from "./services.ts";
 
-/** What a kubeconfig says unless it is told otherwise: an administrator, for a year. */
+/** By default a kubeconfig grants administrator rights for a year. */
 const defaults = { user: "admin", groups: ["system:masters"], ttlMs: 365 * 86_400_000 };
 const maxTtlMs = 10 * 365 * 86_400_000;
 
 type Answer = (method: string, work: (parameters: PlainValue) => unknown) => void;
 
-/** What a node can be asked about users of the faces that it serves. */
+/** Registers the control methods that issue credentials. */
 export function registerAccessControl(answer: Answer, services: NodeServices, clusterName: () => string): void {
   answer("kubeconfig", async (parameters) => {
     const fields = new FieldReader(parameters ?? {}, "kubeconfig");

@@ -3,9 +3,12 @@ import type { Address } from "@revoada/fabric";
 
 const maxAddresses = 16;
 
-/** Addresses of this host that others may reach: not loopback, and not bound to one link. */
+/** This host's addresses, without loopback and link-local ones. */
 function hostAddresses(): readonly string[] {
-  const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  // The links of the pod network are named revoada*. Peers cannot rely on their addresses.
+  const all = Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
+    name.startsWith("revoada") ? [] : addresses,
+  );
   return all
     .filter(
       ({ internal, address, family }) => !internal && !(family === "IPv6" && address.toLowerCase().startsWith("fe80")),
@@ -15,8 +18,8 @@ function hostAddresses(): readonly string[] {
 }
 
 /**
- * What others are told: what the operator said, with the real port for 0, or else where the node listens; a node that listens on all
- * of a host's addresses names them.
+ * The addresses to advertise: `--advertise` (port 0 means the bound port), else the listen address. A wildcard expands
+ * to the host's addresses.
  */
 export function advertisedAddresses(
   advertise: Address | undefined,
@@ -33,7 +36,7 @@ export function advertisedAddresses(
     if (!anywhere) return [address];
     const v4Only = address.startsWith("0.0.0.0:");
     const found = hosts().filter((host) => !v4Only || !host.startsWith("["));
-    // A host with no network still talks to itself.
+    // Fall back to loopback on a host without a network.
     return (found.length > 0 ? found : ["127.0.0.1"]).map((host) => `${host}:${portOf(address)}`);
   });
   return [...new Set(expanded)].slice(0, maxAddresses);

@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net";
 import { AdminListenError } from "../errors.ts";
 
-/** What a node says of its own health. */
+/** The body of `/healthz`. */
 export interface HealthFacts {
   readonly ok: boolean;
   readonly facts: Readonly<Record<string, unknown>>;
@@ -12,11 +12,11 @@ export interface AdminServerOptions {
   /** `host:port`; port 0 for any. */
   readonly address: string;
   readonly renderMetrics: () => string;
-  /** What `/healthz` answers: 200 where it is well, else 503, with these facts. */
+  /** Answers `/healthz`: 200 if healthy, else 503. */
   readonly health: () => HealthFacts;
 }
 
-/** The HTTP server of those who watch over the node: `/metrics` and `/healthz`, nothing that changes anything. */
+/** The read-only HTTP server for `/metrics` and `/healthz`. */
 export interface AdminServer extends AsyncDisposable {
   /** `host:port`, with the real port. */
   readonly address: string;
@@ -30,7 +30,7 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
   const server = createServer({
     requestTimeout: requestTimeoutMs,
     headersTimeout: requestTimeoutMs,
-    // Both timeouts are only looked at this often: half a request would hold its connection for 30 s.
+    // Node checks both timeouts at this interval, which defaults to 30 s.
     connectionsCheckingInterval: 1_000,
     maxHeaderSize: 8192,
   });
@@ -58,7 +58,7 @@ function listen(server: Server, address: string): Promise<void> {
 }
 
 function answer(options: AdminServerOptions, request: IncomingMessage, response: ServerResponse): void {
-  // A body is nobody's business here.
+  // Discard the request body.
   request.resume();
   if (request.method !== "GET" && request.method !== "HEAD") {
     reply(response, 405, "text/plain; charset=utf-8", "only GET is answered\n", { allow: "GET, HEAD" });

@@ -9,7 +9,7 @@ import {
   type PlainValue,
 } from "@revoada/fabric";
 
-/** What `chain.pending` answers. Statements are canonical bytes. */
+/** The result of `chain.pending`. Statements are canonical bytes. */
 export interface PendingReport {
   readonly cluster: string;
   readonly waiting: readonly { readonly statement: Uint8Array; readonly kind: string; readonly sinceMs: number }[];
@@ -22,13 +22,13 @@ export interface PendingReport {
   }[];
 }
 
-/** What `operator.list` answers. */
+/** The result of `operator.list`. */
 export interface OperatorReport {
-  /** The keys in force, and the height from which each counts. */
+  /** The active keys and the height at which each was enrolled. */
   readonly keys: readonly { readonly key: NodeId; readonly since: number }[];
   readonly height: number;
   readonly sealedHeight: number;
-  /** Up to where an operator vouches for the chain. */
+  /** The highest block signed by an operator. */
   readonly signedHeight: number;
 }
 
@@ -36,7 +36,7 @@ const timeoutMs = 20_000;
 
 type Answer = (method: string, work: (parameters: PlainValue, signal: AbortSignal) => unknown) => void;
 
-/** Registers what operators' keys are asked for and bring. No key comes this way: signatures do. */
+/** Registers the control methods for operator approvals. They carry signatures, never private keys. */
 export function registerApprovalControl(answer: Answer, cluster: Cluster, attestor: Attestor): void {
   answer("chain.pending", async (): Promise<PendingReport> => {
     const { waiting, dropped } = await cluster.pending({ timeoutMs });

@@ -2,7 +2,7 @@ import { ChainVerifier, ed25519Verifier } from "@revoada/attest-blake3";
 import { declarationId, type Decision } from "@revoada/cluster";
 import type { Attestor, ClusterId, FormationCommand, NodeId, Transition } from "@revoada/fabric";
 
-/** One block, as `chain show` tells it. */
+/** A row of `chain show`. */
 export interface BlockLine {
   readonly height: number;
   readonly hash: string;
@@ -13,34 +13,31 @@ export interface BlockLine {
   readonly node: string;
   readonly role?: string;
   readonly replica?: string;
-  /** Whose next key this node is, where that was named here. */
+  /** The node's previous key, in a key rotation. */
   readonly predecessor?: string;
-  /** What the cluster was declared to be here. */
+  /** The declaration that this block introduced. */
   readonly declaration?: string;
   readonly reason: string;
   readonly proposer: string;
   readonly timeMs: number;
-  /** What was decided and on which facts, where this node keeps that. */
+  /** The decision and its inputs, if this node still has them. */
   readonly decision?: { readonly kind: string; readonly inputs: Decision["inputs"] };
-  /** True where a seal stands right behind it. */
+  /** Whether this block has its own seal. */
   readonly sealed: boolean;
-  /**
-   * Where the cluster has operator keys: an operator approved of it beforehand, vouches for it by a signature over it or above it, or is
-   * awaited.
-   */
+  /** With operator keys: whether the block was approved in advance, signed afterwards, or is still unsigned. */
   readonly operator?: "approved" | "signed" | "awaited";
 }
 
-/** What `chain.show` answers: the sealed chain, verified while it is read. */
+/** The result of `chain.show`: the sealed chain, verified while it is read. */
 export interface ChainReport {
   readonly cluster: string;
   readonly founder: string;
   readonly createdMs: number;
   readonly height: number;
   readonly sealedHeight: number;
-  /** The blocks up to here are archived, and not shown; 0 where all are. */
+  /** The highest archived block, or 0. Archived blocks are not shown. */
   readonly archivedHeight: number;
-  /** The nodes that belonged to the formation there, or had been removed before. */
+  /** Members and removed nodes as of the archived height. */
   readonly nodes: readonly NodeId[];
   readonly blocks: readonly BlockLine[];
 }
@@ -58,7 +55,7 @@ export function describeChain(
   decisionOf: (command: FormationCommand) => Decision | undefined = () => undefined,
   operatorSignedHeight = 0,
 ): ChainReport {
-  // The node's own chain: what happened to its cluster is shown, and was believed before.
+  // The node has already accepted the recoveries in its own chain.
   const believes = (): boolean => true;
   const verifier = new ChainVerifier({ genesis: parts.genesis, clusterId, verifier: ed25519Verifier(), believes });
   for (const hop of parts.base?.hops ?? []) verifier.addHop(hop);
@@ -132,7 +129,7 @@ function placeOf(transition: Transition): Pick<BlockLine, "role" | "replica" | "
   }
 }
 
-/** What `formation.explain` answers: the shifts of one node, the latest last. */
+/** The result of `formation.explain`: the shifts of one node, the latest last. */
 export interface ExplainReport {
   readonly node: NodeId;
   /** Shifts up to this height are archived, and not among these. */

@@ -2,7 +2,7 @@ import type { Logger } from "@revoada/fabric";
 import { controlRegistry, controlServer, type ControlServer } from "@revoada/face-pure-raft";
 import { registerControl, type ControlHost } from "./control.ts";
 
-/** Opens the socket that the command line speaks to: the face's verbs, and what a node can be asked beside them. */
+/** Opens the control socket, which serves the face's verbs and the node's control methods. */
 export async function startControl(options: {
   readonly path: string;
   readonly logger: Logger;
@@ -11,6 +11,6 @@ export async function startControl(options: {
   const { path, logger, host } = options;
   const control = controlRegistry();
   registerControl(control, host);
-  // Asked anew for each call: a node that gains or loses its replica answers with another face.
+  // Resolved per call: the face changes when the node gains or loses its replica.
   return controlServer({ path, face: () => host.cluster.face(), control, logger });
 }

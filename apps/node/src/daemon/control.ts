@@ -28,13 +28,13 @@ import type { NodeServices } from "./services.ts";
 import { registerSwitchControl } from "./switch-control.ts";
 import { describeFormation, toPlain, type NodeStatus } from "./status.ts";
 
-/** What the control methods of a node reach. */
+/** The dependencies of the control methods. */
 export interface ControlHost {
   readonly cluster: Cluster;
   readonly attestor: Attestor;
   readonly services: NodeServices;
   readonly status: () => NodeStatus;
-  /** Gives the node's place up and then stops it. */
+  /** Leaves the cluster and stops the node. */
   readonly leave: (options: { readonly timeoutMs: number }) => Promise<void>;
   readonly createToken: (options: {
     readonly ttlMs: number;
@@ -43,27 +43,27 @@ export interface ControlHost {
     readonly limitedTo?: LimitedRole;
     readonly signal: AbortSignal;
   }) => Promise<string>;
-  /** Has the next key committed and stops the node, to be started under it. */
+  /** Commits the next key and stops the node for a restart. */
   readonly rotateKey: (options: { readonly timeoutMs: number }) => Promise<NodeId>;
   /** A topology that this node may use. Rejects with `TOPOLOGY_UNKNOWN` or `TOPOLOGY_PACKAGE_INVALID`. */
   readonly findTopology: (name: string, options: { readonly minNodes?: number }) => Promise<TopologyStrategy>;
-  /** Takes up what the settings say now. */
+  /** Reloads the settings. */
   readonly reload: () => Promise<ReloadReport>;
-  /** The archive of a directory, or, where none is told, the one of the settings; undefined where there is none. */
+  /** The archive in the given directory, else the configured one, if any. */
   readonly archiveTo: (directory: string | undefined) => ChainLimits | undefined;
-  /** Milliseconds since the epoch, to say which tokens are good now. */
+  /** Wall time, for checking token expiry. */
   readonly wallMs: () => number;
 }
 
-/** How much of a chain travels in one answer. */
+/** The chunk size for streaming a chain. */
 const chainPieceBytes = 256 * 1024;
 const defaultLeaveTimeoutMs = 60_000;
-/** A token lives for a day and lets 64 nodes in unless told. */
+/** By default a token admits 64 nodes within a day. */
 export const tokenDefaults: { readonly ttlMs: number; readonly uses: number } = { ttlMs: 24 * 3_600_000, uses: 64 };
 const maxTokenTtlMs = 365 * 24 * 3_600_000;
 const maxTokenUses = 1_000_000;
 
-/** Registers everything that a node can be asked beside its face's verbs. */
+/** Registers the node's control methods. */
 export function registerControl(control: Control, host: ControlHost): void {
   const { cluster } = host;
   const answer = (method: string, work: (parameters: PlainValue, signal: AbortSignal) => unknown): void => {
@@ -83,7 +83,7 @@ export function registerControl(control: Control, host: ControlHost): void {
     const { blocks, archivedHeight, nodes } = describe(host, cluster.chainParts());
     const known = new Set([origin.genesis.founder as string, ...nodes, ...blocks.map(({ node }) => node)]);
     const node = resolveNode(given, known, membersOf(cluster));
-    // A switch is told at a node and moves none.
+    // A switch names a node but does not change its role.
     const moves = ({ verb }: BlockLine): boolean => !["declare", "confirm", "revert"].includes(verb);
     return { node, archivedHeight, blocks: blocks.filter((block) => block.node === node && moves(block)) };
   });
@@ -129,14 +129,14 @@ function describe({ cluster, attestor }: ControlHost, parts: ReturnType<Cluster[
   return describeChain(attestor, clusterId, parts, (command) => cluster.decisionOf(command), signedHeight);
 }
 
-/** What a token lets its holder become: a master may be anything. */
+/** A token's role limit. `master` means no limit. */
 function limitOf(role: unknown, path: string): { readonly limitedTo?: LimitedRole } {
   if (role === "master") return {};
   if (role === "worker" || role === "observer") return { limitedTo: role };
   throw new InvalidValueError(path, role, "master, worker or observer");
 }
 
-/** What `health` answers: all that the layers say of themselves, and the first invariant that does not hold. */
+/** The result of `health`: each layer's status and the first violated invariant. */
 export interface HealthReport extends ClusterHealth {
   readonly ok: boolean;
   readonly broken?: BrokenInvariant;
@@ -149,14 +149,14 @@ export function describeHealth(cluster: Cluster): HealthReport {
   return { ok, ...health, ...(broken === undefined ? {} : { broken }) };
 }
 
-/** What `chain.archive` answers: one segment, and what there is beside it. */
+/** The result of `chain.archive`, which archives one segment. */
 export interface ArchiveReport {
   readonly place: string;
   readonly keepBlocks: number;
   readonly sealedHeight: number;
   /** The blocks up to here are archived and dropped. */
   readonly archivedHeight: number;
-  /** Absent where too few blocks may go. */
+  /** Absent if there was too little to archive. */
   readonly segment?: ArchivedSegment;
 }
 
@@ -171,7 +171,7 @@ async function archive(
   const dryRun = fields.boolean("dryRun", false);
   fields.finish();
   if (to !== undefined && (typeof to !== "string" || !isAbsolute(to)))
-    throw new InvalidValueError("archive.to", to, "the whole path of a directory");
+    throw new InvalidValueError("archive.to", to, "an absolute directory path");
   const limits = archiveTo(to);
   if (limits === undefined)
     throw new InvalidValueError("archive.to", to, "a directory, by --to or by the setting chainArchiveDir");
@@ -189,7 +189,7 @@ function identityOf(host: ControlHost): unknown {
   return { node: id, cluster, declaration, storeId: host.cluster.running().origin.storeId, generation, dataDir };
 }
 
-/** The chain as a bare file, or where that is asked for as an export that this node signs. */
+/** The chain as a plain file or as a signed export. */
 function exportedChain({ cluster, attestor, wallMs }: ControlHost, parameters: PlainValue): Uint8Array {
   const fields = new FieldReader(parameters ?? {}, "export");
   const signed = fields.take("signed") ?? false;

@@ -19,7 +19,7 @@ import { knownTopologies, type FindTopology } from "./topologies.ts";
 
 const defaultStrategy = "homelab";
 
-/** The face of clusters that are founded here. */
+/** The declared face of new clusters. */
 export const rawFace: FabricFace = { name: "raw", kind: { protocol: "pure-raft" } };
 
 /** As many masters as the strategy has voters, and any number of workers. */
@@ -29,7 +29,7 @@ function defaultTopology({ consensus }: FabricStrategy): string {
 
 type Asked = Pick<NodeConfig, "topology" | "topologyPackages" | "minNodes" | "strategy" | "autopilot">;
 
-/** The declaration that a founder asks for. Rejects with what is wrong with it, before anything is made. */
+/** Builds and validates the declaration of a new cluster. */
 export async function declare(asked: Asked): Promise<ClusterDeclaration> {
   const strategy = withAutopilot(await askedStrategy(asked.strategy ?? defaultStrategy), asked);
   const find = await knownTopologies(asked.topology, asked.topologyPackages);
@@ -37,7 +37,7 @@ export async function declare(asked: Asked): Promise<ClusterDeclaration> {
   return ClusterDeclaration.create(strategy, rawFace, topology);
 }
 
-/** The declaration that genesis, or whoever else has it, carries; its topology is found by `find`. */
+/** Resolves a committed declaration, using `find` for its topology. */
 export function committedDeclaration(
   { declaration }: { readonly declaration: Uint8Array },
   find: FindTopology,
@@ -45,7 +45,7 @@ export function committedDeclaration(
   return ClusterDeclaration.decode(declaration, find);
 }
 
-/** A declaration as a node with these settings understands it. */
+/** Resolves a declaration with the topologies that these settings allow. */
 export async function understoodDeclaration(
   declaration: Uint8Array,
   { topology, topologyPackages }: Pick<NodeConfig, "topology" | "topologyPackages">,
@@ -53,10 +53,7 @@ export async function understoodDeclaration(
   return committedDeclaration({ declaration }, await knownTopologies(topology, topologyPackages));
 }
 
-/**
- * Holds what a node was told against what its cluster has committed. Rejects with `CLUSTER_DECLARATION_MISMATCH`; what was not said
- * is not compared.
- */
+/** Compares the given settings with the committed declaration. Rejects with `CLUSTER_DECLARATION_MISMATCH`. */
 export async function checkDeclaration(asked: Asked, committed: ClusterDeclaration): Promise<void> {
   const { topology, strategy } = committed;
   if (asked.topology !== undefined && asked.topology !== topology.name)
@@ -72,12 +69,12 @@ export async function checkDeclaration(asked: Asked, committed: ClusterDeclarati
   if (canonicalText(wanted) !== canonicalText(strategy)) throw mismatch(`strategy ${wanted.name}`, committed);
 }
 
-/** A strategy with what was said of its autopilot beside it. */
+/** Applies autopilot overrides to a strategy. */
 function withAutopilot(strategy: FabricStrategy, { autopilot }: Asked): FabricStrategy {
   return autopilot === undefined ? strategy : { ...strategy, autopilot: { ...strategy.autopilot, ...autopilot } };
 }
 
-/** The operator keys that genesis is to name: where the strategy requires their signatures, and only there. */
+/** The operator keys for genesis. Allowed only if the strategy requires signatures. */
 export async function foundingOperators(
   { operatorKeys = [] }: Pick<NodeConfig, "operatorKeys">,
   { strategy }: ClusterDeclaration,
@@ -94,7 +91,7 @@ export async function foundingOperators(
   return [...new Set(keys)].toSorted();
 }
 
-/** Holds the operator keys that a newcomer was told against those of genesis. Rejects with `CLUSTER_DECLARATION_MISMATCH`. */
+/** Compares the configured operator keys with genesis. Rejects with `CLUSTER_DECLARATION_MISMATCH`. */
 export async function checkOperators(
   { operatorKeys }: Pick<NodeConfig, "operatorKeys">,
   genesis: { readonly operators: readonly NodeId[] },
@@ -110,7 +107,7 @@ function mismatch(given: string, committed: ClusterDeclaration): DeclarationMism
   return new DeclarationMismatchError(given, committed.id());
 }
 
-/** A strategy by its name, out of a file, or as it stood in the configuration. */
+/** Loads a strategy by name, from a file, or from an inline value. */
 export async function askedStrategy(asked: NonNullable<NodeConfig["strategy"]>): Promise<FabricStrategy> {
   if (typeof asked !== "string") return strategyOf(asked);
   const prescribed = Object.hasOwn(prescribedStrategies, asked) ? prescribedStrategies[asked] : undefined;
@@ -125,12 +122,12 @@ export async function askedStrategy(asked: NonNullable<NodeConfig["strategy"]>):
   return strategyInFile(asked, asked);
 }
 
-/** A strategy out of a file. `shownPath` is what messages call it. */
+/** Reads a strategy file. `shownPath` is used in messages. */
 export async function strategyInFile(shownPath: string, path: string): Promise<FabricStrategy> {
   return strategyOf(await readPlainFile(shownPath, path));
 }
 
-/** Mistakes are told by file, line and column, and by the path of the field. */
+/** Errors name the file, line, column and field. */
 function strategyOf({ value, placeOf }: FileValue): FabricStrategy {
   try {
     return parseStrategy(value, "strategy");
@@ -145,7 +142,7 @@ function minNodesOf(asked: Asked): { readonly minNodes?: number } {
   return asked.minNodes === undefined ? {} : { minNodes: asked.minNodes };
 }
 
-/** One text for one value, whatever the order of its fields. */
+/** Serializes a value independently of field order. */
 function canonicalText(value: unknown): string {
   return JSON.stringify(value, (_key, inner: unknown) =>
     typeof inner === "object" && inner !== null && !Array.isArray(inner)

@@ -2,10 +2,10 @@ import type { Logger } from "@revoada/fabric";
 import { controlRegistry, controlServer, type ControlServer } from "@revoada/face-pure-raft";
 import { NodeFormingError } from "../errors.ts";
 
-/** What a command line may ask first. */
+/** The methods that client commands call first. */
 const methods = ["status", "health", "formation", "identity"] as const;
 
-/** Answers the command line while the node has no cluster yet: with `NODE_FORMING`, and what it waits for. */
+/** Answers control calls with `NODE_FORMING` until the node has a cluster. */
 export async function startFormingControl(options: {
   readonly path: string;
   readonly logger: Logger;

@@ -1,13 +1,13 @@
 import type { WalLogStore } from "@revoada/consensus-raft";
 import type { LogStore, RecoveredLog } from "@revoada/fabric";
 
-/** A log that was opened before consensus was there to open it, with what was found in it. */
+/** A log opened before consensus starts, with its recovered state. */
 export interface OpenedLog {
   readonly store: WalLogStore;
   readonly recovered: RecoveredLog;
 }
 
-/** The log store of an opened log: opening it again gives what was found, without reading everything a second time. */
+/** Wraps an open log so that opening it again returns the recovered state without a second replay. */
 export function openedLogStore({ store, recovered }: OpenedLog): WalLogStore {
   const opened: LogStore & Pick<WalLogStore, "markRefilled"> = {
     open: () => Promise.resolve(recovered),

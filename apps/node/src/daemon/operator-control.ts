@@ -18,11 +18,11 @@ export interface TokenLine {
   readonly usesLeft: number;
   readonly expiresMs: number;
   readonly label?: string;
-  /** The most that whoever it lets in may become; a master may be anything. */
+  /** The role limit. `master` means no limit. */
   readonly role: "master" | "worker" | "observer";
 }
 
-/** What became of an operator's order about a node, or would. */
+/** The result of an operator's order, or of its dry run. */
 export interface ShiftReport {
   readonly node: NodeId;
   readonly dryRun: boolean;
@@ -36,7 +36,7 @@ const defaultRemoveTimeoutMs = 60_000;
 const shiftTimeoutMs = 20_000;
 const maxTimeoutMs = 600_000;
 
-/** The one of `ids` that is meant by `given`: the whole id, or a beginning that no other has. */
+/** Resolves a full id or a unique prefix. */
 export function resolveId(what: string, given: unknown, ids: Iterable<string>): string {
   if (typeof given !== "string" || !/^[0-9a-f]+$/.test(given) || given.length < shortestPrefix) {
     throw new InvalidValueError(what, given, `an id, or at least ${shortestPrefix} hex characters that it begins with`);
@@ -48,7 +48,7 @@ export function resolveId(what: string, given: unknown, ids: Iterable<string>): 
   return only;
 }
 
-/** The id of the node that `given` names: by its name, its id, or a beginning of that. */
+/** Resolves a node name, id or id prefix. */
 export function resolveNode(given: unknown, ids: Iterable<string>, members: ReadonlyMap<NodeId, Member>): NodeId {
   const named = [...members].filter(([, { keys }]) => keys.get(nameKey) === given).map(([id]) => id);
   const [only, ...others] = named;
@@ -72,7 +72,7 @@ function lineOf(record: TokenRecord, nowMs: number): TokenLine {
 /** Registers one method of the control socket. */
 export type Answer = (method: string, work: (parameters: PlainValue, signal: AbortSignal) => unknown) => void;
 
-/** Registers what operators change: tokens and who belongs to the cluster. `wallMs` only says how tokens look now. */
+/** Registers the control methods for tokens and membership. `wallMs` is used for display only. */
 export function registerOperatorControl(answer: Answer, cluster: Cluster, wallMs: () => number): void {
   answer("token.list", async (_parameters, signal) => {
     const nowMs = wallMs();
@@ -105,7 +105,7 @@ export function registerOperatorControl(answer: Answer, cluster: Cluster, wallMs
   answer("formation.propose", (parameters) => propose(cluster, parameters));
 }
 
-/** What gossip knows, names among it. */
+/** The gossip view of the members, including their names. */
 export function membersOf(cluster: Cluster): ReadonlyMap<NodeId, Member> {
   return cluster.running().membership.view().members;
 }

@@ -1,10 +1,10 @@
 import type { Address, Clock, Logger, Membership, NodeId } from "@revoada/fabric";
 import { loadPeers, savePeers } from "../data-directory/peers-file.ts";
 
-/** News that comes together is written together; what was learnt is still soon safe from a power cut. */
+/** Batches updates into one write. */
 const saveDelayMs = 200;
 
-/** Where others were found, kept across restarts: a first guess for the next start, never more. */
+/** Persists peer addresses as hints for the next start. */
 export class PeerCache {
   readonly #path: string;
   readonly #clock: Clock;
@@ -48,7 +48,7 @@ export class PeerCache {
     if (this.#peers.delete(id)) this.#saveLater();
   }
 
-  /** Follows what gossip says until the signal aborts. */
+  /** Tracks gossip until the signal aborts. */
   async follow(membership: Membership, signal: AbortSignal): Promise<void> {
     try {
       for await (const change of membership.changes({ signal })) {
@@ -58,11 +58,11 @@ export class PeerCache {
         else this.forget(change.id);
       }
     } catch (error) {
-      if (!signal.aborted) this.#logger.warn("peers are no longer remembered", { error: String(error) });
+      if (!signal.aborted) this.#logger.warn("the peer cache stopped", { error: String(error) });
     }
   }
 
-  /** Writes what has not been written. Best effort. */
+  /** Flushes pending changes. Best effort. */
   async save(): Promise<void> {
     this.#cancel?.();
     this.#cancel = undefined;

@@ -13,7 +13,7 @@ import {
 import { PodCallEndedError, UnknownIdError } from "../errors.ts";
 import type { NodeServices } from "./services.ts";
 
-/** Who may use the control socket may do everything, as an administrator of the Kubernetes API. */
+/** Access to the control socket grants administrator rights. */
 const user: FaceUser = { name: "admin", groups: ["system:masters"] };
 
 /** A call of the agent of another node, or of this one. */
@@ -79,7 +79,7 @@ function parseOrder(parameters: PlainValue): PodOrder {
     const command = call.take("command");
     const isText = (one: unknown): one is string => typeof one === "string";
     if (!Array.isArray(command) || command.length === 0 || !command.every(isText))
-      throw new InvalidValueError(call.at("command"), command, "a list of texts");
+      throw new InvalidValueError(call.at("command"), command, "a list of strings");
     const order = { verb, pod, container, command, stdin: call.boolean("stdin"), tty: call.boolean("tty") };
     call.finish();
     return { node, call: order };

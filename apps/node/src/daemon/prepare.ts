@@ -43,7 +43,7 @@ import { readBounded } from "../files.ts";
 import { version } from "../version.ts";
 import { advertisedAddresses } from "./addresses.ts";
 import { checkDeclaration, checkOperators, declare, foundingOperators, understoodDeclaration } from "./declare.ts";
-import { insist } from "./insist.ts";
+import { retryJoin } from "./retry-join.ts";
 import { Expectation } from "./expect/expectation.ts";
 import type { ExpectSurroundings } from "./expect/protocol.ts";
 import {
@@ -60,19 +60,19 @@ import { startFormingControl } from "./forming-control.ts";
 import type { OpenedLog } from "./opened-log.ts";
 import { PeerCache } from "./peer-cache.ts";
 
-/** What a node was asked to be, understood before anything is touched. */
-export interface Asked {
+/** The validated startup request. */
+export interface StartRequest {
   readonly config: NodeConfig;
-  /** What a founder founds. */
+  /** The declaration of a new cluster. */
   readonly declaration?: ClusterDeclaration;
-  /** Where a newcomer enters. */
+  /** The join token. */
   readonly token?: JoinToken;
-  /** With whom a cluster is founded, where nobody is first. */
+  /** The `--bootstrap-expect` settings. */
   readonly expect?: AskedExpectation;
 }
 
-/** What preparing a node needs. */
-export interface PrepareOptions extends Asked {
+/** Options of {@link prepareNode}. */
+export interface PrepareOptions extends StartRequest {
   readonly data: DataDirectory;
   readonly disk: Disk;
   readonly clock: Clock;
@@ -82,7 +82,7 @@ export interface PrepareOptions extends Asked {
   readonly signal: AbortSignal;
 }
 
-/** A node that knows who it is and where it belongs, before its cluster runs. Whoever has it releases it. */
+/** A node with its identity, log and transport, before the cluster starts. The caller must release it. */
 export interface PreparedNode {
   readonly identity: StoredIdentity;
   readonly attestor: Attestor;
@@ -93,14 +93,13 @@ export interface PreparedNode {
   readonly transport: Transport;
   readonly peers: PeerCache;
   readonly finding: Finding;
-  /** Present where the node was told with whom its cluster is founded. */
+  /** Set with `--bootstrap-expect`. */
   readonly expectation?: Expectation;
 }
 
 type Parts = Pick<PreparedNode, "identity" | "attestor" | "transport" | "peers" | "finding" | "expectation">;
 
 const maxTokenFileBytes = 16 * 1024;
-/** A newcomer that nobody lets in gives up after this. */
 const joinTimeoutMs = 30_000;
 
 /** The bytes that name a cluster in its nodes' logs and frames. */
@@ -108,10 +107,8 @@ export function groupIdOf(cluster: ClusterId): Uint8Array {
   return new Uint8Array(Buffer.from(cluster, "hex"));
 }
 
-/**
- * Understands what was asked. Rejects with what is wrong with a declaration, `TOKEN_INVALID`, or what reading a file rejects with.
- */
-export async function understand(config: NodeConfig): Promise<Asked> {
+/** Validates the declaration and token. Rejects with a declaration error, `TOKEN_INVALID` or a file error. */
+export async function parseStartRequest(config: NodeConfig): Promise<StartRequest> {
   const expect = await readExpectation(config);
   const declaration = config.bootstrap || expect !== undefined ? await declare(config) : undefined;
   const token = config.join === undefined ? undefined : await readToken(config.join);
@@ -126,14 +123,14 @@ export async function understand(config: NodeConfig): Promise<Asked> {
 async function readToken(given: string): Promise<JoinToken> {
   const isToken = /^\s*rvd\d{1,4}[A-Za-z0-9_-]/.test(given);
   const text = isToken ? given : Buffer.from(await readBounded(given, maxTokenFileBytes)).toString("latin1");
-  // Reading a token needs no key; whose attestor does it makes no difference.
+  // Parsing a token needs no key, so any attestor works.
   return blake3Attestor(identityFromSeed(new Uint8Array(seedLength))).decodeToken(text);
 }
 
 /**
- * Finds out how this node comes to its cluster: back from a stop, as its founder, or with a token.
+ * Restarts an existing node, creates a cluster, or joins one.
  *
- * What cannot work is refused before it is written; the node file, written last, is what makes the directory a node's.
+ * Input is validated before anything is written. The node file is written last and marks the directory as initialized.
  */
 export async function prepareNode(options: PrepareOptions): Promise<PreparedNode> {
   const { data, clock, logger, token, declaration } = options;
@@ -150,7 +147,7 @@ export async function prepareNode(options: PrepareOptions): Promise<PreparedNode
   const finding = makeFinding(options, identity, transport, peers);
   try {
     const expectation = expectationOf(options, identity, file);
-    if (expectation !== undefined) requireWay(expectation, finding);
+    if (expectation !== undefined) requireDiscovery(expectation, finding);
     const parts: Parts = {
       identity,
       attestor: blake3Attestor(identity.identity),
@@ -159,7 +156,7 @@ export async function prepareNode(options: PrepareOptions): Promise<PreparedNode
       finding,
       ...(expectation === undefined ? {} : { expectation }),
     };
-    if (file !== undefined) return await comeBack(options, parts, file);
+    if (file !== undefined) return await restart(options, parts, file);
     if (token !== undefined) return await enter(options, parts, token, joinTimeoutMs);
     const create = (): Promise<PreparedNode> =>
       parts.expectation?.isFounder === false
@@ -173,7 +170,7 @@ export async function prepareNode(options: PrepareOptions): Promise<PreparedNode
   }
 }
 
-/** Tells the command line what a node waits for that founds its cluster together with others. */
+/** Serves bootstrap progress on the control socket. */
 async function whileForming<T>(
   { data, logger }: Pick<PrepareOptions, "data" | "logger">,
   expectation: Expectation,
@@ -187,7 +184,7 @@ async function whileForming<T>(
   return await work();
 }
 
-/** A node that has its cluster and rotated its key since is not among those who found it any more, and has no part in that. */
+/** A member that has rotated its key is no longer in the bootstrap list, and ignores it. */
 function expectationOf(
   { expect }: PrepareOptions,
   { identity }: StoredIdentity,
@@ -204,7 +201,7 @@ export async function openIdentity(data: DataDirectory, file: NodeFile | undefin
   if (file === undefined) return loadOrCreateIdentity(key);
   const identity = await loadIdentity(key);
   if (identity.identity.id === file.node) return identity;
-  // The node file decides who this node is. A crash may have come between it and the key's change of place.
+  // The node file is authoritative. A crash may have occurred before the key file was renamed.
   if (existsSync(nextKey)) {
     const next = await loadIdentity(nextKey);
     if (next.identity.id === file.node) {
@@ -245,8 +242,8 @@ function makeFinding(
   return new Finding({ ...options, seed, transport, known });
 }
 
-/** Whoever is written down without an address has to be found in another way. */
-function requireWay(expectation: Expectation, finding: Finding): void {
+/** A node listed without an address requires a discovery source. */
+function requireDiscovery(expectation: Expectation, finding: Finding): void {
   const lost = expectation.others.find(({ addresses }) => addresses.length === 0);
   if (lost === undefined || finding.isLooking) return;
   throw new ExpectInvalidError(
@@ -254,8 +251,8 @@ function requireWay(expectation: Expectation, finding: Finding): void {
   );
 }
 
-/** Back from a stop. Flags that found or join are of no use here and do no harm. */
-async function comeBack(options: PrepareOptions, parts: Parts, file: NodeFile): Promise<PreparedNode> {
+/** Restarts an existing node. Bootstrap and join flags are ignored. */
+async function restart(options: PrepareOptions, parts: Parts, file: NodeFile): Promise<PreparedNode> {
   const { config, data, logger } = options;
   const genesis = parts.attestor.openGenesis(file.genesis);
   if (genesis.clusterId !== file.cluster)
@@ -263,7 +260,7 @@ async function comeBack(options: PrepareOptions, parts: Parts, file: NodeFile): 
   const declaration = await understoodDeclaration(file.declaration ?? genesis.declaration, config);
   await checkDeclaration(config, declaration);
   if (config.bootstrap || config.join !== undefined) {
-    logger.info("the data directory has its cluster already; it goes on", { cluster: shortId(file.cluster) });
+    logger.info("the data directory already belongs to a cluster; resuming", { cluster: shortId(file.cluster) });
   }
   if (parts.expectation !== undefined) answerAsMember(surroundings(options, parts, parts.expectation), file.genesis);
   await requireLog(data, file);
@@ -285,7 +282,7 @@ async function comeBack(options: PrepareOptions, parts: Parts, file: NodeFile): 
   });
 }
 
-/** A log that is gone must not be begun anew: this node's votes were in it. */
+/** Refuses to recreate a missing log, which held this node's votes. */
 async function requireLog(data: DataDirectory, file: NodeFile): Promise<void> {
   const { directory, walName } = data.paths;
   const folder = join(directory, walName);
@@ -298,10 +295,10 @@ async function found(options: PrepareOptions, parts: Parts, declaration: Cluster
   const { attestor, identity, transport, expectation } = parts;
   const operators = await foundingOperators(config, declaration);
   if (expectation !== undefined) admitExpected(parts, expectation);
-  // A port that is taken is found out before there is a cluster.
+  // Detect a port conflict before creating the cluster.
   await transport.start();
   if (expectation !== undefined) await parts.finding.meet(expectation.meetingGroup());
-  // The log is made first, because genesis names its store; it learns the cluster's name with the next segment.
+  // Create the log first, because genesis names its store. The cluster id goes into the next segment.
   const log = await openLog(options, undefined);
   const create = (): Genesis =>
     attestor.createGenesis({
@@ -345,19 +342,19 @@ function surroundings(options: PrepareOptions, parts: Parts, expectation: Expect
   return { expectation, attestor, transport, clock, logger, signal, addressesOf };
 }
 
-/** Before there is a cluster, those who are to found it speak on the channel of strangers, and nobody else does. */
+/** Admits only bootstrap nodes, on the join channel. */
 function admitExpected({ transport, finding }: Pick<Parts, "transport" | "finding">, expectation: Expectation): void {
   finding.seek((id) => expectation.has(id));
   transport.setAdmission((peer, channel) => channel === "join" && expectation.has(peer));
 }
 
-/** One of several that found a cluster together, and not the one that makes its genesis. */
+/** Bootstraps as a node other than the founder. */
 async function follow(options: PrepareOptions, parts: Parts, expectation: Expectation): Promise<PreparedNode> {
   const { attestor } = parts;
   admitExpected(parts, expectation);
   await parts.finding.meet(expectation.meetingGroup());
   const genesis = await awaitGenesis(surroundings(options, parts, expectation), options.data);
-  // The founder begins only once everybody has agreed.
+  // The founder starts only after all nodes have accepted.
   return enter(options, parts, expectedToken(attestor, expectation, genesis), expectTimeoutMs);
 }
 
@@ -377,7 +374,7 @@ async function enter(
   const log = await openLog(options, token.clusterId);
   try {
     const generation = nextGeneration(clock);
-    logger.info("asking to be let in", { cluster: shortId(token.clusterId), addresses: token.addresses });
+    logger.info("joining the cluster", { cluster: shortId(token.clusterId), addresses: token.addresses });
     const ask = (): Promise<Joined> =>
       joinCluster({
         attestor,
@@ -391,9 +388,9 @@ async function enter(
         addressesOf: (voter) => finding.addressesOf(voter),
         signal: AbortSignal.any([signal, AbortSignal.timeout(joinTimeoutMs)]),
       });
-    // A founder that waits for others has no cluster to let anybody in to yet, and no token; who is looked for takes time to be found.
+    // The founder may still be waiting for others, or not be discovered yet.
     const isEarly = expectation !== undefined || finding.isLooking;
-    const joined = await insist(ask, { clock, signal, patienceMs, isEarly });
+    const joined = await retryJoin(ask, { clock, signal, patienceMs, isEarly });
     const { genesis, chain } = joined;
     const declaration = await understoodDeclaration(joined.declaration, config);
     await checkDeclaration(config, declaration);
@@ -403,7 +400,7 @@ async function enter(
       peers.learn(peer.id, peer.addresses);
       transport.setAddresses(peer.id, peer.addresses);
     }
-    // Before the node file: whoever finds that one after a crash must know whom to ask.
+    // Save peers before the node file, so that a restart after a crash has addresses.
     await peers.save();
     const file: NodeFile = {
       node: identity.identity.id,
@@ -429,7 +426,7 @@ async function openLog(options: PrepareOptions, cluster: ClusterId | undefined):
   return { store, recovered: await store.open() };
 }
 
-/** Writes the node file and says how the node comes to its cluster. */
+/** Writes the node file and returns the node's origin. */
 async function finish(
   options: PrepareOptions,
   parts: Parts & {
@@ -463,12 +460,12 @@ async function finish(
   return { ...parts, file, origin };
 }
 
-/** What is said now, else what was said last. */
+/** The configured zone, else the stored one. */
 function zoneOf(config: NodeConfig, file?: NodeFile): string {
   return config.zone ?? file?.zone ?? "default";
 }
 
-/** Newer than any start before it, also where the file was restored from a backup. */
+/** Higher than any previous generation, even if the file was restored from a backup. */
 function nextGeneration(clock: Clock, file?: NodeFile): number {
   return Math.max((file?.generation ?? 0) + 1, Math.floor(clock.wallMs() / 1000));
 }

@@ -1,7 +1,7 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import type { MetricsRegistry } from "./metrics.ts";
 
-/** Adds what every process can say of itself; the returned function stops measuring. */
+/** Registers process metrics. Returns a function that stops collecting. */
 export function measureProcess(
   metrics: MetricsRegistry,
   facts: { readonly version: string; readonly startedMs: number },

@@ -1,21 +1,21 @@
-/** What was taken and must be given back, the last first. */
+/** A stack of cleanup actions, run in reverse order. */
 export class ReleaseStack {
   readonly #releases: (() => unknown)[] = [];
   #released = false;
 
-  /** Takes something that is given back by disposing of it. */
+  /** Adds a disposable. */
   use<T extends AsyncDisposable>(resource: T): T {
     this.defer(() => resource[Symbol.asyncDispose]());
     return resource;
   }
 
-  /** What comes after everything was given back is given back at once: a start that went on while the node was stopped leaves nothing. */
+  /** Adds an action. After release it runs immediately, so a start that races with a stop leaks nothing. */
   defer(release: () => unknown): void {
     if (this.#released) void Promise.resolve(release()).catch(() => undefined);
     else this.#releases.push(release);
   }
 
-  /** Gives everything back, even where one release fails; rejects with the first failure at the end. */
+  /** Runs all actions, then rejects with the first failure. */
   async release(): Promise<void> {
     this.#released = true;
     const failures: unknown[] = [];

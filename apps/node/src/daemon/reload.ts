@@ -4,22 +4,22 @@ import type { NodeConfig } from "../config/config.ts";
 import { settings, type SettingName } from "../config/settings.ts";
 import { checkDeclaration } from "./declare.ts";
 
-/** Settings by which others are found. */
+/** Discovery settings. */
 export const findingSettings: readonly SettingName[] = ["seeds", "discover", "libp2pListen", "libp2pPeers"];
 
-/** Settings that a running node takes up. */
+/** Settings that apply without a restart. */
 const liveSettings: readonly SettingName[] = ["logLevel", "topologyPackages", ...findingSettings];
 const declarationSettings: readonly SettingName[] = ["topology", "minNodes", "strategy"];
 
-/** What became of settings that were read again. */
+/** The result of a reload. */
 export interface ReloadReport {
-  /** In effect from now on. */
+  /** Changed and applied. */
   readonly changed: readonly { readonly name: SettingName; readonly from?: unknown; readonly to?: unknown }[];
-  /** Said otherwise than at the start, and left as they were. */
+  /** Changed but not applied. */
   readonly left: readonly { readonly name: SettingName; readonly why: string }[];
 }
 
-/** What a setting says, without where it says it. */
+/** A setting's value without its source position. */
 function valueOf(config: NodeConfig, name: SettingName): unknown {
   const value = config[name];
   return name === "strategy" && typeof value === "object" ? (value as { readonly value: unknown }).value : value;
@@ -35,7 +35,7 @@ async function agrees(config: NodeConfig, name: SettingName, declaration: Cluste
   }
 }
 
-/** Tells what can be taken up of `next`, and what cannot and why. `taken` are the settings to go on with. */
+/** Splits the changes in `next` into applied and deferred ones. `taken` holds the new effective settings. */
 export async function compareSettings(
   before: NodeConfig,
   next: NodeConfig,
@@ -61,9 +61,9 @@ export async function compareSettings(
   return { taken: taken as unknown as NodeConfig, report: { changed, left } };
 }
 
-/** One line for each setting that was taken up or left, and one where there was none. */
+/** Logs each changed setting. */
 export function logReload(logger: Logger, { changed, left }: ReloadReport): void {
   for (const { name, from, to } of changed) logger.info("a setting changed", { setting: name, from, to });
-  for (const { name, why } of left) logger.warn("a setting is left as it was", { setting: name, why });
-  if (changed.length + left.length === 0) logger.info("the settings are what they were");
+  for (const { name, why } of left) logger.warn("a changed setting was not applied", { setting: name, why });
+  if (changed.length + left.length === 0) logger.info("no settings changed");
 }

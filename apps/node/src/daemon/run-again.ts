@@ -1,12 +1,12 @@
 import { isFabricError } from "@revoada/fabric";
 import type { NodeEnd } from "./daemon.ts";
 
-/** Repairs in one process: a disk that goes on damaging the store is not worth another try. */
+/** Limits repairs per process, in case the disk keeps corrupting the store. */
 const maxRepairs = 3;
 
 /**
- * Runs a node until it has ended for good. It is started again in the same process under another key, and where its store was found to be damaged: the next
- * start sets that aside, and has it refilled.
+ * Runs a node, restarting it in-process after a key rotation or store corruption. The restart moves a corrupt store
+ * aside and refills it.
  */
 export async function runAgain(run: () => Promise<NodeEnd>, signal: AbortSignal): Promise<NodeEnd> {
   for (let repairs = 0; ;) {

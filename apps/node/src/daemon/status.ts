@@ -4,26 +4,26 @@ import { nameKey } from "../faces/cluster-nodes.ts";
 import type { FaceReport } from "../faces/face-host.ts";
 import type { RuntimeReport } from "../workloads/pod-runner.ts";
 
-/** One node as `status` shows it: what the formation has committed and what gossip hints at. */
+/** A row of `status`: a node's committed and gossiped state. */
 export interface MemberStatusLine {
   readonly id: NodeId;
-  /** What gossip says; `unknown` where it says nothing. */
+  /** The gossip status, or `unknown`. */
   readonly status: "alive" | "suspect" | "dead" | "left" | "unknown";
-  /** What the formation says; `joining` where it does not know the node, `removed` where it was removed for good. */
+  /** The formation state; `joining` if not yet admitted, `removed` if tombstoned. */
   readonly state: string;
   readonly role?: string;
   readonly replica: string;
   readonly zone: string;
   /** Absent where the node was given none. */
   readonly rack?: string;
-  /** What people call the node; commands take it in place of the id. */
+  /** The node's name, which commands accept instead of its id. */
   readonly name?: string;
   readonly addresses: readonly string[];
   readonly leader: boolean;
   readonly restarting: boolean;
 }
 
-/** What `status` answers. Field names are stable. */
+/** The result of `status`. Field names are stable. */
 export interface NodeStatus {
   readonly id: NodeId;
   readonly cluster: string;
@@ -58,13 +58,13 @@ export interface NodeStatus {
     /** How long `quorum` has been what it is. */
     readonly quorumSinceMs: number;
     readonly storage: string;
-    /** Why this node takes no part in the log, or has no vote; absent where nothing keeps it from that. */
+    /** Why this node is not replicating or voting, if so. */
     readonly withheld?: string;
     /** Who votes by the log's own configuration; it follows the formation in one joint change. */
     readonly voters: readonly NodeId[];
     readonly joint: boolean;
   };
-  /** What masters do: what this node does about it, and who does it. */
+  /** Each duty's holder and its state on this node. */
   readonly duties: readonly DutyReport[];
   readonly members: readonly MemberStatusLine[];
   readonly formation: { readonly generation: number; readonly nodes: number };
@@ -79,17 +79,17 @@ export interface NodeStatus {
   readonly awaits?: string;
   /** Present while the cluster is on its way to another declaration. */
   readonly switching?: ClusterHealth["switching"];
-  /** How this node's wall clock stands to the voters', where it leads and they have told. */
+  /** The offset from the voters' clocks. Known on the leader only. */
   readonly clock?: ClusterHealth["clock"];
-  /** Settings of the strategy in force that this node takes up with its next start. */
+  /** Settings of the active strategy that need a restart. */
   readonly unadopted: readonly string[];
-  /** Why this node does not go by the declaration in force; absent where it does. */
+  /** Why this node cannot apply the active declaration, if so. */
   readonly refusal?: string;
   readonly resources: number;
   readonly uptimeMs: number;
 }
 
-/** What the daemon knows beside its cluster. */
+/** Status fields that come from the daemon. */
 export interface NodeFacts {
   readonly version: string;
   readonly dataDir: string;
@@ -100,7 +100,7 @@ export interface NodeFacts {
   readonly runtimes: readonly RuntimeReport[];
 }
 
-/** The gossip key by which a node says that it is about to restart, so that nobody mistakes its silence. */
+/** The gossip key that announces a planned restart. */
 export const restartingKey = "restarting";
 
 /** Puts a node's status together. */
@@ -204,7 +204,7 @@ export interface FormationLine extends Omit<NodeRecord, "flags"> {
   readonly flags: readonly string[];
 }
 
-/** What `formation` answers. */
+/** The result of `formation`. */
 export interface FormationReport {
   readonly generation: number;
   readonly nodes: readonly FormationLine[];
@@ -219,7 +219,7 @@ export function describeFormation(formation: Formation): FormationReport {
   };
 }
 
-/** A report as a plain value: fields that are not there are left out. */
+/** Converts a report to a plain value, dropping undefined fields. */
 export function toPlain(value: unknown): PlainValue {
   if (value instanceof Uint8Array || value === null) return value;
   if (Array.isArray(value)) return value.map(toPlain);

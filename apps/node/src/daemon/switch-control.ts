@@ -11,19 +11,19 @@ import {
 import type { ControlHost } from "./control.ts";
 import type { Answer } from "./operator-control.ts";
 
-/** What became of an operator's order to be of another declaration, or would. */
+/** The result of a declaration switch, or of its dry run. */
 export interface SwitchReport {
   readonly from: string;
   readonly to: string;
   readonly dryRun: boolean;
   readonly withinMs: number;
-  /** False where the cluster is of this declaration already. */
+  /** False if the declaration is already active. */
   readonly changes: boolean;
   /** The formation's generation after it. */
   readonly generation: number;
 }
 
-/** One committed shift, as those are told who wait for a shape. */
+/** A committed role change in a progress report. */
 export interface ShiftLine {
   readonly generation: number;
   readonly timeMs: number;
@@ -34,7 +34,7 @@ export interface ShiftLine {
   readonly reason: string;
 }
 
-/** What a formation has come to above a generation. */
+/** The formation's changes since a generation. */
 export interface ProgressReport {
   readonly generation: number;
   readonly declaration: string;
@@ -43,7 +43,7 @@ export interface ProgressReport {
   readonly shifts: readonly ShiftLine[];
 }
 
-/** What a cluster is, as its node goes by it. */
+/** The declaration that this node applies. */
 export interface DeclarationReport {
   readonly id: string;
   readonly strategy: FabricStrategy;
@@ -51,7 +51,7 @@ export interface DeclarationReport {
   readonly topology: { readonly name: string; readonly minNodes: number };
   readonly switching?: ClusterHealth["switching"];
   readonly unadopted: readonly string[];
-  /** Why this node does not go by what the cluster has committed. */
+  /** Why this node cannot apply the committed declaration. */
   readonly refusal?: string;
 }
 
@@ -59,7 +59,7 @@ const defaultSwitchMs = 60_000;
 const orderTimeoutMs = 20_000;
 const maxTopologyName = 214;
 
-/** Registers what operators ask of the whole cluster: what it is, to be another, and how far that has come. */
+/** Registers the control methods that show, switch and track the declaration. */
 export function registerSwitchControl(answer: Answer, host: Pick<ControlHost, "cluster" | "findTopology">): void {
   const { cluster } = host;
   answer("declaration", () => describeDeclaration(cluster));

@@ -68,9 +68,9 @@ function make(named: NamedPackage, loaded: TopologyPackage, options: TopologyPac
 }
 
 /**
- * The topologies that a node knows: the built-in ones and the packages that its own settings name, `asked` with the very parameters that
- * were asked for, `allowed` with any. What a cluster's declaration names is never loaded only because it says so. Rejects with
- * `TOPOLOGY_PACKAGE_INVALID`; a package that is not installed is `TOPOLOGY_UNKNOWN` once it is asked for.
+ * Loads the built-in topologies and the configured packages: `asked` with exact parameters, `allowed` with any. A
+ * package is never loaded just because the cluster's declaration names it. Rejects with `TOPOLOGY_PACKAGE_INVALID`;
+ * looking up a missing package throws `TOPOLOGY_UNKNOWN`.
  */
 export async function knownTopologies(
   asked: string | undefined,
@@ -102,7 +102,7 @@ function isBuiltIn(name: string): boolean {
   }
 }
 
-/** Throws `TOPOLOGY_UNKNOWN`, with what there is to do. */
+/** Throws `TOPOLOGY_UNKNOWN` with a remedy. */
 function unknown(name: string, isNamed: boolean): never {
   try {
     topologyByName(name);
@@ -117,6 +117,6 @@ function unknown(name: string, isNamed: boolean): never {
   throw new Error(`${name} is known`);
 }
 
-/** Stands for any topology where only its name is of interest. */
+/** A placeholder for when only the topology's name matters. */
 export const namedOnly: FindTopology = (name, { minNodes = 1 } = {}) =>
   shapedTopology({ name, minNodes, targetMasters: (eligible) => eligible });

@@ -8,23 +8,23 @@ import { DataUnavailableError, ForeignDirectoryError } from "../errors.ts";
 import { replaceDurably, writeDurably } from "../files.ts";
 import { decodeNodeFile, encodeNodeFile, type NodeFile } from "./node-file.ts";
 
-/** The names of a data directory. */
+/** The paths within a data directory. */
 export interface DataPaths {
   readonly directory: string;
-  /** Who this node is and to which cluster it belongs. */
+  /** The node's identity and cluster. */
   readonly node: string;
   readonly key: string;
-  /** The key that this node is about to go on with; there only while its key is rotated. */
+  /** The new key, during a rotation. */
   readonly nextKey: string;
   readonly joinToken: string;
-  /** The genesis that this node has proposed, or promised to follow, before it had a cluster. */
+  /** The genesis proposed or accepted during bootstrap. */
   readonly expect: string;
   readonly peers: string;
   /** The log's folder, relative to the directory. */
   readonly walName: string;
   readonly store: string;
   readonly socket: string;
-  /** Where the socket is when its own path would be too long for one. */
+  /** Records the socket's location if the default path is too long. */
   readonly socketRecord: string;
 }
 
@@ -64,7 +64,7 @@ const ownNames = new Set([
 // Leftovers of an interrupted write, and the lock's own files.
 const ownPatterns = [/^lock(\.|$)/, /\.tmp$/];
 
-/** A data directory that this process holds alone. */
+/** A data directory locked by this process. */
 export class DataDirectory implements AsyncDisposable {
   readonly paths: DataPaths;
   readonly #lock: DirectoryLock;
@@ -76,16 +76,16 @@ export class DataDirectory implements AsyncDisposable {
   }
 
   /**
-   * Takes a directory, making it where it is missing; it ends up reachable by its owner alone.
+   * Creates the directory if needed, restricts it to its owner and locks it.
    *
-   * Rejects with `DISK_LOCKED`, `NODE_FOREIGN_DIRECTORY` for one that holds other things, or `NODE_DATA_UNAVAILABLE`.
+   * Rejects with `DISK_LOCKED`, `NODE_FOREIGN_DIRECTORY` or `NODE_DATA_UNAVAILABLE`.
    */
   static async open(directory: string): Promise<DataDirectory> {
     try {
       await makeDirectories(directory);
       const names = await readdir(directory);
       const foreign = names.find((name) => !ownNames.has(name) && !ownPatterns.some((pattern) => pattern.test(name)));
-      // Once it is a data directory, what else an operator puts there is not our business.
+      // Unknown files are tolerated in an initialized directory.
       if (foreign !== undefined && !names.includes("node.rvd")) throw new ForeignDirectoryError(directory, foreign);
       if (process.platform !== "win32" && ((await stat(directory)).mode & 0o077) !== 0) await chmod(directory, 0o700);
       return new DataDirectory(dataPaths(directory), await lockDirectory(directory));
@@ -104,7 +104,7 @@ export class DataDirectory implements AsyncDisposable {
     await this.#write(this.paths.node, encodeNodeFile(file));
   }
 
-  /** The next key becomes the key; the one before it is gone then. */
+  /** Replaces the current key with the next one. */
   async adoptNextKey(): Promise<void> {
     try {
       await replaceDurably(this.paths.nextKey, this.paths.key);
@@ -113,7 +113,7 @@ export class DataDirectory implements AsyncDisposable {
     }
   }
 
-  /** The next key is not used after all. */
+  /** Deletes the next key. */
   async dropNextKey(): Promise<void> {
     await rm(this.paths.nextKey, { force: true });
   }
@@ -137,7 +137,7 @@ export class DataDirectory implements AsyncDisposable {
     await this.#write(this.paths.joinToken, Buffer.from(`${token}\n`));
   }
 
-  /** Where the control socket may stand: in the directory, or in a private one of the system's where the path is too long. */
+  /** Chooses the control socket's path: in the data directory, or in a private temporary one if that is too long. */
   async chooseSocket(): Promise<string> {
     const { socket, socketRecord } = this.paths;
     await rm(socketRecord, { force: true });
@@ -181,7 +181,7 @@ export async function findSocket(directory: string): Promise<string> {
   const { socket, socketRecord } = dataPaths(directory);
   try {
     const recorded = (await readFile(socketRecord, "utf8")).trim();
-    // The record lies in a directory that only its owner can write, and leads into another such.
+    // Only the owner can write the record and the directory it points to.
     if (recorded !== "" && dirname(recorded) !== ".") return recorded;
   } catch {
     return socket;

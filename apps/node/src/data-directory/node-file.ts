@@ -15,7 +15,7 @@ import {
 import { NodeFileCorruptError } from "../errors.ts";
 import { maxBodyBytes, openFile, sealFile, type FileFormat } from "./sealed-file.ts";
 
-/** What a node must know of itself before it can speak to anybody. */
+/** The state that a node needs before it contacts peers. */
 export interface NodeFile {
   readonly node: NodeId;
   readonly cluster: ClusterId;
@@ -25,18 +25,18 @@ export interface NodeFile {
   readonly generation: number;
   /** The exact signed bytes. */
   readonly genesis: Uint8Array;
-  /** The declaration that this node went by last; absent where it was never another than that of genesis. */
+  /** The last active declaration, if it differs from genesis. */
   readonly declaration?: Uint8Array;
   /** The sealed chain that came with this node's admission; absent for the founder. */
   readonly chain?: Uint8Array;
-  /** The recoveries of its cluster that this node's token said to believe; absent where there were none. */
+  /** The recoveries that the join token declared trusted. */
   readonly recoveries?: readonly Hash[];
   /** Where it listened last, with the real port. */
   readonly listen?: string;
-  /** Where it stands, as it was told last. */
+  /** The last configured zone. */
   readonly zone?: string;
   readonly rack?: string;
-  /** True once it gave its place up: it cannot come back from this directory. */
+  /** True after the node has left. The directory cannot be reused. */
   readonly left?: boolean;
 }
 

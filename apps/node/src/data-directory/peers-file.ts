@@ -8,7 +8,7 @@ const maxAddressLength = 300;
 const maxFileBytes = 32 * 1024 * 1024;
 const nodeId = /^[0-9a-f]{64}$/;
 
-/** Node id → where it was found last. Hints: only the key that answers counts. */
+/** Last known addresses by node id. Hints only: the handshake verifies the key. */
 export type Peers = ReadonlyMap<NodeId, readonly Address[]>;
 
 /** The text of a peers file. */
@@ -17,7 +17,7 @@ export function encodePeers(peers: Peers): string {
   return `${JSON.stringify({ version: 1, peers: Object.fromEntries(entries) }, undefined, 2)}\n`;
 }
 
-/** Reads a peers file; what cannot be understood is left out, because nothing but a first guess depends on it. */
+/** Parses a peers file, skipping invalid entries. */
 export function decodePeers(text: string): Peers {
   const peers = new Map<NodeId, readonly Address[]>();
   let value: unknown;
@@ -38,7 +38,7 @@ export function decodePeers(text: string): Peers {
   return peers;
 }
 
-/** The peers of a file; nobody where there is none or it cannot be read. */
+/** Loads a peers file. Empty if it is missing or unreadable. */
 export async function loadPeers(path: string): Promise<Peers> {
   try {
     const bytes = await readFile(path);

@@ -1,7 +1,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { NewerFormatError, NodeFileCorruptError } from "../errors.ts";
 
-/** How a kind of file begins. */
+/** A file format's header. */
 export interface FileFormat {
   /** 8 bytes. */
   readonly magic: Buffer;

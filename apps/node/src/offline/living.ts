@@ -4,12 +4,12 @@ import { tlsTransport } from "@revoada/transport-tls";
 import { loadPeers } from "../data-directory/peers-file.ts";
 import type { StoppedNode } from "./stopped-node.ts";
 
-/** How long a voter may take to answer the door. */
-const knockTimeoutMs = 3_000;
-/** The channel that everybody may knock at; nothing is said over it here. */
-const door = { name: "/revoada/join/1", channel: "join" } as const;
+/** The timeout for probing a voter. */
+const probeTimeoutMs = 3_000;
+/** The join channel accepts any peer. Only the handshake is used. */
+const joinChannel = { name: "/revoada/join/1", channel: "join" } as const;
 
-/** Those of `nodes` that answer with their own key, where this node found them last. */
+/** The nodes that complete a handshake at their last known address. */
 export async function livingAmong(node: StoppedNode, nodes: readonly NodeId[]): Promise<readonly NodeId[]> {
   await using transport = tlsTransport({
     privateKey: node.identity.seed,
@@ -23,11 +23,11 @@ export async function livingAmong(node: StoppedNode, nodes: readonly NodeId[]): 
   const answers = await Promise.all(
     nodes.map(async (peer) => {
       try {
-        const stream = await transport.open(peer, door, { signal: AbortSignal.timeout(knockTimeoutMs) });
+        const stream = await transport.open(peer, joinChannel, { signal: AbortSignal.timeout(probeTimeoutMs) });
         stream.abort();
         return [peer];
       } catch {
-        // Nobody there, or somebody else: either way not this voter.
+        // Unreachable, or another key answered.
         return [];
       }
     }),
@@ -35,7 +35,7 @@ export async function livingAmong(node: StoppedNode, nodes: readonly NodeId[]): 
   return answers.flat();
 }
 
-/** True where those who are there could agree, in each half of the configuration. */
+/** Whether the reachable nodes form a quorum in each half of the configuration. */
 export function couldAgree(
   configuration: { readonly voters: readonly ReplicaId[]; readonly outgoing?: readonly ReplicaId[] },
   there: ReadonlySet<NodeId>,

@@ -4,8 +4,8 @@ import { isFabricError, type NodeId } from "@revoada/fabric";
 import { openStoppedNode } from "./stopped-node.ts";
 
 /**
- * Rotates the key of a stopped node that is the only voter of its cluster. Whatever a crash leaves half done is finished by doing it
- * again. Rejects with `CLUSTER_OFFLINE_REFUSED` where others vote.
+ * Rotates the key of a stopped node that is the only voter. Safe to repeat after a crash. Rejects with
+ * `CLUSTER_OFFLINE_REFUSED` if there are other voters.
  */
 export async function rotateLoneVoter(directory: string): Promise<{ readonly from: NodeId; readonly to: NodeId }> {
   await using node = await openStoppedNode(directory);
@@ -19,7 +19,7 @@ export async function rotateLoneVoter(directory: string): Promise<{ readonly fro
     if (next.created && isFabricError(error, "CLUSTER_OFFLINE_REFUSED")) await data.dropNextKey();
     throw error;
   }
-  // The log names the next key already: from here on the old one can do nothing any more.
+  // The log already names the new key, so the old one is unusable.
   await data.writeNode({ ...file, node: to });
   await data.adoptNextKey();
   return { from: file.node, to };

@@ -3,24 +3,24 @@ import type { NodeId } from "@revoada/fabric";
 import { couldAgree, livingAmong } from "./living.ts";
 import { openStoppedNode } from "./stopped-node.ts";
 
-/** What recovering from a lost majority came to, or would. */
+/** The result of a recovery, or of its dry run. */
 export interface RecoveryReport {
   readonly outcome: "possible" | "majority lives" | "done";
   readonly done: boolean;
   readonly node: NodeId;
   readonly voters: readonly NodeId[];
-  /** Other voters that answered the door. */
+  /** Other voters that are reachable. */
   readonly living: readonly NodeId[];
   readonly lost: readonly NodeId[];
   readonly lastIndex: number;
   readonly commitIndex: number;
-  /** The block of the chain that tells it. */
+  /** The height of the recovery block. */
   readonly height: number;
 }
 
 /**
- * Lets the stopped node of a data directory go on alone, or says what that would mean. Refuses, as an outcome, where enough voters answer
- * to agree without it. Rejects with `CLUSTER_OFFLINE_REFUSED` where there is nothing to go on with.
+ * Makes a stopped node the only voter, or previews that. Reports a refusal if a quorum is reachable. Rejects with
+ * `CLUSTER_OFFLINE_REFUSED` if the node has no usable state.
  */
 export async function recoverNode(
   directory: string,
@@ -34,7 +34,7 @@ export async function recoverNode(
     .filter((id) => id !== plan.node);
   const living = await livingAmong(node, [...new Set(others)]);
   const facts = factsOf(plan, living);
-  // This node counts: started, it would be one of them.
+  // Count this node too, since it could be started.
   const majorityLives = couldAgree(configuration, new Set([...living, plan.node]));
   if (majorityLives && !options.evenIfAMajorityLives) return { ...facts, outcome: "majority lives", done: false };
   if (options.dryRun) return { ...facts, outcome: "possible", done: false };

@@ -13,16 +13,16 @@ import { NodeLeftError, NotInitialisedError, OtherStoreError } from "../errors.t
 import { groupIdOf, openIdentity } from "../daemon/prepare.ts";
 import { ReleaseStack } from "../daemon/release-stack.ts";
 
-/** Who holds a store, as opposed to what is in it. */
+/** Whether a file is a lock. */
 const isLock = /^lock(\.|$)|-lock$/;
 
-/** A node whose daemon does not run: its directory is held, its log is open, its state can be tried things on. */
+/** A stopped node, with its directory locked, its log open and a scratch copy of its state. */
 export interface StoppedNode extends AsyncDisposable {
   readonly data: DataDirectory;
   readonly file: NodeFile;
   readonly identity: StoredIdentity;
   readonly log: LogStore;
-  /** Log and a copy of the state, for those who work out what to add. */
+  /** The log and the scratch state. */
   readonly offline: OfflineOptions;
 }
 
@@ -31,7 +31,7 @@ export interface StoppedNode extends AsyncDisposable {
  * `NODE_LEFT`, `NODE_WRONG_KEY`, `NODE_OTHER_STORE`, and what opening the log or the state rejects with.
  */
 export async function openStoppedNode(directory: string): Promise<StoppedNode> {
-  // Looked at before it is taken: taking a directory would make one where there is none.
+  // Check first, because locking would create a missing directory.
   if ((await readNodeFile(dataPaths(directory))) === undefined) throw new NotInitialisedError(directory);
   const taken = new ReleaseStack();
   try {

@@ -6,7 +6,7 @@ import { readBounded } from "../files.ts";
 
 const maxKeyFileBytes = 4096;
 
-/** Reads and writes what is signed, and signs nothing that counts: its key is nobody's. */
+/** An attestor with a dummy key, for encoding and verifying only. */
 export function unsignedAttestor(): Attestor {
   return blake3Attestor(identityFromSeed(new Uint8Array(seedLength)));
 }
@@ -16,12 +16,12 @@ export async function operatorAttestor(path: string): Promise<Attestor> {
   return blake3Attestor((await loadIdentity(path)).identity);
 }
 
-/** The file that holds the public half of an operator's key. */
+/** The path of an operator's public key file. */
 export function publicFileOf(path: string): string {
   return `${path}.pub`;
 }
 
-/** A public key out of a file: of its public half, one line of 64 hex characters, or of the key itself. */
+/** Reads the public key from a public or private key file. */
 export async function readOperatorKey(path: string, shownPath: string = path): Promise<NodeId> {
   const bytes = Buffer.from(await readBounded(path, maxKeyFileBytes, shownPath));
   const text = bytes.toString("latin1").trim();
@@ -30,7 +30,7 @@ export async function readOperatorKey(path: string, shownPath: string = path): P
   throw new ConfigInvalidError(shownPath, "expected an operator's key file, or one line of 64 hex characters");
 }
 
-/** A public key as it was typed: itself, or a file that holds it. */
+/** Parses a public key given as hex or as a path. */
 export async function givenOperatorKey(given: string, workingDirectory: string): Promise<NodeId> {
   if (/^[0-9a-f]{64}$/.test(given)) return parseNodeId(given, "key");
   return readOperatorKey(resolve(workingDirectory, given), given);

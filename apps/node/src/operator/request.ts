@@ -28,7 +28,7 @@ export interface WaitingLine {
   readonly sinceMs: number;
 }
 
-/** What an operator is asked to sign: the whole chain, so that nothing has to be believed, and what waits. */
+/** A signing request: the pending changes, and the whole chain for independent verification. */
 export interface OperatorRequest {
   readonly cluster: ClusterId;
   /** A chain file. */
@@ -36,7 +36,7 @@ export interface OperatorRequest {
   readonly waiting: readonly WaitingLine[];
 }
 
-/** What an operator sends back: signatures, never a key. */
+/** The signatures that an operator returns. */
 export interface OperatorAnswer {
   readonly cluster: ClusterId;
   /** Canonical bytes of a cosignature; absent where no block awaits one. */
@@ -44,7 +44,7 @@ export interface OperatorAnswer {
   readonly approvals: readonly { readonly statement: ApprovalStatement; readonly approval: OperatorSignature }[];
 }
 
-/** What a request comes to once its chain is verified. */
+/** A request whose chain has been verified. */
 export interface ReviewedRequest {
   readonly cluster: ClusterId;
   /** The head that voters have sealed and an operator signs; absent where nothing but genesis is sealed. */
@@ -55,7 +55,7 @@ export interface ReviewedRequest {
   readonly operators: readonly NodeId[];
   /** Sealed blocks that await an operator. */
   readonly unsigned: readonly VerifiedBlock[];
-  /** What waits and would follow upon the sealed head. */
+  /** Pending changes that apply to the sealed head. */
   readonly waiting: readonly WaitingLine[];
 }
 
@@ -71,7 +71,7 @@ export function encodeRequest({ cluster, chain, waiting }: OperatorRequest): Uin
   return encodeCanonical([requestMagic, cluster, chain, lines]);
 }
 
-/** Rejects with `OPERATOR_FILE_INVALID`, or `CHAIN_INVALID` for a statement that is none. */
+/** Rejects with `OPERATOR_FILE_INVALID`, or `CHAIN_INVALID` for a malformed statement. */
 export function decodeRequest(bytes: Uint8Array, file: string): OperatorRequest {
   const [, cluster, chain, lines] = open(bytes, requestMagic, { file, maxBytes: maxRequestBytes, fields: 4 });
   const attestor = unsignedAttestor();
@@ -98,7 +98,7 @@ export function encodeAnswer({ cluster, cosignature, approvals }: OperatorAnswer
   return encodeCanonical([answerMagic, cluster, cosignature ?? null, signed]);
 }
 
-/** Rejects with `OPERATOR_FILE_INVALID`, or `CHAIN_INVALID` for a statement that is none. */
+/** Rejects with `OPERATOR_FILE_INVALID`, or `CHAIN_INVALID` for a malformed statement. */
 export function decodeAnswer(bytes: Uint8Array, file: string): OperatorAnswer {
   const [, cluster, cosignature, lines] = open(bytes, answerMagic, { file, maxBytes: maxAnswerBytes, fields: 4 });
   const attestor = unsignedAttestor();
@@ -134,8 +134,8 @@ function open(
 }
 
 /**
- * Verifies the chain of a request and takes from it, and from nothing else, what there is to sign. Throws `CHAIN_INVALID`, and
- * `OPERATOR_FILE_INVALID` where it is of another cluster than `expected`.
+ * Verifies a request's chain and derives from it what needs signing. Throws `CHAIN_INVALID`, or `OPERATOR_FILE_INVALID`
+ * if the cluster is not `expected`.
  */
 export function reviewRequest(request: OperatorRequest, expected?: ClusterId): ReviewedRequest {
   const { cluster } = request;
@@ -143,7 +143,7 @@ export function reviewRequest(request: OperatorRequest, expected?: ClusterId): R
     throw new OperatorFileError("the request", `it is of cluster ${cluster}, expected ${expected}`);
   const [first, ...records] = readChainFile(request.chain);
   if (first?.kind !== "genesis") throw new OperatorFileError("the request", "its chain does not begin with a genesis");
-  // An operator is shown what was recovered from, as everything else, and signs for it or does not.
+  // Accept recoveries here: they are shown to the operator, who decides.
   const believes = (): boolean => true;
   const verifier = new ChainVerifier({
     genesis: first.bytes,
@@ -156,7 +156,7 @@ export function reviewRequest(request: OperatorRequest, expected?: ClusterId): R
     if (kind === "block") blocks.push(verifier.addBlock(bytes));
     else if (kind === "seal") verifier.addSeal(bytes);
     else if (kind === "cosignature") verifier.addCosignature(bytes);
-    // What an operator had vouched for may be archived; what led over it is checked as everything else.
+    // Signed blocks may be archived. The hops that replace them are verified too.
     else if (kind === "hop") verifier.addHop(bytes);
     else if (kind === "checkpoint") verifier.addCheckpoint(bytes);
   }
@@ -174,7 +174,7 @@ export function reviewRequest(request: OperatorRequest, expected?: ClusterId): R
   };
 }
 
-/** A short name for a shift that waits: the same whatever head it would follow. */
+/** A short id for a pending change, independent of the chain head. */
 export function shiftId(statement: ApprovalStatement, attestor: Attestor = unsignedAttestor()): string {
   const head = { height: 0, hash: statement.clusterId as string as ChainHead["hash"] };
   return attestor.hash(attestor.encodeApproval({ ...statement, head, reason: "" })).slice(0, 12);

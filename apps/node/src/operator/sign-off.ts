@@ -19,7 +19,7 @@ import {
   type WaitingLine,
 } from "./request.ts";
 
-/** What became of one signature. */
+/** The result of submitting one signature. */
 export interface SignedOutcome {
   readonly what: string;
   readonly committed: boolean;
@@ -28,10 +28,10 @@ export interface SignedOutcome {
   readonly why?: string;
 }
 
-/** The chain goes on while it is looked at: how often it is looked at again. */
+/** Retries for when the chain advances during a review. */
 const maxLooks = 5;
 
-/** What a node has for an operator to sign, and what that comes to. Rejects with `CLUSTER_NO_OPERATORS`. */
+/** Fetches and reviews a signing request. Rejects with `CLUSTER_NO_OPERATORS`. */
 export async function fetchRequest(
   node: NodeClient,
   expected?: ClusterId,
@@ -44,12 +44,12 @@ export async function fetchRequest(
     const { cluster, waiting, dropped } = await node.pending();
     const request = { cluster: parseClusterId(cluster, "cluster"), chain: await node.chainExport(), waiting };
     const reviewed = reviewRequest(request, expected);
-    // Another seal in between: what waits is upon another head by now.
+    // A new seal moved the head; fetch again.
     if (reviewed.waiting.length === waiting.length || look >= maxLooks) return { request, reviewed, dropped };
   }
 }
 
-/** Brings signatures to the cluster. What cannot be committed any more is told, not thrown. */
+/** Submits signatures. Stale ones are reported in the result. */
 export async function submitAnswer(node: NodeClient, answer: OperatorAnswer): Promise<readonly SignedOutcome[]> {
   const outcomes: SignedOutcome[] = [];
   const { cosignature, approvals } = answer;
@@ -59,10 +59,7 @@ export async function submitAnswer(node: NodeClient, answer: OperatorAnswer): Pr
   return outcomes;
 }
 
-/**
- * Signs what was reviewed and brings it to the cluster. Each approval is for one head, so that shifts after the first are signed when it
- * is their turn, those only that were among `shifts`.
- */
+/** Signs and submits the reviewed `shifts`, one at a time, because each approval is valid for one head. */
 export async function signOff(
   node: NodeClient,
   attestor: Attestor,
@@ -75,7 +72,7 @@ export async function signOff(
   return outcomes;
 }
 
-/** Approves of a shift that waits, upon whatever head the chain has by then. Resolves with the generation after it. */
+/** Approves a pending change at the current head. Resolves with the new generation. */
 async function approveWaiting(
   node: NodeClient,
   attestor: Attestor,
@@ -93,13 +90,13 @@ async function approveWaiting(
   });
 }
 
-/** Most signatures that one order needs: a voter is relieved first, and that may have to be said again. */
+/** The most approvals one order can need: moving a vote comes first and may be repeated. */
 const maxSignatures = 8;
 
 /**
- * Gives an order and approves at once of what it has wait, and of nothing else: `isPart` tells which. Resolves with what the order resolves with, or
- * with the generation after an approval where `once` says that this is all. Rejects as the order does, and with `OPERATOR_KEY_UNKNOWN`
- * before it is given where the key is not in force.
+ * Submits an order and approves the pending changes that match `isPart`. Resolves with the order's result or, with
+ * `once`, the generation after the first approval. Rejects with `OPERATOR_KEY_UNKNOWN` before submitting if the key is
+ * not active.
  */
 export async function orderSigned<T>(
   node: NodeClient,
@@ -130,8 +127,8 @@ async function reviewedFor(node: NodeClient, attestor: Attestor): Promise<Review
 }
 
 /**
- * Approves of transitions upon the sealed head of the node's chain, which is verified first. Resolves with the generation after them and with
- * how many blocks that awaited an operator the approval vouches for too. Rejects as the cluster refuses them.
+ * Verifies the chain and approves transitions at its sealed head. Resolves with the new generation and the number of
+ * earlier unsigned blocks that the approval covers.
  */
 export async function approveTransitions(
   node: NodeClient,
@@ -148,7 +145,7 @@ export async function approveTransitions(
   return { cluster, generation, vouchedFor: unsigned.length };
 }
 
-/** Signs once more where the chain went on in between. */
+/** Signs again if the chain advanced. */
 async function approveAnew(
   node: NodeClient,
   attestor: Attestor,

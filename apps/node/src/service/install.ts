@@ -8,7 +8,7 @@ import { processDirectory } from "../workloads/pod-runner.ts";
 import { renderUnit, stateDirectoryOf } from "./unit.ts";
 
 const unitName = "revoada.service";
-/** What programs get to end by themselves when the service is removed. */
+/** The grace period for pods when the service is removed. */
 const graceMs = 10_000;
 
 /** The host that the service is for. */
@@ -33,12 +33,12 @@ function systemctl(root: string, ...words: readonly string[]): void {
   }
 }
 
-/** True where systemd runs the host; it does not where an image is made. */
+/** False when installing into an image. */
 function isLive(root: string): boolean {
   return root === "/" && existsSync("/run/systemd/system");
 }
 
-/** The first part of a path that other users than root cannot pass. */
+/** The first path component that non-root users cannot access. */
 function closedPart(path: string): string | undefined {
   for (let part = path; ; part = dirname(part)) {
     const needed = part === path ? 0o004 : 0o001;

@@ -1,10 +1,10 @@
-/** What the systemd unit of a node is made of. */
+/** Options of the systemd unit. */
 export interface UnitOptions {
   /** The program and its first arguments, as absolute paths. */
   readonly command: readonly string[];
   readonly config: string;
   readonly dataDirectory: string;
-  /** Runs as root. Otherwise systemd makes a user for as long as the service runs, and hands it the data directory. */
+  /** Run as root instead of as a dynamic user. */
   readonly isRoot: boolean;
 }
 
@@ -39,7 +39,7 @@ export function renderUnit({ command, config, dataDirectory, isRoot }: UnitOptio
     ...(state === undefined ? [] : [`StateDirectory=${quote(state)}`, "StateDirectoryMode=0700"]),
     "UMask=0077",
     "LimitNOFILE=1048576",
-    "# Programs of pods go on while the node restarts, in control groups of their own.",
+    "# Pods keep running in their own cgroups while the node restarts.",
     "KillMode=process",
     "Delegate=yes",
     "Restart=on-failure",

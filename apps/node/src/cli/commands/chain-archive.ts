@@ -5,7 +5,7 @@ import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { clientFlags, numberFlag, show, withNode } from "./common.ts";
 
-/** More segments than any cluster has blocks for: whatever happens, this ends. */
+/** An upper bound that guarantees termination. */
 const maxSegments = 1_000_000;
 
 async function archive(invocation: Invocation): Promise<number> {
@@ -44,7 +44,7 @@ function told(facts: Omit<ArchiveReport, "segment">, segments: readonly Archived
   else
     lines.push(
       dryRun
-        ? "nothing was changed; what is left over is archived likewise"
+        ? "nothing was changed; any further segments would be archived the same way"
         : `kept from ${archivedHeight + 1}, archives in ${place}`,
     );
   return `${lines.join("\n")}\n`;
@@ -53,13 +53,13 @@ function told(facts: Omit<ArchiveReport, "segment">, segments: readonly Archived
 /** `revoada chain archive`. */
 export const chainArchiveCommand: CommandSpec = {
   path: ["chain", "archive"],
-  summary: "put old sealed blocks of the chain into files, and drop them on every replica",
+  summary: "move old sealed blocks to files and drop them on every replica",
   arguments: [],
   details: [
-    "The daemon writes the files, reads them back and verifies them before the cluster drops anything. Formation, tokens and removed nodes stay as they",
-    "are; what goes is the record of how it came to be: keep the files. Where operators sign, only what one of them has vouched for goes.",
+    "The daemon writes and verifies the files before any block is dropped. The formation, tokens and tombstones are not affected.",
+    "Keep the files: they are the only copy of that history. If operator signatures are required, only signed blocks are archived.",
     "",
-    "With --chain-archive-dir the cluster does this by itself: see revoada up --help.",
+    "To archive automatically, start the nodes with --chain-archive-dir.",
   ],
   flags: [
     {
@@ -73,12 +73,15 @@ export const chainArchiveCommand: CommandSpec = {
       value: "N",
       summary: "how many of the newest sealed blocks to keep (default: --chain-keep-blocks)",
     },
-    { name: "dry-run", summary: "say what would be archived first, and change nothing" },
+    { name: "dry-run", summary: "show the first segment that would be archived, and change nothing" },
     ...clientFlags,
   ],
   examples: [
     { command: "revoada chain archive --to /srv/chain --keep 1000", meaning: "on a node with a replica, as a master" },
-    { command: "revoada chain verify /srv/chain/*.chain now.chain --cluster 9f2c…", meaning: "the whole chain again" },
+    {
+      command: "revoada chain verify /srv/chain/*.chain now.chain --cluster 9f2c…",
+      meaning: "verify the archive together with the current chain",
+    },
   ],
   run: archive,
 };

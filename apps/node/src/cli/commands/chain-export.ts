@@ -14,14 +14,14 @@ type ExportFormat = (typeof formats)[number];
 const formatFlag: FlagSpec = {
   name: "format",
   value: "FORMAT",
-  summary: "cbor, which is smaller, or json, which people can read; each is made of the other without loss",
+  summary: "cbor (compact) or json (readable)",
   choices: formats,
 };
 const fileFlag: FlagSpec = {
   name: "output",
   short: "o",
   value: "FILE",
-  summary: "where to write it",
+  summary: "the output file",
   completes: "file",
 };
 
@@ -38,7 +38,7 @@ async function write({ io }: Invocation, file: string, bytes: Uint8Array): Promi
   io.stdout.write(`${bytes.length} bytes written to ${file}\n`);
 }
 
-/** Where to write to: `-o FILE`, or the place that `place` is the number of among the arguments. */
+/** The output file: `-o FILE`, or the positional argument at index `place`. */
 function outputFile(invocation: Invocation, place: number): string {
   const given = [invocation.value("output"), invocation.arguments[place]].filter((file) => file !== undefined);
   const [file] = given;
@@ -70,25 +70,28 @@ async function exportChain(invocation: Invocation): Promise<number> {
 /** `revoada chain export`. */
 export const chainExportCommand: CommandSpec = {
   path: ["chain", "export"],
-  summary: "write the chain to a file that verifies offline, signed by the node that hands it over",
+  summary: "export the chain to a signed file that can be verified offline",
   arguments: [{ name: "FILE", required: false, completes: "file" }],
   details: [
-    "The blocks prove themselves. The signature says which node handed the file over and when, by that node's clock, and that nothing was changed or cut",
-    "off since; it does not say that nothing was left out before: of that, seals and a later export tell.",
+    "The signature identifies the exporting node and the time on its clock, and detects later changes or truncation.",
+    "It does not prove that the node included the newest blocks: compare with a later export for that.",
     "",
     "With --from the file begins with a checkpoint at or below that height and verifies with --from or --trust. With --to it ends with the command of that",
     "height.",
   ],
   flags: [
     formatFlag,
-    { name: "from", value: "HEIGHT", summary: "hold this block and those after it; all blocks where absent" },
-    { name: "to", value: "HEIGHT", summary: "hold blocks up to this one; up to the head where absent" },
+    { name: "from", value: "HEIGHT", summary: "the first block to include (default: genesis)" },
+    { name: "to", value: "HEIGHT", summary: "the last block to include (default: the head)" },
     fileFlag,
     dataDirectoryFlag,
   ],
   examples: [
     { command: "revoada chain export -o may.chain", meaning: "then: revoada chain verify may.chain --cluster ID" },
-    { command: "revoada chain export --format json --from 900 -o late.json", meaning: "what came lately, to be read" },
+    {
+      command: "revoada chain export --format json --from 900 -o late.json",
+      meaning: "recent blocks, in readable form",
+    },
   ],
   run: exportChain,
 };
@@ -96,16 +99,16 @@ export const chainExportCommand: CommandSpec = {
 /** `revoada chain convert`. */
 export const chainConvertCommand: CommandSpec = {
   path: ["chain", "convert"],
-  summary: "turn a signed export into its other form, offline and without loss",
+  summary: "convert a signed export between CBOR and JSON",
   arguments: [{ name: "FILE", required: true, completes: "file" }],
-  details: ["The signature holds for both forms. What is converted is not verified: revoada chain verify does that."],
+  details: ["The signature stays valid. Conversion does not verify the file: use revoada chain verify."],
   flags: [formatFlag, fileFlag],
   examples: [
     {
       command: "revoada chain convert may.chain --format json -o may.json",
-      meaning: "to be read, or searched by line",
+      meaning: "to read or grep",
     },
-    { command: "revoada chain convert may.json --format cbor -o may.chain", meaning: "the very bytes it was made of" },
+    { command: "revoada chain convert may.json --format cbor -o may.chain", meaning: "restores the original bytes" },
   ],
   run: async (invocation) => {
     const [file = ""] = invocation.arguments;
@@ -117,7 +120,7 @@ export const chainConvertCommand: CommandSpec = {
     if (form === undefined)
       throw new CliUsageError("CLI_INVALID_VALUE", `${file} is not a signed export, see revoada chain export`);
     const cbor = form === "json" ? exportFromJson(bytes) : bytes;
-    // Both ways: what has no other form is refused, not copied.
+    // Converts in both directions, so that an invalid file is refused instead of copied.
     const json = exportToJson(cbor);
     await write(invocation, target, format === "json" ? new TextEncoder().encode(json) : cbor);
     return exitCodes.ok;

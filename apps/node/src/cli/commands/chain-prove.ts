@@ -14,27 +14,27 @@ const sourceFlags: readonly FlagSpec[] = [
   {
     name: "chain",
     value: "FILE",
-    summary: "an exported chain, in place of that of the daemon, or archived segments, once for each; needs --cluster",
+    summary: "read an export or archived segments instead of asking the daemon; repeatable; needs --cluster",
     completes: "file",
     repeatable: true,
   },
-  { name: "cluster", value: "ID", summary: "the cluster that the file must be of" },
+  { name: "cluster", value: "ID", summary: "the expected cluster id" },
 ];
 
 interface Source {
   readonly chain: Uint8Array;
   readonly clusterId: ClusterId;
-  /** Every node that the chain ever knew; undefined for a file, which has not been read. */
+  /** All node ids in the chain. Undefined for a file, which has not been parsed yet. */
   readonly known?: readonly string[];
 }
 
-/** The chain that this invocation is about: that of a running node, or a file. */
+/** Loads the chain from the daemon or from `--chain`. */
 async function sourceOf(invocation: Invocation): Promise<Source> {
   const files = invocation.values("chain");
   const given = invocation.value("cluster");
   if (files.length > 0) {
     if (given === undefined)
-      throw new CliUsageError("CLI_MISSING_FLAG", "--chain FILE needs --cluster ID: the id is what a proof rests on");
+      throw new CliUsageError("CLI_MISSING_FLAG", "--chain FILE needs --cluster ID as the root of trust");
     const clusterId = parseClusterId(given, "--cluster");
     const chains = await Promise.all(files.map((file) => readEvidence(invocation, file)));
     const [only] = chains;
@@ -47,12 +47,12 @@ async function sourceOf(invocation: Invocation): Promise<Source> {
   });
 }
 
-/** A node by its id, or by the beginning of it that no other has where the chain's nodes are known. */
+/** Resolves a node id, or a unique prefix if the chain's nodes are known. */
 function nodeOf(given: string, known: readonly string[] | undefined): NodeId {
   if (known === undefined) return parseNodeId(given, "--node");
   const matching = known.filter((id) => id.startsWith(given));
   if (matching.length === 1) return matching[0] as NodeId;
-  // A whole id that the chain never knew has a proof too: that it was not there.
+  // A full id that is not in the chain yields a proof of absence.
   if (matching.length === 0 && given.length === 64) return parseNodeId(given, "--node");
   const problem = matching.length === 0 ? "no node of the chain begins" : `${matching.length} nodes of the chain begin`;
   throw new CliUsageError("CLI_INVALID_VALUE", `--node: ${problem} with ${JSON.stringify(given)}`);
@@ -109,14 +109,14 @@ async function prove(invocation: Invocation): Promise<number> {
 /** `revoada chain prove`. */
 export const chainProveCommand: CommandSpec = {
   path: ["chain", "prove"],
-  summary: "write a small file that proves alone what a node was at a time",
+  summary: "write a self-contained proof of a node's role at a given time",
   arguments: [],
   details: [
     "The time is committed time: the median of the voters' clocks, to within six seconds. With --from the proof begins at a checkpoint that",
     "the verifier has, and stays small however often voters were replaced since genesis.",
   ],
   flags: [
-    { name: "node", value: "ID", summary: "the node, by its id or the beginning of it" },
+    { name: "node", value: "ID", summary: "the node's id or an id prefix" },
     { name: "at", value: "TIME", summary: "the time, as in 2026-05-01T12:00:00Z" },
     { name: "output", short: "o", value: "FILE", summary: "where to write the proof", completes: "file" },
     { name: "from", value: "CHECKPOINT", summary: "begin at this checkpoint", completes: "file" },
@@ -134,7 +134,7 @@ export const chainProveCommand: CommandSpec = {
 /** `revoada chain checkpoint`. */
 export const chainCheckpointCommand: CommandSpec = {
   path: ["chain", "checkpoint"],
-  summary: "write the state at the highest sealed head, from which chain verify can go on",
+  summary: "save the state at the latest sealed block as a starting point for chain verify",
   arguments: [{ name: "FILE", required: true, completes: "file" }],
   flags: sourceFlags,
   examples: [

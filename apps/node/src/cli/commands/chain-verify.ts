@@ -30,12 +30,12 @@ import { exitCodes } from "../exit-codes.ts";
 import { outputFlag, renderFacts, type Cell } from "../output.ts";
 import { numberFlag, show } from "./common.ts";
 
-/** A chain of a million shifts is smaller. */
+/** Enough for a million role changes. */
 const maxChainBytes = 1024 * 1024 * 1024;
 const maxCheckpointBytes = 64 * 1024 * 1024;
 
 const maxJobs = 256;
-/** A smaller file is verified before threads have started. */
+/** Below this size, starting threads costs more than it saves. */
 const parallelBytes = 4 * 1024 * 1024;
 
 function jobsFor(bytes: number): number {
@@ -44,7 +44,7 @@ function jobsFor(bytes: number): number {
 
 type Facts = readonly (readonly [string, Cell])[];
 
-/** A file of this invocation, bounded. */
+/** Reads an input file, up to the size limit. */
 export function readEvidence({ io }: Invocation, file: string, most: number = maxChainBytes): Promise<Uint8Array> {
   return readBounded(resolve(io.workingDirectory, file), most, file);
 }
@@ -59,7 +59,7 @@ export async function checkpointFlag(invocation: Invocation): Promise<Uint8Array
   return bytes;
 }
 
-/** The cluster that something must be of: told, or that of the checkpoint, or, where keys are trusted, the one that it claims. */
+/** The expected cluster id: from `--cluster`, the checkpoint, or, with `--trust`, the file itself. */
 function clusterOf(invocation: Invocation, bytes: Uint8Array, options: VerifyOptions): ClusterId {
   const given = invocation.value("cluster");
   if (given !== undefined) return parseClusterId(given, "--cluster");
@@ -67,7 +67,7 @@ function clusterOf(invocation: Invocation, bytes: Uint8Array, options: VerifyOpt
   if (options.trust !== undefined) return claimedCluster(bytes);
   throw new CliUsageError(
     "CLI_MISSING_FLAG",
-    "chain verify needs --cluster ID, --from CHECKPOINT or --trust KEY: one of them is what the verdict rests on",
+    "chain verify needs --cluster ID, --from CHECKPOINT or --trust KEY as the root of trust",
   );
 }
 
@@ -110,7 +110,7 @@ async function verify(invocation: Invocation): Promise<number> {
   return verdict.ok ? judged(invocation, verdict, code) : code;
 }
 
-/** Files that together are one chain: archived segments, and what is kept. */
+/** Verifies archived segments and an export as one chain. */
 async function verifyAll(
   invocation: Invocation,
   first: Uint8Array,
@@ -133,7 +133,7 @@ function counted(spans: readonly ChainSpan[]): string {
   return spans.map(({ from, to }) => `${from + 1} to ${to}`).join(", ");
 }
 
-/** What else an invocation asks of a chain that verifies. */
+/** Applies the additional checks that the flags request. */
 function judged(invocation: Invocation, verdict: Verified, code: number): number {
   if (invocation.has("operator-signed") && !isSigned(verdict)) return exitCodes.failed;
   return verdict.recoveries.length > 0 && invocation.has("no-recovery") ? exitCodes.failed : code;
@@ -162,12 +162,12 @@ function tell(
 
 type Verified = Extract<ChainVerdict, { ok: true }>;
 
-/** True where an operator vouches for everything in the chain. */
+/** Whether an operator has signed the whole chain. */
 function isSigned({ operators, head }: Verified): boolean {
   return operators !== undefined && operators.signed.height === head.height;
 }
 
-/** Whose signatures count, and from where on one is awaited; nothing where the cluster has no operator keys. */
+/** The operator keys and the first unsigned height. Empty without operator keys. */
 function operatorFacts({ operators, sealed }: Verified): Facts {
   if (operators === undefined) return [];
   const { inForce, signed } = operators;
@@ -195,7 +195,7 @@ function chainFacts(verdict: Verified): Facts {
   ];
 }
 
-/** Who handed the file over; nothing where nobody signed it as a whole. */
+/** The signer of the export. Empty for an unsigned file. */
 function exportFacts({ export: exported }: Verified): Facts {
   if (exported === undefined) return [];
   const { exporter, exportedMs, isMember } = exported;
@@ -203,7 +203,7 @@ function exportFacts({ export: exported }: Verified): Facts {
   return [["exported", isMember ? text : { text: `${text}; it is not in the formation`, style: "yellow" }]];
 }
 
-/** What no majority agreed to is told in so many words. */
+/** Describes a recovery, which no majority approved. */
 function recoveryFact({ height, node, lost, timeMs }: ChainRecovery): readonly [string, Cell] {
   const text = `block ${height}, ${iso(timeMs)}: ${shortId(node)} went on alone, without a majority, and gave ${lost.length} nodes up (${lost.map(shortId).join(", ")})`;
   return ["RECOVERY", { text, style: "red" }];
@@ -238,7 +238,7 @@ function proofFacts(verdict: Extract<ProofVerdict, { ok: true }>): Facts {
   ];
 }
 
-/** Said of a proof whose moment is too near to a shift. */
+/** Warns if the proof's time is within the clock error of a role change. */
 export const borderlineNote: string = `a shift is dated within ${timeBoundMs / 1000} s of this time, as exact as the clocks of a cluster are: it may have come before or after`;
 
 const restsOn: Readonly<Record<Extract<ProofVerdict, { ok: true }>["rests"], string>> = {
@@ -260,7 +260,7 @@ function checkpointFacts(verdict: Extract<CheckpointVerdict, { ok: true }>, trus
       "sealed",
       trusted
         ? "by a majority of the trusted keys"
-        : { text: "by the voters that it names itself: it is worth as much as whoever it came from", style: "yellow" },
+        : { text: "only by the voters it lists itself: trust it as far as you trust its source", style: "yellow" },
     ],
   ];
 }
@@ -273,23 +273,23 @@ function iso(timeMs: number): string {
 /** `revoada chain verify`. */
 export const chainVerifyCommand: CommandSpec = {
   path: ["chain", "verify"],
-  summary: "verify a chain, a proof or a checkpoint offline, by its bytes and what you trust",
+  summary: "verify a chain, proof or checkpoint offline",
   arguments: [{ name: "FILE", required: true, repeatable: true, completes: "file" }],
   details: [
-    "Several files are verified as one chain, in the order of their heights: archived segments, and an export of what is kept.",
+    "Several files (archived segments and an export) are sorted by height and verified as one chain.",
     "",
-    "What you trust is the cluster id (everything is derived from genesis then), the keys of voters (a majority of them must have",
-    "sealed the end), or a checkpoint that you have verified before. A file that begins with a checkpoint needs one of the latter two.",
+    "The root of trust is the cluster id, a set of voter keys (a majority must have sealed the last block),",
+    "or a checkpoint that you verified before. A file that starts with a checkpoint needs one of the last two.",
     "",
-    "Where a majority was lost and one node went on alone, that is named: such a block rests on the word of that node, and whoever",
-    "held its key could have made it. Whether it was an operator's will is for you to know.",
+    "Recoveries from a lost majority are listed. A recovery block is signed by one node only, so anyone with",
+    "that node's key could have made it: confirm that an operator intended it.",
   ],
   flags: [
-    { name: "cluster", value: "ID", summary: "the id of the cluster that it must be of" },
+    { name: "cluster", value: "ID", summary: "the expected cluster id" },
     {
       name: "trust",
       value: "KEY",
-      summary: "the key of a node that you know to vote at the end; once for each",
+      summary: "the key of a node that votes at the end of the chain; repeatable",
       repeatable: true,
     },
     {
@@ -298,25 +298,28 @@ export const chainVerifyCommand: CommandSpec = {
       summary: "a checkpoint that you trust: signatures below it are not checked again",
       completes: "file",
     },
-    { name: "exporter", value: "KEY", summary: "the key of the node that must have signed the file as its export" },
+    { name: "exporter", value: "KEY", summary: "require an export signed by this node" },
     {
       name: "jobs",
       value: "N",
-      summary: "check the signatures of a chain on N threads; as many as there are cores for 4 MiB or more, else 1",
+      summary: "threads for signature checks (default: one per core for files of 4 MiB or more, else 1)",
     },
-    { name: "no-recovery", summary: "exit code 1 also where one node went on alone" },
-    { name: "operator-signed", summary: "exit code 1 also where no operator vouches for all of it" },
+    { name: "no-recovery", summary: "fail if the chain contains a recovery" },
+    { name: "operator-signed", summary: "fail unless an operator has signed the whole chain" },
     outputFlag,
     { name: "json", summary: "as --output json" },
   ],
   examples: [
-    { command: "revoada chain verify cluster.chain --cluster 9f2c…", meaning: "exit code 1 where it does not verify" },
-    { command: "revoada chain verify cluster.chain --from may.checkpoint", meaning: "what came since" },
+    { command: "revoada chain verify cluster.chain --cluster 9f2c…", meaning: "exits with 1 if verification fails" },
+    {
+      command: "revoada chain verify cluster.chain --from may.checkpoint",
+      meaning: "only the blocks after the checkpoint",
+    },
     {
       command: "revoada chain verify cluster.chain --cluster 9f2c… --jobs 8",
-      meaning: "the same verdict, by 8 threads",
+      meaning: "on 8 threads",
     },
-    { command: "revoada chain verify shift.proof --cluster 9f2c… --output json", meaning: "one proof, for a program" },
+    { command: "revoada chain verify shift.proof --cluster 9f2c… --output json", meaning: "a proof, with JSON output" },
   ],
   run: verify,
 };

@@ -5,12 +5,12 @@ import { renderTable, type Cell } from "../output.ts";
 import { clientFlags, show, withNode } from "./common.ts";
 import { operatorCell, operatorHeading, placeOf } from "./place.ts";
 
-/** What is said of blocks that are not shown; nothing where all are. */
+/** Mentions archived blocks, if there are any. */
 export function archivedText(height: number): string {
   return height === 0 ? "" : `, blocks 1 to ${height} are archived`;
 }
 
-/** A seal vouches for its own block and for all of those before it. */
+/** A seal covers its block and all earlier ones. */
 function sealCell(
   { height, sealed }: { readonly height: number; readonly sealed: boolean },
   sealedHeight: number,
@@ -22,10 +22,10 @@ function sealCell(
 /** `revoada chain show`. */
 export const chainShowCommand: CommandSpec = {
   path: ["chain", "show"],
-  summary: "show every shift of a role, verified while it is read",
+  summary: "verify the chain and list every role change",
   arguments: [],
   flags: clientFlags,
-  examples: [{ command: "revoada chain show", meaning: "who became what, when and why" }],
+  examples: [{ command: "revoada chain show", meaning: "each change with its time and reason" }],
   run: (invocation) =>
     withNode(invocation, async (node) => {
       const report = await node.chainShow();

@@ -7,7 +7,7 @@ import type { ArgumentSpec, FlagSpec, Invocation } from "../command.ts";
 import { outputFlag, painter, renderValue, type OutputFormat, type Style } from "../output.ts";
 import { toPlain } from "../../daemon/status.ts";
 
-/** The flags of commands that ask a node. */
+/** Flags of all commands that call the daemon. */
 export const clientFlags: readonly FlagSpec[] = [dataDirectoryFlag, outputFlag];
 
 export const namespaceFlag: FlagSpec = {
@@ -17,12 +17,12 @@ export const namespaceFlag: FlagSpec = {
   summary: "the namespace of the resource",
 };
 
-/** Where resources of Kubernetes belong that name no namespace. */
+/** The namespace of Kubernetes resources that name none. */
 export const defaultNamespace = "default";
 
 export const kindArgument: ArgumentSpec = { name: "KIND[.GROUP]", required: true, completes: "kind" };
 
-/** The data directory that this invocation is about. */
+/** The data directory selected by flags and environment. */
 export function directoryOf(invocation: Invocation): string {
   const { io } = invocation;
   return dataDirectoryOf({
@@ -32,7 +32,7 @@ export function directoryOf(invocation: Invocation): string {
   });
 }
 
-/** Asks the node of the data directory and lets go of it, whatever comes. */
+/** Connects to the daemon, runs the callback and closes the connection. */
 export async function withNode<T>(invocation: Invocation, work: (node: NodeClient) => Promise<T>): Promise<T> {
   const node = await connectNode(directoryOf(invocation), { signal: invocation.io.signal });
   try {
@@ -44,7 +44,7 @@ export async function withNode<T>(invocation: Invocation, work: (node: NodeClien
   }
 }
 
-/** An error with what the node knows about its cause, and what to do. */
+/** Adds the likely cause and a remedy to an error. */
 async function withAdvice(error: unknown, node: NodeClient): Promise<unknown> {
   const retry = { retryable: true, cause: error };
   if (isFabricError(error, "RAFT_NO_QUORUM"))
@@ -68,7 +68,7 @@ export function outputOf(invocation: Invocation): OutputFormat | undefined {
 
 export type Paint = (style: Style, text: string) => string;
 
-/** Shows a value to programs where a format is asked for, and else as text for people. */
+/** Prints a value in the `--output` format, or as text. */
 export function show(invocation: Invocation, value: unknown, forPeople: (paint: Paint) => string): void {
   const format = outputOf(invocation);
   const { stdout, environment } = invocation.io;
@@ -122,10 +122,10 @@ export function parseLease(text: string, name: string): LeaseId {
 export const fenceFlag: FlagSpec = {
   name: "fence",
   value: "DUTY=TOKEN",
-  summary: "only while this duty is held under this token, such as reports=3/1042",
+  summary: "fail unless this duty is held with this fencing token, such as reports=3/1042",
 };
 
-/** What `--fence` says. Throws `CLI_INVALID_VALUE`. */
+/** Parses `--fence`. Throws `CLI_INVALID_VALUE`. */
 export function fenceOf(invocation: Invocation): { readonly fence?: Fence } {
   const text = invocation.value(fenceFlag.name);
   if (text === undefined) return {};
@@ -139,7 +139,7 @@ export function fenceOf(invocation: Invocation): { readonly fence?: Fence } {
   }
 }
 
-/** Resolves after a time; rejects with the signal's reason where that aborts first. */
+/** Sleeps; rejects with the signal's reason on abort. */
 export function pause(milliseconds: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const stop = (): void => {

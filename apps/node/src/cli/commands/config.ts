@@ -50,15 +50,15 @@ function rowOf(setting: ExplainedSetting, withOrigin: boolean): readonly Cell[] 
 /** `revoada config show`. */
 export const configShowCommand: CommandSpec = {
   path: ["config", "show"],
-  summary: "show what a daemon would be told with these flags, variables and file",
+  summary: "show the effective settings",
   details: [
-    "Flags go over REVOADA_… variables, these over the file, the file over defaults. Join tokens are secrets and are not shown.",
+    "Flags override REVOADA_… variables, which override the file, which overrides defaults. Join tokens are redacted.",
   ],
   arguments: [],
-  flags: [{ name: "origin", summary: "show who said it, too" }, ...settingFlags, outputFlag],
+  flags: [{ name: "origin", summary: "also show the source of each value" }, ...settingFlags, outputFlag],
   examples: [
     { command: "revoada config show --origin --config revoada.yaml", meaning: "which layer set each value" },
-    { command: "revoada config show -o json", meaning: "for programs; always with origins" },
+    { command: "revoada config show -o json", meaning: "as JSON, always with sources" },
   ],
   run: async (invocation) => {
     const explained = (await explainConfig(sourcesOf(invocation))).map((setting) =>
@@ -78,7 +78,7 @@ export const configShowCommand: CommandSpec = {
   },
 };
 
-/** A path is shown, a token is not. */
+/** Redacts a token, but not a path. */
 function hiddenToken(value: unknown): unknown {
   return typeof value === "string" && value.trimStart().startsWith("rvd") ? "(a token)" : value;
 }
@@ -98,7 +98,7 @@ async function declaredBy(sources: ConfigSources): Promise<ClusterDeclaration> {
 /** `revoada config validate`. */
 export const configValidateCommand: CommandSpec = {
   path: ["config", "validate"],
-  summary: "check settings without running anything; exit code 2 where one is wrong",
+  summary: "check the settings; exits with 2 if one is invalid",
   details: ["A topology and a strategy are checked together. Mistakes are reported with file, line and column."],
   arguments: [],
   flags: [...settingFlags, outputFlag],

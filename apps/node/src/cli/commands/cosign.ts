@@ -23,7 +23,7 @@ import { exitCodes } from "../exit-codes.ts";
 import { counted, renderTable, type Cell } from "../output.ts";
 import { clientFlags, show, withNode, type Paint } from "./common.ts";
 
-const clusterFlag: FlagSpec = { name: "cluster", value: "ID", summary: "the id of the cluster that it must be of" };
+const clusterFlag: FlagSpec = { name: "cluster", value: "ID", summary: "the expected cluster id" };
 
 function expectedCluster(invocation: Invocation): ClusterId | undefined {
   const given = invocation.value("cluster");
@@ -45,7 +45,7 @@ function timeOf(timeMs: number): string {
   return new Date(timeMs).toISOString();
 }
 
-/** What there is to sign, as plain data. */
+/** The pending blocks and changes, as plain data. */
 function reportOf(
   { cluster, sealed, signed, operators, unsigned, waiting }: ReviewedRequest,
   dropped: readonly DroppedLine[] = [],
@@ -80,7 +80,7 @@ function reportOf(
   };
 }
 
-/** What the node itself reports, without a signature. */
+/** Lists dropped orders. The node reports these without a signature. */
 function renderDropped(dropped: readonly DroppedLine[], paint: Paint): string {
   if (dropped.length === 0) return "";
   const rows = dropped.map(({ statement, droppedMs, why }): readonly Cell[] => [
@@ -144,10 +144,10 @@ function read(invocation: Invocation, file: string, limitBytes: number): Promise
 /** `revoada chain pending`. */
 export const chainPendingCommand: CommandSpec = {
   path: ["chain", "pending"],
-  summary: "show what waits for an operator's signature: blocks that failures forced, and shifts that nothing forces",
+  summary: "list the blocks and role changes that need an operator's signature",
   details: [
-    "The node's chain is verified first. With --out what there is to sign is written to a file too, to be looked at and signed on a",
-    "machine that reaches no node: revoada chain cosign --request FILE.",
+    "The chain is verified first. With --out, a signing request is also written, which you can review and sign",
+    "offline with revoada chain cosign --request FILE.",
   ],
   arguments: [],
   flags: [
@@ -175,7 +175,7 @@ export const chainPendingCommand: CommandSpec = {
     }),
 };
 
-/** The shifts that are to be signed for. Throws `CLI_INVALID_VALUE` for an id that none has. */
+/** The changes selected for approval. Throws `CLI_INVALID_VALUE` for an unknown id. */
 function chosen(invocation: Invocation, { waiting }: ReviewedRequest): readonly WaitingLine[] {
   if (invocation.has("head-only")) return [];
   const ids = invocation.values("shift");
@@ -216,10 +216,7 @@ async function cosign(invocation: Invocation): Promise<number> {
   const [key, request, out, given] = ["key", "request", "out", "in"].map((flag) => invocation.value(flag));
   if (given !== undefined) {
     if (key !== undefined || request !== undefined || out !== undefined)
-      throw new CliUsageError(
-        "CLI_INVALID_VALUE",
-        "--in brings what was signed elsewhere: no key, request or out with it",
-      );
+      throw new CliUsageError("CLI_INVALID_VALUE", "--in cannot be combined with --key, --request or --out");
     const answer = decodeAnswer(await read(invocation, given, maxAnswerBytes), given);
     return withNode(invocation, async (node) => showOutcomes(invocation, await submitAnswer(node, answer)));
   }
@@ -241,30 +238,30 @@ async function cosign(invocation: Invocation): Promise<number> {
 /** `revoada chain cosign`. */
 export const chainCosignCommand: CommandSpec = {
   path: ["chain", "cosign"],
-  summary: "sign, as an operator, for the chain up to its sealed head and for the shifts that wait",
+  summary: "sign the sealed chain and approve pending role changes as an operator",
   details: [
-    "The chain is verified first, and only what it holds is signed. The key stays where it is: with --request and --out no node is",
-    "asked at all, and --in brings the signatures to one. Each approval counts for one head of the chain: where another shift came",
-    "first, it is signed again. Look at revoada chain pending before.",
+    "The chain is verified before it is signed. To keep the key offline, sign with --request and --out, then",
+    "submit the signatures with --in. An approval is valid for one chain head: if another change commits",
+    "first, sign again. Review revoada chain pending before signing.",
   ],
   arguments: [],
   flags: [
     { name: "key", value: "FILE", summary: "the operator's key", completes: "file" },
-    { name: "shift", value: "ID", summary: "approve of this shift only; may be given several times", repeatable: true },
-    { name: "head-only", summary: "approve of no shift" },
-    { name: "request", value: "FILE", summary: "sign what chain pending --out wrote", completes: "file" },
-    { name: "out", value: "FILE", summary: "with --request: where the signatures go", completes: "file" },
-    { name: "in", value: "FILE", summary: "bring signatures that were made elsewhere", completes: "file" },
+    { name: "shift", value: "ID", summary: "approve only this change; repeatable", repeatable: true },
+    { name: "head-only", summary: "sign the chain without approving any change" },
+    { name: "request", value: "FILE", summary: "sign a request written by chain pending --out", completes: "file" },
+    { name: "out", value: "FILE", summary: "with --request: the output file for the signatures", completes: "file" },
+    { name: "in", value: "FILE", summary: "submit signatures that were made offline", completes: "file" },
     clusterFlag,
     ...clientFlags,
   ],
   examples: [
-    { command: "revoada chain cosign --key ~/operator.key", meaning: "the head, and all that waits" },
+    { command: "revoada chain cosign --key ~/operator.key", meaning: "the head and all pending changes" },
     {
       command: "revoada chain cosign --key operator.key --request request --out answer --cluster 9f2c…",
-      meaning: "on a machine that reaches no node",
+      meaning: "on an offline machine",
     },
-    { command: "revoada chain cosign --in answer", meaning: "on a node, with what was signed there" },
+    { command: "revoada chain cosign --in answer", meaning: "submit the result on a node" },
   ],
   run: cosign,
 };

@@ -16,7 +16,7 @@ import { defaultNamespace, kindArgument, namespaceFlag, withNode, type Paint } f
 type Fields = Readonly<Record<string, unknown>>;
 
 const appliedAnnotation = "kubectl.kubernetes.io/last-applied-configuration";
-/** Fields that are shown in a form of their own. */
+/** Fields that have their own section. */
 const shownApart = new Set(["apiVersion", "kind", "metadata", "status"]);
 
 function pairs(value: unknown): string {
@@ -56,7 +56,7 @@ function conditionRows(conditions: readonly Condition[], nowMs: number): readonl
   ]);
 }
 
-/** What a container does, or why it does nothing. */
+/** A container's state and its reason. */
 function stateOf({ state }: ContainerStatus, nowMs: number): string {
   if (state?.running !== undefined) return `running for ${ageOf(state.running.startedAt, nowMs)}`;
   const { waiting, terminated } = state ?? {};
@@ -76,7 +76,7 @@ function containerRows({ status }: Pod, nowMs: number): readonly (readonly Cell[
   ]);
 }
 
-/** What happened to a resource, oldest first. */
+/** A resource's events, oldest first. */
 async function eventsOf(
   invocation: Invocation,
   node: NodeClient,
@@ -110,7 +110,7 @@ interface Described {
   readonly known: KnownKind;
 }
 
-/** What its author wrote. Values of a Secret stay hidden. */
+/** The user-written fields, with Secret values redacted. */
 function contentOf({ ref, value }: Described): string {
   const fields = Object.entries(value).filter(([name]) => !shownApart.has(name));
   const shown = fields.map(([name, content]) => {
@@ -163,7 +163,7 @@ export const describeCommand: CommandSpec = {
   flags: [namespaceFlag, dataDirectoryFlag],
   examples: [
     { command: "revoada describe pod web-0", meaning: "why it does not run" },
-    { command: "revoada describe deployment/web -n shop", meaning: "how far an update is" },
+    { command: "revoada describe deployment/web -n shop", meaning: "the progress of a rollout" },
   ],
   run: (invocation) => withNode(invocation, (node) => describe(invocation, node)),
 };

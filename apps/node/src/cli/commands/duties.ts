@@ -30,16 +30,16 @@ function renderDuties(duties: readonly DutyReport[], paint: Paint): string {
 /** `revoada duty list`. */
 export const dutyListCommand: CommandSpec = {
   path: ["duty", "list"],
-  summary: "show what masters do, who does it, and under which token",
+  summary: "list the duties of masters with their holders and fencing tokens",
   details: [
-    "A duty of one master is held under a token that rises with each new holder; what a former holder writes is refused. Who does a",
-    "duty of every master is what those nodes say of themselves. HERE is what the asked node does about it.",
+    "A singleton duty's token increases with each new holder, and writes with an older token are refused. Duties that run on",
+    "every master are listed as those nodes report them. HERE is the duty's state on this node.",
   ],
   arguments: [],
   flags: clientFlags,
   examples: [
-    { command: "revoada duty list", meaning: "who does what" },
-    { command: "revoada duty list -o json", meaning: "with full ids, for programs" },
+    { command: "revoada duty list", meaning: "duties and their holders" },
+    { command: "revoada duty list -o json", meaning: "as JSON, with full ids" },
   ],
   run: (invocation) =>
     withNode(invocation, async (node) => {

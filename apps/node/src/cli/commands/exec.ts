@@ -10,14 +10,14 @@ import { namespaceFlag, withNode } from "./common.ts";
 
 const encoder = new TextEncoder();
 
-/** How a command in a pod ended, as the last frame of its call says. */
+/** The exit status in the last frame of an exec stream. */
 interface Exit {
   readonly code?: number;
   readonly signal?: string;
   readonly error?: string;
 }
 
-/** What a shell would end with. */
+/** The exit code by shell convention. */
 function exitCodeOf({ code, signal, error }: Exit): number {
   if (error !== undefined) throw new CliUsageError("AGENT_FAILED", error);
   if (code !== undefined) return code;
@@ -29,11 +29,11 @@ async function sendInput(io: CliIo, stream: AgentStream): Promise<void> {
     for await (const bytes of io.stdin) await stream.send({ channel: "stdin", bytes });
     await stream.send({ channel: "stdin", bytes: new Uint8Array() });
   } catch {
-    // The command has ended, and its exit says how.
+    // The command has exited; the exit frame reports why.
   }
 }
 
-/** Lets keys and the size of the terminal through, until the returned function is called. */
+/** Forwards keys and resizes until the returned function is called. */
 function connectTerminal({ terminal, stdout }: CliIo, stream: AgentStream): () => void {
   if (terminal === undefined) return () => undefined;
   const resize = (): void => {
@@ -72,14 +72,18 @@ async function exec(invocation: Invocation, node: NodeClient): Promise<number> {
 /** `revoada exec`. */
 export const execCommand: CommandSpec = {
   path: ["exec"],
-  summary: "run a command in a pod, and end with its exit code",
-  details: ["In a terminal the command gets one too. Otherwise it gets no input unless --stdin asks for it."],
+  summary: "run a command in a pod and exit with its status",
+  details: ["A terminal is allocated when you run this in one. Otherwise standard input is passed only with --stdin."],
   arguments: [podArgument, { name: "-- COMMAND", required: true, repeatable: true }],
   flags: [
     namespaceFlag,
     containerFlag,
-    { name: "stdin", short: "i", summary: "pass standard input on" },
-    { name: "tty", short: "t", summary: "accepted for kubectl's sake; a terminal is recognized" },
+    { name: "stdin", short: "i", summary: "pass standard input to the command" },
+    {
+      name: "tty",
+      short: "t",
+      summary: "accepted for compatibility with kubectl; terminals are detected automatically",
+    },
     dataDirectoryFlag,
   ],
   examples: [

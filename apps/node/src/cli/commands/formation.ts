@@ -12,7 +12,7 @@ import { operatorCell, operatorHeading, placeOf } from "./place.ts";
 import { minNodesOf, strategyNamed } from "./strategy.ts";
 import { runSwitch, switchFlags } from "./switching.ts";
 
-/** The words of the cluster, written down here: a command that only asks a daemon does not load it. */
+/** Duplicated from `@revoada/cluster` so that client commands need not load it. */
 const verbs = ["promote", "demote", "reassign", "cordon", "quarantine", "restore", "drain"] as const;
 const roles = ["master", "worker", "observer"] as const;
 
@@ -30,9 +30,9 @@ export const formationProposeCommand: CommandSpec = {
   path: ["formation", "propose"],
   summary: "change a node's role or take it out of service; refused if the cluster would lose a vote",
   details: [
-    "cordon: it gets no new duty. quarantine: it loses its seat and duty, too. drain: cordon, and back to standby. restore: takes",
-    "cordon and quarantine back. promote, demote and reassign give and take roles; where the shape wants it otherwise, the formation",
-    "moves back. Ask on a master.",
+    "cordon: assign no new work. quarantine: also remove its vote and duties. drain: cordon and demote to standby.",
+    "restore: undo cordon and quarantine. promote, demote, reassign: change the role; the leader reverts a change",
+    "that conflicts with the topology. Run this on a master.",
   ],
   arguments: [
     { name: "VERB", required: true, choices: verbs },
@@ -46,8 +46,8 @@ export const formationProposeCommand: CommandSpec = {
   ],
   examples: [
     { command: "revoada formation propose drain 4f1c9a20", meaning: "before its machine is serviced" },
-    { command: "revoada formation propose quarantine 4f1c9a20 --dry-run", meaning: "whether that would be possible" },
-    { command: "revoada formation propose restore 4f1c9a20", meaning: "when it is back" },
+    { command: "revoada formation propose quarantine 4f1c9a20 --dry-run", meaning: "check whether it is possible" },
+    { command: "revoada formation propose restore 4f1c9a20", meaning: "after maintenance" },
     { command: "revoada formation propose promote 4f1c9a20 --role observer", meaning: "a standby that serves reads" },
   ],
   run: async (invocation) => {
@@ -87,27 +87,27 @@ async function proposeSigned(
 /** `revoada formation switch-topology`. */
 export const formationSwitchCommand: CommandSpec = {
   path: ["formation", "switch-topology"],
-  summary: "give the running cluster another topology; taken back where its shape does not stand in time",
+  summary: "switch the cluster to another topology; rolled back if it does not converge in time",
   details: [
-    "The whole declaration is checked first, as at founding, and refused where fewer nodes are there than the topology needs. Every node goes by",
-    "it without a restart, and each step is told as it is committed. The topology of a package has to be named to every node before, with",
-    "--topology-package. Ask on a master.",
+    "The declaration is validated first, and refused if the cluster has too few nodes for it. No node restarts, and each",
+    "step is printed as it commits. A topology from a package must first be allowed on every node with",
+    "--topology-package. Run this on a master.",
   ],
   arguments: [{ name: "NAME", required: true }],
   flags: [
-    { name: "strategy", value: "NAME|FILE", summary: "the strategy that goes with it", completes: "file" },
-    { name: "min-nodes", value: "N", summary: "how many nodes the topology needs, where it leaves that open" },
+    { name: "strategy", value: "NAME|FILE", summary: "also switch to this strategy", completes: "file" },
+    { name: "min-nodes", value: "N", summary: "the minimum number of nodes, if the topology does not fix it" },
     ...switchFlags,
   ],
   examples: [
     { command: "revoada formation switch-topology quorum_3m", meaning: "workers become standbys" },
     {
       command: "revoada formation switch-topology cluster_5m_nw --strategy five.yaml --within 2m",
-      meaning: "five masters that vote, or what there was before",
+      meaning: "five voting masters, or a rollback after two minutes",
     },
     {
       command: "revoada formation switch-topology '@example/three-regions?eu=1&us=1&ap=1' --dry-run",
-      meaning: "whether a package's topology would be taken",
+      meaning: "validate a topology from a package",
     },
   ],
   run: async (invocation) => {
@@ -123,7 +123,7 @@ function renderInputs(block: BlockLine): string {
   return inputs.map(([name, value]) => `${name}=${shortValue(value)}`).join(" ");
 }
 
-/** Ids are shortened as everywhere. */
+/** Shortens node ids. */
 function shortValue(value: string | number | boolean): string {
   return typeof value === "string" && /^[0-9a-f]{64}$/.test(value) ? shortId(value) : String(value);
 }
@@ -131,16 +131,16 @@ function shortValue(value: string | number | boolean): string {
 /** `revoada formation explain`. */
 export const formationExplainCommand: CommandSpec = {
   path: ["formation", "explain"],
-  summary: "show why a node has the place that it has: each shift of it, who decided that, and on which facts",
+  summary: "show a node's role changes, who decided them and why",
   details: [
-    "The shifts are read from the chain, which is verified meanwhile. The facts are kept by nodes that hold a replica, for the last",
-    "4,096 generations, and are shown only where they have the hash that the chain names.",
+    "Changes are read from the verified chain. Replicas keep the inputs of each decision for the last",
+    "4,096 generations; they are shown only if they match the hash in the chain.",
   ],
   arguments: [{ name: "NODE", required: true, completes: "node" }],
   flags: clientFlags,
   examples: [
-    { command: "revoada formation explain 4f1c9a20", meaning: "an id, or the beginning of one" },
-    { command: "revoada formation explain 4f1c9a20 -o json", meaning: "with everything that is kept" },
+    { command: "revoada formation explain 4f1c9a20", meaning: "by id or id prefix" },
+    { command: "revoada formation explain 4f1c9a20 -o json", meaning: "with all recorded inputs" },
   ],
   run: (invocation) =>
     withNode(invocation, async (client) => {

@@ -49,7 +49,7 @@ async function getOne(invocation: Invocation, node: NodeClient, target: Target):
   });
 }
 
-/** What `-o` asks of a list: lines, a table, or one document that `apply` takes. */
+/** Prints a list as names, a table, or one document that `apply` accepts. */
 function write(invocation: Invocation, known: KnownKind, listing: Listing, table = tableOf(invocation, known)): void {
   const { stdout } = invocation.io;
   const output = formatOf(invocation);
@@ -76,7 +76,7 @@ async function getList(invocation: Invocation, node: NodeClient, { kind }: Targe
   const options = { format, ...readOptions(invocation) };
   const listings = await Promise.all(selectors.map((selector) => listAll(node.face, selector, options)));
   const items = listings.flatMap((one) => one.items);
-  // Changes since the oldest of the lists: one that came between two of them is shown again rather than not at all.
+  // Watch from the oldest list revision: a change may be repeated, but none is missed.
   const revision = Math.min(...listings.map((one) => one.revision)) as Revision;
   const table = tableOf(invocation, known);
   write(invocation, known, { revision, items }, table);
@@ -87,7 +87,7 @@ async function getList(invocation: Invocation, node: NodeClient, { kind }: Targe
     io.stderr.write(await nothingFound(invocation, node, known));
 }
 
-/** Where nothing is in the namespace that was looked at, resources of others are no secret. */
+/** Reports an empty result, and suggests `-A` if other namespaces have matches. */
 async function nothingFound(invocation: Invocation, node: NodeClient, known: KnownKind): Promise<string> {
   const { kind, group, isNamespaced } = known;
   if (isNamespaced !== true || invocation.has("all-namespaces")) return "no resources found\n";
@@ -132,7 +132,7 @@ async function get(invocation: Invocation, node: NodeClient): Promise<number> {
 /** `revoada get`. */
 export const getCommand: CommandSpec = {
   path: ["get"],
-  summary: "show resources: one by its name, or all of a kind",
+  summary: "show one resource, or list all of a kind",
   details: [
     "Kinds may be plural, in lower case or short, as with kubectl: pods, po, deployments.apps.",
     "A single resource is shown as it was applied, a kind as a table.",

@@ -11,7 +11,7 @@ import { clientFlags, directoryOf, durationFlag, show } from "./common.ts";
 /** `revoada key create`. */
 export const keyCreateCommand: CommandSpec = {
   path: ["key", "create"],
-  summary: "make the key of a node before its first start, and show its id; a key that is there stays",
+  summary: "create the node's key, unless it exists, and print the node id",
   details: ["Nodes that found a cluster together, by up --bootstrap-expect, must know each other's ids beforehand."],
   arguments: [],
   flags: clientFlags,
@@ -36,7 +36,7 @@ interface Rotation {
   readonly to: string;
 }
 
-/** Asks the daemon; undefined where none runs. */
+/** Rotates through the daemon. Undefined if none is running. */
 async function rotateRunning(invocation: Invocation, timeoutMs: number): Promise<Rotation | undefined> {
   const directory = directoryOf(invocation);
   const { signal } = invocation.io;
@@ -49,14 +49,14 @@ async function rotateRunning(invocation: Invocation, timeoutMs: number): Promise
     if (isFabricError(error, "NODE_UNREACHABLE")) return undefined;
     throw error;
   }
-  // The daemon starts anew under the next key, and the leader lets that one take its place.
+  // The daemon restarts with the new key, then the leader activates it.
   while (performance.now() < untilMs && !signal.aborted) {
     if (await hasTakenPlace(directory, rotation, signal)) return rotation;
     await pause(pollMs);
   }
   throw new NodeFailedError(
     "CLUSTER_ROTATE_TIMEOUT",
-    `${shortId(rotation.to)} is committed as the next key and has not taken its place within ${timeoutMs} ms: it does as soon as a majority agrees`,
+    `${shortId(rotation.to)} is committed as the next key but was not activated within ${timeoutMs} ms; it will be once a quorum is available`,
   );
 }
 
@@ -78,7 +78,7 @@ async function rotate(invocation: Invocation): Promise<number> {
   let rotation = await rotateRunning(invocation, timeoutMs);
   const running = rotation !== undefined;
   if (rotation === undefined) {
-    // Loaded here: asking a daemon needs nothing of what a node is made of.
+    // Imported lazily to keep client commands fast.
     const { rotateLoneVoter } = await import("../../offline/lone-rotation.ts");
     rotation = await rotateLoneVoter(directoryOf(invocation));
   }
@@ -91,17 +91,14 @@ async function rotate(invocation: Invocation): Promise<number> {
 /** `revoada key rotate`. */
 export const keyRotateCommand: CommandSpec = {
   path: ["key", "rotate"],
-  summary: "give a node another key: it keeps its place and its data, and the old key is refused for ever",
+  summary: "replace the node's key, keeping its role and data; the old key is revoked",
   details: [
-    "The old key signs the new one, the cluster commits that, and the daemon starts anew under the new one by itself: the node's id is",
-    "another afterwards. While a master starts anew the other voters must have a majority, else it is refused. The only voter of a",
-    "cluster has nobody to agree: stop its daemon first, then run this.",
+    "The old key signs the new one, the cluster commits the change, and the daemon restarts with a new node id.",
+    "Refused if the other voters have no quorum during the restart. To rotate the key of the only voter of a",
+    "cluster, stop its daemon first.",
   ],
   arguments: [],
-  flags: [
-    { name: "timeout", value: "DURATION", summary: "how long all of it may take (default: 60s)" },
-    ...clientFlags,
-  ],
+  flags: [{ name: "timeout", value: "DURATION", summary: "how long to wait (default: 60s)" }, ...clientFlags],
   examples: [{ command: "revoada key rotate", meaning: "prints the old id and the new one" }],
   run: rotate,
 };

@@ -5,18 +5,18 @@ import { clientFlags, durationFlag, show, withNode } from "./common.ts";
 /** `revoada kubeconfig`. */
 export const kubeconfigCommand: CommandSpec = {
   path: ["kubeconfig"],
-  summary: "print a kubeconfig with a new token: kubectl works with it at once",
+  summary: "print a kubeconfig with a new token",
   details: [
     "Needs a node that serves the Kubernetes API: revoada up --face kubernetes. The file has a context for each of them; the first one is in",
     "use. The file gives the rights of its user and groups: those of an administrator by default.",
   ],
   arguments: [],
   flags: [
-    { name: "user", value: "NAME", summary: "whom the token speaks for (default: admin)" },
+    { name: "user", value: "NAME", summary: "the user name in the token (default: admin)" },
     {
       name: "group",
       value: "NAME",
-      summary: "a group of the user; may be given several times (default: system:masters, unless --user is given)",
+      summary: "a group of the user; repeatable (default: system:masters, unless --user is given)",
       repeatable: true,
     },
     { name: "ttl", value: "DURATION", summary: "how long the token is valid (default: 8760h)" },
@@ -29,7 +29,7 @@ export const kubeconfigCommand: CommandSpec = {
     },
     {
       command: "revoada kubeconfig --user anna --group developers --ttl 720h",
-      meaning: "with the rights that RBAC gives her",
+      meaning: "limited by that user's RBAC roles",
     },
   ],
   run: (invocation) =>

@@ -7,11 +7,11 @@ import { renderTable, type Cell } from "../output.ts";
 import { clientFlags, outputOf, parseDuration, parseLease, pause, show, withNode } from "./common.ts";
 
 const leaseArgument: ArgumentSpec = { name: "LEASE", required: true };
-/** A lease is renewed this often in its time: two renewals may be lost. */
+/** Renewals per TTL, so that two may be lost. */
 const renewalsPerLease = 3;
 /** How soon a renewal that failed is tried again. */
 const retryMs = 500;
-/** What may be over by the next attempt, beside all that says so itself. */
+/** Error codes treated as transient in addition to retryable errors. */
 const passing = ["NODE_UNREACHABLE", "CONTROL_CLOSED", "CONTROL_TIMEOUT"];
 
 function leaseOf({ arguments: [text = ""] }: Invocation): LeaseId {
@@ -29,21 +29,24 @@ function tokenOf({ token }: Lease): string {
 /** `revoada lease grant`. */
 export const leaseGrantCommand: CommandSpec = {
   path: ["lease", "grant"],
-  summary: "grant a lease: what is applied with it goes when it ends",
+  summary: "grant a lease; resources attached to it are deleted when it ends",
   details: [
-    "A lease ends when it is revoked, or not renewed in its time. It may last longer than that, above all where the leader changes, and",
-    "never shorter. With --duty it also holds a name that nobody else can hold meanwhile, under a token for --fence. The duties of",
-    "duty list are names of that kind: whoever takes one by hand keeps the masters from doing it.",
+    "A lease ends when it is revoked or not renewed within its TTL. It never expires early, but may expire late after a",
+    "leader change. With --duty it also locks a name and returns a token for --fence. The names in duty list",
+    "are such locks: holding one by hand stops the masters from running that duty.",
   ],
   arguments: [{ name: "TTL", required: true }],
   flags: [
-    { name: "duty", value: "NAME", summary: "a name that the lease alone holds, such as reports" },
-    { name: "holder", value: "TEXT", summary: "what lease list shows it as, at most 128 characters" },
+    { name: "duty", value: "NAME", summary: "a name to lock, such as reports" },
+    { name: "holder", value: "TEXT", summary: "a label for lease list, at most 128 characters" },
     ...clientFlags,
   ],
   examples: [
     { command: "revoada lease grant 60s", meaning: "from 1s to 30d" },
-    { command: "revoada lease grant 30s --duty reports --holder $HOSTNAME", meaning: "exit code 6 where it is held" },
+    {
+      command: "revoada lease grant 30s --duty reports --holder $HOSTNAME",
+      meaning: "exits with 6 if the name is locked",
+    },
   ],
   run: (invocation) => {
     const [text = ""] = invocation.arguments;
@@ -64,10 +67,10 @@ export const leaseGrantCommand: CommandSpec = {
 /** `revoada lease revoke`. */
 export const leaseRevokeCommand: CommandSpec = {
   path: ["lease", "revoke"],
-  summary: "end a lease, and delete what was applied with it in one revision",
+  summary: "revoke a lease and delete its resources in one revision",
   arguments: [leaseArgument],
   flags: clientFlags,
-  examples: [{ command: "revoada lease revoke 1042", meaning: "exit code 4 where it has ended" }],
+  examples: [{ command: "revoada lease revoke 1042", meaning: "exits with 4 if it has already ended" }],
   run: (invocation) => {
     const lease = leaseOf(invocation);
     return withNode(invocation, async (node) => {
@@ -84,7 +87,7 @@ function tellRenewal(invocation: Invocation, lease: LeaseId, ttlMs: number): voi
   invocation.io.stdout.write(`${line}\n`);
 }
 
-/** Each renewal over a connection of its own: the daemon may be started anew between two of them. */
+/** Connects for each renewal, because the daemon may restart in between. */
 async function renew(invocation: Invocation, lease: LeaseId): Promise<number> {
   const { signal } = invocation.io;
   const { ttlMs } = await withNode(invocation, (node) => node.face.leases.keepAlive(lease, { signal }));
@@ -92,7 +95,7 @@ async function renew(invocation: Invocation, lease: LeaseId): Promise<number> {
   return ttlMs;
 }
 
-/** Renews until the user interrupts. Rejects once the lease has ended, or has not been renewed for as long as it lasts. */
+/** Renews until interrupted. Rejects if the lease has ended or was not renewed within its TTL. */
 async function keepAlive(invocation: Invocation, lease: LeaseId): Promise<void> {
   const { signal, stderr } = invocation.io;
   let sentMs = performance.now();
@@ -118,16 +121,16 @@ async function keepAlive(invocation: Invocation, lease: LeaseId): Promise<void> 
 /** `revoada lease keep-alive`. */
 export const leaseKeepAliveCommand: CommandSpec = {
   path: ["lease", "keep-alive"],
-  summary: "renew a lease again and again, until Ctrl-C",
+  summary: "keep renewing a lease until Ctrl-C",
   details: [
-    "Renewed three times in its time, through whichever node leads; a renewal is no entry of the log. A renewal that fails for",
-    "want of a quorum or of a daemon is tried again for as long as the lease lasts.",
+    "Renews three times per TTL. Renewals go to the leader and are not written to the log. Without a quorum",
+    "or a daemon, the command retries until the lease expires.",
   ],
   arguments: [leaseArgument],
   flags: [{ name: "once", summary: "renew it once" }, ...clientFlags],
   examples: [
     { command: "revoada lease keep-alive 1042", meaning: "exit code 4 once it has ended" },
-    { command: "revoada lease keep-alive 1042 --once", meaning: "for callers with a timer of their own" },
+    { command: "revoada lease keep-alive 1042 --once", meaning: "for scripts with their own timer" },
   ],
   run: async (invocation) => {
     const lease = leaseOf(invocation);
@@ -160,12 +163,12 @@ async function resourcesOf(node: NodeClient, lease: LeaseId, signal: AbortSignal
 /** `revoada lease timetolive`. */
 export const leaseTimeToLiveCommand: CommandSpec = {
   path: ["lease", "timetolive"],
-  summary: "show how long a lease has left, as the leader counts",
+  summary: "show the remaining TTL of a lease",
   arguments: [leaseArgument],
-  flags: [{ name: "keys", summary: "list what was applied with it" }, ...clientFlags],
+  flags: [{ name: "keys", summary: "list the attached resources" }, ...clientFlags],
   examples: [
-    { command: "revoada lease timetolive 1042", meaning: "exit code 4 where it has ended" },
-    { command: "revoada lease timetolive 1042 --keys", meaning: "with the resources that go with it" },
+    { command: "revoada lease timetolive 1042", meaning: "exits with 4 if it has ended" },
+    { command: "revoada lease timetolive 1042 --keys", meaning: "with the attached resources" },
   ],
   run: (invocation) => {
     const id = leaseOf(invocation);
@@ -192,10 +195,10 @@ function rowOf(lease: Lease): readonly Cell[] {
 /** `revoada lease list`. */
 export const leaseListCommand: CommandSpec = {
   path: ["lease", "list"],
-  summary: "show all leases, those of duties among them",
+  summary: "list all leases, including those of duties",
   arguments: [],
   flags: clientFlags,
-  examples: [{ command: "revoada lease list", meaning: "ids, and who says to hold them" }],
+  examples: [{ command: "revoada lease list", meaning: "ids and holders" }],
   run: (invocation) =>
     withNode(invocation, async (node) => {
       const leases: Lease[] = [];

@@ -70,7 +70,7 @@ export const listCommand: CommandSpec = {
   flags: [selectorFlag, staleFlag, ...clientFlags],
   examples: [
     { command: "revoada list", meaning: "everything" },
-    { command: "revoada list deployments -n shop -o json", meaning: "one kind in one namespace, for programs" },
+    { command: "revoada list deployments -n shop -o json", meaning: "one kind in one namespace, as JSON" },
   ],
   run: (invocation) => withNode(invocation, (node) => list(invocation, node)),
 };

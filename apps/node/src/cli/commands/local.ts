@@ -12,7 +12,7 @@ import { clientFlags, directoryOf, show } from "./common.ts";
 /** `revoada identity`. */
 export const identityCommand: CommandSpec = {
   path: ["identity"],
-  summary: "show who the node of a data directory is; no daemon is needed",
+  summary: "show the identity stored in a data directory; needs no daemon",
   arguments: [],
   flags: clientFlags,
   examples: [{ command: "revoada identity -o json", meaning: "node id, cluster id and store id" }],

@@ -24,20 +24,20 @@ async function logs(invocation: Invocation, node: NodeClient): Promise<number> {
 /** `revoada logs`. */
 export const logsCommand: CommandSpec = {
   path: ["logs"],
-  summary: "show what the program of a pod has written",
+  summary: "print the logs of a pod",
   arguments: [podArgument],
   flags: [
     namespaceFlag,
     containerFlag,
-    { name: "follow", short: "f", summary: "go on with what is written later" },
-    { name: "previous", short: "p", summary: "of the run before the current one" },
+    { name: "follow", short: "f", summary: "stream new output" },
+    { name: "previous", short: "p", summary: "print the logs of the previous run" },
     { name: "tail", value: "LINES", summary: "only the last lines" },
-    { name: "since", value: "DURATION", summary: "only what is newer, such as 10m" },
+    { name: "since", value: "DURATION", summary: "only lines newer than this, such as 10m" },
     { name: "timestamps", summary: "with the time of each line" },
     dataDirectoryFlag,
   ],
   examples: [
-    { command: "revoada logs web-0 -f --tail 20", meaning: "the last lines, and those to come" },
+    { command: "revoada logs web-0 -f --tail 20", meaning: "the last 20 lines, then new ones" },
     { command: "revoada logs deployment/web -c proxy", meaning: "of one pod of a deployment" },
   ],
   run: (invocation) => withNode(invocation, (node) => logs(invocation, node)),

@@ -8,14 +8,14 @@ import { keyFlag, signerOf } from "./operator-key.ts";
 /** `revoada leave`. */
 export const leaveCommand: CommandSpec = {
   path: ["leave"],
-  summary: "give the node's place in the cluster up and stop its daemon",
-  details: ["A restart is no leave: to stop a node that comes back, end its daemon with SIGTERM."],
+  summary: "leave the cluster and stop the daemon",
+  details: ["To stop a node temporarily, send its daemon SIGTERM instead."],
   arguments: [],
   flags: [
-    { name: "timeout", value: "DURATION", summary: "how long the others may take (default: 60s)" },
+    { name: "timeout", value: "DURATION", summary: "how long to wait for the cluster (default: 60s)" },
     ...clientFlags,
   ],
-  examples: [{ command: "revoada leave", meaning: "returns once the cluster goes on without this node" }],
+  examples: [{ command: "revoada leave", meaning: "returns once the node is no longer a member" }],
   run: (invocation) =>
     withNode(invocation, async (node) => {
       const timeoutMs = durationFlag(invocation, "timeout");
@@ -28,21 +28,19 @@ export const leaveCommand: CommandSpec = {
 /** `revoada node remove`. */
 export const nodeRemoveCommand: CommandSpec = {
   path: ["node", "remove"],
-  summary: "take a node out of the cluster for ever; its key is never let in again",
+  summary: "remove a node permanently and ban its key",
   details: [
-    "Its seat goes to another node first. For a node that is coming back use SIGTERM and a restart; for one that you can still",
-    "reach, revoada leave on it is gentler. Ask on a master. Where operators sign, --key signs for both steps: that it gives its seat",
-    "up, and that it goes.",
+    "Its vote moves to another node first. If the node is still reachable, prefer revoada leave on that node.",
+    "Run this on a master. If operator signatures are required, --key approves both the transfer of the vote",
+    "and the removal.",
   ],
   arguments: [{ name: "NODE", required: true, completes: "node" }],
   flags: [
-    { name: "timeout", value: "DURATION", summary: "how long handing its seat over may take (default: 60s)" },
+    { name: "timeout", value: "DURATION", summary: "how long to wait for its vote to move (default: 60s)" },
     keyFlag,
     ...clientFlags,
   ],
-  examples: [
-    { command: "revoada node remove 4f1c9a20", meaning: "the node id, or a beginning of it that no other has" },
-  ],
+  examples: [{ command: "revoada node remove 4f1c9a20", meaning: "by id or unique id prefix" }],
   run: async (invocation) => {
     const [id = ""] = invocation.arguments;
     const timeoutMs = durationFlag(invocation, "timeout");

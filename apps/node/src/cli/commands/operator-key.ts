@@ -3,15 +3,15 @@ import type { Attestor } from "@revoada/fabric";
 import { operatorAttestor } from "../../operator/keys.ts";
 import type { FlagSpec, Invocation } from "../command.ts";
 
-/** Of orders that wait for an operator otherwise. */
+/** `--key`, for orders that need an operator's approval. */
 export const keyFlag: FlagSpec = {
   name: "key",
   value: "FILE",
-  summary: "an operator's key in force, to sign for it at once; without, it waits for chain cosign",
+  summary: "approve with this operator key; otherwise the change waits for chain cosign",
   completes: "file",
 };
 
-/** The operator who signs at once; undefined without `--key`. Rejects with `OPERATOR_FILE_INVALID` and as files do. */
+/** Loads the key given by `--key`, if any. Rejects with `OPERATOR_FILE_INVALID` or a file error. */
 export async function signerOf(invocation: Invocation): Promise<Attestor | undefined> {
   const file = invocation.value(keyFlag.name);
   return file === undefined ? undefined : operatorAttestor(resolve(invocation.io.workingDirectory, file));

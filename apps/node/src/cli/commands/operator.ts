@@ -14,10 +14,10 @@ import { keyFlag } from "./operator-key.ts";
 /** `revoada operator create`. */
 export const operatorCreateCommand: CommandSpec = {
   path: ["operator", "create"],
-  summary: "make an operator's key, and a file with its public half beside it; a key that is there stays",
+  summary: "create an operator key and its public key file, unless the key exists",
   details: [
-    "The key signs for shifts in clusters whose strategy requires operator signatures. Nodes need the public half only: keep the key",
-    "where no node can read it, and make a second one before you need it. The file is readable by its owner alone and not encrypted.",
+    "The key approves role changes if the strategy requires operator signatures. Nodes need only the public key: keep the private",
+    "key off the nodes, and enrol a spare. The file is not encrypted, and only its owner can read it.",
   ],
   arguments: [{ name: "FILE", required: true, completes: "file" }],
   flags: [outputFlag],
@@ -41,10 +41,10 @@ export const operatorCreateCommand: CommandSpec = {
 /** `revoada operator list`. */
 export const operatorListCommand: CommandSpec = {
   path: ["operator", "list"],
-  summary: "show the operator keys in force, and up to where they vouch for the chain",
+  summary: "list the active operator keys and how much of the chain they have signed",
   arguments: [],
   flags: clientFlags,
-  examples: [{ command: "revoada operator list", meaning: "whose signatures count" }],
+  examples: [{ command: "revoada operator list", meaning: "the active keys" }],
   run: (invocation) =>
     withNode(invocation, async (node) => {
       const report = await node.operators();
@@ -61,7 +61,7 @@ export const operatorListCommand: CommandSpec = {
 
 const keyArgument = { name: "KEY|FILE", required: true, completes: "file" } as const;
 
-/** Signs for a change of operator keys, or has it wait. */
+/** Submits a change of operator keys, and approves it if `--key` is given. */
 async function change(
   invocation: Invocation,
   verb: "enrol" | "revoke",
@@ -88,7 +88,7 @@ async function change(
   });
 }
 
-/** That it waits is what was asked for. */
+/** Submits without approving; a pending order counts as success. */
 async function orderOnly(order: () => Promise<void>): Promise<void> {
   try {
     await order();
@@ -105,7 +105,7 @@ function changeCommand(verb: "enrol" | "revoke", summary: string, details: reado
     arguments: [keyArgument],
     flags: [keyFlag, ...clientFlags],
     examples: [
-      { command: `revoada operator ${verb} second.key.pub --key operator.key`, meaning: "signed for at once" },
+      { command: `revoada operator ${verb} second.key.pub --key operator.key`, meaning: "approved immediately" },
     ],
     run: async (invocation) => {
       const key = await givenOperatorKey(invocation.arguments[0] ?? "", invocation.io.workingDirectory);
@@ -115,33 +115,31 @@ function changeCommand(verb: "enrol" | "revoke", summary: string, details: reado
 }
 
 /** `revoada operator enrol`. */
-export const operatorEnrolCommand: CommandSpec = changeCommand("enrol", "let another key sign for the operators", [
-  "The key is given as 64 hex characters, or as a file: its public half, or the key itself, of which only the public half is used.",
+export const operatorEnrolCommand: CommandSpec = changeCommand("enrol", "add an operator key", [
+  "Give the public key as 64 hex characters or as a file. If you give a private key file, only its public key is used.",
 ]);
 
 /** `revoada operator revoke`. */
 export const operatorRevokeCommand: CommandSpec = changeCommand(
   "revoke",
-  "take an operator's key out of force, for ever; never the last one",
-  ["What the key signed before stays signed. It cannot be enrolled again."],
+  "revoke an operator key permanently; the last key cannot be revoked",
+  ["Its earlier signatures stay valid. It cannot be enrolled again."],
 );
 
 /** `revoada operator rotate`. */
 export const operatorRotateCommand: CommandSpec = {
   path: ["operator", "rotate"],
-  summary: "put another key in the place of the one that signs for it, in one step",
+  summary: "replace an operator key in one step",
   arguments: [keyArgument],
-  flags: [{ ...keyFlag, summary: "the operator's key that ends" }, ...clientFlags],
-  examples: [
-    { command: "revoada operator rotate next.key.pub --key operator.key", meaning: "operator.key counts no more" },
-  ],
+  flags: [{ ...keyFlag, summary: "the operator key to replace" }, ...clientFlags],
+  examples: [{ command: "revoada operator rotate next.key.pub --key operator.key", meaning: "revokes operator.key" }],
   run: async (invocation) => {
     const { io } = invocation;
     const signer = invocation.value("key");
     if (signer === undefined)
       throw new CliUsageError(
         "CLI_MISSING_FLAG",
-        "operator rotate needs --key FILE: the key that ends signs for the next one",
+        "operator rotate needs --key FILE: the old key must sign the new one",
       );
     const { identity } = await operatorAttestor(resolve(io.workingDirectory, signer));
     const key = await givenOperatorKey(invocation.arguments[0] ?? "", io.workingDirectory);

@@ -8,9 +8,8 @@ import { outputFlag } from "../output.ts";
 import { directoryOf, show } from "./common.ts";
 
 async function recover(invocation: Invocation): Promise<number> {
-  if (!invocation.has("lost-majority"))
-    throw new CliUsageError("CLI_MISSING_FLAG", "recover needs --lost-majority: there is nothing else to recover from");
-  // Loaded here: no other command needs everything that a node is made of.
+  if (!invocation.has("lost-majority")) throw new CliUsageError("CLI_MISSING_FLAG", "recover needs --lost-majority");
+  // Imported lazily to keep other commands fast.
   const { recoverNode } = await import("../../offline/recovery.ts");
   const report = await recoverNode(directoryOf(invocation), {
     dryRun: invocation.has("dry-run") || !invocation.has("accept-data-loss"),
@@ -38,12 +37,12 @@ function sentences(report: RecoveryReport): readonly string[] {
     return [
       ...facts,
       "nothing was changed: enough voters answer to agree, or could once this node is started",
-      "start this node instead; if you are sure that they must be given up: --even-if-a-majority-lives",
+      "start this node instead; to remove the other voters anyway, add --even-if-a-majority-lives",
     ];
   }
   const risk = [
     "writes that were acknowledged may be gone: those that this node had not received",
-    "if those who are given up ever come back with their disks, they may go on as a second cluster of the same id: wipe them first",
+    "if the removed nodes come back with their disks, they may form a second cluster of the same id: wipe them first",
   ];
   if (!report.done)
     return [
@@ -62,23 +61,23 @@ function sentences(report: RecoveryReport): readonly string[] {
 /** `revoada recover`. */
 export const recoverCommand: CommandSpec = {
   path: ["recover"],
-  summary: "let a stopped node go on alone after a majority of the voters was lost for good",
+  summary: "make a stopped node the only voter after a permanent loss of quorum",
   details: [
-    "The last resort. Run it on ONE survivor, the one whose log reaches furthest. Acknowledged writes may be lost, and if the lost",
-    "ones come back with their disks there may be two clusters. All others are removed for ever and must be wiped; they join again as",
-    "new nodes, with a new token. The act is signed, and the chain shows it for ever. Without --accept-data-loss nothing is changed.",
+    "A last resort. Run it on ONE survivor, the one with the longest log. Acknowledged writes may be lost, and if the lost",
+    "nodes return with their disks there may be two clusters. All other nodes are removed permanently: wipe them and join them",
+    "with a new token. The recovery is signed and recorded in the chain. Nothing changes without --accept-data-loss.",
   ],
   arguments: [],
   flags: [
     {
       name: "lost-majority",
-      summary: "what is recovered from: more than half of the voters are gone, and so are their disks",
+      summary: "confirm that a majority of the voters and their disks are lost",
     },
     { name: "dry-run", summary: "show what would be done, and change nothing" },
     { name: "accept-data-loss", summary: "do it" },
     {
       name: "even-if-a-majority-lives",
-      summary: "do it although enough voters answer to agree: they must be stopped and wiped",
+      summary: "recover even though a quorum responds; those nodes must be stopped and wiped",
     },
     dataDirectoryFlag,
     outputFlag,
@@ -86,9 +85,9 @@ export const recoverCommand: CommandSpec = {
   examples: [
     {
       command: "revoada recover --lost-majority --dry-run",
-      meaning: "who answers, who would be given up, how far the log reaches",
+      meaning: "show reachable voters, the nodes to be removed and the last log index",
     },
-    { command: "revoada recover --lost-majority --accept-data-loss", meaning: "go on alone" },
+    { command: "revoada recover --lost-majority --accept-data-loss", meaning: "perform the recovery" },
   ],
   run: recover,
 };

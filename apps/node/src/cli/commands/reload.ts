@@ -19,10 +19,10 @@ function renderReload({ changed, left }: ReloadReport): string {
 /** `revoada reload`. */
 export const reloadCommand: CommandSpec = {
   path: ["reload"],
-  summary: "have the daemon read its settings again, and show what changed; SIGHUP does the same",
+  summary: "reload the daemon's settings and show what changed; same as SIGHUP",
   details: [
-    "The daemon reads the file that it was started with; its flags and variables stay what they are. Log level, seeds, discovery and topology",
-    "packages change at once, everything else with the next start. Where anything is wrong, nothing changes.",
+    "The daemon rereads its configuration file; flags and variables are kept. Log level, seeds, discovery and topology",
+    "packages apply immediately, other settings after a restart. If any setting is invalid, none is applied.",
   ],
   arguments: [],
   flags: clientFlags,

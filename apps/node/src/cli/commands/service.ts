@@ -17,12 +17,12 @@ const flags: readonly FlagSpec[] = [
   {
     name: "root",
     value: "DIR",
-    summary: "another root directory, as of an image that is made",
+    summary: "operate on another root directory, such as a disk image",
     completes: "directory",
   },
 ];
 
-/** The settings alone: flags and variables of this shell are not there when the service starts. */
+/** Loads the configuration file only: the service will not see this shell's flags and variables. */
 function settingsOf(invocation: Invocation, config: string): Promise<NodeConfig> {
   const root = invocation.value("root") ?? "/";
   const file = resolve(root, `.${config}`);
@@ -36,7 +36,7 @@ function settingsOf(invocation: Invocation, config: string): Promise<NodeConfig>
 
 function hostOf(invocation: Invocation): { readonly root: string; readonly command: readonly string[] } {
   const main = fileURLToPath(new URL("../../main.js", import.meta.url));
-  // From sources there is no compiled program; its options and its entry are those of this process.
+  // When run from source, reuse this process's Node options and entry point.
   const entry = import.meta.url.endsWith(".ts") ? [...process.execArgv, main.replace(/\.js$/, ".ts")] : [main];
   return { root: resolve(invocation.value("root") ?? "/"), command: [process.execPath, ...entry] };
 }
@@ -48,10 +48,10 @@ function configOf(invocation: Invocation): string {
 /** `revoada service install`. */
 export const serviceInstallCommand: CommandSpec = {
   path: ["service", "install"],
-  summary: "let systemd run a node on this host from now on",
+  summary: "install the node as a systemd service",
   details: [
-    "Writes, enables and starts revoada.service. It runs as a user that systemd makes for it; as root where the settings let pods run processes,",
-    "because only root can start programs as other users. Call it again after revoada has moved.",
+    "Writes, enables and starts revoada.service. It runs as a dynamic user, or as root if the settings enable a pod runtime.",
+    "Run it again if the revoada executable moves.",
   ],
   arguments: [],
   flags,
@@ -72,11 +72,11 @@ export const serviceInstallCommand: CommandSpec = {
 /** `revoada service remove`. */
 export const serviceRemoveCommand: CommandSpec = {
   path: ["service", "remove"],
-  summary: "stop the node that systemd runs, and the programs of its pods, and remove the service",
-  details: ["The cluster takes the node for one that is away: use revoada leave before, where it shall not come back."],
+  summary: "stop the node and its pods, and remove the systemd service",
+  details: ["The node stays a member of its cluster. To remove it permanently, run revoada leave first."],
   arguments: [],
-  flags: [...flags, { name: "purge", summary: "delete the data directory too; the node cannot come back then" }],
-  examples: [{ command: "revoada service remove --purge", meaning: "nothing of the node is left but its settings" }],
+  flags: [...flags, { name: "purge", summary: "also delete the data directory" }],
+  examples: [{ command: "revoada service remove --purge", meaning: "keeps only the configuration file" }],
   run: async (invocation) => {
     const { removeService } = await import("../../service/install.ts");
     const config = await settingsOf(invocation, configOf(invocation));

@@ -13,7 +13,7 @@ const fileArgument = { name: "FILE", required: true, completes: "file" } as cons
 export const snapshotSaveCommand: CommandSpec = {
   path: ["snapshot", "save"],
   summary: "save all resources to a file",
-  details: ["The file appears whole or not at all, readable by its owner alone."],
+  details: ["The file is written atomically, and only its owner can read it."],
   arguments: [fileArgument],
   flags: clientFlags,
   examples: [{ command: "revoada snapshot save backup.rvds", meaning: "all resources at one revision" }],
@@ -41,8 +41,8 @@ export const snapshotSaveCommand: CommandSpec = {
 /** `revoada snapshot restore`. */
 export const snapshotRestoreCommand: CommandSpec = {
   path: ["snapshot", "restore"],
-  summary: "replace all resources by those of a file",
-  details: ["Nothing changes where a byte of the file is wrong. Watchers see a reset."],
+  summary: "replace all resources with those in a snapshot",
+  details: ["A corrupt file changes nothing. Watchers receive a reset."],
   arguments: [fileArgument],
   flags: clientFlags,
   examples: [{ command: "revoada snapshot restore backup.rvds", meaning: "as one new revision" }],

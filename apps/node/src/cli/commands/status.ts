@@ -17,7 +17,7 @@ const conditionStyles: Readonly<Record<HealthReport["condition"], "green" | "yel
   "no-quorum": "red",
 };
 
-/** How long there has been none is what an operator wants to know first. */
+/** The quorum state, and how long a quorum has been missing. */
 function quorumOf({ quorum, quorumSinceMs }: { readonly quorum: boolean; readonly quorumSinceMs: number }): string {
   return quorum ? "quorum yes" : `quorum no, for ${formatSpan(quorumSinceMs)}`;
 }
@@ -33,7 +33,7 @@ function offClock({ aheadMs }: NonNullable<NodeStatus["clock"]>): string {
   return `${by}: that median is used while this node leads`;
 }
 
-/** What is under way, and what keeps this node from being part of it: mostly nothing. */
+/** A switch in progress, and why this node cannot follow it. Usually empty. */
 function declarationFacts(status: NodeStatus): readonly (readonly [string, Cell])[] {
   const { switching, unadopted, refusal, clock } = status;
   const facts: (readonly [string, Cell])[] = [];
@@ -47,7 +47,7 @@ function declarationFacts(status: NodeStatus): readonly (readonly [string, Cell]
   return facts;
 }
 
-/** What waits for an operator, where the cluster has any. */
+/** Pending operator approvals. */
 function operatorFacts({ chain, waitingShifts = 0 }: NodeStatus): readonly (readonly [string, Cell])[] {
   const { operatorSignedHeight: signed, sealedHeight } = chain;
   if (signed === undefined) return [];
@@ -62,7 +62,7 @@ function operatorFacts({ chain, waitingShifts = 0 }: NodeStatus): readonly (read
   return [["operator", isDone ? text : { text: `${text}: see revoada chain pending`, style: "yellow" }]];
 }
 
-/** The duties that a node does itself, singletons with the token that they are held under. */
+/** The duties that this node runs, with fencing tokens for singletons. */
 function dutiesOf({ duties }: NodeStatus): string {
   const own = duties.filter(({ state }) => state === "running" || state === "failed");
   const names = own.map(({ duty, kind, state, token }) =>
@@ -94,7 +94,7 @@ function runtimesText(runtimes: NodeStatus["runtimes"]): Cell {
   return runtimes.every(({ state }) => state === "running") ? text : { text, style: "yellow" };
 }
 
-/** A node's status for people. */
+/** Renders `revoada status`. */
 export function renderStatus(status: NodeStatus, paint: Paint): string {
   const { consensus, chain, condition } = status;
   const leader = leaderOf(consensus);
@@ -145,14 +145,14 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
   return `${facts}\n${renderTable(["", "NODE", "GOSSIP", "STATE", "ROLE", "REPLICA", "ZONE", "NAME", "ADDRESSES"], rows, paint)}`;
 }
 
-/** Flags, and what else keeps a node from a duty. */
+/** A node's flags and role limits. */
 function notesOf({ flags, limitedTo, succeeds }: FormationReport["nodes"][number]): string {
   const limit = limitedTo === undefined ? [] : [`${limitedTo} only`];
   const next = succeeds === undefined ? [] : [`next key of ${shortId(succeeds)}`];
   return [...flags, ...limit, ...next].join(", ") || "-";
 }
 
-/** The committed formation for people. */
+/** Renders `revoada formation`. */
 function renderFormation(report: FormationReport, paint: Paint): string {
   const rows = report.nodes.map((node): readonly Cell[] => [
     shortId(node.id),
@@ -174,7 +174,7 @@ function renderFormation(report: FormationReport, paint: Paint): string {
   return `${paint("dim", `generation ${report.generation}`)}\n${table}${removed}`;
 }
 
-/** A cluster's health for people. */
+/** Renders `revoada health`. */
 function renderHealth(report: HealthReport, paint: Paint): string {
   const count = (counts: Readonly<Record<string, number>>): string =>
     Object.entries(counts)
@@ -206,12 +206,12 @@ function renderHealth(report: HealthReport, paint: Paint): string {
 }
 
 /**
- * What a terminal is sent to show a text in the place of the one before. Home, each line with nothing of an older one behind it, and nothing
- * below: a screen that is cleared first flickers. Lines are cut at the edge, as one that wraps would push the first ones out of sight.
+ * Redraws the screen in place, which avoids the flicker of clearing it. Lines are truncated, because wrapping would
+ * scroll the top out of view.
  */
 export function renderFrame(text: string, rows: number): string {
   const lines = text.trimEnd().split("\n");
-  // The last row stays free, so that the end of the picture scrolls nothing.
+  // Leave the last row empty to avoid scrolling.
   const room = Math.max(1, rows - 1);
   const fitting =
     lines.length <= room ? lines : [...lines.slice(0, room - 1), `… ${lines.length - room + 1} more lines`];
@@ -228,12 +228,12 @@ async function watchStatus(invocation: Invocation, node: NodeClient): Promise<nu
         io.stdout.write(renderFrame(renderStatus(status, painter(io.stdout, io.environment)), io.stdout.rows));
       else if (outputOf(invocation) === "json") io.stdout.write(`${JSON.stringify(status)}\n`);
       else {
-        // Without a line between them, documents of YAML are one that says everything twice.
+        // YAML documents need a separator.
         if (outputOf(invocation) === "yaml") io.stdout.write("---\n");
         show(invocation, status, (paint) => renderStatus(status, paint));
       }
     } catch (error) {
-      // The daemon is gone: whatever comes next is another connection.
+      // The daemon is gone; reconnect on the next refresh.
       if (io.signal.aborted) break;
       if (isFabricError(error)) io.stderr.write(renderError(error, outputOf(invocation)));
       return exitCodes.unreachable;
@@ -258,12 +258,12 @@ function pause(milliseconds: number, signal: AbortSignal): Promise<void> {
 /** `revoada status`. */
 export const statusCommand: CommandSpec = {
   path: ["status"],
-  summary: "show the node and who is in its cluster",
+  summary: "show the status of the node and its cluster",
   arguments: [],
-  flags: [...clientFlags, { name: "watch", short: "w", summary: "show it again every second" }],
+  flags: [...clientFlags, { name: "watch", short: "w", summary: "refresh every second" }],
   examples: [
     { command: "revoada status", meaning: "once, for people" },
-    { command: "revoada status -o json", meaning: "with real addresses and full ids, for programs" },
+    { command: "revoada status -o json", meaning: "as JSON, with addresses and full ids" },
     { command: "revoada status --watch", meaning: "until Ctrl-C" },
   ],
   run: (invocation) =>
@@ -278,7 +278,7 @@ export const statusCommand: CommandSpec = {
 /** `revoada formation`. */
 export const formationCommand: CommandSpec = {
   path: ["formation"],
-  summary: "show the committed formation: who is what",
+  summary: "show the committed formation",
   arguments: [],
   flags: clientFlags,
   examples: [{ command: "revoada formation", meaning: "every node's state, role and replica" }],
@@ -293,10 +293,10 @@ export const formationCommand: CommandSpec = {
 /** `revoada health`. */
 export const healthCommand: CommandSpec = {
   path: ["health"],
-  summary: "check the cluster; exit code 1 where something is wrong, 5 without a quorum",
+  summary: "check the cluster's health; exits with 1 if unhealthy, 5 without a quorum",
   arguments: [],
   flags: clientFlags,
-  examples: [{ command: "revoada health && deploy", meaning: "go on only where all is well" }],
+  examples: [{ command: "revoada health && deploy", meaning: "continue only if healthy" }],
   run: (invocation) =>
     withNode(invocation, async (node) => {
       const report = await node.health();

@@ -10,17 +10,17 @@ import { clientFlags, numberFlag, show, withNode, type Paint } from "./common.ts
 import { runSwitch, switchFlags } from "./switching.ts";
 
 const topologyFlags: readonly FlagSpec[] = [
-  { name: "topology", value: "NAME", summary: "the topology that goes with it, where the one in force does not" },
-  { name: "min-nodes", value: "N", summary: "how many nodes that topology needs, where it leaves that open" },
+  { name: "topology", value: "NAME", summary: "also switch to this topology" },
+  { name: "min-nodes", value: "N", summary: "the minimum number of nodes, if the topology does not fix it" },
 ];
 
-/** `min-nodes` as it goes with a topology. Throws `CLI_INVALID_VALUE`. */
+/** Parses `--min-nodes`. Throws `CLI_INVALID_VALUE`. */
 export function minNodesOf(invocation: Invocation): { readonly minNodes?: number } {
   const minNodes = numberFlag(invocation, "min-nodes", { least: 1, most: 1024 });
   return minNodes === undefined ? {} : { minNodes };
 }
 
-/** A strategy by its name or out of a file, which is found from where the command is run. Rejects with what is wrong with it. */
+/** Loads and validates a strategy by name, or from a file relative to the working directory. */
 export function strategyNamed({ io }: Invocation, asked: string): Promise<FabricStrategy> {
   const isName = Object.hasOwn(prescribedStrategies, asked) || !/[/\\]|\.(ya?ml|json)$/i.test(asked);
   return isName ? askedStrategy(asked) : strategyInFile(asked, resolve(io.workingDirectory, asked));
@@ -38,11 +38,11 @@ function givenStrategy(invocation: Invocation): Promise<FabricStrategy> {
 /** `revoada strategy apply`. */
 export const strategyApplyCommand: CommandSpec = {
   path: ["strategy", "apply"],
-  summary: "give the running cluster another strategy; taken back where its shape does not stand in time",
+  summary: "switch the cluster to another strategy; rolled back if it does not converge in time",
   details: [
-    "The whole declaration is checked first, as at founding: a strategy of five voters needs a topology of at least five nodes. The number of",
-    "voters, cadences of seals and of reconciliation and placement count at once. Election and gossip timings count from each node's next",
-    "start on; revoada strategy show names them. Ask on a master.",
+    "The declaration is validated first: five voters need a topology of at least five nodes. The number of voters,",
+    "placement, and the seal and reconciliation intervals apply immediately. Election and gossip timings apply after each",
+    "node's next restart; revoada strategy show lists them. Run this on a master.",
   ],
   arguments: [{ name: "NAME", required: false, completes: "file" }],
   flags: [
@@ -51,8 +51,8 @@ export const strategyApplyCommand: CommandSpec = {
     ...switchFlags,
   ],
   examples: [
-    { command: "revoada strategy apply -f strategy.yaml --dry-run", meaning: "whether it would be taken" },
-    { command: "revoada strategy apply datacenter --topology cluster_5m_nw", meaning: "five masters that vote" },
+    { command: "revoada strategy apply -f strategy.yaml --dry-run", meaning: "validate it" },
+    { command: "revoada strategy apply datacenter --topology cluster_5m_nw", meaning: "five voting masters" },
   ],
   run: async (invocation) => {
     const strategy = await givenStrategy(invocation);
@@ -98,17 +98,16 @@ async function showNamed(invocation: Invocation, name: string): Promise<number> 
 /** `revoada strategy show`. */
 export const strategyShowCommand: CommandSpec = {
   path: ["strategy", "show"],
-  summary:
-    "show the strategy and topology in force, and what this node takes up with its next start; or a strategy by name",
+  summary: "show the active strategy and topology, or a named strategy",
   details: [
-    "With a name (homelab, datacenter, solo) or a file, no daemon is needed: the strategy is checked and shown whole. In YAML or JSON that",
-    "is a file for --strategy and for strategy apply -f, to begin one's own with.",
+    "With a name (homelab, datacenter, solo) or a file, the strategy is validated and printed without a daemon. The YAML or JSON",
+    "output can be edited and passed to --strategy or strategy apply -f.",
   ],
   arguments: [{ name: "NAME|FILE", required: false, completes: "file" }],
   flags: clientFlags,
   examples: [
-    { command: "revoada strategy show", meaning: "what is in force" },
-    { command: "revoada strategy show homelab -o yaml > strategy.yaml", meaning: "a file to begin with" },
+    { command: "revoada strategy show", meaning: "the active strategy, and changes that need a restart" },
+    { command: "revoada strategy show homelab -o yaml > strategy.yaml", meaning: "a template for your own" },
   ],
   run: async (invocation) => {
     const [name] = invocation.arguments;

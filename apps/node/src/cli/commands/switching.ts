@@ -8,27 +8,27 @@ import { orderSigned } from "../../operator/sign-off.ts";
 import { keyFlag, signerOf } from "./operator-key.ts";
 import { clientFlags, durationFlag, outputOf, pause, show, withNode } from "./common.ts";
 
-/** How often is asked how far it is, and how much longer than the switch may take. */
+/** The interval at which progress is polled. */
 const pollMs = 200;
-/** What the leader makes a longer reason as long as. */
+/** The leader truncates reasons to this length. */
 const maxReasonLength = 160;
-/** A new leader gives a shape as long again. */
+/** A new leader restarts the deadline, so wait a multiple of it. */
 const patience = 2;
 
-/** What both commands that change a declaration take. */
+/** Flags shared by the commands that change the declaration. */
 export const switchFlags: readonly FlagSpec[] = [
   {
     name: "within",
     value: "DURATION",
-    summary: "how long the new shape has to stand before it is taken back (default: 60s)",
+    summary: "roll back if the cluster has not converged within this time (default: 60s)",
   },
   { name: "dry-run", summary: "check it, and commit nothing" },
-  { name: "no-wait", summary: "do not wait until the new shape stands" },
-  { ...keyFlag, summary: "an operator's key in force, to sign for the switch and all of its steps at once" },
+  { name: "no-wait", summary: "do not wait for the cluster to converge" },
+  { ...keyFlag, summary: "approve the switch and all its steps with this operator key" },
   ...clientFlags,
 ];
 
-/** Asks for another declaration and, unless told, tells what happens until it stands. */
+/** Requests a new declaration and, by default, prints progress until the cluster has converged. */
 export async function runSwitch(
   invocation: Invocation,
   wanted: Pick<Parameters<NodeClient["switchTo"]>[0], "topology" | "minNodes" | "strategy">,
@@ -87,7 +87,7 @@ function renderShift({ generation, verb, node, role, replica, reason }: ShiftLin
   return `  ${String(generation).padStart(4)}  ${place === "" ? what : `${what} ${place}`}: ${reason}\n`;
 }
 
-/** Resolves with every shift from the order on once the switch is over. Rejects with `CLUSTER_SWITCH_UNFINISHED` after its bound. */
+/** Waits for the switch to end and returns its role changes. Rejects with `CLUSTER_SWITCH_UNFINISHED` on timeout. */
 async function untilOver(
   { io }: Invocation,
   client: NodeClient,

@@ -7,31 +7,31 @@ import { clientFlags, durationFlag, numberFlag, show, withNode } from "./common.
 /** `revoada token create`. */
 export const tokenCreateCommand: CommandSpec = {
   path: ["token", "create"],
-  summary: "make a join token: a secret that lets nodes in",
+  summary: "create a join token",
   details: [
-    "The secret is shown once: the cluster keeps its public half only. A node that a token for workers or observers let in never",
-    "votes and never becomes a master, whatever becomes of the others.",
+    "The secret is shown once; the cluster stores only its public key. A node that joins with a worker or observer token",
+    "never votes and never becomes a master.",
   ],
   arguments: [],
   flags: [
-    { name: "ttl", value: "DURATION", summary: "how long it is good for (default: 24h)" },
-    { name: "uses", value: "N", summary: "how many nodes it lets in (default: 64)" },
+    { name: "ttl", value: "DURATION", summary: "how long it is valid (default: 24h)" },
+    { name: "uses", value: "N", summary: "how many nodes may join with it (default: 64)" },
     {
       name: "role",
       value: "ROLE",
-      summary: "the most that they may become: master (default) may be anything, worker and observer never vote",
+      summary: "the highest role allowed: master (default), or worker or observer, which never vote",
       choices: ["master", "worker", "observer"],
     },
-    { name: "label", value: "TEXT", summary: "what token list shows it as, at most 64 characters" },
+    { name: "label", value: "TEXT", summary: "a label for token list, at most 64 characters" },
     ...clientFlags,
   ],
   examples: [
     { command: "revoada token create --ttl 1h --uses 1", meaning: "for one node, within the hour" },
     {
       command: "revoada token create --role worker --uses 20",
-      meaning: "for machines that shall do the work and nothing else",
+      meaning: "for 20 workers",
     },
-    { command: "revoada token create --label rack-7", meaning: "to be told apart from others later" },
+    { command: "revoada token create --label rack-7", meaning: "with a label" },
   ],
   run: (invocation) =>
     withNode(invocation, async (node) => {
@@ -63,10 +63,10 @@ function rowOf(token: TokenLine): readonly Cell[] {
 /** `revoada token list`. */
 export const tokenListCommand: CommandSpec = {
   path: ["token", "list"],
-  summary: "show the join tokens that the cluster keeps; never their secrets",
+  summary: "list join tokens, without their secrets",
   arguments: [],
   flags: clientFlags,
-  examples: [{ command: "revoada token list", meaning: "ids, what is left of them, and labels" }],
+  examples: [{ command: "revoada token list", meaning: "ids, remaining uses and labels" }],
   run: (invocation) =>
     withNode(invocation, async (node) => {
       const tokens = await node.tokens();
@@ -85,7 +85,7 @@ export const tokenRevokeCommand: CommandSpec = {
   summary: "revoke a join token; nodes that joined with it stay",
   arguments: [{ name: "ID", required: true }],
   flags: clientFlags,
-  examples: [{ command: "revoada token revoke 4f1c9a20", meaning: "the id, or a beginning of it that no other has" }],
+  examples: [{ command: "revoada token revoke 4f1c9a20", meaning: "by id or unique id prefix" }],
   run: (invocation) =>
     withNode(invocation, async (node) => {
       const [id = ""] = invocation.arguments;

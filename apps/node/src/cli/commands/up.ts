@@ -10,10 +10,10 @@ import { settingFlags, sourcesOf } from "./config.ts";
 
 type StartNode = typeof StartNodeFunction;
 
-/** What runs now, for those who hang up. */
+/** The running node, for the SIGHUP handler. */
 interface Current {
   node?: RunningNode;
-  /** Set where somebody hung up while the node was starting. */
+  /** Set if SIGHUP arrived during startup. */
   isAsked?: boolean;
 }
 
@@ -33,18 +33,20 @@ async function runOnce(options: StartOptions, startNode: StartNode, current: Cur
   }
 }
 
-/** What became of it is in the node's log; what is wrong with the settings is added here. A node that starts does so once it is up. */
+/** Reloads the settings and logs a failure. During startup the reload is deferred. */
 function reload(current: Current, logger: Logger): void {
   current.isAsked = current.node === undefined;
   current.node?.reload().catch((error: unknown) => {
-    logger.error("the settings are left as they were", { error: error instanceof Error ? error.message : error });
+    logger.error("reload failed; keeping the current settings", {
+      error: error instanceof Error ? error.message : error,
+    });
   });
 }
 
 async function up(invocation: Invocation): Promise<number> {
   const { io } = invocation;
   const config = await loadConfig(sourcesOf(invocation));
-  // Loaded here and not above: commands that only ask a daemon start in half the time without everything that a daemon is made of.
+  // Imported lazily: this halves the start time of client commands.
   const [{ createLogger }, { startNode }] = await Promise.all([
     import("../../daemon/logger.ts"),
     import("../../daemon/daemon.ts"),
@@ -69,10 +71,10 @@ async function up(invocation: Invocation): Promise<number> {
 /** `revoada up`. */
 export const upCommand: CommandSpec = {
   path: ["up"],
-  summary: "run a node: found a cluster, join one, or come back to one",
+  summary: "run a node: create a cluster, join one, or restart",
   details: [
-    "Settings come from flags, over REVOADA_… variables, over the file of --config. A node that has its cluster needs neither",
-    "--bootstrap nor --join. SIGHUP, or revoada reload, reads the settings again. SIGTERM and SIGINT hand leadership over and stop, keeping the seat; a second one stops at once.",
+    "Flags override REVOADA_… variables, which override the --config file. A restart needs neither --bootstrap nor --join.",
+    "SIGHUP reloads the settings. SIGTERM and SIGINT transfer leadership and stop the node, which stays a member; a second signal stops it immediately.",
   ],
   arguments: [],
   flags: settingFlags,

@@ -24,7 +24,7 @@ interface StoppedLog {
   readonly id: NodeId;
 }
 
-/** Takes the directory as a daemon would: what a running one is writing cannot be judged, let alone changed. */
+/** Locks the data directory and opens the log. Fails if a daemon is running. */
 async function withLog(invocation: Invocation, body: (log: StoppedLog) => Promise<number>): Promise<number> {
   const directory = directoryOf(invocation);
   const paths = dataPaths(directory);
@@ -44,12 +44,12 @@ const walFlags = [dataDirectoryFlag, outputFlag];
 export const walInspectCommand: CommandSpec = {
   path: ["wal", "inspect"],
   summary: "describe the write-ahead log of a stopped node",
-  details: ["Segments and their batches, term and vote, base, the members in force, the first and the last entry."],
+  details: ["Shows segments, batches, term, vote, base, the current members, and the first and last entry."],
   arguments: [],
   flags: walFlags,
   examples: [
     { command: "revoada wal inspect", meaning: "segments, entries, term and vote" },
-    { command: "revoada wal inspect -o json", meaning: "all of it, for programs" },
+    { command: "revoada wal inspect -o json", meaning: "as JSON" },
   ],
   run: (invocation) =>
     withLog(invocation, async ({ disk }) => {
@@ -64,15 +64,13 @@ export const walInspectCommand: CommandSpec = {
 /** `revoada wal verify`. */
 export const walVerifyCommand: CommandSpec = {
   path: ["wal", "verify"],
-  summary: "check every byte of the write-ahead log of a stopped node; exit code 1 where something may be missing",
-  details: [
-    "Changes nothing. Names the first damaged byte of each place, and what it concerns. A torn last batch is no damage.",
-  ],
+  summary: "verify the write-ahead log of a stopped node; exits with 1 if entries may be lost",
+  details: ["Read-only. Reports the offset and effect of each corruption. A torn final batch is normal after a crash."],
   arguments: [],
   flags: walFlags,
   examples: [
     { command: "revoada wal verify", meaning: "changes nothing" },
-    { command: "revoada wal verify --data-dir /mnt/copy -o json", meaning: "on a copy, for programs" },
+    { command: "revoada wal verify --data-dir /mnt/copy -o json", meaning: "on a copy, as JSON" },
   ],
   run: (invocation) =>
     withLog(invocation, async ({ disk }) => {
@@ -82,7 +80,7 @@ export const walVerifyCommand: CommandSpec = {
     }),
 };
 
-/** Ids of groups are bytes, which JSON has no form for. */
+/** Converts binary group ids for JSON. */
 function printable(report: WalReport): Record<string, unknown> {
   const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
   return {
@@ -92,15 +90,15 @@ function printable(report: WalReport): Record<string, unknown> {
   };
 }
 
-/** What an operator may have repaired, and what not. */
+/** Whether a repair is needed and allowed. */
 type Judgement = "nothing to do" | "others can refill it" | "nothing can be read" | "may be repaired";
 
 /** `revoada wal repair`. */
 export const walRepairCommand: CommandSpec = {
   path: ["wal", "repair"],
-  summary: "make the damaged log of the only voter go on with what of it can be read",
+  summary: "truncate the corrupt log of a cluster's only voter to its readable entries",
   details: [
-    "Acknowledged writes may be lost: everything behind the damage is. Where other voters are left, this is refused:",
+    "All entries after the corruption are lost, including acknowledged writes. Refused if there are other voters:",
     "start the node, and the leader refills it. Without --accept-data-loss nothing is changed.",
     "The files are copied to wal.before-repair-<time> first; delete that directory once you are sure.",
   ],
@@ -108,11 +106,11 @@ export const walRepairCommand: CommandSpec = {
   flags: [
     ...walFlags,
     { name: "dry-run", summary: "show what would be done, and change nothing" },
-    { name: "accept-data-loss", summary: "do it: writes that were acknowledged may be gone" },
+    { name: "accept-data-loss", summary: "repair the log even though acknowledged writes may be lost" },
   ],
   examples: [
     { command: "revoada wal repair --dry-run", meaning: "what would be kept and what lost" },
-    { command: "revoada wal repair --accept-data-loss", meaning: "go on with what can be read" },
+    { command: "revoada wal repair --accept-data-loss", meaning: "keep the readable entries" },
   ],
   run: (invocation) =>
     withLog(invocation, async (log) => {

@@ -3,13 +3,13 @@ import { decodeCanonical, encodeCanonical } from "@revoada/attest-blake3";
 import { FieldReader, isFabricError, parseNodeId, type Address, type NodeId } from "@revoada/fabric";
 import { ExpectInvalidError } from "../../errors.ts";
 
-/** One of the nodes that found a cluster together: its key, and where it is. */
+/** The id and addresses of a bootstrap node. */
 export interface ExpectedNode {
   readonly id: NodeId;
   readonly addresses: readonly Address[];
 }
 
-/** Who speaks; a word of one side is never taken for the other's. */
+/** The sender's side. It is authenticated, so that messages cannot be reflected. */
 export type Side = "founder" | "follower";
 
 const domain = "revoada/expect/1";
@@ -44,8 +44,8 @@ export function parseExpectedNodes(text: string, path: string): readonly Expecte
 }
 
 /**
- * What several nodes hold in common before there is a cluster: each other's keys and a secret. The one with the lowest id founds;
- * everything that is said is bound to the keys, to the secret and to the connection that it is said over.
+ * The shared state of bootstrap nodes: their ids and a secret. The lowest id is the founder. Every message is bound to
+ * the ids, the secret and the connection.
  */
 export class Expectation {
   readonly self: NodeId;
@@ -58,7 +58,7 @@ export class Expectation {
   readonly #context: Uint8Array;
   readonly #key: Buffer;
 
-  /** Throws `NODE_EXPECT_INVALID` for what could not work. */
+  /** Throws `NODE_EXPECT_INVALID`. */
   constructor(given: {
     readonly self: NodeId;
     readonly count: number;
@@ -90,7 +90,7 @@ export class Expectation {
     return this.self === this.founder;
   }
 
-  /** Everybody but this node. */
+  /** All other bootstrap nodes. */
   get others(): readonly ExpectedNode[] {
     return this.nodes.filter(({ id }) => id !== this.self);
   }
@@ -99,23 +99,23 @@ export class Expectation {
     return this.nodes.some((node) => node.id === id);
   }
 
-  /** What a join token is made of that all of them, and nobody else, can make: 48 bytes. */
+  /** 48 secret bytes from which each bootstrap node derives the same join token. */
   tokenMaterial(): Uint8Array {
     return this.#derive("token", 48);
   }
 
-  /** What they find each other by before their cluster has a name: 32 bytes that nobody else can make. */
+  /** A secret 32-byte discovery group, used until the cluster has an id. */
   meetingGroup(): Uint8Array {
     return this.#derive("meeting", 32);
   }
 
-  /** Seals a word for one connection. `binding` is the connection's own (RFC 9266). */
+  /** Authenticates a message for one connection. `binding` is its channel binding (RFC 9266). */
   seal(side: Side, binding: Uint8Array, body: Readonly<Record<string, string | boolean | Uint8Array>>): Uint8Array {
     const bytes = encodeCanonical({ ...body });
     return encodeCanonical({ version: 1, body: bytes, mac: new Uint8Array(this.#mac(side, binding, bytes)) });
   }
 
-  /** Opens a word of the other side; undefined where it is not of somebody who holds the same keys and secret. */
+  /** Verifies a peer's message. Undefined if the peer has other ids or another secret. */
   open(side: Side, binding: Uint8Array, word: Uint8Array): FieldReader | undefined {
     try {
       const outer = new FieldReader(decodeCanonical(word, { maxBytes: maxWordBytes }), "word");

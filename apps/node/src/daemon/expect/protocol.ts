@@ -14,12 +14,12 @@ import {
 import { ExpectRefusedError, ExpectTimeoutError } from "../../errors.ts";
 import type { Expectation } from "./expectation.ts";
 
-/** Founder → each other node of an expectation: this is our genesis. On the channel that strangers may speak on. */
+/** The protocol by which the founder proposes its genesis, on the join channel. */
 const expectProtocol: Protocol = { name: "/revoada/expect/1", channel: "join" };
 
-/** One conversation of one question and one answer may take this long. */
+/** The timeout of one request and response. */
 const conversationMs = 10_000;
-/** How long to wait before a node that was not there is asked again, and how often to say who is waited for. */
+/** The delay before retrying an unreachable node. */
 const retryMs = 500;
 const tellEveryMs = 10_000;
 
@@ -30,31 +30,31 @@ export interface ExpectSurroundings {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly signal: AbortSignal;
-  /** Where a node may be, beside what was written down. */
+  /** Discovered addresses of a node, in addition to the configured ones. */
   readonly addressesOf: (id: NodeId) => readonly Address[];
 }
 
-/** What a node has promised before, and how it promises. A promise is durable before it is given. */
+/** Stores the accepted genesis. It is durable before the founder is answered. */
 export interface Promises {
-  /** The genesis that this node has promised to follow, or follows already; undefined where there is none. */
+  /** The genesis that this node has accepted, if any. */
   promised(): Uint8Array | undefined;
   promise(genesis: Uint8Array): Promise<void>;
 }
 
 /**
- * Answers the founder: a follower promises one genesis, once and for all, and says no to every other. What is not of the founder,
- * with the keys and the secret of this node, gets no answer; the log says what it was. Returns how to stop answering.
+ * Serves the founder's proposals: accepts the first genesis and refuses any other. Unauthenticated requests are logged
+ * and ignored. Returns a function that stops serving.
  */
 export function answerFounder(around: ExpectSurroundings, promises: Promises): () => void {
   const { transport, logger } = around;
-  // One at a time: two questions at once could both find nothing promised.
+  // Serialized, so that two proposals cannot both be accepted.
   let turn: Promise<void> = Promise.resolve();
   return transport.handle(expectProtocol, {
     onStream: (stream) => {
       turn = turn
         .then(() => converse(around, stream, async (word) => followerAnswer(around, promises, stream, word)))
         .catch((error: unknown) => {
-          logger.warn("a founder was not answered", { peer: stream.peer, error: String(error) });
+          logger.warn("failed to answer a bootstrap request", { peer: stream.peer, error: String(error) });
           stream.abort();
         });
       return turn;
@@ -82,7 +82,7 @@ async function followerAnswer(
   const accepted = before === undefined || Buffer.compare(before, genesis) === 0;
   if (accepted) await promises.promise(genesis);
   logger.info(
-    accepted ? "the founder's genesis is accepted" : "the founder shows another genesis than before: refused",
+    accepted ? "the founder's genesis is accepted" : "refused a genesis that differs from the founder's previous one",
     {
       founder: shortId(stream.peer),
       cluster: shortId(opened.clusterId),
@@ -91,7 +91,7 @@ async function followerAnswer(
   return expectation.seal("follower", stream.channelBinding, { accepted });
 }
 
-/** Takes one word and gives one back. */
+/** Handles one request. */
 async function converse(
   { clock }: ExpectSurroundings,
   stream: Duplex,
@@ -110,8 +110,8 @@ async function converse(
 }
 
 /**
- * Has every other node promise this genesis. Resolves once all have; waits for those that are not there yet, until `timeoutMs` is
- * over. Rejects with `NODE_EXPECT_REFUSED` where one of them has promised, or follows, another, and with `NODE_EXPECT_TIMEOUT`.
+ * Proposes a genesis to all other nodes and waits until they accept. Rejects with `NODE_EXPECT_REFUSED` if one has
+ * accepted another, or `NODE_EXPECT_TIMEOUT`.
  */
 export async function agreeOnGenesis(around: ExpectSurroundings, genesis: Genesis, timeoutMs: number): Promise<void> {
   const { expectation, clock, logger, signal } = around;
@@ -131,7 +131,7 @@ export async function agreeOnGenesis(around: ExpectSurroundings, genesis: Genesi
         await askUntilAnswered({ ...around, signal: both }, id, genesis.bytes);
         waiting.delete(id);
         expectation.present += 1;
-        logger.info("a node agrees", { node: shortId(id), missing: waiting.size });
+        logger.info("a node accepted the genesis", { node: shortId(id), missing: waiting.size });
       }),
     );
   } finally {
@@ -149,11 +149,11 @@ async function askUntilAnswered(around: ExpectSurroundings, id: NodeId, genesis:
       return await ask(around, id, genesis);
     } catch (error) {
       if (error instanceof ExpectRefusedError) throw error;
-      // It runs, and does not take part: it has its cluster.
+      // The node is running but already has a cluster.
       if (isFabricError(error, "TRANSPORT_UNSUPPORTED"))
         throw new ExpectRefusedError(id, "it runs without --bootstrap-expect");
       signal.throwIfAborted();
-      logger.debug("a node was not reached", { node: shortId(id), error: String(error) });
+      logger.debug("failed to reach a bootstrap node", { node: shortId(id), error: String(error) });
     }
     await new Promise<void>((resolve) => {
       const done = (): void => {
@@ -185,7 +185,7 @@ async function ask(
         throw new ExpectRefusedError(id, "it has promised, or belongs to, another cluster");
       return;
     }
-    // Whoever holds another secret or other keys says nothing.
+    // A node with another secret or other ids does not answer.
     throw new ExpectRefusedError(id, "it does not answer to this secret and these keys");
   } finally {
     cancel();

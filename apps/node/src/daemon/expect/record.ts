@@ -5,7 +5,7 @@ import { NodeFileCorruptError } from "../../errors.ts";
 
 const format: FileFormat = { magic: Buffer.from("RVDEXPCT", "latin1"), version: 1 };
 
-/** The bytes of a record of the one genesis that this node proposes, or has promised to follow. */
+/** Encodes the genesis that this node proposed or accepted. */
 export function encodeExpectRecord(genesis: Uint8Array): Uint8Array {
   return sealFile(format, encodeCanonical({ genesis }));
 }

@@ -7,7 +7,7 @@ import { agreeOnGenesis, answerFounder, type ExpectSurroundings } from "./protoc
 import { parseExpectedNodes, type Expectation, type ExpectedNode } from "./expectation.ts";
 import { decodeExpectRecord, encodeExpectRecord } from "./record.ts";
 
-/** What was asked of a node that founds together with others, before its own key is known. */
+/** The `--bootstrap-expect` settings. */
 export interface AskedExpectation {
   readonly count: number;
   readonly nodes: readonly ExpectedNode[];
@@ -16,10 +16,10 @@ export interface AskedExpectation {
 
 const maxPeersFileBytes = 64 * 1024;
 const maxSecretFileBytes = 4096;
-/** Machines of one image may boot minutes apart. A supervisor that starts the node again goes on where it was. */
+/** Machines may boot minutes apart. After a timeout, a restart resumes the bootstrap. */
 export const expectTimeoutMs: number = 10 * 60_000;
 
-/** Reads what `--bootstrap-expect` is told. Undefined where it was not. */
+/** Reads the `--bootstrap-expect` files, if configured. */
 export async function readExpectation(config: NodeConfig): Promise<AskedExpectation | undefined> {
   const { bootstrapExpect, expectPeers, expectSecret } = config;
   if (bootstrapExpect === undefined || expectPeers === undefined || expectSecret === undefined) return undefined;
@@ -34,7 +34,7 @@ export async function readExpectation(config: NodeConfig): Promise<AskedExpectat
   };
 }
 
-/** The token that all nodes of an expectation can make for the cluster that they found. */
+/** The join token that all bootstrap nodes derive. */
 export function expectedToken(attestor: Attestor, expectation: Expectation, genesis: Genesis): JoinToken {
   const founder = expectation.nodes.find(({ id }) => id === expectation.founder);
   return attestor.createToken({
@@ -47,7 +47,7 @@ export function expectedToken(attestor: Attestor, expectation: Expectation, gene
   }).token;
 }
 
-/** The founder's part: one genesis, remembered before it is shown, promised by everybody before it counts. */
+/** On the founder: persists a genesis, then waits until all nodes accept it. */
 export async function proposeGenesis(
   around: ExpectSurroundings,
   data: DataDirectory,
@@ -62,7 +62,7 @@ export async function proposeGenesis(
   return genesis;
 }
 
-/** A follower's part: waits until the founder has shown a genesis and this node has promised to follow it. */
+/** On other nodes: waits for the founder's genesis and accepts it. */
 export async function awaitGenesis(around: ExpectSurroundings, data: DataDirectory): Promise<Genesis> {
   const { attestor, clock, expectation, logger, signal } = around;
   const remembered = await data.readExpect();
@@ -93,7 +93,7 @@ export async function awaitGenesis(around: ExpectSurroundings, data: DataDirecto
   }
 }
 
-/** Goes on saying, once the node has its cluster, which one that is. */
+/** Keeps answering bootstrap requests after the node has joined. */
 export function answerAsMember(around: ExpectSurroundings, genesis: Uint8Array): void {
   answerFounder(around, { promised: () => genesis, promise: async () => undefined });
 }

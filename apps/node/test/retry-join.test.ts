@@ -2,7 +2,7 @@ import { JoinRefusedError, JoinUnreachableError } from "@revoada/cluster";
 import { isFabricError } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";
-import { insist } from "../src/daemon/insist.ts";
+import { retryJoin } from "../src/daemon/retry-join.ts";
 
 const notNow = new JoinRefusedError("no leader is known", { retryable: true });
 const never = new JoinRefusedError();
@@ -20,7 +20,7 @@ async function asked(
     if (times >= letIn) return "let in";
     throw answers[Math.min(times, answers.length) - 1] ?? notNow;
   };
-  const asking = insist(ask, { clock, signal: new AbortController().signal, patienceMs, isEarly });
+  const asking = retryJoin(ask, { clock, signal: new AbortController().signal, patienceMs, isEarly });
   const beganMs = clock.monotonicMs();
   const ended = await clock.run(asking).catch((error: unknown) => error);
   return { times, ended, tookMs: clock.monotonicMs() - beganMs };

@@ -1,23 +1,20 @@
 import { isFabricError, type Clock } from "@revoada/fabric";
 
-/** How long a newcomer waits before it asks again. */
-const insistPauseMs = 500;
+/** The delay between join attempts. */
+const joinRetryMs = 500;
 
-export interface InsistOptions {
+export interface RetryJoinOptions {
   readonly clock: Pick<Clock, "monotonicMs" | "schedule">;
   readonly signal: AbortSignal;
   readonly patienceMs: number;
-  /** The cluster may not be there yet, or not be found: refusals and silence are early, too. */
+  /** While a cluster bootstraps, refusals and timeouts are retried too. */
   readonly isEarly: boolean;
 }
 
-/**
- * Asks again until a newcomer is let in or `patienceMs` are over, and rejects with the last answer then. A refusal that the cluster means
- * for the moment only, as while it elects or changes its voters, is not the end of a node.
- */
-export async function insist<T>(
+/** Retries a join on transient errors, such as during an election. Rejects with the last error after `patienceMs`. */
+export async function retryJoin<T>(
   ask: () => Promise<T>,
-  { clock, signal, patienceMs, isEarly }: InsistOptions,
+  { clock, signal, patienceMs, isEarly }: RetryJoinOptions,
 ): Promise<T> {
   const untilMs = clock.monotonicMs() + patienceMs;
   for (;;) {
@@ -30,6 +27,6 @@ export async function insist<T>(
         : isFabricError(error, "JOIN_REFUSED") && error.retryable;
       if (signal.aborted || !mayChange || clock.monotonicMs() >= untilMs) throw error;
     }
-    await new Promise<void>((resolve) => void clock.schedule(insistPauseMs, resolve));
+    await new Promise<void>((resolve) => void clock.schedule(joinRetryMs, resolve));
   }
 }
