@@ -24,6 +24,7 @@ catalog:
   "@multiformats/multiaddr": 13.0.3
   "@noble/hashes": 2.4.0
   "@peculiar/x509": 3.1.0
+  "@rgrove/parse-xml": 5.0.0
   "@types/dns-packet": 5.6.5
   "@types/node": 24.19.2
   "@types/ws": 8.18.1
