@@ -241,14 +241,6 @@ export class FacePackageError extends FabricError {
   }
 }
 
-/** Only masters can sign certificates and tokens, and none of them answered. */
-export class AccessNotHeldError extends FabricError {
-  constructor(masters: readonly string[], cause?: unknown) {
-    const where = masters.length === 0 ? "there is none yet" : masters.map((id) => id.slice(0, 12)).join(", ");
-    super("ACCESS_NOT_HELD", `only a master can sign this: ${where}`, { retryable: true, cause });
-  }
-}
-
 /** A kubeconfig was asked for, and no living node serves the Kubernetes API. */
 export class NoKubernetesError extends FabricError {
   constructor() {

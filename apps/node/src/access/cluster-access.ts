@@ -1,267 +1,205 @@
+import { X509Certificate } from "node:crypto";
 import {
-  FabricError,
-  isFabricError,
   type Clock,
   type ClusterAccess,
+  type ClusterNodes,
+  FabricError,
   type FaceUser,
-  type Formation,
+  isFabricError,
   type Logger,
   type NodeId,
+  objectCatalog,
+  type ObjectCodec,
   type PrivateCatalog,
+  privateCatalog,
   type Random,
   type ServerCertificate,
   type Transport,
 } from "@revoada/fabric";
-import { createLocalJWKSet, exportJWK, generateKeyPair, importJWK, jwtVerify, SignJWT, type JWK } from "jose";
-import { AccessNotHeldError } from "../errors.ts";
-import { Authority, createAuthority } from "./authority.ts";
-import { createRequest } from "./request.ts";
-import { decrypt, encrypt, openSealed, sealFor } from "./sealed-secret.ts";
+import { accessOwner, type ValueCipher } from "./encrypted-catalog.ts";
+import { KeysUnavailableError } from "./errors.ts";
+import { decodeJson, encodeJson } from "./json-entry.ts";
+import type { IssuedToken, KeyService, PodTokenRequest } from "./key-service.ts";
+import { keyHolders, Keyring } from "./keyring.ts";
+import { type PublicKeys, readPublicKeys } from "./signing-keys.ts";
 
-/** A member asks a master for a certificate of a server. */
 const accessProtocol = { name: "/revoada/access/1", channel: "bulk" } as const;
+const methods = [
+  "publicKeys",
+  "encrypt",
+  "decrypt",
+  "signServer",
+  "signClient",
+  "issueToken",
+  "issuePodToken",
+] as const;
+const callTimeoutMs = 5_000;
+/** The pause between checks of the keyring. They retry failures and pick up keys that another master added. */
+const reconcileMs = 2_000;
 
-const recordKey = bytesOf("record");
-const sealedContext = "revoada access keys 1";
-const serverTtlMs = 365 * 86_400_000;
-const maxNames = 64;
+type Method = (typeof methods)[number];
+type Result<Name extends Method> = Awaited<ReturnType<KeyService[Name]>>;
 
-/** What everybody may know, and the private keys under the cluster's secret. */
-interface AccessRecord {
-  readonly version: 1;
-  readonly certificate: string;
-  readonly tokenKeys: { readonly keys: readonly JWK[] };
-  /** AES-256-GCM over {@link PrivateKeys}, as base64. */
-  readonly sealed: string;
-}
-
-interface PrivateKeys {
-  readonly authority: string;
-  readonly token: JWK;
-}
-
-/** The opened keys of a master. */
-interface HeldKeys {
-  readonly authority: Authority;
-  readonly token: JWK;
-  readonly secret: Uint8Array;
-}
-
-export interface ClusterAccessOptions {
+export interface ClusterKeysOptions {
   readonly node: NodeId;
-  /** The seed of the node's identity: what was sealed for this node is opened with it. */
+  /** The seed of the node's identity key. */
   readonly seed: Uint8Array;
   readonly clusterName: string;
-  readonly keys: PrivateCatalog;
-  readonly formation: () => Formation;
+  /** The catalog as stored, without decryption. */
+  readonly catalog: PrivateCatalog;
+  readonly codec: ObjectCodec;
+  readonly keyFile: string;
+  readonly nodes: Pick<ClusterNodes, "formation" | "list" | "onChange">;
   readonly transport: Transport;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
 }
 
-/**
- * The cluster's certificate authority and the key of its tokens.
- *
- * Their private halves are in the catalog, encrypted under a secret that is sealed for each master: other nodes replicate them and cannot read them. The
- * first master that is asked makes them; every master seals the secret for those that become masters later. A node that was a master once may have
- * kept the secret.
- */
-export class ClusterKeys implements ClusterAccess, Disposable {
-  readonly #options: ClusterAccessOptions;
+/** Certificates, tokens and encryption on any node: runs the {@link KeyService} locally on a master, and calls a master elsewhere. */
+export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable {
+  readonly keyring: Keyring;
+  readonly #options: ClusterKeysOptions;
+  readonly #catalog: PrivateCatalog;
   readonly #withdraw: () => void;
-  #record: AccessRecord | undefined;
-  #held: HeldKeys | undefined;
-  #opening: Promise<AccessRecord> | undefined;
+  readonly #unsubscribe: () => void;
+  #service: Promise<KeyService> | undefined;
+  #publicKeys: PublicKeys | undefined;
+  #reconciling: Promise<void> | undefined;
+  #cancelTimer: (() => void) | undefined;
 
-  constructor(options: ClusterAccessOptions) {
+  constructor(options: ClusterKeysOptions) {
+    const { node, seed, keyFile: file, nodes, transport, random } = options;
     this.#options = options;
-    this.#withdraw = options.transport.handle(accessProtocol, {
-      onRequest: async (payload) => bytesOf(JSON.stringify({ certificate: await this.#answer(payload) })),
+    this.#catalog = privateCatalog(options.catalog, accessOwner);
+    this.keyring = new Keyring({
+      node,
+      seed,
+      file,
+      random,
+      catalog: this.#catalog,
+      formation: () => nodes.formation(),
     });
+    this.#withdraw = transport.handle(accessProtocol, {
+      onRequest: async (payload, { peer }) => {
+        const { method, request } = decodeJson(payload) as { readonly method: Method; readonly request: unknown };
+        if (!methods.includes(method)) throw new FabricError("ACCESS_PROTOCOL", `unknown key operation ${method}`);
+        return encodeJson(await this.#run(method, request, peer));
+      },
+    });
+    this.#unsubscribe = nodes.onChange(() => this.#reconcile());
+    this.#reconcile();
   }
 
-  [Symbol.dispose](): void {
+  async [Symbol.asyncDispose](): Promise<void> {
     this.#withdraw();
+    this.#unsubscribe();
+    this.#cancelTimer?.();
+    await this.#reconciling;
   }
 
   async certificateAuthority(): Promise<string> {
-    return (await this.#open()).certificate;
+    return (await this.#loadPublicKeys()).certificate;
   }
 
-  async tokenKeys(): Promise<{ readonly keys: readonly Readonly<Record<string, unknown>>[] }> {
-    const { tokenKeys } = await this.#open();
+  async tokenKeys(): ReturnType<ClusterAccess["tokenKeys"]> {
+    const { tokenKeys } = await this.#loadPublicKeys();
     return { keys: tokenKeys.keys.map((key) => ({ ...key })) };
   }
 
   async serverCertificate(names: readonly string[]): Promise<ServerCertificate> {
-    await this.#open();
+    const { createRequest } = await import("./request.ts");
     const { privateKey, request } = await createRequest();
-    const expiresMs = this.#options.clock.wallMs() + serverTtlMs;
-    const held = this.#held;
-    const certificate =
-      held === undefined ? await this.#ask(request, names) : await this.#signServer(held, request, names);
-    return { certificate, privateKey, expiresMs };
+    const certificate = await this.#call("signServer", { request, names });
+    return { certificate, privateKey, expiresMs: Date.parse(new X509Certificate(certificate).validTo) };
   }
 
-  async signClient(request: string, user: FaceUser, { ttlMs }: { readonly ttlMs: number }): Promise<string> {
-    const { authority } = await this.#require();
-    return authority.signClient(request, user, { nowMs: this.#options.clock.wallMs(), ttlMs });
+  signClient(request: string, user: FaceUser, { ttlMs }: { readonly ttlMs: number }): Promise<string> {
+    return this.#call("signClient", { request, user, ttlMs });
   }
 
-  async issueToken(
-    claims: Readonly<Record<string, unknown>>,
-    { ttlMs }: { readonly ttlMs: number },
-  ): Promise<{ readonly token: string; readonly expiresMs: number }> {
-    const { token: key } = await this.#require();
-    const { clock, random } = this.#options;
-    const nowSeconds = Math.floor(clock.wallMs() / 1000);
-    const expiresSeconds = nowSeconds + Math.ceil(ttlMs / 1000);
-    const token = await new SignJWT({ ...claims })
-      .setProtectedHeader({ alg: "ES256", kid: key.kid as string })
-      .setIssuedAt(nowSeconds)
-      .setExpirationTime(expiresSeconds)
-      .setJti(Buffer.from(random.bytes(16)).toString("hex"))
-      .sign(await importJWK(key, "ES256"));
-    return { token, expiresMs: expiresSeconds * 1000 };
+  issueToken(claims: Readonly<Record<string, unknown>>, { ttlMs }: { readonly ttlMs: number }): Promise<IssuedToken> {
+    return this.#call("issueToken", { claims, ttlMs });
+  }
+
+  /** Issues a service account token that is bound to a pod of this node. */
+  issuePodToken(request: PodTokenRequest): Promise<IssuedToken> {
+    return this.#call("issuePodToken", request);
   }
 
   async verifyToken(token: string): Promise<Readonly<Record<string, unknown>> | undefined> {
-    const { tokenKeys } = await this.#open();
-    const keys = createLocalJWKSet({ keys: [...tokenKeys.keys] });
+    const { tokenKeys } = await this.#loadPublicKeys();
+    const { createLocalJWKSet, jwtVerify } = await import("jose");
     try {
       const currentDate = new Date(this.#options.clock.wallMs());
-      return (await jwtVerify(token, keys, { algorithms: ["ES256"], currentDate })).payload;
+      return (await jwtVerify(token, createLocalJWKSet(tokenKeys), { algorithms: ["ES256"], currentDate })).payload;
     } catch {
       return undefined;
     }
   }
 
-  /** Seals the cluster's secret for masters that do not have it yet. Does nothing where this node does not hold it. */
-  async shareWithMasters(): Promise<void> {
-    const { keys, random } = this.#options;
-    if (this.#held === undefined) return;
-    for (const master of this.#masters()) {
-      const key = holderKey(master);
-      if ((await keys.get(key, { consistency: "stale" })) !== undefined) continue;
-      const value = sealFor(master, this.#held.secret, random);
-      // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
-      await keys.txn({ compare: [isAbsent(key)], then: [{ type: "put", key, value }], else: [] });
-    }
+  encrypt(key: Uint8Array, value: Uint8Array): Promise<Uint8Array> {
+    return this.#transform("encrypt", key, value);
   }
 
-  async #require(): Promise<HeldKeys> {
-    await this.#open();
-    if (this.#held === undefined) throw new AccessNotHeldError(this.#masters());
-    return this.#held;
+  decrypt(key: Uint8Array, value: Uint8Array): Promise<Uint8Array> {
+    return this.#transform("decrypt", key, value);
   }
 
-  #masters(): readonly NodeId[] {
-    const { nodes } = this.#options.formation();
-    return [...nodes]
-      .filter(([, { state, role }]) => state === "active" && (role === "master" || role === "bootstrap"))
-      .map(([id]) => id);
+  async #transform(method: "encrypt" | "decrypt", key: Uint8Array, value: Uint8Array): Promise<Uint8Array> {
+    const entry = { key: Buffer.from(key).toString("base64"), value: Buffer.from(value).toString("base64") };
+    return new Uint8Array(Buffer.from(await this.#call(method, entry), "base64"));
   }
 
-  /** The record, made where there is none yet; and, on masters, its private keys. */
-  async #open(): Promise<AccessRecord> {
-    if (this.#record !== undefined && (this.#held !== undefined || !this.#isMaster())) return this.#record;
-    this.#opening ??= this.#load().finally(() => (this.#opening = undefined));
-    return this.#opening;
+  async #loadPublicKeys(): Promise<PublicKeys> {
+    this.#publicKeys ??= (await readPublicKeys(this.#catalog)) ?? (await this.#call("publicKeys", undefined));
+    return this.#publicKeys;
   }
 
-  #isMaster(): boolean {
-    return this.#masters().includes(this.#options.node);
+  #reconcile(): void {
+    const { clock, logger } = this.#options;
+    this.#cancelTimer?.();
+    this.#cancelTimer = clock.schedule(reconcileMs, () => this.#reconcile());
+    this.#reconciling ??= this.keyring
+      .reconcile()
+      .catch((error: unknown) => logger.debug("failed to update the keyring", { error }))
+      .finally(() => (this.#reconciling = undefined));
   }
 
-  async #load(): Promise<AccessRecord> {
-    const { keys, node, seed, random } = this.#options;
-    const found = (await keys.get(recordKey)) ?? (await this.#create());
-    const record = JSON.parse(textOf(found.value)) as AccessRecord;
-    const sealed = await keys.get(holderKey(node));
-    if (sealed !== undefined) {
-      const secret = openSealed(node, seed, sealed.value);
-      const plain = decrypt(secret, Buffer.from(record.sealed, "base64"), sealedContext);
-      const { authority, token } = JSON.parse(textOf(plain)) as PrivateKeys;
-      const opened = await Authority.open({ privateKey: authority, certificate: record.certificate }, random);
-      this.#held = { authority: opened, token, secret };
-    }
-    this.#record = record;
-    return record;
-  }
-
-  /** Makes the authority and the token key, unless another master was faster. */
-  async #create(): Promise<{ readonly value: Uint8Array }> {
-    const { keys, clusterName, clock, random, logger } = this.#options;
-    const masters = this.#masters();
-    if (!this.#isMaster()) throw new AccessNotHeldError(masters);
-    const secret = random.bytes(32);
-    const made = await createAuthority(clusterName, clock.wallMs(), random);
-    const pair = await generateKeyPair("ES256", { extractable: true });
-    const kid = Buffer.from(random.bytes(8)).toString("hex");
-    const [token, publicToken] = await Promise.all([exportJWK(pair.privateKey), exportJWK(pair.publicKey)]);
-    const plain: PrivateKeys = { authority: made.privateKey, token: { ...token, kid } };
-    const record: AccessRecord = {
-      version: 1,
-      certificate: made.certificate,
-      tokenKeys: { keys: [{ ...publicToken, kid, alg: "ES256", use: "sig" }] },
-      sealed: Buffer.from(encrypt(secret, bytesOf(JSON.stringify(plain)), sealedContext, random)).toString("base64"),
-    };
-    const holders = masters.map(
-      (id) => ({ type: "put", key: holderKey(id), value: sealFor(id, secret, random) }) as const,
-    );
-    const { succeeded } = await keys.txn({
-      compare: [isAbsent(recordKey)],
-      // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
-      then: [{ type: "put", key: recordKey, value: bytesOf(JSON.stringify(record)) }, ...holders],
-      else: [],
+  async #run(method: Method, request: unknown, caller: NodeId): Promise<unknown> {
+    this.#service ??= import("./key-service.ts").then((module) => {
+      const objects = objectCatalog(this.#options.catalog, this.#options.codec);
+      return new module.KeyService({ ...this.#options, objects, catalog: this.#catalog, keyring: this.keyring });
     });
-    if (succeeded) logger.info("created the cluster's certificate authority", { masters: masters.length });
-    return (await keys.get(recordKey)) as { readonly value: Uint8Array };
+    return (await this.#service)[method](request as never, caller);
   }
 
-  #signServer({ authority }: HeldKeys, request: string, names: readonly string[]): Promise<string> {
-    return authority.signServer(request, names, { nowMs: this.#options.clock.wallMs(), ttlMs: serverTtlMs });
-  }
-
-  /** Answers a member that wants a certificate for a server of its own. */
-  async #answer(payload: Uint8Array): Promise<string> {
-    const { request, names } = JSON.parse(textOf(payload)) as { readonly request: unknown; readonly names: unknown };
-    if (typeof request !== "string" || !Array.isArray(names) || names.length > maxNames)
-      throw new FabricError("ACCESS_PROTOCOL", "expected a certificate request and names");
-    const held = await this.#require();
-    return this.#signServer(held, request, names.map(String));
-  }
-
-  async #ask(request: string, names: readonly string[]): Promise<string> {
-    const { transport } = this.#options;
-    const masters = this.#masters();
+  /** Tries the key holders in turn: this node first, then those that are alive. */
+  async #call<Name extends Method>(method: Name, request: Parameters<KeyService[Name]>[0]): Promise<Result<Name>> {
+    const { node, transport } = this.#options;
     let failure: unknown;
-    for (const master of masters) {
+    for (const holder of this.#holders()) {
       try {
-        const answer = await transport.request(master, accessProtocol, bytesOf(JSON.stringify({ request, names })));
-        return (JSON.parse(textOf(answer)) as { readonly certificate: string }).certificate;
+        if (holder === node) return (await this.#run(method, request, node)) as Result<Name>;
+        const payload = encodeJson({ method, request });
+        return decodeJson(
+          await transport.request(holder, accessProtocol, payload, { timeoutMs: callTimeoutMs }),
+        ) as Result<Name>;
       } catch (error) {
-        if (!isFabricError(error)) throw error;
+        const isUnavailable =
+          isFabricError(error) && (error.code === "ACCESS_NOT_HELD" || error.code.startsWith("TRANSPORT_"));
+        if (!isUnavailable) throw error;
         failure = error;
       }
     }
-    throw new AccessNotHeldError(masters, failure);
+    throw new KeysUnavailableError(failure);
   }
-}
 
-function holderKey(node: NodeId): Uint8Array {
-  return bytesOf(`holder/${node}`);
-}
-
-function isAbsent(key: Uint8Array): { key: Uint8Array; target: "version"; is: "="; value: 0 } {
-  return { key, target: "version", is: "=", value: 0 };
-}
-
-function bytesOf(text: string): Uint8Array {
-  return new TextEncoder().encode(text);
-}
-
-function textOf(bytes: Uint8Array): string {
-  return new TextDecoder().decode(bytes);
+  *#holders(): Generator<NodeId> {
+    const { node, nodes } = this.#options;
+    const holders = keyHolders(nodes.formation());
+    if (holders.includes(node)) yield node;
+    const others = nodes.list().filter(({ id }) => id !== node && holders.includes(id));
+    for (const { id } of others.toSorted((a, b) => Number(b.isAlive) - Number(a.isAlive))) yield id;
+  }
 }

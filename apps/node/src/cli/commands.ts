@@ -31,6 +31,7 @@ import {
 import { recoverCommand } from "./commands/recover.ts";
 import { deleteCommand } from "./commands/delete.ts";
 import { describeCommand } from "./commands/describe.ts";
+import { encryptionCommands } from "./commands/encryption.ts";
 import { execCommand } from "./commands/exec.ts";
 import { getCommand } from "./commands/get.ts";
 import { listCommand, watchCommand } from "./commands/list.ts";
@@ -89,6 +90,7 @@ export const commands: readonly CommandSpec[] = [
   leaseListCommand,
   snapshotSaveCommand,
   snapshotRestoreCommand,
+  ...encryptionCommands,
   chainShowCommand,
   chainExportCommand,
   chainConvertCommand,

@@ -11,6 +11,9 @@ type Answer = (method: string, work: (parameters: PlainValue) => unknown) => voi
 
 /** Registers the control methods that issue credentials. */
 export function registerAccessControl(answer: Answer, services: NodeServices, clusterName: () => string): void {
+  answer("encryption.status", () => services.encryption.status());
+  answer("encryption.rotate", () => services.encryption.addKeys());
+  answer("encryption.import", (text) => services.encryption.addKeys(typeof text === "string" ? text : ""));
   answer("kubeconfig", async (parameters) => {
     const fields = new FieldReader(parameters ?? {}, "kubeconfig");
     const user = fields.take("user") ?? defaults.user;

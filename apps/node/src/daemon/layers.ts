@@ -22,9 +22,11 @@ import {
   type Random,
   type ReplicaId,
 } from "@revoada/fabric";
-import { pureRaftFace, remoteFace, serveFace } from "@revoada/face-pure-raft";
+import { pureRaftFace, remoteFace } from "@revoada/face-pure-raft";
 import { defaultFormats } from "@revoada/format";
 import { gossipMembership } from "@revoada/membership-gossip";
+import { encryptedFace } from "../access/encrypted-face.ts";
+import type { Encryption } from "../access/encryption.ts";
 import { advertisedAddresses } from "./addresses.ts";
 import { openedLogStore } from "./opened-log.ts";
 import { groupIdOf, type PreparedNode } from "./prepare.ts";
@@ -41,6 +43,7 @@ export interface LayerOptions {
   readonly declarations: (bytes: Uint8Array) => Promise<ClusterDeclaration>;
   /** Duties of masters beside those of the cluster. */
   readonly duties: readonly Duty[];
+  readonly encryption: Encryption;
   readonly onDeclared: (declaration: ClusterDeclaration) => void;
   readonly disk: Disk;
   readonly clock: Clock;
@@ -116,9 +119,11 @@ export function nodeLayers(options: LayerOptions): ClusterLayers {
     catalog: () => catalogLayer(options),
     sharedCatalog: (parts) => clusterCatalog({ ...parts, clock, logger }),
     formats: defaultFormats(),
-    faces: [pureRaftFace()],
-    duties: [controllersDuty(options.history, options.chain), ...options.duties],
-    serveFace: ({ transport: over, face }) => serveFace({ transport: over, face }),
+    ...encryptedFace(pureRaftFace(), options.encryption),
+    duties: [
+      controllersDuty(options.history, options.chain),
+      ...options.duties.map((duty) => options.encryption.duty(duty)),
+    ],
     remoteFace: ({ transport: over, replicas }) => remoteFace({ transport: over, replicas }),
   };
 }

@@ -3,7 +3,6 @@ import type { Cluster } from "@revoada/cluster";
 import {
   FabricError,
   objectCatalog,
-  privateCatalog,
   type AgentAccess,
   type Catalog,
   type Clock,
@@ -13,8 +12,8 @@ import {
   type Random,
 } from "@revoada/fabric";
 import { defaultFormats } from "@revoada/format";
-import { accessDuty } from "../access/access-duty.ts";
-import { ClusterKeys } from "../access/cluster-access.ts";
+import type { ClusterKeys } from "../access/cluster-access.ts";
+import { Encryption } from "../access/encryption.ts";
 import type { NodeConfig } from "../config/config.ts";
 import { RunningNodes } from "../faces/cluster-nodes.ts";
 import { FaceHost, type FaceReport } from "../faces/face-host.ts";
@@ -51,6 +50,7 @@ interface StartedServices {
 
 /** What a node offers over its cluster: the faces that its settings name, and the cluster's certificates and tokens. */
 export class NodeServices implements AsyncDisposable {
+  readonly encryption: Encryption = new Encryption();
   readonly #started = Promise.withResolvers<StartedServices>();
   readonly #formats = defaultFormats();
   #parts: StartedServices | undefined;
@@ -59,7 +59,7 @@ export class NodeServices implements AsyncDisposable {
   /** Duties of masters that these services bring. They begin once the services have started. */
   duties(random: Random): readonly Duty[] {
     const parts = this.#started.promise;
-    return [accessDuty(parts), controllersOf(parts, this.#formats, random), formationObjects(parts, this.#formats)];
+    return [controllersOf(parts, this.#formats, random), formationObjects(parts, this.#formats)];
   }
 
   /** Starts what the settings name. Faces that cannot be served yet are tried again by themselves. */
@@ -67,23 +67,25 @@ export class NodeServices implements AsyncDisposable {
     const { cluster, node, name, config, directory, clock, random, logger, metrics } = options;
     const abort = new AbortController();
     this.#release.defer(() => abort.abort());
-    const catalog: Catalog = cluster.catalog();
+    const catalog: Catalog = this.encryption.catalog(cluster.catalog());
     const nodes = new RunningNodes(cluster, clock);
     this.#release.defer(() => nodes[Symbol.dispose]());
     const { genesis, zone, founding } = node.origin;
     if (founding) void markFounded(cluster, { clock, logger, signal: abort.signal });
-    const access = new ClusterKeys({
+    const access = this.encryption.start({
       node: node.identity.identity.id,
       seed: node.identity.seed,
       clusterName: genesis.clusterId.slice(0, 12),
-      keys: privateCatalog(catalog, "access"),
-      formation: () => cluster.formation(),
+      catalog: cluster.catalog(),
+      codec: storedObjectCodec(this.#formats),
+      keyFile: join(directory, "encryption.key"),
+      nodes,
       transport: node.transport,
       clock,
       random,
       logger,
     });
-    this.#release.defer(() => access[Symbol.dispose]());
+    this.#release.use(access);
     const formats = this.#formats;
     const objects = objectCatalog(catalog, storedObjectCodec(formats));
     const id = node.identity.identity.id;
@@ -93,7 +95,8 @@ export class NodeServices implements AsyncDisposable {
       formation: () => cluster.formation(),
       transport: node.transport,
       directory,
-      ...{ catalog, objects, clock, random, logger },
+      objects: objectCatalog(this.encryption.agentCatalog(cluster.catalog()), storedObjectCodec(formats)),
+      ...{ catalog, clock, random, logger },
     });
     this.#release.use(pods);
     const faces = FaceHost.start(config.faces ?? [], {

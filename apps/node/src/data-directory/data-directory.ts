@@ -48,6 +48,7 @@ const ownNames = new Set([
   "node.rvd",
   "identity.key",
   "identity.next.key",
+  "encryption.key",
   "join-token",
   "expect.rvd",
   "peers",

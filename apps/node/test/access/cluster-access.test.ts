@@ -1,12 +1,28 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { X509Certificate } from "node:crypto";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { once } from "node:events";
 import { identityFromSeed } from "@revoada/attest-blake3";
-import { privateCatalog, silentLogger, type Formation, type NodeId, type NodeRecord } from "@revoada/fabric";
+import {
+  objectCatalog,
+  privateKey,
+  resourceKey,
+  silentLogger,
+  type Formation,
+  type NodeId,
+  type NodeRecord,
+} from "@revoada/fabric";
 import { memoryCatalog, memoryNetwork, seededRandom, type VirtualClock, virtualClock } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";
 import { ClusterKeys } from "../../src/access/cluster-access.ts";
 import { createRequest } from "../../src/access/request.ts";
+import { defaultFormats } from "@revoada/format";
+import { encryptValues } from "../../src/access/encrypted-catalog.ts";
+import { compareAndPut } from "../../src/access/json-entry.ts";
+import { podTokenIssuer } from "../../src/access/pod-tokens.ts";
+import { storedObjectCodec } from "../../src/faces/object-codec.ts";
+import { workspace } from "../processes/revoada.ts";
 
 /** Nodes of one cluster that share a catalog; the first `masters` of them are masters. */
 async function cluster(count: number, masters: number, wallMs = Date.UTC(2026, 0, 1)) {
@@ -18,6 +34,8 @@ async function cluster(count: number, masters: number, wallMs = Date.UTC(2026, 0
   const record = (index: number) => ({ state: "active", role: index < masters ? "master" : "worker" }) as NodeRecord;
   const nodes = new Map<NodeId, NodeRecord>(ids.map((id, index) => [id, record(index)]));
   const formation = { generation: 1, nodes, tombstones: new Set() } as unknown as Formation;
+  const folder = workspace();
+  const members = ids.map((id, index) => ({ id, name: `n${index}`, addresses: [], isAlive: true, facts: new Map() }));
   const access = await Promise.all(
     ids.map(async (node, index) => {
       const transport = network.transport(node);
@@ -26,8 +44,10 @@ async function cluster(count: number, masters: number, wallMs = Date.UTC(2026, 0
         node,
         seed: seeds[index]!,
         clusterName: "test",
-        keys: privateCatalog(catalog, "access"),
-        formation: () => formation,
+        catalog,
+        codec: storedObjectCodec(defaultFormats()),
+        keyFile: join(folder, `${index}.key`),
+        nodes: { formation: () => formation, list: () => members, onChange: () => () => {} },
         transport,
         clock,
         random: seededRandom(index + 1),
@@ -35,7 +55,7 @@ async function cluster(count: number, masters: number, wallMs = Date.UTC(2026, 0
       });
     }),
   );
-  return { access, ids, nodes, record, clock, catalog };
+  return { access, ids, nodes, record, clock, catalog, folder };
 }
 
 /** Drives virtual time while the crypto library works in real time. */
@@ -44,7 +64,7 @@ async function settled<T>(clock: VirtualClock, promise: Promise<T>): Promise<T> 
   const mark = () => (state.isSettled = true);
   promise.then(mark, mark);
   while (!state.isSettled) {
-    await new Promise((resolve) => setImmediate(resolve));
+    await new Promise((resolve) => setTimeout(resolve, 2));
     clock.advance(1);
   }
   return promise;
@@ -59,7 +79,7 @@ test("a token that one master issues is verified by every node until it expires"
   expect(await access[0]!.verifyToken(token)).toBeUndefined();
 });
 
-test("a worker gets a server certificate from a master and can sign nothing itself", async () => {
+test("a worker gets a server certificate from a master", async () => {
   const { access, clock } = await cluster(2, 1);
   await access[0]!.certificateAuthority();
   const { certificate } = await settled(clock, access[1]!.serverCertificate(["localhost", "127.0.0.1"]));
@@ -67,17 +87,74 @@ test("a worker gets a server certificate from a master and can sign nothing itse
   const authority = new X509Certificate(await access[1]!.certificateAuthority());
   expect(leaf.checkIssued(authority) && leaf.verify(authority.publicKey)).toBe(true);
   expect(leaf.subjectAltName).toBe("DNS:localhost, IP Address:127.0.0.1");
-  await expect(access[1]!.issueToken({}, { ttlMs: 1000 })).rejects.toMatchObject({ code: "ACCESS_NOT_HELD" });
 });
 
-test("a worker that becomes a master signs once another master has shared the keys", async () => {
+test("a promoted worker receives the keys, and the demoted master deletes its copy", async () => {
+  const { access, ids, nodes, record, folder } = await cluster(2, 1);
+  const keys = await access[0]!.keyring.keys();
+  await expect(access[1]!.keyring.keys()).rejects.toMatchObject({ code: "ACCESS_NOT_HELD" });
+  nodes.set(ids[1]!, record(0)).set(ids[0]!, record(1));
+  await access[0]!.keyring.reconcile();
+  expect([...(await access[1]!.keyring.keys())[0]]).toEqual([...keys[0]]);
+  expect(["0.key", "1.key"].map((file) => existsSync(join(folder, file)))).toEqual([false, true]);
+  await expect(access[0]!.keyring.keys()).rejects.toMatchObject({ code: "ACCESS_NOT_HELD" });
+});
+
+test("a keyring is replaced only after all its holders are lost, and an imported backup decrypts again", async () => {
   const { access, ids, nodes, record } = await cluster(2, 1);
-  await access[0]!.certificateAuthority();
+  const key = resourceKey({ kind: "Secret", name: "a" });
+  const encrypted = await access[0]!.encrypt(key, Uint8Array.of(7));
+  const backup = await access[0]!.keyring.keys();
   nodes.set(ids[1]!, record(0));
-  await expect(access[1]!.issueToken({}, { ttlMs: 1000 })).rejects.toMatchObject({ code: "ACCESS_NOT_HELD" });
-  await access[0]!.shareWithMasters();
-  const { token } = await access[1]!.issueToken({ sub: "anna" }, { ttlMs: 1000 });
-  expect(await access[0]!.verifyToken(token)).toMatchObject({ sub: "anna" });
+  await expect(access[1]!.keyring.rotate()).rejects.toMatchObject({ code: "ACCESS_NOT_HELD" });
+  nodes.delete(ids[0]!);
+  await access[1]!.keyring.import(backup);
+  expect(await access[1]!.decrypt(key, encrypted)).toEqual(Uint8Array.of(7));
+});
+
+test("a secret private key is stored encrypted and cannot be read under another key", async () => {
+  const { access, catalog } = await cluster(1, 1);
+  const encrypting = encryptValues(catalog, access[0]!);
+  const [key, other] = ["secret/a", "secret/b"].map((name) => privateKey("face.test", Buffer.from(name)));
+  await compareAndPut(encrypting, key!, 0, Buffer.from("swordfish"));
+  const stored = (await catalog.get(key!))!.value;
+  expect(Buffer.from(stored).includes("swordfish")).toBe(false);
+  expect(Buffer.from((await encrypting.get(key!))!.value).toString()).toBe("swordfish");
+  await compareAndPut(catalog, other!, 0, stored);
+  await expect(encrypting.get(other!)).rejects.toMatchObject({ code: "ACCESS_SECRET_UNREADABLE" });
+});
+
+test("a worker-only node gets the Secrets and tokens of its own pods and nothing else", async () => {
+  const { access, catalog, nodes, ids, record, clock } = await cluster(2, 1);
+  nodes.set(ids[1]!, { ...record(1), limitedTo: "worker" });
+  const [master, worker] = access.map((keys) =>
+    objectCatalog(encryptValues(catalog, keys), storedObjectCodec(defaultFormats())),
+  );
+  const ref = (kind: string, name: string) => ({ kind, namespace: "default", name });
+  const pod = (name: string) => ({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name, uid: name },
+    spec: { nodeName: name, containers: [{ name, envFrom: [{ secretRef: { name } }] }] },
+  });
+  await master!.write({
+    writes: [
+      { type: "put", ref: ref("ServiceAccount", "default"), value: { metadata: { uid: "account" } } },
+      ...["n0", "n1"].map((name) => ({ type: "put", ref: ref("Pod", name), value: pod(name) }) as const),
+      ...["n0", "n1"].map((name) => ({ type: "put", ref: ref("Secret", name), value: { data: { a: name } } }) as const),
+    ],
+  });
+  await access[0]!.issueToken({}, { ttlMs: 1000 });
+  expect((await settled(clock, worker!.get(ref("Secret", "n1"))))?.value).toEqual({ data: { a: "n1" } });
+  await expect(settled(clock, worker!.get(ref("Secret", "n0")))).rejects.toThrow("only the Secrets of its own pods");
+  const issue = podTokenIssuer(access[1]!, clock);
+  const token = await settled(clock, issue(pod("n1"), {}));
+  expect(await access[0]!.verifyToken(token)).toMatchObject({ sub: "system:serviceaccount:default:default" });
+  expect(await issue(pod("n1"), {})).toBe(token);
+  await expect(settled(clock, issue(pod("n0"), {}))).rejects.toMatchObject({ code: "ACCESS_DENIED" });
+  await expect(settled(clock, access[1]!.issueToken({}, { ttlMs: 1 }))).rejects.toMatchObject({
+    code: "ACCESS_DENIED",
+  });
 });
 
 test("the catalog holds no private key in the clear", async () => {

@@ -6,6 +6,7 @@ import { writeDurably } from "../../files.ts";
 import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { clientFlags, show, withNode } from "./common.ts";
+import { noteOnSecrets } from "./encryption.ts";
 
 const fileArgument = { name: "FILE", required: true, completes: "file" } as const;
 
@@ -34,6 +35,7 @@ export const snapshotSaveCommand: CommandSpec = {
         throw isSystemError(error) ? new CliFileError("write", file, error) : error;
       });
       show(invocation, { file, bytes }, () => `${bytes} bytes saved to ${file}\n`);
+      await noteOnSecrets(invocation, node, "saved");
       return exitCodes.ok;
     }),
 };
@@ -58,6 +60,7 @@ export const snapshotRestoreCommand: CommandSpec = {
         throw new CliUsageError(error.code, `${file}: ${error.message}`);
       });
       show(invocation, { file, revision }, () => `restored as revision ${revision}\n`);
+      await noteOnSecrets(invocation, node, "restored");
       return exitCodes.ok;
     }),
 };

@@ -1,24 +1,7 @@
-import { createCipheriv, createDecipheriv, hkdfSync } from "node:crypto";
+import { hkdfSync } from "node:crypto";
 import { ed25519, x25519 } from "@noble/curves/ed25519.js";
 import type { NodeId, Random } from "@revoada/fabric";
-
-const [keyLength, nonceLength, tagLength] = [32, 12, 16];
-
-/** Encrypts with AES-256-GCM: 12 bytes of nonce, the ciphertext, 16 bytes of tag. `context` is authenticated with it. */
-export function encrypt(key: Uint8Array, plain: Uint8Array, context: string, random: Random): Uint8Array {
-  const nonce = random.bytes(nonceLength);
-  const cipher = createCipheriv("aes-256-gcm", key, nonce).setAAD(Buffer.from(context));
-  return new Uint8Array(Buffer.concat([nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()]));
-}
-
-/** Decrypts what {@link encrypt} gave. Throws where the key, the context or a byte is another one. */
-export function decrypt(key: Uint8Array, sealed: Uint8Array, context: string): Uint8Array {
-  const decipher = createDecipheriv("aes-256-gcm", key, sealed.subarray(0, nonceLength))
-    .setAAD(Buffer.from(context))
-    .setAuthTag(sealed.subarray(sealed.length - tagLength));
-  const body = sealed.subarray(nonceLength, sealed.length - tagLength);
-  return new Uint8Array(Buffer.concat([decipher.update(body), decipher.final()]));
-}
+import { decrypt, encrypt, keyLength } from "./cipher.ts";
 
 /** The key that only the sender of this message and the node can derive. */
 function sharedKey(secret: Uint8Array, publicKey: Uint8Array, salt: Uint8Array): Uint8Array {

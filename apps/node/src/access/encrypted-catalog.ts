@@ -1,0 +1,179 @@
+import {
+  type Catalog,
+  type CatalogEntry,
+  type CatalogOperation,
+  InvalidValueError,
+  isFabricError,
+  type PrivateCatalog,
+  privateKey,
+  resourceRange,
+  type WatchBatch,
+} from "@revoada/fabric";
+import { keyIdOfValue } from "./cipher.ts";
+
+/** Encrypts and decrypts the value of a catalog key. */
+export interface ValueCipher {
+  encrypt(key: Uint8Array, value: Uint8Array): Promise<Uint8Array>;
+  /** Rejects with `ACCESS_SECRET_UNREADABLE` if the encryption key is unknown or this node may not read the value. */
+  decrypt(key: Uint8Array, value: Uint8Array): Promise<Uint8Array>;
+}
+
+interface KeyRange {
+  readonly start: Uint8Array;
+  readonly end: Uint8Array;
+}
+
+/** The owner of the private keys that hold the keyring and the certificate authority. */
+export const accessOwner = "access";
+
+const secrets = resourceRange({ group: "", kind: "Secret" });
+const privateKeys = { start: Uint8Array.of(255), end: Uint8Array.of(255, 255) };
+const accessKeys = {
+  start: privateKey(accessOwner, Uint8Array.of()),
+  end: privateKey(accessOwner, Uint8Array.of(255)),
+};
+const secretPrefix = Buffer.from("secret/");
+const concurrency = 16;
+
+/** The ranges that can contain sensitive keys. */
+export const sensitiveRanges: readonly KeyRange[] = [secrets, privateKeys];
+
+function contains({ start, end }: KeyRange, key: Uint8Array): boolean {
+  return Buffer.compare(start, key) <= 0 && Buffer.compare(key, end) < 0;
+}
+
+/** True for Secrets and for private keys that start with `secret/`. */
+export function isSensitive(key: Uint8Array): boolean {
+  if (!contains(privateKeys, key)) return contains(secrets, key);
+  const afterOwner = key.indexOf(0) + 1;
+  return secretPrefix.equals(key.subarray(afterOwner, afterOwner + secretPrefix.length));
+}
+
+function overlapsSensitive(start: Uint8Array, end: Uint8Array | undefined): boolean {
+  if (end === undefined) return isSensitive(start);
+  return sensitiveRanges.some((range) => Buffer.compare(start, range.end) < 0 && Buffer.compare(range.start, end) < 0);
+}
+
+function isEncrypted(entry: CatalogEntry | undefined): entry is CatalogEntry {
+  return entry !== undefined && isSensitive(entry.key) && keyIdOfValue(entry.value) !== undefined;
+}
+
+/** Maps with bounded concurrency: on a node without the keys, each call is a request to a master. */
+async function mapBounded<T>(items: readonly T[], map: (item: T) => Promise<T>): Promise<readonly T[]> {
+  const mapped: T[] = [];
+  for (let first = 0; first < items.length; first += concurrency)
+    mapped.push(...(await Promise.all(items.slice(first, first + concurrency).map(map))));
+  return mapped;
+}
+
+/** Keeps the ciphertext of an unreadable value, so that it does not end a scan or a watch. Decoding it fails later. */
+async function tryDecrypt(cipher: ValueCipher, entry: CatalogEntry): Promise<CatalogEntry> {
+  const { key, value } = entry;
+  try {
+    return isEncrypted(entry) ? { ...entry, value: await cipher.decrypt(key, value) } : entry;
+  } catch (error) {
+    if (isFabricError(error, "ACCESS_SECRET_UNREADABLE")) return entry;
+    throw error;
+  }
+}
+
+async function decryptEntries<T extends { readonly entries: readonly CatalogEntry[] }>(
+  cipher: ValueCipher,
+  result: T,
+): Promise<T> {
+  if (!result.entries.some(isEncrypted)) return result;
+  return { ...result, entries: await mapBounded(result.entries, (entry) => tryDecrypt(cipher, entry)) };
+}
+
+async function* decryptBatches(cipher: ValueCipher, batches: AsyncIterable<WatchBatch>): AsyncGenerator<WatchBatch> {
+  for await (const batch of batches) {
+    if (batch.type === "reset") yield await decryptEntries(cipher, batch);
+    else if (
+      batch.type === "progress" ||
+      !batch.events.some((event) => isSensitive(event.type === "put" ? event.entry.key : event.key))
+    )
+      yield batch;
+    else {
+      const events = await mapBounded(batch.events, async (event) => ({
+        ...event,
+        ...(event.type === "put" ? { entry: await tryDecrypt(cipher, event.entry) } : {}),
+        ...(event.previous === undefined ? {} : { previous: await tryDecrypt(cipher, event.previous) }),
+      }));
+      yield { ...batch, events };
+    }
+  }
+}
+
+/** Wraps reads and writes so that sensitive values are encrypted before they reach the log. Stored plaintext is read as it is. */
+export function encryptValues(catalog: PrivateCatalog, cipher: ValueCipher): PrivateCatalog {
+  const isAffected = (operation: CatalogOperation): boolean =>
+    overlapsSensitive(operation.key, operation.type === "get" ? operation.end : undefined);
+  const encrypt = async (operation: CatalogOperation): Promise<CatalogOperation> =>
+    operation.type === "put" && isSensitive(operation.key)
+      ? { ...operation, value: await cipher.encrypt(operation.key, operation.value) }
+      : operation;
+  return {
+    revision: () => catalog.revision(),
+    get(key, options) {
+      const reading = catalog.get(key, options);
+      if (!isSensitive(key)) return reading;
+      return reading.then(async (entry) =>
+        isEncrypted(entry) ? { ...entry, value: await cipher.decrypt(key, entry.value) } : entry,
+      );
+    },
+    range(request, options) {
+      const reading = catalog.range(request, options);
+      return overlapsSensitive(request.start, request.end)
+        ? reading.then((result) => decryptEntries(cipher, result))
+        : reading;
+    },
+    async txn(transaction, options) {
+      if (transaction.compare.some(({ key, target }) => target === "value" && isSensitive(key)))
+        throw new InvalidValueError("compare.target", "value", "a revision or version, since the value is encrypted");
+      if (!transaction.then.some(isAffected) && !transaction.else.some(isAffected))
+        return catalog.txn(transaction, options);
+      const success = await mapBounded(transaction.then, encrypt);
+      const failure = await mapBounded(transaction.else, encrypt);
+      // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
+      const outcome = await catalog.txn({ ...transaction, then: success, else: failure }, options);
+      const results = await mapBounded(outcome.results, async (result) => {
+        if (result.type === "get") return decryptEntries(cipher, result);
+        if (result.type === "delete" || result.previous === undefined) return result;
+        // The write is committed and must not be reported as failed; `previous` is optional.
+        const previous = await tryDecrypt(cipher, result.previous).catch(() => undefined);
+        return previous === undefined ? { type: result.type } : { ...result, previous };
+      });
+      return { ...outcome, results };
+    },
+    watch(request) {
+      const batches = catalog.watch(request);
+      return overlapsSensitive(request.start, request.end) ? decryptBatches(cipher, batches) : batches;
+    },
+  };
+}
+
+/** {@link encryptValues} for a whole catalog. A restore encrypts plaintext Secrets, and keeps this cluster's keyring and certificate authority. */
+export function encryptedCatalog(catalog: Catalog, cipher: ValueCipher): Catalog {
+  return {
+    ...encryptValues(catalog, cipher),
+    leases: catalog.leases,
+    compactedRevision: () => catalog.compactedRevision(),
+    compact: (revision, options) => catalog.compact(revision, options),
+    counts: () => catalog.counts(),
+    snapshot: (options) => catalog.snapshot(options),
+    restore: (chunks, options) =>
+      catalog.restore(chunks, {
+        ...options,
+        async rewrite(entries) {
+          const restored = await mapBounded(
+            entries.filter(({ key }) => !contains(accessKeys, key)),
+            async (entry) =>
+              isSensitive(entry.key) && keyIdOfValue(entry.value) === undefined
+                ? { ...entry, value: await cipher.encrypt(entry.key, entry.value) }
+                : entry,
+          );
+          return [...restored, ...(await catalog.range(accessKeys)).entries];
+        },
+      }),
+  };
+}

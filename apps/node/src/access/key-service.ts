@@ -1,0 +1,174 @@
+import { type ClusterNodes, type FaceUser, findResourceRef, type NodeId, type ObjectCatalog } from "@revoada/fabric";
+import { objectOf, type Pod, referencedSources } from "@revoada/workload";
+import { decryptValue, encryptValue, keyIdOfValue } from "./cipher.ts";
+import { isSensitive } from "./encrypted-catalog.ts";
+import { AccessDeniedError, SecretUnreadableError } from "./errors.ts";
+import { mayBecomeMaster } from "./keyring.ts";
+import { openSigningKeys, type PublicKeys, type SigningKeyOptions, type SigningKeys } from "./signing-keys.ts";
+
+const serverCertificateTtlMs = 365 * 86_400_000;
+const maxServerNames = 256;
+
+export interface IssuedToken {
+  readonly token: string;
+  readonly expiresMs: number;
+}
+
+/** A request for the token of a pod's service account. */
+export interface PodTokenRequest {
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+  readonly audience: string | undefined;
+  readonly ttlMs: number;
+}
+
+/** A catalog key and its value, in base64. */
+interface EncodedEntry {
+  readonly key: string;
+  readonly value: string;
+}
+
+export interface KeyServiceOptions extends SigningKeyOptions {
+  readonly nodes: Pick<ClusterNodes, "formation" | "list">;
+  readonly objects: Pick<ObjectCatalog, "get" | "list">;
+}
+
+/**
+ * The operations that need the cluster's private keys. They run on a master on behalf of `caller`; requests and results are JSON.
+ *
+ * A node that may become a master is allowed all of them. A node whose join token limits its role gets the Secrets and tokens of its own pods only.
+ */
+export class KeyService {
+  readonly #options: KeyServiceOptions;
+  #signing: Promise<SigningKeys> | undefined;
+
+  constructor(options: KeyServiceOptions) {
+    this.#options = options;
+  }
+
+  async publicKeys(): Promise<PublicKeys> {
+    return (await this.#signingKeys()).publicKeys;
+  }
+
+  async encrypt(entry: EncodedEntry): Promise<string> {
+    const { keyring, random } = this.#options;
+    const { key, value } = decodeEntry(entry);
+    const [primary] = await keyring.keys();
+    return Buffer.from(encryptValue(primary, value, key, random)).toString("base64");
+  }
+
+  async decrypt(entry: EncodedEntry, caller: NodeId): Promise<string> {
+    const { keyring } = this.#options;
+    const { key, value } = decodeEntry(entry);
+    if (!this.#isTrusted(caller) && !(await this.#isUsedOn(caller, key)))
+      throw new SecretUnreadableError(key, "this node may read only the Secrets of its own pods; ask a master");
+    const plain =
+      decryptValue(await keyring.keys(), value, key) ?? decryptValue(await keyring.keys("linearizable"), value, key);
+    if (plain !== undefined) return Buffer.from(plain).toString("base64");
+    throw new SecretUnreadableError(key, `it needs key ${keyIdOfValue(value)}; add it with revoada encryption import`);
+  }
+
+  async signServer(
+    { request, names }: { readonly request: string; readonly names: readonly string[] },
+    caller: NodeId,
+  ): Promise<string> {
+    // With a server certificate, a node could pose as the API server and collect tokens.
+    this.#requireTrusted(caller, "serve an API with the cluster's certificate");
+    if (names.length > maxServerNames) throw new AccessDeniedError(`a certificate has at most ${maxServerNames} names`);
+    const authority = await (await this.#signingKeys()).authority();
+    return authority.signServer(request, names, { nowMs: this.#options.clock.wallMs(), ttlMs: serverCertificateTtlMs });
+  }
+
+  async signClient(
+    { request, user, ttlMs }: { readonly request: string; readonly user: FaceUser; readonly ttlMs: number },
+    caller: NodeId,
+  ): Promise<string> {
+    this.#requireTrusted(caller, "sign client certificates");
+    const authority = await (await this.#signingKeys()).authority();
+    return authority.signClient(request, user, { nowMs: this.#options.clock.wallMs(), ttlMs });
+  }
+
+  async issueToken(
+    { claims, ttlMs }: { readonly claims: object; readonly ttlMs: number },
+    caller: NodeId,
+  ): Promise<IssuedToken> {
+    this.#requireTrusted(caller, "issue tokens");
+    return this.#signToken(claims, ttlMs);
+  }
+
+  async issuePodToken(
+    { namespace, name, uid, audience, ttlMs }: PodTokenRequest,
+    caller: NodeId,
+  ): Promise<IssuedToken> {
+    const { objects } = this.#options;
+    const stored = await objects.get({ kind: "Pod", namespace, name });
+    const pod = stored && objectOf<Pod>(stored);
+    if (pod?.metadata.uid !== uid || pod.spec.nodeName !== this.#nameOf(caller))
+      throw new AccessDeniedError(`pod ${namespace}/${name} is not bound to this node`);
+    const accountName = pod.spec.serviceAccountName || "default";
+    const account = await objects.get({ kind: "ServiceAccount", namespace, name: accountName });
+    if (account === undefined) throw new AccessDeniedError(`serviceaccount "${accountName}" not found`);
+    const serviceaccount = { name: accountName, uid: objectOf(account).metadata.uid };
+    const claims = {
+      iss: "https://kubernetes.default.svc.cluster.local",
+      sub: `system:serviceaccount:${namespace}:${accountName}`,
+      aud: [audience || "https://kubernetes.default.svc"],
+      "kubernetes.io": { namespace, serviceaccount, pod: { name, uid } },
+    };
+    return this.#signToken(claims, ttlMs);
+  }
+
+  #isTrusted(node: NodeId): boolean {
+    return mayBecomeMaster(this.#options.nodes.formation(), node);
+  }
+
+  #requireTrusted(caller: NodeId, action: string): void {
+    if (!this.#isTrusted(caller))
+      throw new AccessDeniedError(`a node that joined with a worker or observer token cannot ${action}; use a master`);
+  }
+
+  #nameOf(node: NodeId): string {
+    return this.#options.nodes.list().find(({ id }) => id === node)?.name ?? node;
+  }
+
+  async #isUsedOn(node: NodeId, key: Uint8Array): Promise<boolean> {
+    const secret = findResourceRef(key);
+    if (secret === undefined) return false;
+    const nodeName = this.#nameOf(node);
+    const { items } = await this.#options.objects.list({ group: "", kind: "Pod", namespace: secret.namespace ?? "" });
+    return items
+      .map((item) => objectOf<Pod>(item))
+      .some((pod) => pod.spec?.nodeName === nodeName && referencedSources(pod).secrets.has(secret.name));
+  }
+
+  async #signToken(claims: object, ttlMs: number): Promise<IssuedToken> {
+    const { clock, random } = this.#options;
+    const { tokenKey, tokenKeyId } = await this.#signingKeys();
+    const { SignJWT } = await import("jose/jwt/sign");
+    const nowSeconds = Math.floor(clock.wallMs() / 1000);
+    const expiresSeconds = nowSeconds + Math.ceil(ttlMs / 1000);
+    const token = await new SignJWT({ ...claims })
+      .setProtectedHeader({ alg: "ES256", kid: tokenKeyId })
+      .setIssuedAt(nowSeconds)
+      .setExpirationTime(expiresSeconds)
+      .setJti(Buffer.from(random.bytes(16)).toString("hex"))
+      .sign(tokenKey);
+    return { token, expiresMs: expiresSeconds * 1000 };
+  }
+
+  #signingKeys(): Promise<SigningKeys> {
+    this.#signing ??= openSigningKeys(this.#options).catch((error: unknown) => {
+      this.#signing = undefined;
+      throw error;
+    });
+    return this.#signing;
+  }
+}
+
+/** Accepts sensitive keys only, which keeps the encrypted signing keys out of reach. */
+function decodeEntry(entry: EncodedEntry): { readonly key: Uint8Array; readonly value: Uint8Array } {
+  const key = Buffer.from(entry.key, "base64");
+  if (!isSensitive(key)) throw new AccessDeniedError("only Secrets and secret private keys are encrypted");
+  return { key, value: Buffer.from(entry.value, "base64") };
+}

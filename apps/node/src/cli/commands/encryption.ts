@@ -1,0 +1,92 @@
+import { resolve } from "node:path";
+import type { PlainValue } from "@revoada/fabric";
+import type { EncryptionReport } from "../../access/encryption.ts";
+import type { NodeClient } from "../../client.ts";
+import { readBounded } from "../../files.ts";
+import type { CommandSpec, Invocation } from "../command.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { clientFlags, show, withNode } from "./common.ts";
+
+const maxKeyFileBytes = 65_536;
+const timeoutMs = 600_000;
+
+function render({ keyIds, holders, encrypted, plaintext, unreadable }: EncryptionReport): string {
+  const [primary, ...older] = keyIds;
+  return [
+    `primary key  ${primary ?? "none yet; it is created on first use"}`,
+    `older keys   ${older.join(", ") || "none"}`,
+    `held by      ${holders.join(", ") || "no live node"}`,
+    `encrypted    ${encrypted}`,
+    `plaintext    ${plaintext}${plaintext > 0 ? " (revoada encryption rotate encrypts them)" : ""}`,
+    `unreadable   ${unreadable.length}${unreadable.length > 0 ? " (import their key file, or delete them)" : ""}`,
+    ...unreadable.map((name) => `  ${name}`),
+    "",
+  ].join("\n");
+}
+
+function report(invocation: Invocation, method: string, parameters: PlainValue = null): ReturnType<CommandSpec["run"]> {
+  return withNode(invocation, async (node) => {
+    const result = (await node.control.call(method, parameters, {
+      signal: invocation.io.signal,
+      timeoutMs,
+    })) as unknown as EncryptionReport;
+    show(invocation, result, () => render(result));
+    return exitCodes.ok;
+  });
+}
+
+/** Tells the user when a snapshot needs a key file. Best effort: the snapshot command has already succeeded. */
+export async function noteOnSecrets({ io }: Invocation, node: NodeClient, action: "saved" | "restored"): Promise<void> {
+  const status = await node.control.call("encryption.status", null, { signal: io.signal }).catch(() => undefined);
+  if (status === undefined) return;
+  const { encrypted, unreadable } = status as unknown as EncryptionReport;
+  if (action === "saved" && encrypted > 0)
+    io.stderr.write("note: Secrets are encrypted; another cluster needs a master's encryption.key to read them\n");
+  if (action === "restored" && unreadable.length > 0)
+    io.stderr.write(
+      `warning: Secrets that cannot be decrypted: ${unreadable.length}; run revoada encryption import with the source cluster's encryption.key\n`,
+    );
+}
+
+/** `revoada encryption status`, `rotate` and `import`. */
+export const encryptionCommands: readonly CommandSpec[] = [
+  {
+    path: ["encryption", "status"],
+    summary: "show the keys that encrypt Secrets, and which nodes hold them",
+    details: [
+      "Each master keeps the keys in DATA_DIR/encryption.key. Back that file up: snapshots are restored elsewhere with it.",
+    ],
+    arguments: [],
+    flags: clientFlags,
+    examples: [{ command: "revoada encryption status", meaning: "also lists Secrets that cannot be decrypted" }],
+    run: (invocation) => report(invocation, "encryption.status"),
+  },
+  {
+    path: ["encryption", "rotate"],
+    summary: "create a new key and re-encrypt all Secrets with it",
+    details: ["Run it on a master. Older keys are kept for older snapshots. Back up encryption.key again afterwards."],
+    arguments: [],
+    flags: clientFlags,
+    examples: [{ command: "revoada encryption rotate", meaning: "after an upgrade, or after retiring a master" }],
+    run: (invocation) => report(invocation, "encryption.rotate"),
+  },
+  {
+    path: ["encryption", "import"],
+    summary: "add the keys of a saved encryption.key, to read the Secrets of a restored snapshot",
+    details: ["Run it on a master, before or after the restore."],
+    arguments: [{ name: "FILE", required: true, completes: "file" }],
+    flags: clientFlags,
+    examples: [
+      {
+        command: "revoada encryption import encryption.key",
+        meaning: "the key file of the cluster that saved the snapshot",
+      },
+    ],
+    async run(invocation) {
+      const [file = ""] = invocation.arguments;
+      const bytes = await readBounded(resolve(invocation.io.workingDirectory, file), maxKeyFileBytes, file);
+      const encoding = bytes[0] === 0xff ? "utf-16le" : "utf-8";
+      return report(invocation, "encryption.import", new TextDecoder(encoding).decode(bytes));
+    },
+  },
+];

@@ -1,0 +1,85 @@
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { Daemon, formedCluster, patientStrategy, revoada, until, workspace } from "./revoada.ts";
+
+const password = "correct-horse-battery";
+const ref = { kind: "Secret", namespace: "default", name: "db" };
+
+function writeSecret(node: Daemon) {
+  const body = Buffer.from(
+    `apiVersion: v1\nkind: Secret\nmetadata: {name: db, namespace: default}\nstringData: {password: ${password}}\n`,
+  );
+  return node.ask((client) => client.face.apply({ format: "yaml", body }));
+}
+
+async function readSecret(node: Daemon) {
+  const { body } = await node.ask((client) => client.face.get(ref, { format: "json" }));
+  return Buffer.from(body).toString();
+}
+
+function filesWithPassword(folder: string) {
+  return readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name))
+    .filter((path) => readFileSync(path).includes(password));
+}
+
+async function solo(folder: string, name: string) {
+  const node = new Daemon(
+    join(folder, name),
+    "--bootstrap",
+    "--topology",
+    "solo",
+    "--strategy",
+    patientStrategy(folder, "solo"),
+    "--listen",
+    "127.0.0.1:0",
+  );
+  await node.until(({ mode }) => mode === "read-write");
+  return node;
+}
+
+const run = (node: Daemon, ...words: string[]) => revoada(...words, "--data-dir", node.directory);
+const holdsKeys = (node: Daemon) => existsSync(join(node.directory, "encryption.key"));
+
+test("a snapshot holds no plaintext, and another cluster reads its Secrets once the key file is imported", async () => {
+  const folder = workspace();
+  const [source, target] = [await solo(folder, "source"), await solo(folder, "target")];
+  await writeSecret(source);
+  expect((await run(source, "encryption", "rotate")).out).toMatch(/encrypted +1/);
+  await run(source, "snapshot", "save", join(folder, "backup"));
+  expect((await run(target, "snapshot", "restore", join(folder, "backup"))).code).toBe(0);
+  await expect(readSecret(target)).rejects.toMatchObject({ code: "ACCESS_SECRET_UNREADABLE" });
+  expect((await run(target, "encryption", "import", join(folder, "solo.json"))).err).toContain("not a key file");
+  expect((await run(target, "encryption", "import", join(source.directory, "encryption.key"))).out).toMatch(
+    /unreadable +0/,
+  );
+  expect(await readSecret(target)).toContain(password);
+  await Promise.all([source.stop(), target.stop()]);
+  expect(filesWithPassword(folder)).toEqual([]);
+});
+
+test("the only master reads its Secrets after its node key was rotated", async () => {
+  const node = await solo(workspace(), "data");
+  await writeSecret(node);
+  await node.stop();
+  expect(await run(node, "key", "rotate")).toMatchObject({ code: 0 });
+  const restarted = new Daemon(node.directory);
+  await restarted.until(({ mode }) => mode === "read-write");
+  expect(await readSecret(restarted)).toContain(password);
+});
+
+test("a worker has no key until it replaces a killed master", async () => {
+  const folder = workspace();
+  const nodes = await formedCluster(folder, 4);
+  for (const node of nodes) await until("a write", () => writeSecret(node).catch(() => undefined));
+  await until("three key holders", async () => nodes.filter(holdsKeys).length === 3 || undefined);
+  const worker = nodes.find((node) => !holdsKeys(node))!;
+  expect(await readSecret(worker)).toContain(password);
+  nodes.find(holdsKeys)!.signal("SIGKILL");
+  await until("the worker to receive the keys", async () => holdsKeys(worker) || undefined);
+  expect(await readSecret(worker)).toContain(password);
+  await Promise.all(nodes.map((node) => node.stop()));
+  expect(filesWithPassword(folder)).toEqual([]);
+});
