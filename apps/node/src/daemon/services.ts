@@ -92,6 +92,8 @@ export class NodeServices implements AsyncDisposable {
     const pods = new PodRunner({
       node: { id, name, addresses: advertisedAddresses(config.advertise, node.transport.listening()) },
       processes: config.processes,
+      config,
+      nodes,
       formation: () => cluster.formation(),
       transport: node.transport,
       directory,

@@ -87,11 +87,12 @@ function faceText({ package: name, api, endpoints, state, error }: NodeStatus["f
 
 function runtimesText(runtimes: NodeStatus["runtimes"]): Cell {
   if (runtimes.length === 0) return { text: "none (--processes on lets pods run commands of this node)", style: "dim" };
-  const texts = runtimes.map(({ name, state, error }) =>
-    state === "running" ? name : `${name} ${state}${error === undefined ? "" : `: ${error}`}`,
+  const texts = runtimes.map(({ name, detail, state, error }) =>
+    [name, detail && ` (${detail})`, state === "running" ? "" : ` ${state}`, error && `: ${error}`].join(""),
   );
   const text = texts.join(", ");
-  return runtimes.every(({ state }) => state === "running") ? text : { text, style: "yellow" };
+  const isHealthy = runtimes.every(({ state, error }) => state === "running" && error === undefined);
+  return isHealthy ? text : { text, style: "yellow" };
 }
 
 /** Renders `revoada status`. */
