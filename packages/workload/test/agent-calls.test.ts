@@ -12,7 +12,7 @@ import { isPodReady, type PodUsage, reachedPort } from "@revoada/workload";
 import { agentAccess, serveAgentCalls, type ServedAgentCalls } from "@revoada/workload/agent";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { AgentFixture } from "./support/agent-fixture.ts";
-import { processesWith, SharedRuntime } from "./support/process-fixture.ts";
+import { processesWith, nodeForPods, SharedRuntime } from "./support/process-fixture.ts";
 
 const [runner, caller] = ["1", "2"].map((digit) => digit.repeat(64) as NodeId) as [NodeId, NodeId];
 const admin: FaceUser = { name: "ann", groups: ["admins"] };
@@ -44,7 +44,7 @@ beforeAll(async () => {
     containers: [
       {
         name: "main",
-        command: [process.execPath, "-e", server],
+        command: [nodeForPods(), "-e", server],
         ports: [{ containerPort: 80 }],
         readinessProbe: { tcpSocket: { port: 80 } },
       },

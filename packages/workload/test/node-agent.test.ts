@@ -5,7 +5,7 @@ import type { RunLogOptions } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { VirtualRuntime } from "./support/virtual-runtime.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
-import { processesWith, SharedRuntime } from "./support/process-fixture.ts";
+import { processesWith, nodeForPods, SharedRuntime } from "./support/process-fixture.ts";
 
 const shared = new SharedRuntime();
 afterAll(() => shared[Symbol.asyncDispose]());
@@ -241,7 +241,7 @@ describe("health", () => {
       containers: [
         {
           name: "web",
-          command: [process.execPath, "-e", server],
+          command: [nodeForPods(), "-e", server],
           ports: [{ containerPort: 8080, name: "http" }],
           readinessProbe: { httpGet: { port: "http", path: "/" } },
         },

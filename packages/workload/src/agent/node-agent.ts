@@ -12,6 +12,7 @@ import {
   type PodRuntime,
   type PrivateCatalog,
   type ResourceRef,
+  type Revision,
   silentLogger,
   updateObject,
 } from "@revoada/fabric";
@@ -23,7 +24,7 @@ import { referencedSources } from "../core/agent/volume-files.ts";
 import { changedRef } from "../faces/informer.ts";
 import type { FaceWorkerModule } from "../faces/worker.ts";
 import { objectOf, refOf, valueOf } from "../helpers/objects.ts";
-import { keepWatching, retry, type TaskContext } from "../helpers/retry.ts";
+import { keepWatching, type TaskContext } from "../helpers/retry.ts";
 import type { Node } from "../types/core.ts";
 import type { Pod } from "../types/pod.ts";
 import { BoundPods } from "./bound-pods.ts";
@@ -137,7 +138,7 @@ class RunningAgent implements NodeAgent {
     this.#session?.start();
     void this.#staticPods.run(options.staticPods);
     this.#tasks = Promise.all([
-      retry("failed to register the node", context, () => this.#register()),
+      keepWatching("failed to register the node", context, () => this.#stayRegistered()),
       keepWatching("failed to watch pods", context, () => bound.watch(this.#listed.resolve)),
       keepWatching("failed to watch ConfigMaps", context, () => this.#watchSources("ConfigMap")),
       keepWatching("failed to watch Secrets", context, () => this.#watchSources("Secret")),
@@ -212,7 +213,17 @@ class RunningAgent implements NodeAgent {
     if (worker !== undefined) this.#staticPods.syncMirror(refOf(worker.pod));
   }
 
-  async #register(): Promise<void> {
+  /** Registers the node, and returns when its object is deleted, as by `kubectl delete node`. */
+  async #stayRegistered(): Promise<void> {
+    const { objects, node } = this.#options;
+    const fromRevision = (((await this.#register()) ?? 0) + 1) as Revision;
+    for await (const batch of objects.watch({ group: "", kind: "Node" }, { fromRevision, signal: this.#stop.signal })) {
+      const changes = batch.type === "changes" ? batch.changes : [];
+      if (changes.some((change) => change.type === "delete" && change.ref.name === node.name)) return;
+    }
+  }
+
+  async #register(): Promise<Revision | undefined> {
     const { node, runtimes, objects, nodeInfo } = this.#options;
     const registration: NodeRegistration = {
       id: node.id,
@@ -230,7 +241,7 @@ class RunningAgent implements NodeAgent {
         ...nodeInfo,
       },
     };
-    await updateObject(
+    return updateObject(
       objects,
       { kind: "Node", name: node.name },
       (current) => valueOf(registeredNode(current === undefined ? undefined : objectOf<Node>(current), registration)),

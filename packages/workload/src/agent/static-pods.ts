@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
 import { type Logger, type ObjectCatalog, type ResourceRef, updateObject } from "@revoada/fabric";
-import { isSingletonPod } from "../contract/pod-marks.ts";
+import { isSingletonPod, mirrorAnnotation } from "../contract/pod-marks.ts";
 import { pendingPod } from "../core/controllers/new-pod.ts";
 import { faultOf } from "../core/engine/check-object.ts";
+import { withoutNulls } from "../core/engine/shape.ts";
 import { WorkQueue } from "../faces/work-queue.ts";
 import { canonicalText, isSame } from "../helpers/canonical.ts";
 import { objectOf, refOf, valueOf } from "../helpers/objects.ts";
@@ -14,8 +15,6 @@ import type { PodWorkers } from "./pod-workers.ts";
 
 const pollMs = 2_000;
 const uidPrefix = "static-";
-/** `kubectl drain` skips pods with this annotation. */
-const mirrorAnnotation = "kubernetes.io/config.mirror";
 
 export function isStaticUid(uid: string): boolean {
   return uid.startsWith(uidPrefix);
@@ -58,7 +57,7 @@ export class StaticPods {
     while (!this.#options.signal.aborted) {
       await retry("failed to apply static pods", this.#options, async () => {
         const pods = await read(this.#options.logger);
-        if (pods !== applied) await this.#apply(pods.map((pod) => this.#bind(pod)));
+        if (pods !== applied) await this.#apply(pods.map((pod) => this.#bind(withoutNulls(pod))));
         applied = pods;
       });
       this.#loaded.resolve();

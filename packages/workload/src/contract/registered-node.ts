@@ -47,3 +47,8 @@ export function registeredNode(current: Node | undefined, registration: NodeRegi
     },
   };
 }
+
+/** True if a Node object stands for a current or former member of the cluster. */
+export function isMemberNode(node: Node): boolean {
+  return node.spec?.providerID?.startsWith(providerPrefix) === true;
+}

@@ -193,6 +193,7 @@ export class WorkloadDriver implements AsyncDisposable {
     const { clock } = this.#context;
     while (!this.#signal.aborted) {
       this.#takeNews(session);
+      await session.mirror.loadPassive(this.#objects);
       await this.#endRestoration(state);
       state.placement = this.#options.placement();
       const wallMs = clock.wallMs();

@@ -17,12 +17,20 @@ export class Inbox {
   #haveNodesChanged = false;
   #error: Error | undefined;
   #wake: () => void = () => undefined;
-  #resume: () => void = () => undefined;
+  /** Resumes the watches that are paused because the inbox is full. */
+  readonly #paused: (() => void)[] = [];
 
   constructor(clock: Clock, signal: AbortSignal) {
     this.#clock = clock;
     this.#signal = signal;
-    signal.addEventListener("abort", () => this.wake(), { once: true });
+    signal.addEventListener(
+      "abort",
+      () => {
+        this.wake();
+        this.#resume();
+      },
+      { once: true },
+    );
   }
 
   /** Follows both key spaces from these revisions on, until the signal aborts. */
@@ -74,6 +82,10 @@ export class Inbox {
     });
   }
 
+  #resume(): void {
+    for (const resume of this.#paused.splice(0)) resume();
+  }
+
   async #run(watch: Promise<void>): Promise<void> {
     try {
       await watch;
@@ -86,11 +98,8 @@ export class Inbox {
   async #push(news: News): Promise<void> {
     this.#news.push(news);
     this.wake();
-    if (this.#news.length < maxWaiting) return;
-    await new Promise<void>((resolve) => {
-      this.#resume = resolve;
-      this.#signal.addEventListener("abort", () => resolve(), { once: true });
-    });
+    if (this.#news.length < maxWaiting || this.#signal.aborted) return;
+    await new Promise<void>((resolve) => this.#paused.push(resolve));
   }
 
   async #followObjects(catalog: ObjectCatalog, fromRevision: Revision): Promise<void> {

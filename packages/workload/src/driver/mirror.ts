@@ -1,10 +1,32 @@
-import type { CatalogEntry, CatalogEvent, CatalogObject, Logger, ObjectChange, Revision } from "@revoada/fabric";
+import { resourceKey } from "@revoada/fabric";
+import type {
+  CatalogEntry,
+  CatalogEvent,
+  CatalogObject,
+  Logger,
+  ObjectCatalog,
+  ObjectChange,
+  ResourceRef,
+  Revision,
+} from "@revoada/fabric";
 import { parseClaim, parseSession, subjectOfKey } from "../contract/session.ts";
 import type { ClusterState } from "../core/engine/cluster-state.ts";
 import type { Engine, Staged } from "../core/engine/engine.ts";
 import { readObject } from "../core/engine/indexed.ts";
+import { isPassive, isPassiveKind } from "../core/engine/passive.ts";
 import { scheduling } from "../core/engine/triggers.ts";
-import { refText } from "../helpers/objects.ts";
+import { refText, refTo } from "../helpers/objects.ts";
+import type { ObjectMeta } from "../types/meta.ts";
+
+/** An owner reference with an invalid name refers to no object. */
+async function readOwner(objects: ObjectCatalog, ref: ResourceRef): Promise<CatalogObject | undefined> {
+  try {
+    resourceKey(ref);
+  } catch {
+    return undefined;
+  }
+  return objects.get(ref, { consistency: "linearizable" });
+}
 
 /** Keeps the controllers' view equal to the catalog. */
 export class Mirror {
@@ -14,6 +36,9 @@ export class Mirror {
   readonly #mayBeDormant: boolean;
   /** At which revision this driver deleted objects whose deletion the watch has not told yet. */
   readonly #deleted = new Map<string, Revision>();
+  /** Passive objects that may own an indexed object. */
+  readonly #wantedOwners = new Map<string, ResourceRef>();
+  readonly #changedNamespaces = new Set<string>();
 
   constructor(state: ClusterState, engine: Engine, logger: Logger, mayBeDormant: boolean) {
     this.#state = state;
@@ -22,8 +47,44 @@ export class Mirror {
     this.#mayBeDormant = mayBeDormant;
   }
 
-  /** Takes in an object as it is now. */
   put(source: CatalogObject): void {
+    const { ref } = source;
+    const { index, loadedNamespaces } = this.#state;
+    if (ref.kind === "Namespace") this.#changedNamespaces.add(ref.name);
+    if (!isPassive(source) || index.get(ref) !== undefined || loadedNamespaces.has(ref.namespace ?? ""))
+      this.#index(source);
+  }
+
+  /** Loads the passive objects that controllers now need: owners, and the content of terminating namespaces. Must precede each pass. */
+  async loadPassive(objects: ObjectCatalog): Promise<void> {
+    const { index, loadedNamespaces } = this.#state;
+    for (const name of this.#changedNamespaces) {
+      const ref = { kind: "Namespace", name };
+      if (index.get(ref)?.object.metadata.deletionTimestamp === undefined) loadedNamespaces.delete(name);
+      else if (!loadedNamespaces.has(name)) {
+        const { items } = await objects.list({ namespace: name });
+        for (const item of items) if (isPassive(item)) this.#index(item);
+        loadedNamespaces.add(name);
+        this.#engine.add({ controller: "namespace", ref });
+      }
+    }
+    this.#changedNamespaces.clear();
+    for (const ref of this.#wantedOwners.values()) {
+      const owner = index.get(ref) === undefined ? await readOwner(objects, ref) : undefined;
+      if (owner !== undefined) this.#index(owner);
+    }
+    this.#wantedOwners.clear();
+  }
+
+  #wantOwners({ ownerReferences = [], namespace }: ObjectMeta): void {
+    for (const owner of ownerReferences) {
+      if (this.#state.index.withUid(owner.uid) !== undefined) continue;
+      const candidates = [refTo(owner, owner.name, namespace), refTo(owner, owner.name, undefined)];
+      for (const ref of candidates.filter(isPassiveKind)) this.#wantedOwners.set(refText(ref), ref);
+    }
+  }
+
+  #index(source: CatalogObject): void {
     const { ref, revision } = source;
     const text = refText(ref);
     const known = this.#state.index.get(ref);
@@ -33,8 +94,8 @@ export class Mirror {
     if (isComplete) this.#state.overwritten.delete(text);
     else if (known?.object.metadata.uid !== undefined) this.#state.overwritten.set(text, known.object);
     this.#engine.observe(ref, item);
-    if (fault === undefined) return;
-    this.#logger.warn("an object makes no sense and is left alone", { object: text, fault });
+    if (fault === undefined) return this.#wantOwners(item.object.metadata);
+    this.#logger.warn("ignoring an invalid object", { object: text, fault });
     const { object } = item;
     const component = "controllers";
     this.#engine.report({ about: object, type: "Warning", reason: "InvalidObject", message: fault, component });
@@ -43,6 +104,7 @@ export class Mirror {
   change(change: ObjectChange): void {
     if (change.type === "put") return this.put(change.object);
     const { ref, revision } = change;
+    if (ref.kind === "Namespace") this.#changedNamespaces.add(ref.name);
     const text = refText(ref);
     if (revision >= (this.#deleted.get(text) ?? 0)) this.#deleted.delete(text);
     if (revision <= (this.#state.index.get(ref)?.revision ?? 0)) return;
@@ -73,7 +135,7 @@ export class Mirror {
         claims.set(subject, { value: parseClaim(value), revision: modRevision });
       }
     } catch (error) {
-      this.#logger.error("a private key makes no sense", { kind, subject, error: String(error) });
+      this.#logger.error("ignoring an invalid private key", { kind, subject, error: String(error) });
     }
   }
 

@@ -1,10 +1,16 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { chmodSync, constants, copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { RunSpec } from "@revoada/fabric";
 import { type PodRuntimeFixture, realTime } from "@revoada/fabric/contract/pod-runtime";
 import { systemClock } from "@revoada/fabric/node";
-import { type ProcessRuntime, processRuntime, type ProcessRuntimeOptions } from "@revoada/workload/agent";
+import {
+  defaultUserPolicy,
+  type ProcessRuntime,
+  processRuntime,
+  type ProcessRuntimeOptions,
+} from "@revoada/workload/agent";
+import { isReachable } from "../../src/agent/access-rights.ts";
 
 /** Control groups and other users take root. */
 export const isRoot: boolean = process.getuid?.() === 0;
@@ -35,6 +41,18 @@ function commandLineOf(pid: string): string {
   } catch {
     return "";
   }
+}
+
+let nodeCopy: string | undefined;
+
+/** A Node.js that the pods' user can run. The one that runs the tests may be inside root's home directory. */
+export function nodeForPods(): string {
+  if (!isRoot || isReachable(process.execPath, defaultUserPolicy.defaultUser)) return process.execPath;
+  if (nodeCopy !== undefined) return nodeCopy;
+  nodeCopy = join(temporaryDirectory(), "node");
+  chmodSync(dirname(nodeCopy), 0o755);
+  copyFileSync(process.execPath, nodeCopy, constants.COPYFILE_FICLONE);
+  return nodeCopy;
 }
 
 const echoServer = `require("node:net").createServer((socket) => socket.pipe(socket))
@@ -74,7 +92,7 @@ export class SharedRuntime implements AsyncDisposable {
         return runtime;
       },
       shell,
-      echo: (name) => ({ ...shell(name, ""), command: [process.execPath, "-e", echoServer] }),
+      echo: (name) => ({ ...shell(name, ""), command: [nodeForPods(), "-e", echoServer] }),
       reopen: async () => (runtime = await this.open()),
       processes: processesWith,
       async [Symbol.asyncDispose]() {
@@ -86,6 +104,8 @@ export class SharedRuntime implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#runtime?.shutdown({ graceMs: 0 });
+    if (nodeCopy !== undefined) rmSync(dirname(nodeCopy), { recursive: true });
+    nodeCopy = undefined;
     rmSync(this.directory, { recursive: true, force: true });
   }
 }

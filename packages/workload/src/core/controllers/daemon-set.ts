@@ -60,13 +60,15 @@ function specFor(set: DaemonSet, node: string): PodSpec {
   };
 }
 
-function isWanted({ spec }: DaemonSet, node: Node): boolean {
+/** A `NoSchedule` taint keeps a new pod away but does not remove an existing one. */
+function isWanted({ spec }: DaemonSet, node: Node, hasPod: boolean): boolean {
+  const effects = hasPod ? ["NoExecute"] : ["NoExecute", "NoSchedule"];
   const { template } = spec;
   const tolerations = [...(template.spec.tolerations ?? []), ...ownTolerations];
   const runtimes = (node.status?.runtimeHandlers ?? []).map(({ name }) => name);
   return (
     isNodeSelected(template.spec, node) &&
-    (node.spec?.taints ?? []).every((taint) => taint.effect === "PreferNoSchedule" || tolerates(tolerations, taint)) &&
+    (node.spec?.taints ?? []).every((taint) => !effects.includes(taint.effect) || tolerates(tolerations, taint)) &&
     runtimes.includes(runtimeOfPod(template))
   );
 }
@@ -138,7 +140,10 @@ export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
   const history = revisionHistory(set, revisions, plan);
   const hash = markOf(set, history.current);
   const owned = claimOwned(set, set.spec.selector, view.pods, plan);
-  const wantedNodes = new Set(nodes.filter((node) => isWanted(set, node)).map(({ metadata }) => metadata.name));
+  const occupied = new Set(owned.map(({ spec }) => spec.nodeName));
+  const wantedNodes = new Set(
+    nodes.filter((node) => isWanted(set, node, occupied.has(node.metadata.name))).map(({ metadata }) => metadata.name),
+  );
   const wanted = new Map([...wantedNodes].map((name): [string, Pod[]] => [name, []]));
   const misplaced: Pod[] = [];
   for (const pod of owned) {
@@ -164,8 +169,9 @@ export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
     const empty = [...wanted].filter(([, pods]) => pods.length === 0).map(([node]) => node);
     for (const node of [...empty, ...surged]) {
       const labels = { ...set.spec.template.metadata?.labels, [revisionLabel]: hash };
-      const pod = podFromTemplate({ ...set.spec.template, spec: specFor(set, node) }, set, moment, { labels });
-      plan.put(pod);
+      const requested = podFromTemplate({ ...set.spec.template, spec: specFor(set, node) }, set, moment, { labels });
+      const pod = plan.createPod(requested, set, component);
+      if (pod === undefined) break;
       wanted.get(node)?.push(pod);
       plan.event({
         about: set,

@@ -64,8 +64,16 @@ function finalize(object: KubernetesObject, index: ObjectIndex, plan: Plan): voi
   const isBlocking = ({ metadata }: KubernetesObject): boolean =>
     (metadata.ownerReferences ?? []).some((one) => one.uid === uid && one.blockOwnerDeletion === true);
   if (!dependents.some(isBlocking)) return release(object, foregroundFinalizer, plan);
-  for (const dependent of dependents)
-    if (dependent.metadata.deletionTimestamp === undefined) removeInForeground(dependent, index, plan);
+  for (const dependent of dependents) {
+    const { ownerReferences = [], namespace, deletionTimestamp } = dependent.metadata;
+    if (deletionTimestamp !== undefined) continue;
+    const live = ownerReferences.filter((reference) => {
+      const owner = ownerOf(reference, namespace, index);
+      return owner !== undefined && !isWaiting(owner);
+    });
+    if (live.length > 0) plan.put(withOwners(dependent, live));
+    else removeInForeground(dependent, index, plan);
+  }
 }
 
 /** Collects an object whose owners have all gone, and helps one that is being deleted to go in the order that was asked for. */

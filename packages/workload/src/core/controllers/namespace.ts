@@ -9,7 +9,7 @@ import { Plan, type Moment } from "./plan.ts";
 const maxBurst = 200;
 /** What keeps a namespace until its content has gone. */
 const contentFinalizer = "kubernetes";
-const rootCertificates = "kube-root-ca.crt";
+export const rootCertificates = "kube-root-ca.crt";
 
 function pluralOf(kind: string): string {
   const name = kind.toLowerCase();
@@ -79,7 +79,9 @@ function remainingConditions(remaining: readonly KubernetesObject[]): readonly C
 }
 
 function terminate(namespace: Namespace, content: readonly KubernetesObject[], plan: Plan): void {
-  for (const object of content.slice(0, maxBurst)) plan.remove(object);
+  const undeleted = content.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  if (undeleted.length > maxBurst) plan.again(plan.moment.wallMs + 1);
+  for (const object of undeleted.slice(0, maxBurst)) plan.remove(object);
   const removed = new Set(plan.writes.filter(({ isGone }) => isGone).map(({ object }) => object));
   const remaining = content.filter((object) => !removed.has(object));
   const finalizers = (namespace.spec?.finalizers ?? []).filter(
@@ -117,19 +119,20 @@ export function reconcileNamespace({ namespace, content, certificateAuthority }:
     uid: moment.uid(),
     creationTimestamp: timestamp(moment.wallMs),
   };
-  const has = (kind: string, name: string): boolean =>
-    content.some((object) => object.kind === kind && object.metadata.name === name);
+  const find = (kind: string, name: string): KubernetesObject | undefined =>
+    content.find((object) => object.kind === kind && object.metadata.name === name);
   const account: ServiceAccount = {
     apiVersion: "v1",
     kind: "ServiceAccount",
     metadata: { ...metadata, name: "default" },
   };
-  if (!has(account.kind, account.metadata.name)) plan.put(account);
-  if (certificateAuthority === undefined || has("ConfigMap", rootCertificates)) return plan;
+  if (find(account.kind, account.metadata.name) === undefined) plan.put(account);
+  const stored: ConfigMap | undefined = find("ConfigMap", rootCertificates);
+  if (certificateAuthority === undefined || stored?.data?.["ca.crt"] === certificateAuthority) return plan;
   const certificates: ConfigMap = {
     apiVersion: "v1",
     kind: "ConfigMap",
-    metadata: { ...metadata, uid: moment.uid(), name: rootCertificates },
+    metadata: stored?.metadata ?? { ...metadata, uid: moment.uid(), name: rootCertificates },
     data: { "ca.crt": certificateAuthority },
   };
   plan.put(certificates);

@@ -19,7 +19,14 @@ export interface Moment {
   /** Five random letters for the end of a name. */
   suffix(): string;
   readonly nextTime: NextTime;
+  /** Applies service accounts, limit ranges and quotas to a new pod. `planned` maps an object to its version in the plan. Default: admit unchanged. */
+  readonly admit?: (
+    pod: Pod,
+    planned: (object: KubernetesObject) => KubernetesObject,
+  ) => { readonly pod: Pod; readonly quotas: readonly KubernetesObject[] } | { readonly refusal: string };
 }
+
+const admissionRetryMs = 10_000;
 
 /** What a controller wants written, and when it wants to look again. */
 export class Plan {
@@ -30,6 +37,8 @@ export class Plan {
   readonly claims: Map<string, PodClaim | undefined> = new Map();
   /** The revisions that sessions of nodes must be at, or nothing of the plan is written; 0 for one that must have ended. */
   readonly sessions: Map<string, Revision | 0> = new Map();
+  /** Why admission refused a pod of this plan. */
+  createFailure: string | undefined;
   #againAtMs = Number.POSITIVE_INFINITY;
 
   constructor(moment: Moment) {
@@ -49,6 +58,24 @@ export class Plan {
   /** Creates or replaces an object. */
   put(object: KubernetesObject): void {
     this.#writes.set(refText(refOf(object)), { object, isGone: false });
+  }
+
+  /** Creates a pod through admission. If it is refused, records an event on `owner`, schedules a retry and returns undefined. */
+  createPod(pod: Pod, owner: KubernetesObject, component: string): Pod | undefined {
+    const planned = (object: KubernetesObject): KubernetesObject =>
+      this.#writes.get(refText(refOf(object)))?.object ?? object;
+    const result = this.moment.admit?.(pod, planned) ?? { pod, quotas: [] };
+    if ("pod" in result) {
+      for (const object of [result.pod, ...result.quotas]) this.put(object);
+      return result.pod;
+    }
+    // A random name would change the owner's status on each attempt, and so trigger the next one.
+    const { name, generateName = name } = pod.metadata;
+    this.createFailure = result.refusal.replaceAll(name, generateName);
+    const message = `Error creating: ${this.createFailure}`;
+    this.event({ about: owner, type: "Warning", reason: "FailedCreate", message, component });
+    this.again(this.moment.wallMs + admissionRetryMs);
+    return undefined;
   }
 
   /** Deletes an object at once, whatever still runs or holds it. */

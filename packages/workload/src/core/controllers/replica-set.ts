@@ -1,9 +1,10 @@
-import { timeOf } from "../../helpers/time.ts";
-import { conditionOf } from "../../helpers/conditions.ts";
+import { timeOf, timestamp } from "../../helpers/time.ts";
+import { conditionOf, withCondition } from "../../helpers/conditions.ts";
 import { availableFromMs, isPodActive, isPodFinished, isPodReady } from "../../helpers/pods.ts";
 import { hasLabels } from "../../helpers/selectors.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import type { ReplicaSet, ReplicaSetStatus } from "../../types/apps.ts";
+import type { Condition, LabelSelector } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import { podFromTemplate } from "./new-pod.ts";
 import { claimOwned } from "./owned.ts";
@@ -51,6 +52,23 @@ export function podsToDelete(pods: readonly Pod[], count: number): readonly Pod[
     .map(({ pod }) => pod);
 }
 
+/** Sets the `ReplicaFailure` condition, or removes it if there is no `message`. */
+export function withReplicaFailure(
+  conditions: readonly Condition[] | undefined,
+  message: string | undefined,
+  now: string,
+): readonly Condition[] {
+  if (message === undefined) return (conditions ?? []).filter(({ type }) => type !== "ReplicaFailure");
+  return withCondition(conditions, { type: "ReplicaFailure", status: "True", reason: "FailedCreate", message }, now);
+}
+
+/** A ReplicationController differs from a ReplicaSet only in its selector, which is a plain map of labels. */
+function selectorOf({ kind, spec }: ReplicaSet): LabelSelector | undefined {
+  if (kind === "ReplicaSet") return spec.selector;
+  const matchLabels = (spec.selector as Record<string, string> | undefined) ?? spec.template?.metadata?.labels;
+  return matchLabels === undefined ? undefined : { matchLabels };
+}
+
 function statusOf(replicaSet: ReplicaSet, pods: readonly Pod[], plan: Plan): ReplicaSetStatus {
   const { minReadySeconds = 0, template } = replicaSet.spec;
   const { wallMs } = plan.moment;
@@ -58,40 +76,40 @@ function statusOf(replicaSet: ReplicaSet, pods: readonly Pod[], plan: Plan): Rep
   const terminating = pods.filter((pod) => pod.metadata.deletionTimestamp !== undefined && !isPodFinished(pod));
   const availableFrom = active.map((pod) => availableFromMs(pod, minReadySeconds));
   for (const atMs of availableFrom) plan.again(atMs);
-  const { conditions, observedGeneration } = replicaSet.status ?? {};
-  const generation = replicaSet.metadata.generation ?? observedGeneration;
+  const conditions = withReplicaFailure(replicaSet.status?.conditions, plan.createFailure, timestamp(wallMs));
+  const generation = replicaSet.metadata.generation ?? replicaSet.status?.observedGeneration;
   return {
     replicas: active.length,
     fullyLabeledReplicas: active.filter((pod) => hasLabels(pod.metadata.labels, template?.metadata?.labels ?? {}))
       .length,
     readyReplicas: active.filter(isPodReady).length,
     availableReplicas: availableFrom.filter((atMs) => atMs <= wallMs).length,
-    terminatingReplicas: terminating.length,
+    ...(replicaSet.kind === "ReplicaSet" ? { terminatingReplicas: terminating.length } : {}),
     ...(generation === undefined ? {} : { observedGeneration: generation }),
-    ...(conditions === undefined ? {} : { conditions }),
+    ...(conditions.length === 0 ? {} : { conditions }),
   };
 }
 
 /** Keeps as many pods as a ReplicaSet asks for. `candidates`: pods of its namespace that it or nobody controls. */
 export function reconcileReplicaSet(replicaSet: ReplicaSet, candidates: readonly Pod[], moment: Moment): Plan {
   const plan = new Plan(moment);
-  const owned = claimOwned(replicaSet, replicaSet.spec.selector, candidates, plan);
+  const owned = claimOwned(replicaSet, selectorOf(replicaSet), candidates, plan);
   const active = owned.filter(isPodActive);
   const { replicas = 1, template } = replicaSet.spec;
   const created: Pod[] = [];
   const deleted = new Set<Pod>();
   if (replicaSet.metadata.deletionTimestamp === undefined && template !== undefined) {
-    for (let count = Math.min(maxBurst, replicas - active.length); count > 0; count -= 1)
-      created.push(podFromTemplate(template, replicaSet, moment));
+    for (let count = Math.min(maxBurst, replicas - active.length); count > 0; count -= 1) {
+      const pod = plan.createPod(podFromTemplate(template, replicaSet, moment), replicaSet, component);
+      if (pod === undefined) break;
+      created.push(pod);
+    }
     const surplus = Math.min(maxBurst, active.length - replicas);
     if (surplus > 0) for (const pod of podsToDelete(active, surplus)) deleted.add(pod);
   }
   const tell = (reason: string, message: string): void =>
     plan.event({ about: replicaSet, type: "Normal", reason, message, component });
-  for (const pod of created) {
-    plan.put(pod);
-    tell("SuccessfulCreate", `Created pod: ${pod.metadata.name}`);
-  }
+  for (const pod of created) tell("SuccessfulCreate", `Created pod: ${pod.metadata.name}`);
   for (const pod of deleted) {
     plan.remove(pod);
     tell("SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`);

@@ -1,116 +1,161 @@
+/** The shapes that controllers and agents rely on. The Kubernetes face validates far more; this covers objects stored without it. */
 import type { ObjectValue, ResourceRef } from "@revoada/fabric";
+import { hasLabels, matchesLabels } from "../../helpers/selectors.ts";
+import type { PodTemplateSpec } from "../../types/pod.ts";
+import {
+  count,
+  type Findings,
+  listOf,
+  mapOf,
+  oneOf,
+  quantity,
+  record,
+  type Shape,
+  text,
+  withoutNulls,
+} from "./shape.ts";
 
-type Value = unknown;
-type Fields = Readonly<Record<string, Value>>;
+const anyMap = record({});
+const texts = listOf(text);
+const labels = mapOf(text);
+const requirements = listOf(record({ key: text, operator: text }, { values: texts }));
+const selector = record({}, { matchLabels: labels, matchExpressions: requirements }, "");
+const ownerReferences = listOf(record({ apiVersion: text, kind: text, name: text, uid: text }));
+const metadata = record({}, { uid: text, labels, annotations: labels, finalizers: texts, ownerReferences });
 
-function isMap(value: Value): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
-}
+const probe = record(
+  {},
+  { exec: record({}, { command: texts }), initialDelaySeconds: count, periodSeconds: count, timeoutSeconds: count },
+  "httpGet tcpSocket grpc successThreshold failureThreshold terminationGracePeriodSeconds",
+);
 
-function fault(path: string, value: Value, expected: string): string {
-  const found = value === undefined ? "missing" : (JSON.stringify(value)?.slice(0, 60) ?? typeof value);
-  return `${path} is ${found}, expected ${expected}`;
-}
+const container = record(
+  { name: text },
+  {
+    image: text,
+    command: texts,
+    args: texts,
+    workingDir: text,
+    env: listOf(record({ name: text }, { value: text, valueFrom: anyMap }, "")),
+    envFrom: listOf(anyMap),
+    ports: listOf(record({ containerPort: count }, { name: text, hostPort: count }, "hostIP protocol")),
+    resources: record({}, { limits: mapOf(quantity), requests: mapOf(quantity) }, "claims"),
+    volumeMounts: listOf(record({ name: text, mountPath: text })),
+    livenessProbe: probe,
+    readinessProbe: probe,
+    startupProbe: probe,
+    securityContext: record({}, { runAsUser: count, runAsGroup: count }),
+  },
+  `imagePullPolicy lifecycle resizePolicy restartPolicy stdin stdinOnce targetContainerName terminationMessagePath
+   terminationMessagePolicy tty volumeDevices`,
+);
 
-/** What is wrong with one value, or undefined. */
-type Check = (value: Value, path: string) => string | undefined;
-
-function optional(check: Check): Check {
-  return (value, path) => (value === undefined || value === null ? undefined : check(value, path));
-}
-
-const text: Check = (value, path) => (typeof value === "string" ? undefined : fault(path, value, "a text"));
-
-const count: Check = (value, path) =>
-  typeof value === "number" && Number.isSafeInteger(value) && value >= 0
-    ? undefined
-    : fault(path, value, "a whole number from 0");
-
-function listOf(item: Check, least = 0): Check {
-  return (value, path) => {
-    if (!Array.isArray(value) || value.length < least)
-      return fault(path, value, least === 0 ? "a list" : "a list that is not empty");
-    for (const [index, one] of value.entries()) {
-      const found = item(one, `${path}[${index}]`);
-      if (found !== undefined) return found;
-    }
-    return undefined;
+function affinity(required: Shape, preferred: Readonly<Record<string, Shape>>): Shape {
+  const fields = {
+    requiredDuringSchedulingIgnoredDuringExecution: required,
+    preferredDuringSchedulingIgnoredDuringExecution: listOf(record({ weight: count, ...preferred })),
   };
+  return record({}, fields, "");
 }
 
-/** A map with at least these fields. */
-function map(fields: Readonly<Record<string, Check>> = {}): Check {
-  return (value, path) => {
-    if (!isMap(value)) return fault(path, value, "a map");
-    for (const [name, check] of Object.entries(fields)) {
-      const found = check(value[name], path === "" ? name : `${path}.${name}`);
-      if (found !== undefined) return found;
-    }
-    return undefined;
-  };
-}
+const nodeTerm = record({}, { matchExpressions: requirements, matchFields: requirements });
+const podTerm = record({ topologyKey: text }, { labelSelector: selector, namespaces: texts, matchLabelKeys: texts });
+const nodeAffinity = affinity(record({ nodeSelectorTerms: listOf(nodeTerm) }), { preference: nodeTerm });
+const podAffinity = affinity(listOf(podTerm), { podAffinityTerm: podTerm });
 
-const texts: Check = (value, path) => {
-  if (!isMap(value)) return fault(path, value, "a map of texts");
-  const wrong = Object.entries(value).find(([, one]) => typeof one !== "string");
-  return wrong === undefined ? undefined : fault(`${path}.${wrong[0]}`, wrong[1], "a text");
-};
+const podSpec = record(
+  { containers: listOf(container, 1) },
+  {
+    initContainers: listOf(container),
+    ephemeralContainers: listOf(container),
+    volumes: listOf(record({ name: text }, { projected: record({}, { sources: listOf(anyMap) }) })),
+    restartPolicy: oneOf("Always", "OnFailure", "Never"),
+    terminationGracePeriodSeconds: count,
+    activeDeadlineSeconds: count,
+    nodeName: text,
+    nodeSelector: labels,
+    affinity: record({}, { nodeAffinity, podAffinity, podAntiAffinity: podAffinity }, ""),
+    tolerations: listOf(anyMap),
+    topologySpreadConstraints: listOf(podTerm),
+    imagePullSecrets: listOf(anyMap),
+    readinessGates: listOf(anyMap),
+    securityContext: record(
+      {},
+      { runAsUser: count, runAsGroup: count, fsGroup: count, supplementalGroups: listOf(count) },
+    ),
+  },
+  `automountServiceAccountToken dnsConfig dnsPolicy enableServiceLinks hostAliases hostIPC hostNetwork hostPID hostUsers hostname os
+   overhead preemptionPolicy priority priorityClassName runtimeClassName schedulerName schedulingGates serviceAccount
+   serviceAccountName setHostnameAsFQDN shareProcessNamespace subdomain`,
+);
 
-const selector = map({
-  matchLabels: optional(texts),
-  matchExpressions: optional(listOf(map({ key: text, operator: text, values: optional(listOf(text)) }))),
-});
+const template = record({ spec: podSpec }, { metadata }, "");
+const replicated = { replicas: count, minReadySeconds: count, revisionHistoryLimit: count };
 
-const metadata = map({
-  uid: optional(text),
-  labels: optional(texts),
-  annotations: optional(texts),
-  finalizers: optional(listOf(text)),
-  ownerReferences: optional(listOf(map({ apiVersion: text, kind: text, name: text, uid: text }))),
-});
+const jobSpec = record(
+  { template },
+  { selector, parallelism: count, completions: count, backoffLimit: count },
+  `activeDeadlineSeconds backoffLimitPerIndex completionMode managedBy manualSelector maxFailedIndexes podFailurePolicy
+   podReplacementPolicy successPolicy suspend ttlSecondsAfterFinished`,
+);
 
-const container = map({
-  name: text,
-  image: optional(text),
-  ports: optional(listOf(map({ containerPort: count }))),
-  resources: optional(map({ limits: optional(map()), requests: optional(map()) })),
-});
-
-const podSpec = map({
-  containers: listOf(container, 1),
-  initContainers: optional(listOf(container)),
-  volumes: optional(listOf(map({ name: text }))),
-  nodeName: optional(text),
-  nodeSelector: optional(texts),
-  tolerations: optional(listOf(map())),
-});
-
-const template = map({ metadata: optional(metadata), spec: podSpec });
-const jobSpec = map({
-  template,
-  parallelism: optional(count),
-  completions: optional(count),
-  backoffLimit: optional(count),
-});
-const replicated = map({ selector, template, replicas: optional(count) });
-
-const specs: Readonly<Record<string, Check>> = {
+const requiredSpecs: Readonly<Record<string, Shape>> = {
   "/Pod": podSpec,
-  "/Service": optional(map({ selector: optional(texts), ports: optional(listOf(map({ port: count }))) })),
-  "apps/Deployment": replicated,
-  "apps/ReplicaSet": map({ selector, template: optional(template), replicas: optional(count) }),
-  "apps/StatefulSet": replicated,
-  "apps/DaemonSet": map({ selector, template }),
+  "/ReplicationController": record({}, { ...replicated, selector: labels, template }, ""),
+  "apps/Deployment": record({ selector, template }, replicated, "paused progressDeadlineSeconds strategy"),
+  "apps/ReplicaSet": record({ selector }, { ...replicated, template }, ""),
+  "apps/StatefulSet": record(
+    { selector, template },
+    { ...replicated, volumeClaimTemplates: listOf(record({ metadata })) },
+    "ordinals persistentVolumeClaimRetentionPolicy podManagementPolicy serviceName updateStrategy",
+  ),
+  "apps/DaemonSet": record({ selector, template }, {}, "minReadySeconds revisionHistoryLimit updateStrategy"),
   "batch/Job": jobSpec,
-  "batch/CronJob": map({ schedule: text, jobTemplate: map({ spec: jobSpec }) }),
+  "batch/CronJob": record(
+    { schedule: text, jobTemplate: record({ spec: jobSpec }) },
+    { timeZone: text, concurrencyPolicy: oneOf("Allow", "Forbid", "Replace") },
+    "failedJobsHistoryLimit startingDeadlineSeconds successfulJobsHistoryLimit suspend",
+  ),
 };
 
-/**
- * Why controllers cannot work with an object: the first field that has another shape than they read. Undefined where there is none.
- *
- * API servers validate far more before they store anything; this is for what was stored without one.
- */
+const optionalSpecs: Readonly<Record<string, Shape>> = {
+  "/Node": record({}, { providerID: text, taints: listOf(anyMap) }),
+  "/Service": record({}, { selector: labels, ports: listOf(record({ port: count })) }),
+  "policy/PodDisruptionBudget": record({}, { selector }),
+};
+
+const anyObject = record({}, { metadata });
+const shapes: ReadonlyMap<string, Shape> = new Map([
+  ...Object.entries(requiredSpecs).map(([kind, spec]) => [kind, record({ spec }, { metadata })] as const),
+  ...Object.entries(optionalSpecs).map(([kind, spec]) => [kind, record({}, { metadata, spec })] as const),
+]);
+
+function check(ref: ResourceRef, value: ObjectValue): Findings {
+  const findings: Findings = { faults: [], unknown: [] };
+  (shapes.get(`${ref.group ?? ""}/${ref.kind}`) ?? anyObject)(value, "", findings);
+  return findings;
+}
+
+/** A selector that misses the template would make the controller create pods without end. */
+function selectorFault({ group, kind }: ResourceRef, value: ObjectValue): string | undefined {
+  if (kind === "Pod" || requiredSpecs[`${group ?? ""}/${kind}`] === undefined) return undefined;
+  const spec = withoutNulls(value["spec"]) as {
+    readonly selector?: Record<string, string>;
+    readonly template?: PodTemplateSpec;
+  };
+  if (spec.template === undefined || group === "batch") return undefined;
+  const own = spec.template.metadata?.labels;
+  const matches =
+    group === "apps" ? matchesLabels(spec.selector, own) : own !== undefined && hasLabels(own, spec.selector ?? own);
+  return matches ? undefined : "spec.selector does not match spec.template.metadata.labels";
+}
+
+/** Describes the first field that keeps controllers from using the object. Returns undefined if there is none. */
 export function faultOf(ref: ResourceRef, value: ObjectValue): string | undefined {
-  const spec = specs[`${ref.group ?? ""}/${ref.kind}`];
-  return map({ metadata: optional(metadata), ...(spec === undefined ? {} : { spec }) })(value, "");
+  return check(ref, value).faults[0] ?? selectorFault(ref, value);
+}
+
+/** The paths of fields in a workload's spec that nothing reads. They are usually typos. */
+export function unknownFields(ref: ResourceRef, value: ObjectValue): readonly string[] {
+  return check(ref, value).unknown;
 }

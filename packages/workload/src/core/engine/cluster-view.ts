@@ -36,6 +36,8 @@ export interface ClusterView {
    * False for as long as a missing session proves nothing, because a backup was restored: sessions that it did not hold may still be counted on by their nodes.
    */
   readonly areSessionsComplete: boolean;
+  /** Terminating namespaces whose passive objects have been loaded into the index. */
+  readonly loadedNamespaces: ReadonlySet<string>;
   readonly placement: PlacementStrategy;
   /** The certificate of the cluster's authority, as PEM, once it is known. */
   readonly certificateAuthority: string | undefined;

@@ -10,14 +10,15 @@ import { reconcileStatefulSet } from "../controllers/stateful-set/stateful-set.t
 import { reconcileDeployment } from "../controllers/deployment/deployment.ts";
 import { reconcileLostPods } from "../controllers/nodes/lost-pods.ts";
 import { reconcileNode } from "../controllers/nodes/node.ts";
+import { reconcileTaints } from "../controllers/nodes/taint-eviction.ts";
 import { reconcileReplicaSet } from "../controllers/replica-set.ts";
 import { reconcileDisruptionBudget } from "../controllers/disruption-budget.ts";
 import { reconcileVolumeClaim } from "../controllers/volume-claim.ts";
 import { Plan, type Moment } from "../controllers/plan.ts";
-import { providerPrefix } from "../../contract/registered-node.ts";
+import { isMemberNode } from "../../contract/registered-node.ts";
 import { awakened } from "../../contract/dormant.ts";
 import { adopted } from "../controllers/adoption.ts";
-import { controllerOf, groupOf, refOf, refText, refTo } from "../../helpers/objects.ts";
+import { controllerOf, groupOf, refOf, refText, refTo, valueOf } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
 import { matchesLabels } from "../../helpers/selectors.ts";
 import { schedule } from "../scheduler/schedule.ts";
@@ -29,6 +30,7 @@ import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PodDisruptionBudget } from "../../types/policy.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
+import { unknownFields } from "./check-object.ts";
 import { claimRefsOf } from "./pod-claims.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
 import type { Controller } from "./tasks.ts";
@@ -89,7 +91,15 @@ const adoption: Controller = {
     if (item === undefined || item.ignored !== undefined || item.object.metadata.uid !== undefined) return undefined;
     const plan = new Plan(moment);
     const before = view.overwritten.get(refText(ref));
-    plan.put(adopted(awakened(item.object), before, knownUidOf(view, ref), moment));
+    const object = adopted(awakened(item.object), before, knownUidOf(view, ref), moment);
+    // A pod that is already stored cannot be refused any more.
+    const admitted =
+      ref.kind === "Pod" && ref.group === undefined ? moment.admit?.(object as Pod, (same) => same) : undefined;
+    plan.put(admitted !== undefined && "pod" in admitted ? admitted.pod : object);
+    for (const path of unknownFields(ref, valueOf(item.object))) {
+      const message = `unknown field "${path}" is ignored`;
+      plan.event({ about: object, type: "Warning", reason: "UnknownField", message, component: "controllers" });
+    }
     return plan;
   },
 };
@@ -102,7 +112,7 @@ const nodeObjects: Controller = {
     const member = view.members.get(ref.name);
     if (member !== undefined) return reconcileNode(found, member, standingOf(view, ref.name, moment.wallMs), moment);
     // Nodes that others made are theirs; one that was a member goes with it.
-    if (found?.spec?.providerID?.startsWith(providerPrefix) !== true) return undefined;
+    if (found === undefined || !isMemberNode(found)) return undefined;
     const plan = new Plan(moment);
     plan.drop(found);
     return plan;
@@ -188,9 +198,10 @@ const garbage: Controller = {
 const namespace: Controller = {
   name: "namespace",
   rank: 3,
-  reconcile({ index, certificateAuthority }, ref, moment) {
+  reconcile({ index, certificateAuthority, loadedNamespaces }, ref, moment) {
     const found: Namespace | undefined = index.get(ref)?.object;
     if (found === undefined) return undefined;
+    if (found.metadata.deletionTimestamp !== undefined && !loadedNamespaces.has(ref.name)) return undefined;
     const content = [...index.inNamespace(ref.name)].map(({ object }) => object);
     return reconcileNamespace({ namespace: found, content, certificateAuthority }, moment);
   },
@@ -231,6 +242,10 @@ const lostPods: Controller = {
   reconcile: (view, ref, moment) => reconcileLostPods(view, ref.name, moment),
 };
 
+const taintEviction = ofObject<Node>("taint-eviction", (node, { index }, moment) =>
+  reconcileTaints(node, index.podsOnNode(node.metadata.name), moment),
+);
+
 const scheduler: Controller = {
   name: "scheduler",
   rank: 2,
@@ -243,6 +258,7 @@ export const controllers: ReadonlyMap<string, Controller> = new Map(
     adoption,
     nodeObjects,
     lostPods,
+    taintEviction,
     deployment,
     replicaSet,
     statefulSet,

@@ -1,4 +1,6 @@
 import type { ResourceRef } from "@revoada/fabric";
+import { rootCertificates } from "../controllers/namespace.ts";
+import { needsClaims } from "../scheduler/schedule.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
 import type { Indexed } from "./object-index.ts";
 import { claimRefsOf } from "./pod-claims.ts";
@@ -30,6 +32,7 @@ const controllers: Readonly<Record<string, string>> = {
   "apps/DaemonSet": "daemon-set",
   "batch/Job": "job",
   "batch/CronJob": "cron-job",
+  "/ReplicationController": "replica-set",
   "/Service": "endpoints",
   "/Namespace": "namespace",
   "/PersistentVolumeClaim": "volume-claim",
@@ -39,8 +42,11 @@ const controllers: Readonly<Record<string, string>> = {
 /** Kinds that make something run. */
 const runningKinds: ReadonlySet<string> = new Set([
   "/Pod",
+  "/ReplicationController",
   ...Object.keys(controllers).filter((kind) => kind.startsWith("apps/") || kind.startsWith("batch/")),
 ]);
+
+const admissionKinds: ReadonlySet<string> = new Set(["/ResourceQuota", "/LimitRange", "/ServiceAccount"]);
 
 /** Who takes in objects of a kind that nobody controls. */
 const adopters: Readonly<Record<string, readonly string[]>> = {
@@ -87,7 +93,8 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   const [former, next] = [before?.object as Pod | undefined, after?.object as Pod | undefined];
   const { metadata, spec } = (next ?? former) as Pod;
   const tasks: Task[] = [];
-  const isWaiting = next !== undefined && next.spec.nodeName === undefined && next.spec !== former?.spec;
+  const isWaiting =
+    next !== undefined && (next.spec.nodeName === undefined || needsClaims(view, next)) && next.spec !== former?.spec;
   const hasEnded = former !== undefined && !isPodFinished(former) && (next === undefined || isPodFinished(next));
   if (isWaiting || hasEnded || next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp)
     tasks.push(scheduling);
@@ -100,6 +107,7 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
     former?.spec.nodeName !== node || next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp;
   if (node !== undefined && (isOrphaned || (isNews && standingOf(view, node, 0) !== "alive")))
     tasks.push({ controller: "lost-pods", ref: { kind: "Node", name: node } });
+  if (node !== undefined && isNews) tasks.push({ controller: "taint-eviction", ref: { kind: "Node", name: node } });
   for (const service of view.index.ofKind<Service>("Service", undefined, metadata.namespace ?? "")) {
     const { selector } = service.object.spec ?? {};
     const isSelected = [former, next].some(
@@ -115,24 +123,23 @@ function garbageTasks({ before, after }: IndexChange, { index }: ClusterView): r
   const toTask = ({ ref }: Indexed): Task => ({ controller: "garbage", ref });
   const { metadata } = (after ?? before).object;
   const { uid, ownerReferences = [], finalizers = [], deletionTimestamp } = metadata;
-  if (after === undefined) {
-    const owners = ownerReferences.flatMap((owner) => index.withUid(owner.uid) ?? []);
-    const waiting = owners.filter(({ object }) => object.metadata.deletionTimestamp !== undefined);
-    return [...(uid === undefined ? [] : index.ownedBy(uid)), ...waiting].map(toTask);
-  }
+  const owners = (before?.object.metadata.ownerReferences ?? []).flatMap((owner) => index.withUid(owner.uid) ?? []);
+  const waiting = owners.filter(({ object }) => object.metadata.deletionTimestamp !== undefined);
+  if (after === undefined) return [...(uid === undefined ? [] : index.ownedBy(uid)), ...waiting].map(toTask);
   const isOwnershipNew =
     ownerReferences.length > 0 && before?.object.metadata.ownerReferences !== metadata.ownerReferences;
   const isDeleted = deletionTimestamp !== undefined && finalizers.length > 0;
-  return isOwnershipNew || isDeleted ? [toTask(after)] : [];
+  return [...(isOwnershipNew || isDeleted ? [after] : []), ...waiting].map(toTask);
 }
 
 function namespaceTasks({ before, after }: IndexChange, { index }: ClusterView): readonly Task[] {
   const { ref } = after ?? before;
-  if (ref.namespace === undefined || (before !== undefined && after !== undefined && ref.kind !== "ServiceAccount"))
-    return [];
+  if (ref.namespace === undefined) return [];
   const namespace = index.get({ kind: "Namespace", name: ref.namespace });
+  const isCreatedOrDeleted = before === undefined || after === undefined;
   const isConcerned =
-    namespace?.object.metadata.deletionTimestamp !== undefined ||
+    (isCreatedOrDeleted && namespace?.object.metadata.deletionTimestamp !== undefined) ||
+    ref.name === rootCertificates ||
     (after === undefined && ref.kind === "ServiceAccount");
   return namespace !== undefined && isConcerned ? taskOf(namespace) : [];
 }
@@ -162,6 +169,11 @@ function budgetTasks({ before, after }: IndexChange, { index }: ClusterView): re
   return budgets.filter(isConcerned).flatMap(taskOf);
 }
 
+/** Retries the controllers whose pods admission may have refused. */
+function podCreatorTasks(namespace: string, { index }: ClusterView): readonly Task[] {
+  return [...index.inNamespace(namespace)].filter(({ ref }) => isRunningKind(ref)).flatMap(taskOf);
+}
+
 /** Everything that has to be looked at after one object changed. */
 export function tasksAfter(change: IndexChange, view: ClusterView): readonly Task[] {
   const { before, after } = change;
@@ -177,8 +189,11 @@ export function tasksAfter(change: IndexChange, view: ClusterView): readonly Tas
   if (kind === "/Service" && after === undefined) tasks.push(...taskOf(item));
   if (kind === "/Pod") tasks.push(...podTasks(change, view));
   if (kind === "/PersistentVolumeClaim") tasks.push(scheduling, ...setsWaitingFor(change, view));
+  if (admissionKinds.has(kind)) tasks.push(...podCreatorTasks(item.ref.namespace ?? "", view));
   if (kind === "/Node") {
-    tasks.push(scheduling);
+    const { ref } = item;
+    const controller = view.members.has(ref.name) ? "node" : "lost-pods";
+    tasks.push(scheduling, { controller, ref }, { controller: "taint-eviction", ref });
     for (const one of view.index.ofKind("DaemonSet", "apps")) tasks.push(...taskOf(one));
   }
   return tasks;

@@ -99,20 +99,31 @@ function lacksAffinity(pod: Pod, state: NodeState, all: readonly NodeState[]): s
   return isMet ? undefined : "node(s) didn't match pod affinity rules";
 }
 
-function skewOf(constraint: TopologySpreadConstraint, pod: Pod, state: NodeState, all: readonly NodeState[]): number {
+/** The skew if the pod were placed on this node. Dead nodes form no domain: otherwise a lost zone would block its own replacements. */
+export function skewOf(
+  constraint: TopologySpreadConstraint,
+  pod: Pod,
+  state: NodeState,
+  all: readonly NodeState[],
+): number {
+  const { topologyKey, labelSelector, matchLabelKeys = [], minDomains = 1 } = constraint;
+  const { namespace, labels = {} } = pod.metadata;
+  const isCounted = ({ metadata }: Pod): boolean =>
+    metadata.namespace === namespace &&
+    metadata.deletionTimestamp === undefined &&
+    matchesLabels(labelSelector, metadata.labels) &&
+    matchLabelKeys.every((key) => labels[key] === undefined || labels[key] === metadata.labels?.[key]);
+  const isEligible = (node: NodeState): boolean =>
+    node.isAlive &&
+    (constraint.nodeAffinityPolicy === "Ignore" || isNodeSelected(pod.spec, node.node)) &&
+    (constraint.nodeTaintsPolicy !== "Honor" || hasTaint(pod, node) === undefined);
   const counts = new Map<string, number>();
-  for (const other of all) {
-    const domain = domainOf(other, constraint.topologyKey);
-    if (domain === undefined || isNotSelected(pod, other) !== undefined) continue;
-    const matching = other.pods.filter(
-      (one) =>
-        one.metadata.namespace === pod.metadata.namespace &&
-        matchesLabels(constraint.labelSelector, one.metadata.labels),
-    );
-    counts.set(domain, (counts.get(domain) ?? 0) + matching.length);
+  for (const node of all.filter(isEligible)) {
+    const domain = domainOf(node, topologyKey);
+    if (domain !== undefined) counts.set(domain, (counts.get(domain) ?? 0) + node.pods.filter(isCounted).length);
   }
-  const own = counts.get(domainOf(state, constraint.topologyKey) ?? "") ?? 0;
-  return own + (matchesLabels(constraint.labelSelector, pod.metadata.labels) ? 1 : 0) - Math.min(...counts.values());
+  const least = counts.size < minDomains ? 0 : Math.min(...counts.values());
+  return (counts.get(domainOf(state, topologyKey) ?? "") ?? 0) + (isCounted(pod) ? 1 : 0) - least;
 }
 
 function breaksSpread(pod: Pod, state: NodeState, all: readonly NodeState[]): string | undefined {

@@ -24,14 +24,31 @@ interface Refusal {
   readonly message: string;
 }
 
+function isBound({ spec }: Pod): boolean {
+  return (spec.nodeName ?? "") !== "";
+}
+
 function isPending(pod: Pod): boolean {
   const { schedulerName = component } = pod.spec;
-  return isPodActive(pod) && pod.metadata.uid !== undefined && schedulerName === component;
+  return isPodActive(pod) && schedulerName === component;
+}
+
+/** True for a pod that was created with a `nodeName` and still lacks its singleton claim or the binding of a volume. */
+export function needsClaims(view: ClusterView, pod: Pod): boolean {
+  if (!view.members.has(pod.spec.nodeName ?? "") || pod.status?.phase !== "Pending" || !isPodActive(pod)) return false;
+  if (isSingletonPod(pod)) return !view.claims.has(pod.metadata.uid ?? "");
+  const claims = claimsOfPod(view, pod);
+  return (
+    typeof claims !== "string" &&
+    claims.some((claim) => claim.status?.phase !== "Bound" && nodeOfClaim(claim) === undefined)
+  );
 }
 
 /** Pods that wait for a node: by priority, then the oldest first. */
 function pendingPods(view: ClusterView): readonly Pod[] {
-  const pods = [...view.index.podsOnNode("")].map(({ object }) => object as Pod).filter(isPending);
+  const pods = [...view.index.ofKind<Pod>("Pod")]
+    .map(({ object }) => object)
+    .filter((pod) => pod.metadata.uid !== undefined && (isBound(pod) ? needsClaims(view, pod) : isPending(pod)));
   return pods.toSorted(
     (one, other) =>
       (other.spec.priority ?? 0) - (one.spec.priority ?? 0) ||
@@ -75,6 +92,12 @@ class Placement {
     }
     const obstacle = isSingletonPod(pod) ? this.#singletons.obstacle(pod, this.#plan) : undefined;
     if (obstacle !== undefined) return { reason: "WaitingForFormerPod", message: obstacle };
+    if (isBound(pod)) {
+      const state = this.#states.find(({ name, isAlive }) => name === pod.spec.nodeName && isAlive);
+      return state === undefined
+        ? { reason: "Unschedulable", message: "the node is not ready" }
+        : this.#bind(pod, state, claims);
+    }
     const absence = this.#absence(pod, claims);
     if (absence !== undefined) return { reason: "Unschedulable", message: absence };
     const best = this.#best(pod, claims);
@@ -140,7 +163,7 @@ class Placement {
       status: { ...pod.status, phase: pod.status?.phase ?? "Pending", conditions },
     };
     plan.put(bound);
-    state.add(bound);
+    if (!isBound(pod)) state.add(bound);
     for (const claim of claims) {
       if (this.#nodeOf(claim) !== undefined) continue;
       plan.put(boundClaim(claim, state.name));
@@ -157,7 +180,7 @@ class Placement {
 }
 
 /** Says why a pod waits, where that is news. */
-function tell(pod: Pod, { reason, message }: Refusal, plan: Plan): void {
+function reportRefusal(pod: Pod, { reason, message }: Refusal, plan: Plan): void {
   const now = timestamp(plan.moment.wallMs);
   const before = conditionOf(pod.status?.conditions, "PodScheduled");
   if (before?.status === "False" && before.reason === reason && before.message === message) return;
@@ -181,7 +204,7 @@ export function schedule(view: ClusterView, moment: Moment): { readonly plan: Pl
     if (placed >= maxPlacements) return { plan, isDone: false };
     const refusal = placement.place(pod);
     if (refusal === undefined) placed += 1;
-    else tell(pod, refusal, plan);
+    else if (!isBound(pod)) reportRefusal(pod, refusal, plan);
   }
   return { plan, isDone: true };
 }

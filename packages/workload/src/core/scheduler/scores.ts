@@ -2,7 +2,7 @@ import type { PlacementStrategy } from "@revoada/fabric";
 import { controllerOf } from "../../helpers/objects.ts";
 import type { Pod } from "../../types/pod.ts";
 import { matchesNode, podsInDomain } from "./affinity.ts";
-import { tolerates } from "./filters.ts";
+import { skewOf, tolerates } from "./filters.ts";
 import type { NodeState } from "./node-state.ts";
 
 /** What the pod's author prefers: the sum of all weights that a node earns, and less for taints to be avoided. */
@@ -60,8 +60,12 @@ export function costsOf(
   placement: PlacementStrategy,
 ): readonly number[] {
   const uid = controllerOf(pod)?.uid;
+  const soft = (pod.spec.topologySpreadConstraints ?? []).filter(
+    ({ whenUnsatisfiable }) => whenUnsatisfiable === "ScheduleAnyway",
+  );
   return [
     -preferenceOf(pod, state, all),
+    soft.reduce((sum, constraint) => sum + skewOf(constraint, pod, state, all), 0),
     siblingsWhere(uid, all, ({ zone }) => zone === state.zone),
     state.siblings.get(uid ?? "") ?? 0,
     placementCost(placement, uid, state, all),

@@ -3,6 +3,7 @@ import { timeOf, timestamp } from "../../../helpers/time.ts";
 import type { Deployment, DeploymentStatus } from "../../../types/apps.ts";
 import type { Condition } from "../../../types/meta.ts";
 import type { Plan } from "../plan.ts";
+import { withReplicaFailure } from "../replica-set.ts";
 import { leewayOf, sum, type Release } from "./state.ts";
 
 /** What the status is made from. */
@@ -79,6 +80,8 @@ function progressCondition(rollout: Rollout, counts: Counts, plan: Plan): Condit
   if (isNew)
     return say("True", "NewReplicaSetCreated", `Created new replica set "${current.replicaSet.metadata.name}"`);
   if (before?.reason === "DeploymentPaused") return say("Unknown", "DeploymentResumed", "Deployment is resumed");
+  // Pods that fail after a finished rollout do not start a new one.
+  if (before?.reason === "NewReplicaSetAvailable" && counts.replicas === counts.updatedReplicas) return before;
   const progressing = `${name} is progressing.`;
   if (before === undefined || before.reason === "NewReplicaSetAvailable" || hasProgressed(counts, deployment.status))
     return { ...say("True", "ReplicaSetUpdated", progressing), lastUpdateTime: now };
@@ -97,6 +100,8 @@ export function statusOf(rollout: Rollout, plan: Plan): DeploymentStatus {
   const progress = progressCondition(rollout, counts, plan);
   let conditions = withCondition(status.conditions, availableCondition(rollout, counts), now);
   if (progress !== undefined) conditions = withCondition(conditions, progress, now);
+  const failure = conditionOf(rollout.current?.replicaSet.status?.conditions, "ReplicaFailure");
+  conditions = withReplicaFailure(conditions, failure?.message, now);
   // As in Kubernetes, counts of 0 are left out.
   const shown = Object.entries(counts).filter(([, count]) => count > 0);
   const generation = metadata.generation ?? status.observedGeneration;

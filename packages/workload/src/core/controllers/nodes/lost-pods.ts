@@ -1,15 +1,18 @@
 import { isSingletonPod } from "../../../contract/pod-marks.ts";
+import { isMemberNode } from "../../../contract/registered-node.ts";
 import { sessionTtlMs } from "../../../contract/session.ts";
 import { hasSessionEnded, standingOf, type ClusterView } from "../../engine/cluster-view.ts";
 import { withCondition } from "../../../helpers/conditions.ts";
 import { controllerOf } from "../../../helpers/objects.ts";
-import { timestamp } from "../../../helpers/time.ts";
+import { timeOf, timestamp } from "../../../helpers/time.ts";
 import { isPodFinished } from "../../../helpers/pods.ts";
 import type { Condition } from "../../../types/meta.ts";
 import type { Pod } from "../../../types/pod.ts";
 import { Plan, type Moment } from "../plan.ts";
 
 const component = "node-controller";
+/** How long a pod bound to an unknown node waits for that node to join, as in Kubernetes. */
+const unknownNodeWaitMs = 40_000;
 
 /**
  * Until when a node that does not answer may run programs that must not run twice, in words. A new leader gives every session its full time again, so that it may
@@ -35,7 +38,7 @@ function notReady(pod: Pod, reason: string, message: string, plan: Plan): void {
 /** A pod whose node is lost or removed, and which is not to wait for it. */
 function replace(pod: Pod, node: string, plan: Plan): void {
   plan.drop(pod);
-  const message = `node ${node} is lost, and the pod with it`;
+  const message = `node ${node} was lost, so the pod was deleted`;
   plan.event({ about: pod, type: "Warning", reason: "NodeLost", message, component });
 }
 
@@ -61,8 +64,15 @@ export function reconcileLostPods(view: ClusterView, node: string, moment: Momen
   const standing = standingOf(view, node, moment.wallMs);
   if (standing === "restarting") plan.again(view.sessions.get(node)?.value.backByMs ?? 0);
   if (standing === "alive" || standing === "restarting") return plan;
+  const nodeObject = view.index.get({ kind: "Node", name: node })?.object;
+  // A Node that was created through the API is managed by its creator.
+  if (standing === "removed" && nodeObject !== undefined && !isMemberNode(nodeObject)) return plan;
+  const isUnknown = standing === "removed" && !view.silentSinceMs.has(node);
   for (const { object } of view.index.podsOnNode(node)) {
     const pod = object as Pod;
+    const waitUntilMs = isUnknown ? (timeOf(pod.metadata.creationTimestamp) ?? 0) + unknownNodeWaitMs : 0;
+    plan.again(waitUntilMs);
+    if (waitUntilMs > moment.wallMs) continue;
     const controller = controllerOf(pod);
     const waits = standing === "lost" && pod.metadata.deletionTimestamp === undefined;
     if (isPodFinished(pod)) {

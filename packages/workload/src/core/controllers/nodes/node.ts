@@ -9,13 +9,21 @@ import { Plan, type Moment } from "../plan.ts";
 
 const component = "node-controller";
 const rolePrefix = "node-role.kubernetes.io/";
+const ownRoleLabels = new Set(["master", "worker", "observer", "arbiter", "bootstrap"].map(roleLabel));
 /** Says that the formation's cordon made the node unschedulable, so that its end takes that back. */
 const cordonAnnotation = "revoada.dev/cordoned";
 const unschedulableTaint = "node.kubernetes.io/unschedulable";
 const unreachableTaint = "node.kubernetes.io/unreachable";
 
+/** kubectl shows the part after the prefix as the node's role. */
+function roleLabel(role: string): string {
+  return rolePrefix + (role === "master" ? "control-plane" : role);
+}
+
 function labelsOf(node: Node | undefined, member: ClusterMember): Readonly<Record<string, string>> {
-  const own = Object.entries(node?.metadata.labels ?? {}).filter(([key]) => !key.startsWith(rolePrefix));
+  const own = Object.entries(node?.metadata.labels ?? {}).filter(
+    ([key, value]) => !(ownRoleLabels.has(key) && value === ""),
+  );
   const architecture = node?.status?.nodeInfo?.["architecture"];
   const role = member.record?.role;
   return {
@@ -25,8 +33,7 @@ function labelsOf(node: Node | undefined, member: ClusterMember): Readonly<Recor
     ...(architecture === undefined ? {} : { "kubernetes.io/arch": architecture }),
     "topology.kubernetes.io/zone": member.zone,
     ...(member.rack === undefined ? {} : { "revoada.dev/rack": member.rack }),
-    // kubectl shows what follows the prefix as the node's role.
-    ...(role === undefined ? {} : { [`${rolePrefix}${role === "master" ? "control-plane" : role}`]: "" }),
+    ...(role === undefined ? {} : { [roleLabel(role)]: "" }),
   };
 }
 
@@ -37,7 +44,10 @@ function taintsOf(
   standing: NodeStanding,
   now: string,
 ): readonly Taint[] {
-  const before = node?.spec?.taints ?? [];
+  // `tolerationSeconds` count from `timeAdded`.
+  const before = (node?.spec?.taints ?? []).map((taint) =>
+    taint.effect === "NoExecute" ? { timeAdded: now, ...taint } : taint,
+  );
   const own = new Set([
     ...(isUnschedulable ? [unschedulableTaint] : []),
     ...(standing === "lost" ? [unreachableTaint] : []),

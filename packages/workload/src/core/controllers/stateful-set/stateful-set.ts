@@ -11,6 +11,8 @@ import { claimName, isGoing, newClaims, retained } from "./retention.ts";
 import { ordinalOf, statefulPod } from "./stateful-pod.ts";
 
 const component = "statefulset-controller";
+/** The most pods created in one pass, to keep transactions small. */
+const maxBurst = 50;
 
 /** What a StatefulSet is decided from. */
 export interface StatefulSetView {
@@ -73,7 +75,9 @@ class Step {
 
   /** Makes the missing pods; false where the next step has to wait for one of them. */
   fill(): boolean {
+    const limit = this.pods.size + maxBurst;
     for (let ordinal = this.#first; this.#isWanted(ordinal); ordinal += 1) {
+      if (this.plan.createFailure !== undefined || this.pods.size >= limit) return false;
       const pod = this.pods.get(ordinal);
       if (pod === undefined) this.#create(ordinal);
       // A pod that has ended is made anew under the same name.
@@ -135,8 +139,9 @@ class Step {
       plan.put(claim);
       this.#tell(`create Claim ${claim.metadata.name} Pod ${name} in StatefulSet ${set.metadata.name} success`);
     }
-    plan.put(pod);
-    this.pods.set(ordinal, pod);
+    const created = plan.createPod(pod, set, component);
+    if (created === undefined) return;
+    this.pods.set(ordinal, created);
     this.#tell(`create Pod ${name} in StatefulSet ${set.metadata.name} successful`);
   }
 

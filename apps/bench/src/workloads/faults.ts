@@ -1,0 +1,73 @@
+import { execFileSync } from "node:child_process";
+import type { Daemon, Fleet } from "@revoada/node/unstable/fleet";
+import type { Network } from "../chaos/network.ts";
+import { noteEnding } from "../leftovers.ts";
+
+/** The machine to fail, and its cluster. */
+export interface Target {
+  readonly victim: Daemon;
+  readonly supervisorPid: number;
+  readonly fleet: Fleet;
+  readonly network: Network;
+}
+
+export interface InjectedFault {
+  /** By `performance.now()`. */
+  readonly atMs: number;
+  heal(): Promise<void>;
+}
+
+export type FaultName = "machine killed" | "daemon killed" | "network cut" | "machine paused";
+
+/** A process and its descendants, parents first. */
+function processTree(root: number): readonly number[] {
+  const rows = execFileSync("ps", ["-A", "-o", "pid=,ppid="], { encoding: "utf8" }).trim().split("\n");
+  const table = rows.map((row) => row.trim().split(/\s+/).map(Number) as [number, number]);
+  const tree = [root];
+  for (const parent of tree) tree.push(...table.filter(([, ppid]) => ppid === parent).map(([pid]) => pid));
+  return tree;
+}
+
+function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
+  for (const pid of pids) {
+    try {
+      process.kill(pid, signal);
+    } catch {
+      // A resumed supervisor kills its programs, possibly before they get this signal.
+    }
+  }
+}
+
+export const faults: Readonly<Record<FaultName, (target: Target) => Promise<InjectedFault>>> = {
+  async "machine killed"({ victim, fleet }) {
+    return { atMs: await victim.cutPower(), heal: () => fleet.restart(victim) };
+  },
+  async "daemon killed"({ victim, fleet }) {
+    const atMs = performance.now();
+    await victim.kill();
+    return { atMs, heal: () => fleet.restart(victim) };
+  },
+  async "network cut"({ victim, fleet, network }) {
+    const cut = fleet.daemons.indexOf(victim);
+    const others = [...fleet.daemons.keys()].filter((index) => index !== cut);
+    const atMs = performance.now();
+    network.drop([{ to: cut, from: others }, ...others.map((to) => ({ to, from: [cut] }))]);
+    return { atMs, heal: async () => network.drop([]) };
+  },
+  async "machine paused"({ victim, supervisorPid }) {
+    if (!(supervisorPid > 1)) throw new Error(`invalid supervisor pid ${supervisorPid}`);
+    const pids = processTree(supervisorPid);
+    const send = (signal: NodeJS.Signals): void => {
+      signalAll(pids, signal);
+      victim.signal(signal);
+    };
+    const forget = noteEnding(() => send("SIGCONT"));
+    const atMs = performance.now();
+    send("SIGSTOP");
+    const heal = async (): Promise<void> => {
+      forget();
+      send("SIGCONT");
+    };
+    return { atMs, heal };
+  },
+};

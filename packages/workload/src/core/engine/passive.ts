@@ -1,0 +1,47 @@
+import type { CatalogObject, ResourceRef } from "@revoada/fabric";
+import type { ObjectMeta } from "../../types/meta.ts";
+import { rootCertificates } from "../controllers/namespace.ts";
+
+const activeGroups: ReadonlySet<string> = new Set([
+  "admissionregistration.k8s.io",
+  "apps",
+  "batch",
+  "discovery.k8s.io",
+  "networking.k8s.io",
+  "node.k8s.io",
+  "policy",
+  "scheduling.k8s.io",
+  "storage.k8s.io",
+]);
+
+const activeCoreKinds: ReadonlySet<string> = new Set([
+  "Endpoints",
+  "Event",
+  "LimitRange",
+  "Namespace",
+  "Node",
+  "PersistentVolume",
+  "PersistentVolumeClaim",
+  "Pod",
+  "ReplicationController",
+  "ResourceQuota",
+  "Service",
+  "ServiceAccount",
+]);
+
+/** True for kinds that no controller reads, such as ConfigMaps and custom resources. */
+export function isPassiveKind({ group, kind, name }: ResourceRef): boolean {
+  if (group !== undefined) return !activeGroups.has(group);
+  return !activeCoreKinds.has(kind) && !(kind === "ConfigMap" && name === rootCertificates);
+}
+
+/** True if not even the garbage collector needs the object. Such objects stay out of the index, so that its memory does not grow with plain data. */
+export function isPassive(object: CatalogObject): boolean {
+  if (!isPassiveKind(object.ref)) return false;
+  try {
+    const metadata = object.value["metadata"] as Partial<ObjectMeta> | undefined;
+    return metadata?.ownerReferences === undefined && metadata?.deletionTimestamp === undefined;
+  } catch {
+    return true;
+  }
+}

@@ -1,0 +1,86 @@
+import { parseQuantity } from "../../helpers/quantity.ts";
+
+/** What a shape check found. */
+export interface Findings {
+  readonly faults: string[];
+  /** The paths of unknown fields. */
+  readonly unknown: string[];
+}
+
+/** Checks the value at `path`. */
+export type Shape = (value: unknown, path: string, findings: Findings) => void;
+
+type Fields = Readonly<Record<string, Shape>>;
+
+function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
+}
+
+function fault(path: string, value: unknown, expected: string): string {
+  const found = value === undefined ? "missing" : (JSON.stringify(value)?.slice(0, 60) ?? typeof value);
+  return `${path} is ${found}, expected ${expected}`;
+}
+
+function scalar(expected: string, accepts: (value: unknown) => boolean): Shape {
+  return (value, path, { faults }) => {
+    if (!accepts(value)) faults.push(fault(path, value, expected));
+  };
+}
+
+export const text: Shape = scalar("a string", (value) => typeof value === "string");
+export const count: Shape = scalar(
+  "a non-negative integer",
+  (value) => Number.isSafeInteger(value) && (value as number) >= 0,
+);
+export const quantity: Shape = scalar(
+  "a quantity such as 500m or 64Mi",
+  (value) => (typeof value === "string" || typeof value === "number") && parseQuantity(value) !== undefined,
+);
+
+export function oneOf(...choices: readonly string[]): Shape {
+  return scalar(`one of ${choices.join(", ")}`, (value) => choices.includes(value as string));
+}
+
+export function listOf(item: Shape, minLength = 0): Shape {
+  return (value, path, findings) => {
+    if (Array.isArray(value) && value.length >= minLength)
+      for (const [index, element] of value.entries()) item(element, `${path}[${index}]`, findings);
+    else findings.faults.push(fault(path, value, minLength === 0 ? "a list" : "a non-empty list"));
+  };
+}
+
+export function mapOf(item: Shape): Shape {
+  return (value, path, findings) => {
+    if (isMap(value)) for (const [key, element] of Object.entries(value)) item(element, `${path}.${key}`, findings);
+    else findings.faults.push(fault(path, value, "a map"));
+  };
+}
+
+/** An object with required and optional fields. If `others` names the remaining valid fields, separated by white space, any further one is unknown. */
+export function record(required: Fields, optional: Fields = {}, others?: string): Shape {
+  const shapes = new Map(Object.entries(optional));
+  const known = others === undefined ? undefined : new Set([...Object.keys(required), ...others.split(/\s+/)]);
+  return (value, path, findings) => {
+    if (!isMap(value)) return void findings.faults.push(fault(path, value, "a map"));
+    const prefix = path === "" ? "" : `${path}.`;
+    for (const [name, shape] of Object.entries(required)) shape(value[name], prefix + name, findings);
+    for (const [name, field] of Object.entries(value)) {
+      const shape = shapes.get(name);
+      if (shape === undefined && known?.has(name) === false) findings.unknown.push(prefix + name);
+      if (field !== undefined && field !== null) shape?.(field, prefix + name, findings);
+    }
+  };
+}
+
+/** Removes null fields, which YAML produces for empty keys and an API server would drop. Returns the same value if there are none. */
+export function withoutNulls<Value>(value: Value): Value {
+  if (!hasNulls(value)) return value;
+  if (Array.isArray(value)) return value.map(withoutNulls) as Value;
+  const fields = Object.entries(value as Record<string, unknown>).filter(([, field]) => field !== null);
+  return Object.fromEntries(fields.map(([name, field]) => [name, withoutNulls(field)])) as Value;
+}
+
+function hasNulls(value: unknown): boolean {
+  if (Array.isArray(value)) return value.some(hasNulls);
+  return isMap(value) && Object.values(value).some((field) => field === null || hasNulls(field));
+}
