@@ -51,3 +51,4 @@ export * from "./faces/work-queue.ts";
 export * from "./faces/worker.ts";
 export { referencedSources } from "./core/agent/volume-files.ts";
 export { faultOf, unknownFields } from "./core/engine/check-object.ts";
+export { demandOf } from "./core/scheduler/demand.ts";

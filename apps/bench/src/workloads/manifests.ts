@@ -29,7 +29,9 @@ export function roundManifests(round: number, node: string, file: string): reado
   const preference = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [node] }] } as const;
   const affinity = { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] } };
   const shared = { affinity, terminationGracePeriodSeconds: 1 };
+  const resources = { requests: { cpu: "500m" } };
   const web = {
+    resources,
     name: "web",
     command: [process.execPath, "-e", webServer],
     ports: [{ containerPort: 8080 }],
@@ -39,7 +41,7 @@ export function roundManifests(round: number, node: string, file: string): reado
     { name: "FILE", value: file },
     { name: "MODE", value: writerModes[round % writerModes.length] ?? "plain" },
   ];
-  const singleton = { name: "writer", command: [process.execPath, "-e", writer], env };
+  const singleton = { name: "writer", command: [process.execPath, "-e", writer], env, resources };
   return [
     workload("Deployment", `web-${round}`, { ...shared, containers: [web] }),
     workload("StatefulSet", `writer-${round}`, { ...shared, containers: [singleton] }),

@@ -15,7 +15,6 @@ import type { Pod, PodStatus } from "../types/pod.ts";
 import { ContainerWorker } from "./container-worker.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import type { RecoveredPod } from "./pod-runs.ts";
-import { readSources } from "./pod-sources.ts";
 import { PodVolumes } from "./pod-volumes.ts";
 import { PodWorker, retryMs } from "./pod-worker.ts";
 
@@ -58,6 +57,7 @@ export class KubernetesPod extends PodWorker {
 
   override close(): void {
     super.close();
+    this.dependencies.sources.forget(this);
     for (const container of this.#containers.values()) container.stopProbes();
   }
 
@@ -173,12 +173,13 @@ export class KubernetesPod extends PodWorker {
 
   /** Creates the volumes or rewrites their files. Resolves with the ConfigMaps and Secrets that were read. */
   async #updateVolumes(): Promise<PodSources | Unresolved> {
-    const { objects, clock } = this.dependencies;
+    const { clock } = this.dependencies;
     const dueIn = (delayMs: number): void => {
       this.#volumesDueMs = Math.min(this.#volumesDueMs, clock.monotonicMs() + delayMs);
     };
     this.#volumesDueMs = Number.POSITIVE_INFINITY;
-    const result = await readSources(this.pod, objects)
+    const result = await this.dependencies.sources
+      .read(this)
       .then(async (sources) => (await this.#volumes.update(this.#facts(), sources)) ?? sources)
       .catch((error: unknown) => ({ problem: messageOf(error) }));
     if (this.#volumes.hasTokens) dueIn(tokenRefreshMs);

@@ -11,7 +11,6 @@ import {
   type ObjectCatalog,
   type PodRuntime,
   type PrivateCatalog,
-  type ResourceRef,
   type Revision,
   silentLogger,
   updateObject,
@@ -20,8 +19,6 @@ import { systemClock } from "@revoada/fabric/node";
 import { isSingletonPod } from "../contract/pod-marks.ts";
 import { type NodeRegistration, registeredNode } from "../contract/registered-node.ts";
 import { type BackOffLimits, defaultBackOff } from "../core/agent/back-off.ts";
-import { referencedSources } from "../core/agent/volume-files.ts";
-import { changedRef } from "../faces/informer.ts";
 import type { FaceWorkerModule } from "../faces/worker.ts";
 import { objectOf, refOf, valueOf } from "../helpers/objects.ts";
 import { keepWatching, type TaskContext } from "../helpers/retry.ts";
@@ -30,10 +27,10 @@ import type { Pod } from "../types/pod.ts";
 import { BoundPods } from "./bound-pods.ts";
 import { AgentError } from "./call-errors.ts";
 import { EventWriter } from "./event-writer.ts";
-import { KubernetesPod } from "./kubernetes-pod.ts";
 import { NodeSession } from "./node-session.ts";
 import { callPod, podStatistics } from "./pod-calls.ts";
 import type { PodDependencies, SingletonGuard } from "./pod-dependencies.ts";
+import { SourceReader } from "./pod-sources.ts";
 import type { VolumeDependencies } from "./pod-volumes.ts";
 import { PodWorkers } from "./pod-workers.ts";
 import { isStaticUid, StaticPods } from "./static-pods.ts";
@@ -140,8 +137,6 @@ class RunningAgent implements NodeAgent {
     this.#tasks = Promise.all([
       keepWatching("failed to register the node", context, () => this.#stayRegistered()),
       keepWatching("failed to watch pods", context, () => bound.watch(this.#listed.resolve)),
-      keepWatching("failed to watch ConfigMaps", context, () => this.#watchSources("ConfigMap")),
-      keepWatching("failed to watch Secrets", context, () => this.#watchSources("Secret")),
       this.#watchClaims(),
     ]);
   }
@@ -200,6 +195,7 @@ class RunningAgent implements NodeAgent {
       nodeName: node.name,
       allocatable: this.#capacity(),
       volumes: { directory: join(directory, "pods"), issueToken, claimDirectory },
+      sources: new SourceReader(objects, this.#context),
       singletons: this.#session ?? noSessions,
       backOff: { ...defaultBackOff, ...backOff },
       report: (uid) => this.#report(uid),
@@ -267,25 +263,5 @@ class RunningAgent implements NodeAgent {
     if (session === undefined) return;
     await this.#listed.promise;
     await keepWatching("failed to watch claims", this.#context, () => session.followClaims(this.#stop.signal));
-  }
-
-  async #watchSources(kind: "ConfigMap" | "Secret"): Promise<void> {
-    const changes = this.#options.objects.watch({ group: "", kind }, { signal: this.#stop.signal });
-    // Changes may have been missed since the previous watch.
-    for (const worker of this.#kubernetesPods()) worker.refresh();
-    for await (const batch of changes)
-      for (const change of batch.type === "changes" ? batch.changes : []) this.#refreshUsersOf(changedRef(change));
-  }
-
-  #refreshUsersOf({ kind, namespace, name }: ResourceRef): void {
-    for (const worker of this.#kubernetesPods()) {
-      if (worker.pod.metadata.namespace !== namespace) continue;
-      const { configMaps, secrets } = referencedSources(worker.pod);
-      if ((kind === "ConfigMap" ? configMaps : secrets).has(name)) worker.refresh();
-    }
-  }
-
-  #kubernetesPods(): readonly KubernetesPod[] {
-    return this.#workers.all().filter((worker) => worker instanceof KubernetesPod);
   }
 }

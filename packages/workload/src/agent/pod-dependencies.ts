@@ -3,6 +3,7 @@ import type { BackOffLimits } from "../core/agent/back-off.ts";
 import type { EventRecord } from "../events/event-record.ts";
 import type { FaceWorkerModule } from "../faces/worker.ts";
 import type { Pod } from "../types/pod.ts";
+import type { SourceReader } from "./pod-sources.ts";
 import type { VolumeDependencies } from "./pod-volumes.ts";
 
 /** Permission to start a singleton pod, or the reason why it must wait. */
@@ -35,6 +36,7 @@ export interface PodDependencies {
   readonly serviceEnvironment: ((pod: Pod) => Readonly<Record<string, string>>) | undefined;
   readonly drainMs: ((pod: Pod) => number) | undefined;
   readonly loadWorker: ((face: string) => Promise<FaceWorkerModule>) | undefined;
+  readonly sources: SourceReader;
   readonly volumes: VolumeDependencies;
   readonly singletons: SingletonGuard;
   readonly backOff: BackOffLimits;
