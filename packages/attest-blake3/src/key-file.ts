@@ -85,7 +85,7 @@ async function readKeyFile(path: string): Promise<Uint8Array | undefined> {
     throw new KeyUnavailableError(path, "read", error);
   }
   try {
-    // Of the open file, not of the path, which could be exchanged in between.
+    // Check the open file, because the path could be swapped meanwhile.
     const stat = await file.stat();
     if (!stat.isFile()) throw new KeyInvalidError(path, "not a regular file");
     const isOpen = process.platform !== "win32" && (stat.mode & 0o077) !== 0;
@@ -119,7 +119,7 @@ async function createKeyFile(path: string, bytes: Uint8Array): Promise<boolean> 
   try {
     await writeDurably(temporary, bytes);
     try {
-      // A link, unlike a rename, never replaces what is there.
+      // Unlike a rename, a link never overwrites.
       await link(temporary, path);
     } catch (error) {
       if (isSystemError(error, "EEXIST")) return false;

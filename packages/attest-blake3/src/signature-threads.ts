@@ -30,7 +30,7 @@ interface Sent {
 
 interface Thread {
   readonly worker: Worker;
-  /** What it has not answered yet, the oldest first: a thread answers in order. */
+  /** Outstanding batches, oldest first. A thread answers in order. */
   readonly sent: Sent[];
 }
 

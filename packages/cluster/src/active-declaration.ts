@@ -18,7 +18,7 @@ export function readDeclaration(bytes: Uint8Array): ClusterDeclaration {
   return ClusterDeclaration.decode(bytes, namedOnly);
 }
 
-/** `<face>/<strategy>/<topology>`, or a text that says that the bytes are no declaration. */
+/** `<face>/<strategy>/<topology>`, or a placeholder for invalid bytes. */
 export function declarationId(bytes: Uint8Array): string {
   try {
     return readDeclaration(bytes).id();
@@ -37,7 +37,7 @@ export async function understandBuiltIn(bytes: Uint8Array): Promise<ClusterDecla
 }
 
 export interface ActiveDeclarationOptions {
-  /** What this node starts with. */
+  /** The declaration at startup. */
   readonly declaration: ClusterDeclaration;
   readonly understand: UnderstandDeclaration;
   readonly attestor: Attestor;

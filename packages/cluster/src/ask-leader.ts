@@ -14,7 +14,7 @@ import { CommandRefusedError } from "./errors.ts";
 export interface LeaderLink {
   readonly consensus: Pick<Consensus<Uint8Array, Uint8Array>, "status">;
   readonly transport: Pick<Transport, "request">;
-  /** Who leads, as far as this node knows. */
+  /** The last known leader. */
   readonly leader: () => NodeId | undefined;
 }
 

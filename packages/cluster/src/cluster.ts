@@ -203,7 +203,7 @@ export class Cluster implements AsyncDisposable {
     return findBrokenInvariant(this.#healthInput());
   }
 
-  /** Who is who, as this node can prove it. */
+  /** The latest formation that this node has verified. */
   formation(): Formation {
     return this.#require().formationView.formation();
   }
@@ -372,7 +372,9 @@ export class Cluster implements AsyncDisposable {
     return this.#withinTime(options, (signal) => this.#require().approvals.approve(statement, approval, { signal }));
   }
 
-  /** Has an operator key wait to be enrolled or revoked. Rejects with `CLUSTER_AWAITS_OPERATOR` once it does. */
+  /**
+   * Queues the enrolment or revocation of an operator key for approval, then rejects with `CLUSTER_AWAITS_OPERATOR`.
+   */
   orderKey(verb: "enrol" | "revoke", key: NodeId, options: { readonly timeoutMs: number }): Promise<number> {
     return this.#withinTime(options, (signal) => this.#require().approvals.order(verb, key, { signal }));
   }

@@ -33,7 +33,7 @@ export class ClusterDeclaration {
     this.#strategy = strategy;
     this.#face = face;
     this.#topology = topology;
-    // What Node's console shows: all three surfaces by name instead of an empty object.
+    // Makes `console.log` print the declaration's id instead of an empty object.
     Object.defineProperty(this, Symbol.for("nodejs.util.inspect.custom"), {
       value: () => `ClusterDeclaration { face: ${face.name}, strategy: ${strategy.name}, topology: ${topology.name} }`,
     });

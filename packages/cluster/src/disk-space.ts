@@ -7,7 +7,7 @@ export interface DiskSpaceOptions {
   readonly logger: Logger;
 }
 
-/** What is known of the disk that holds a node's log and state. */
+/** The space on the disk that holds a node's log and state. */
 export interface DiskReport {
   readonly freeBytes: number;
   /** True below 16 MiB: the log grows by 4 MiB at a time, and the store writes 8 MiB at once. */

@@ -118,7 +118,7 @@ export function hasPlace(
   return role !== "outsider" && nodes.get(id)?.replica !== "none";
 }
 
-/** What a condition follows from. */
+/** The inputs of the cluster's condition. */
 interface ConditionInput {
   readonly declaration: Pick<ClusterDeclaration, "topology" | "strategy">;
   readonly formation: Pick<Formation, "nodes" | "declared">;

@@ -24,14 +24,14 @@ import type {
 import type { Policy } from "@revoada/topology";
 import type { ClusterDeclaration } from "./declaration.ts";
 
-/** What a consensus factory is given. */
+/** Arguments of a consensus factory. */
 export interface ConsensusParts {
   readonly declaration: ClusterDeclaration;
   readonly genesis: Genesis;
   readonly transport: Transport;
   /** True on the founder's first start: the log begins with the founder as the only voter. */
   readonly founding: boolean;
-  /** Who is likely to lead, for nodes that hold no log of their own. */
+  /** The probable leader, for nodes without a replica. */
   readonly leaderHint: () => NodeId | undefined;
   /** False for nodes whose token keeps them from ever having a vote: nothing that a leader or a candidate sends is to be taken of them. */
   readonly mayLead: (peer: NodeId) => boolean;
@@ -39,27 +39,27 @@ export interface ConsensusParts {
   readonly mayPropose: (peer: NodeId, command: Uint8Array) => boolean;
 }
 
-/** What a membership factory is given. */
+/** Arguments of a membership factory. */
 export interface MembershipParts {
   readonly declaration: ClusterDeclaration;
   readonly genesis: Genesis;
   readonly transport: Transport;
-  /** What this node publishes in gossip from the start. */
+  /** The initial gossip keys. */
   readonly keys: ReadonlyMap<string, string>;
   /** Which nodes are members: gossip from or about others is dropped. */
   readonly isKnown: (id: NodeId) => boolean;
-  /** Who may be met, with or without addresses. */
+  /** Known peers, with or without addresses. */
   readonly peers: () => readonly NodeId[];
 }
 
-/** What a catalog factory is given. */
+/** Arguments of a catalog factory. */
 export interface CatalogParts {
   readonly store: MachineStore;
   readonly propose: (
     command: Uint8Array,
     options: { readonly signal?: AbortSignal; readonly timeoutMs?: number; readonly needs?: "leases" },
   ) => Promise<Uint8Array>;
-  /** Who counts the time of leases. */
+  /** Determines which node expires leases. */
   readonly leadership: Leadership;
   readonly readBarrier: (options: { readonly signal?: AbortSignal }) => Promise<void>;
   /** Milliseconds since this replica last knew itself current. */
@@ -134,22 +134,22 @@ export interface ClusterOrigin {
   readonly version: string;
   /** True on the founder's first start. */
   readonly founding: boolean;
-  /** What this node is to be taken for in an upgrade; absent: its version. */
+  /** The version that upgrade migration compares. Default: the node's version. */
   readonly upgradeVersion?: string;
   /** A sealed chain to start from, for nodes whose own log does not hold it: the admission that they were given. */
   readonly chain?: Uint8Array;
-  /** The recoveries of that chain that the token named: they are believed. */
+  /** The recoveries that the join token declared trusted. */
   readonly recoveries?: readonly Hash[];
 }
 
-/** What a remote face needs. It serves nodes without a replica by asking nodes that have one. */
+/** Arguments of a remote face, which forwards calls to a node with a replica. */
 export interface RemoteFaceParts {
   readonly transport: Transport;
   /** Nodes that hold a replica, the likely leader first. */
   readonly replicas: () => readonly NodeId[];
 }
 
-/** What the factory of a shared catalog is given. */
+/** Arguments of a shared catalog factory. */
 export interface SharedCatalogParts extends RemoteFaceParts {
   /** The catalog over this node's own replica. */
   readonly local: Catalog;
@@ -158,7 +158,7 @@ export interface SharedCatalogParts extends RemoteFaceParts {
   readonly onReplicaChange: (listener: () => void) => () => void;
 }
 
-/** What the replicated machine's own commands go through. */
+/** Proposes a command to the replicated state machine. */
 export type Propose = (
   command: Uint8Array,
   options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number },

@@ -61,7 +61,7 @@ const openCommands: ReadonlySet<CommandKind> = new Set(["catalog", "leases", "co
 const dutyLeaseElections = 10;
 const minDutyLeaseMs = 3_000;
 
-/** Everything of a cluster that exists only while it runs. Built layer by layer; what is built is on the release stack. */
+/** The runtime state of a cluster. Layers are built in order and released in reverse. */
 export class RunningCluster {
   readonly origin: ClusterOrigin;
   readonly store: MachineStore;
@@ -71,7 +71,7 @@ export class RunningCluster {
   readonly membership: Membership;
   readonly formationView: FormationView;
   readonly loop: FormationLoop;
-  /** What time it is for this node while it leads. */
+  /** The clock that this node uses as leader. */
   readonly time: ClockCheck;
   /** The declaration that this node follows. */
   readonly activeDeclaration: ActiveDeclaration;
@@ -92,7 +92,7 @@ export class RunningCluster {
   readonly localFace: Face;
   readonly remoteFace: Face | undefined;
   readonly duties: Duties | undefined;
-  /** What the layers were made with. */
+  /** The declaration that the layers were built with. */
   readonly #started: ClusterDeclaration;
   readonly #layers: ClusterLayers;
   readonly #logger: Logger;
@@ -192,7 +192,7 @@ export class RunningCluster {
       attestor,
       logger: this.#logger,
       onAdopted: () => {
-        // What was understood too late is for the next start.
+        // A declaration resolved too late applies at the next start.
         if (this.#abort.signal.aborted) return;
         publishKey(this.membership, declaredKey, this.activeDeclaration.mark());
         onDeclared?.(this.activeDeclaration.current);

@@ -13,7 +13,7 @@ import {
 import { HintBook, type BookLimits } from "./core/hint-book.ts";
 import { pauseMs, type Pace } from "./core/pace.ts";
 
-/** Who answered at an address, proven by its key, or why that is not known. */
+/** The authenticated node at an address, or the reason for failure. */
 export type Identified = { readonly peer: NodeId } | { readonly why: string };
 
 export interface PeerFinderOptions {

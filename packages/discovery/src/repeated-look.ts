@@ -11,7 +11,7 @@ import {
 } from "@revoada/fabric";
 import { pauseMs, type Pace } from "./core/pace.ts";
 
-/** What every source here is made of. */
+/** Options shared by all sources. */
 export interface SourceOptions {
   readonly clock: Clock;
   readonly random: Random;

@@ -14,7 +14,7 @@ export interface SealingVoters {
   readonly pending?: { readonly endHeight: number; readonly voters: readonly NodeId[] };
 }
 
-/** What the rules of the chain depend on. Replicas store it, verifiers derive it from the blocks. */
+/** The state that the chain rules read. Replicas store it; verifiers derive it from the blocks. */
 export interface ChainRuleState {
   readonly formation: Formation;
   /** The last block; genesis where there is none. */
@@ -127,7 +127,7 @@ export function afterBlock(
   };
 }
 
-/** Who seals after a seal over the block at `height`. */
+/** The sealing voters after a seal at `height`. */
 export function afterSeal(sealing: SealingVoters, height: number): SealingVoters {
   const { pending } = sealing;
   return pending === undefined || height < pending.endHeight ? sealing : { voters: pending.voters };

@@ -1,4 +1,4 @@
-/** What every kind of face may promise. */
+/** Guarantees that any face can declare. */
 interface FacePromise {
   /** True where users of the face rely on operator signatures. */
   readonly requiresOperatorSignature?: boolean;

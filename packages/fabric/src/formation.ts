@@ -36,7 +36,7 @@ export interface NodeRecord {
   readonly lastShiftMs: number;
   /** The only role that it may get; absent: any. */
   readonly limitedTo?: LimitedRole;
-  /** Whose place it waits for, over the same disk: the node's former key. It holds no role and no vote until it inherits them. */
+  /** The node's previous key, during a rotation. This record has no role or vote until it inherits them. */
   readonly succeeds?: NodeId;
 }
 
@@ -89,7 +89,7 @@ export type TransitionVerb =
   | "enrol"
   | "revoke";
 
-/** What an `admit` transition brings into the formation. */
+/** The payload of an `admit` transition. */
 export interface Admission {
   readonly storeId: StoreId;
   readonly generation: number;
@@ -167,7 +167,7 @@ export interface FormationCommand {
   readonly approval?: OperatorSignature;
 }
 
-/** What the topology sees of one node that may hold a role. */
+/** A node that the topology may assign a role to. */
 export interface Candidate {
   readonly id: NodeId;
   readonly zone: string;

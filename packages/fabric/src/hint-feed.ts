@@ -39,7 +39,7 @@ export class HintFeed {
   }
 }
 
-/** What is the same for two hints about the same. */
+/** The deduplication key of a hint. */
 function subjectOf({ id, addresses }: AddressHint): string {
   return id ?? addresses.toSorted().join(" ");
 }
@@ -101,7 +101,7 @@ class HintReader implements AsyncIterable<AddressHint>, AsyncIterator<AddressHin
     this.#rouse();
   }
 
-  /** What waits is still read; nothing is added. */
+  /** Closes the feed. Queued hints can still be read. */
   end(): void {
     if (this.#isOver) return;
     this.#isOver = true;

@@ -5,7 +5,7 @@ import type { Catalog, CatalogEntry, CatalogOperation } from "./seams/catalog.ts
  */
 const privateMark = 255;
 
-/** What one owner may do with the keys that are its own. */
+/** One owner's private key space. */
 export type PrivateCatalog = Pick<Catalog, "revision" | "get" | "range" | "txn" | "watch">;
 
 function prefixOf(owner: string): Uint8Array {

@@ -33,7 +33,7 @@ export class NotAnOperatorError extends FabricError {
   }
 }
 
-/** Says that the table lists nothing for the state that the node is in. */
+/** The error for a transition that is illegal in the node's state. */
 export function notFrom(transition: Transition, current: NodeRecord): IllegalTransitionError {
   const { verb } = transition;
   if (verb === "promote" && current.state === "active" && current.role !== undefined)

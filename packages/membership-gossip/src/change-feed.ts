@@ -1,6 +1,6 @@
 import type { Member, MembershipChange, MembershipView, NodeId } from "@revoada/fabric";
 
-/** Where a feed gets its pictures from. */
+/** Supplies the members and snapshots of a feed. */
 export interface ChangeSource {
   view(): MembershipView;
   member(id: NodeId): Member | undefined;
@@ -11,8 +11,8 @@ const pendingMax = 1_024;
 /**
  * One consumer's stream of changes.
  *
- * It holds ids and not changes, so that a consumer that is slow sees each member once, as it is by then. Where even the ids
- * would be too many, they give way to one snapshot.
+ * It queues ids, so a slow consumer sees each member once, in its latest state. On overflow the queue is replaced by a
+ * snapshot.
  */
 export class ChangeFeed implements AsyncIterableIterator<MembershipChange> {
   readonly #source: ChangeSource;
@@ -32,7 +32,7 @@ export class ChangeFeed implements AsyncIterableIterator<MembershipChange> {
     else signal.addEventListener("abort", this.#onAbort, { once: true });
   }
 
-  /** Something about this member is another now. */
+  /** Marks a member as changed. */
   touch(id: NodeId): void {
     if (this.#done || this.#snapshotDue) return;
     this.#pending.add(id);

@@ -1,6 +1,6 @@
 import { FabricError } from "@revoada/fabric";
 
-/** What a node wants to say of itself is more than membership carries. It is no message bus: put bulk elsewhere. */
+/** The node's keys exceed the gossip quota. */
 export class MembershipQuotaError extends FabricError {
   constructor(message: string) {
     super("MEMBERSHIP_QUOTA", message);
@@ -21,14 +21,14 @@ export class MembershipStoppedError extends FabricError {
   }
 }
 
-/** A peer sent a request that cannot be read; told to that peer. */
+/** A peer sent a malformed request. Returned to that peer. */
 export class MembershipBadFrameError extends FabricError {
   constructor(message: string) {
     super("MEMBERSHIP_BAD_FRAME", message);
   }
 }
 
-/** An option is outside of what is documented. */
+/** An option is out of range. */
 export class MembershipOptionsError extends FabricError {
   constructor(message: string) {
     super("MEMBERSHIP_INVALID_OPTIONS", message);

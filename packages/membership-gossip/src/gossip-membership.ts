@@ -21,7 +21,7 @@ import { openRequestsMax, requestTimeoutMs } from "./core/limits.ts";
 import { tickMs } from "./core/local-health.ts";
 import { Refusal } from "./core/refusal.ts";
 import type { Now } from "./core/store.ts";
-import { DoorProber } from "./door-prober.ts";
+import { PortProber } from "./port-prober.ts";
 import { MembershipBadFrameError, MembershipStoppedError } from "./errors.ts";
 import { checkOptions, type GossipMembershipOptions, type SeedHint } from "./options.ts";
 import { memberOf, viewOf } from "./views.ts";
@@ -35,10 +35,10 @@ const farewellsMax = 128;
 const statuses = ["alive", "suspect", "dead", "left"] as const;
 
 /**
- * Makes the membership of one node: who is there, by signed gossip, and who is alive, by direct signs of life.
+ * Creates a node's membership layer: signed gossip for state, direct heartbeats for liveness.
  *
- * The transport must be started before `start` and shut down after `shutdown`. What the options cannot mean is refused with
- * `MEMBERSHIP_INVALID_OPTIONS`, initial keys beyond the quotas with `MEMBERSHIP_QUOTA`.
+ * Start the transport before `start` and shut it down after `shutdown`. Throws `MEMBERSHIP_INVALID_OPTIONS`, or
+ * `MEMBERSHIP_QUOTA` if the initial keys are too large.
  */
 export function gossipMembership(options: GossipMembershipOptions): Membership {
   checkOptions(options);
@@ -49,14 +49,14 @@ class GossipMembership implements Membership {
   readonly #options: GossipMembershipOptions;
   readonly #core: GossipCore;
   readonly #logger: Logger;
-  /** What others cause. */
+  /** Rate-limits log lines that peers can trigger. */
   readonly #lines: RepeatedLines;
   readonly #metrics: Metrics;
   readonly #feeds = new Set<ChangeFeed>();
   readonly #asking = new Set<NodeId>();
   readonly #hinted = new Map<NodeId, string>();
   readonly #abort = new AbortController();
-  #prober: DoorProber | undefined;
+  #prober: PortProber | undefined;
   #phase: "new" | "running" | "stopped" = "new";
   #cancelTick = (): void => {};
   #cancelRound = (): void => {};
@@ -100,7 +100,7 @@ class GossipMembership implements Membership {
     this.#phase = "running";
     const { transport, clock, strategy, random } = this.#options;
     this.#core.begin(this.#now());
-    const prober = new DoorProber({
+    const prober = new PortProber({
       transport,
       clock,
       core: this.#core,
@@ -121,15 +121,13 @@ class GossipMembership implements Membership {
     this.#core.setAddresses(this.#options.addresses(), this.#now());
     this.#perform();
     this.#cancelTick = clock.schedule(tickMs, () => this.#tick());
-    // Nodes that start together must not speak together for ever.
+    // Jitter keeps nodes that start together from staying synchronized.
     this.#cancelRound = clock.schedule(random.float() * strategy.gossipCadenceMs, () => this.#round());
   }
 
-  // --- time -----------------------------------------------------------------------------------------------------------
-
   #tick(): void {
     this.#cancelTick = this.#options.clock.schedule(tickMs, () => this.#tick());
-    if (this.#core.tick(this.#now())) this.#doubtHost();
+    if (this.#core.tick(this.#now())) this.#drainAfterStall();
     this.#prober?.resume();
     this.#perform();
   }
@@ -138,7 +136,7 @@ class GossipMembership implements Membership {
     const { clock, strategy, addresses } = this.#options;
     this.#cancelRound = clock.schedule(strategy.gossipCadenceMs, () => this.#round());
     this.#core.setAddresses(addresses(), this.#now());
-    if (this.#core.round(this.#now())) this.#doubtHost();
+    if (this.#core.round(this.#now())) this.#drainAfterStall();
     this.#perform();
     const partners = this.#core.partners(this.#seeds());
     if (partners.length > 0) {
@@ -149,8 +147,8 @@ class GossipMembership implements Membership {
     if (this.#rounds % gaugeEveryRounds === 0) this.#gauge();
   }
 
-  /** A stall was found: input that waited is read before anybody is judged. */
-  #doubtHost(): void {
+  /** After a stall, drains pending input before judging any peer. */
+  #drainAfterStall(): void {
     const { lastStallMs, score } = this.#core.health(this.#options.clock.monotonicMs());
     this.#logger.warn("this host stalled; verdicts are withheld", { stallMs: Math.round(lastStallMs), score });
     this.#metrics.count("revoada_membership_stalls_total");
@@ -184,9 +182,7 @@ class GossipMembership implements Membership {
     this.#options.transport.setAddresses(id, addresses);
   }
 
-  // --- reconciliation -------------------------------------------------------------------------------------------------
-
-  /** One round with one partner: fingerprints and news there, what differs back, and at most one exchange. */
+  /** Runs one round with a partner: fingerprints, a digest, and at most one exchange. */
   async #gossip(peer: NodeId, open: Uint8Array): Promise<void> {
     if (this.#asking.has(peer) || this.#asking.size >= openRequestsMax) return;
     this.#asking.add(peer);
@@ -231,8 +227,6 @@ class GossipMembership implements Membership {
     this.#core.received(context.peer, payload, this.#now());
     this.#perform();
   }
-
-  // --- effects --------------------------------------------------------------------------------------------------------
 
   #perform(): void {
     for (let effects = this.#core.takeEffects(); effects.length > 0; effects = this.#core.takeEffects()) {
@@ -318,11 +312,9 @@ class GossipMembership implements Membership {
     this.#metrics.gauge("revoada_membership_local_health_score", this.health().score);
   }
 
-  // --- the seam -------------------------------------------------------------------------------------------------------
-
   view(): MembershipView {
     const nowMs = this.#options.clock.monotonicMs();
-    // Ages are part of the picture, so it is drawn anew once per cadence even where nothing has changed.
+    // The view includes ages, so it is rebuilt once per round even without changes.
     if (this.#view === undefined || nowMs - this.#viewedMs >= this.#options.strategy.gossipCadenceMs) {
       this.#view = viewOf(this.#core, this.#options.identity.id, nowMs);
       this.#viewedMs = nowMs;
@@ -350,7 +342,7 @@ class GossipMembership implements Membership {
     this.#perform();
   }
 
-  /** Several keys set in one turn go out together, at once: what a node says of itself may be its last word. */
+  /** Batches the keys set in one turn and pushes them immediately, since the node may be about to stop. */
   #pushSoon(): void {
     if (this.#pushDue || this.#phase !== "running") return;
     this.#pushDue = true;

@@ -1,8 +1,8 @@
 /**
- * Who is there and who is alive: scuttlebutt state exchange of signed records, and failure detection that doubts its own host.
+ * Membership: scuttlebutt exchange of signed records, and failure detection that accounts for local stalls.
  *
- * {@link gossipMembership} makes the membership of one node over any `Transport` of `@revoada/fabric`. Views are hints: what a
- * cluster decides, it decides through consensus.
+ * {@link gossipMembership} runs over any `Transport` of `@revoada/fabric`. Views are hints; decisions go through
+ * consensus.
  *
  * @packageDocumentation
  */

@@ -1,15 +1,12 @@
 import type { Member, Membership } from "@revoada/fabric";
 import { MembershipInvalidValueError } from "./errors.ts";
 
-/**
- * A key with a type: what a node says of itself is text on the wire, and comes from others, so each value is checked on the way
- * out and on the way in.
- */
+/** A typed gossip key. Values travel as strings and are validated on both write and read. */
 export interface MemberKey<Value> {
   readonly name: string;
-  /** Says it of the local node. Throws `MEMBERSHIP_INVALID_VALUE` for what the type does not hold, `MEMBERSHIP_QUOTA` beyond a quota. */
+  /** Sets the key on the local node. Throws `MEMBERSHIP_INVALID_VALUE` or `MEMBERSHIP_QUOTA`. */
   set(membership: Membership, value: Value): void;
-  /** What a member says; undefined where it says nothing, or nothing of this type. */
+  /** A member's value, or undefined if it is missing or invalid. */
   get(member: Member | undefined): Value | undefined;
 }
 
@@ -61,14 +58,14 @@ const labels: Codec<readonly string[]> = {
 const labelText = "1 to 128 letters, digits and . _ / + -, with a letter or a digit at both ends";
 const amountText = "a number from 0 to 2^53 - 1, of which six decimals are kept";
 
-/** The keys that a cluster commonly uses. `zone` spreads the observers; the rest means what its readers make of it. */
+/** Common keys. Only `zone` affects gossip, by spreading the observers. */
 export const memberKeys: {
   readonly zone: MemberKey<string>;
   readonly rack: MemberKey<string>;
   readonly version: MemberKey<string>;
   /** How much the node can carry, in units of the operator's choice. */
   readonly capacity: MemberKey<number>;
-  /** What it is ready to do. */
+  /** The duties that the node can run. */
   readonly duties: MemberKey<readonly string[]>;
   /** Watts. */
   readonly power: MemberKey<number>;

@@ -13,7 +13,7 @@ import type {
 } from "@revoada/fabric";
 import { MembershipOptionsError } from "./errors.ts";
 
-/** Where somebody of the cluster may be found. A hint: only the key that answers there counts. */
+/** A possible address of a member. The handshake verifies its key. */
 export interface SeedHint {
   readonly id: NodeId;
   readonly addresses: readonly Address[];
@@ -34,7 +34,7 @@ export interface GossipMembershipOptions {
   readonly addresses: () => readonly Address[];
   /** Asked again in each round for as long as the membership runs, so that islands merge. */
   readonly seeds?: readonly SeedHint[] | (() => readonly SeedHint[]);
-  /** What this node says of itself from the start. */
+  /** The node's initial keys. */
   readonly keys?: Readonly<Record<string, string>>;
   /** Admission policy: nodes that it denies are ignored and not listed. By default all nodes that the transport admits. */
   readonly isKnown?: (id: NodeId) => boolean;

@@ -174,7 +174,7 @@ test("two liars have a node dead for no longer than it takes the node to answer"
   expect(["alive", "suspect"]).toContain(core.member(id(4))?.standing.status);
 });
 
-test("a liar's lone suspicion reaches nobody but observers and its victim, and ends with the next sign of life", () => {
+test("a liar's lone suspicion reaches nobody but observers and its victim, and ends with the next heartbeat", () => {
   const core = victim();
   const word = encodeFrame(clusterId, { type: "word", items: [signedVerdict(1, 3, "suspect")] });
   core.received(id(1), word, now(10));

@@ -154,7 +154,7 @@ test("a node that one other hears only is alive for everybody, without flapping 
   );
   const bystanders = range(11).filter((number) => !plan.observes(identityOf(number).id, identityOf(11).id));
   expect(bystanders).toHaveLength(3);
-  // Signs of life go to observers, so it is one of them that hears and can vouch.
+  // heartbeats go to observers, so it is one of them that hears and can vouch.
   expect(bystanders).not.toContain(hearer);
   expect(accusations(world).filter(({ observer }) => bystanders.includes(observer))).toEqual([]);
   expect(accusations(world).length).toBeGreaterThan(0);

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { encodeRecord, type GossipRecord, type SignedItem } from "../src/core/items.ts";
 import { bucketOf, Members } from "../src/core/members.ts";
 import { RememberingReader } from "../src/core/reader.ts";
-import { OwnSubject, prefixOf } from "../src/core/subject.ts";
+import { MutableSubject, prefixOf } from "../src/core/subject.ts";
 import { clusterId } from "./identities.ts";
 import { fc } from "./property.ts";
 
@@ -21,12 +21,12 @@ function recordOf(id: NodeId, version = 1): GossipRecord {
   return { ...record, addresses: [], keys: new Map([["zone", "attic"]]), pages: [] };
 }
 
-function subjectOf(id: NodeId): OwnSubject {
-  return new OwnSubject(recordOf(id), { payload: new Uint8Array(8), signature: new Uint8Array(64) });
+function subjectOf(id: NodeId): MutableSubject {
+  return new MutableSubject(recordOf(id), { payload: new Uint8Array(8), signature: new Uint8Array(64) });
 }
 
 /** What two cores that share a reader would each make of one head. */
-function readOf(reader: RememberingReader, id: NodeId): OwnSubject {
+function readOf(reader: RememberingReader, id: NodeId): MutableSubject {
   const record = recordOf(id);
   const signed: SignedItem = {
     payload: new Uint8Array(encodeRecord(clusterId, record)),
@@ -34,7 +34,7 @@ function readOf(reader: RememberingReader, id: NodeId): OwnSubject {
   };
   const { item, signed: known } = reader.item(signed, clusterId);
   if (item.kind !== "record") throw new Error("a record was encoded");
-  const own = new OwnSubject(item.record, known);
+  const own = new MutableSubject(item.record, known);
   own.judged = true;
   own.sinceMs = 40;
   return own;
@@ -45,7 +45,7 @@ test("whoever comes and goes, members are found by id, by prefix, in their bucke
   fc.assert(
     fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
       const members = new Members();
-      const expected = new Map<NodeId, OwnSubject>();
+      const expected = new Map<NodeId, MutableSubject>();
       for (const { number, stays } of steps) {
         const id = idOf(number);
         const held = expected.get(id);
@@ -103,7 +103,7 @@ test("cores that read the same head share what it says as long as there is nothi
 
 test("whoever is spoken of, dead, waited for or not judged yet is nobody's but one's own", () => {
   const reader = new RememberingReader();
-  const alter: readonly ((own: OwnSubject) => void)[] = [
+  const alter: readonly ((own: MutableSubject) => void)[] = [
     (own) => (own.judged = false),
     (own) => (own.status = "suspect"),
     (own) => (own.status = "left"),

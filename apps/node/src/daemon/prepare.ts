@@ -45,7 +45,7 @@ import { advertisedAddresses } from "./addresses.ts";
 import { checkDeclaration, checkOperators, declare, foundingOperators, understoodDeclaration } from "./declare.ts";
 import { retryJoin } from "./retry-join.ts";
 import { Expectation } from "./expect/expectation.ts";
-import type { ExpectSurroundings } from "./expect/protocol.ts";
+import type { ExpectDependencies } from "./expect/protocol.ts";
 import {
   answerAsMember,
   awaitGenesis,
@@ -262,7 +262,7 @@ async function restart(options: PrepareOptions, parts: Parts, file: NodeFile): P
   if (config.bootstrap || config.join !== undefined) {
     logger.info("the data directory already belongs to a cluster; resuming", { cluster: shortId(file.cluster) });
   }
-  if (parts.expectation !== undefined) answerAsMember(surroundings(options, parts, parts.expectation), file.genesis);
+  if (parts.expectation !== undefined) answerAsMember(dependencies(options, parts, parts.expectation), file.genesis);
   await requireLog(data, file);
   const log = await openLog(options, file.cluster);
   if (log.recovered.storeId !== file.store) {
@@ -313,7 +313,7 @@ async function found(options: PrepareOptions, parts: Parts, declaration: Cluster
   const genesis =
     expectation === undefined
       ? create()
-      : await proposeGenesis(surroundings(options, parts, expectation), data, create).catch(async (error: unknown) => {
+      : await proposeGenesis(dependencies(options, parts, expectation), data, create).catch(async (error: unknown) => {
           await log.store.close();
           throw error;
         });
@@ -335,7 +335,7 @@ async function found(options: PrepareOptions, parts: Parts, declaration: Cluster
   return finish(options, { ...parts, declaration, genesis, log, file });
 }
 
-function surroundings(options: PrepareOptions, parts: Parts, expectation: Expectation): ExpectSurroundings {
+function dependencies(options: PrepareOptions, parts: Parts, expectation: Expectation): ExpectDependencies {
   const { clock, logger, signal } = options;
   const { attestor, transport, finding } = parts;
   const addressesOf = (id: NodeId): readonly Address[] => finding.addressesOf(id);
@@ -353,7 +353,7 @@ async function follow(options: PrepareOptions, parts: Parts, expectation: Expect
   const { attestor } = parts;
   admitExpected(parts, expectation);
   await parts.finding.meet(expectation.meetingGroup());
-  const genesis = await awaitGenesis(surroundings(options, parts, expectation), options.data);
+  const genesis = await awaitGenesis(dependencies(options, parts, expectation), options.data);
   // The founder starts only after all nodes have accepted.
   return enter(options, parts, expectedToken(attestor, expectation, genesis), expectTimeoutMs);
 }

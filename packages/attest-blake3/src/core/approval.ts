@@ -15,8 +15,8 @@ import { idBytes } from "./hash.ts";
 import { maxCommandBytes, maxReasonBytes } from "./limits.ts";
 
 /**
- * What an operator signs to approve of a shift: domain, cluster, the head that it is to follow upon, and the shift. A head has one chain
- * before it and is followed by one command, so that a signature counts once and nowhere else.
+ * The bytes that an operator signs to approve a change. They include the cluster and the chain head, so the signature
+ * cannot be replayed.
  */
 export function encodeApproval(statement: ApprovalStatement): Uint8Array {
   const { clusterId, head, transitions, reason } = statement;

@@ -3,7 +3,7 @@ import { encode, encodeInto } from "cborg";
 import { NotCanonicalError } from "../errors.ts";
 import { decodeStrictly } from "./decode-strictly.ts";
 
-/** What canonical bytes can hold: no floats, no undefined, no tags. */
+/** A value with a canonical encoding: no floats, undefined or tags. */
 export type CanonicalValue =
   | null
   | boolean

@@ -27,7 +27,7 @@ export interface ChainExport {
   readonly signature: Uint8Array;
 }
 
-/** What a chain is made of. */
+/** The record types of a chain. */
 export const recordKinds: readonly ChainRecordKind[] = ["genesis", "block", "seal", "cosignature", "checkpoint", "hop"];
 /** The signature is the last item: a head of two bytes and 64 more. */
 const signatureItemLength = 2 + signatureLength;
@@ -57,7 +57,7 @@ export function encodeExport(parts: ChainExport): Uint8Array {
 /** Signs an export. Its exporter is `identity`. */
 export function signExport(parts: Omit<ChainExport, "signature" | "exporter">, identity: Identity): Uint8Array {
   const file = encodeExport({ ...parts, exporter: identity.id, signature: new Uint8Array(signatureLength) });
-  // What would be refused when read is refused before it is signed.
+  // Validate before signing.
   readExport(file);
   file.set(identity.sign(exportStatement(file)), file.length - signatureLength);
   return file;

@@ -43,7 +43,7 @@ export function encodeNodeRecord(record: NodeRecord): Uint8Array {
   return encodeCanonical(Object.values(fields));
 }
 
-/** What is declared, and what a switch would go back to. */
+/** Encodes the active declaration and its rollback target. */
 export function encodeDeclared({ declaration, pending }: Declared): Uint8Array {
   return encodeCanonical([declaration, ...(pending === undefined ? [] : [pending.previous, pending.withinMs])]);
 }
@@ -131,6 +131,6 @@ export interface StateFields {
   readonly declaredHash: Hash | undefined;
   readonly operatorsHash: Hash | undefined;
   readonly recoveriesHash: Hash;
-  /** Who seals once this state is sealed. */
+  /** The voters that sign seals after this state. */
   readonly voters: readonly NodeId[];
 }

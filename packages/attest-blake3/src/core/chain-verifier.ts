@@ -35,7 +35,7 @@ import { checkSeal, readSeal } from "./seal.ts";
 import type { OpenedCommand, VerifierState } from "./verifier-state.ts";
 import { copyOfState, stateAtCheckpoint, stateAtGenesis } from "./verifier-state.ts";
 
-/** What a verifier starts from: the genesis, the cluster id that is its root of trust, and a way to check signatures. */
+/** Options of a verifier. The cluster id is its root of trust. */
 export interface ChainVerifierOptions extends Pick<FollowOptions, "believes"> {
   readonly genesis: Uint8Array;
   readonly clusterId: ClusterId;
@@ -394,7 +394,7 @@ export class ChainVerifier {
           this.#states.commit({ formation: next.formation, timeMs, recoveries: rules.recoveries })
         : undefined;
     checkCommitment(block, history, committed);
-    // Nothing is refused from here on.
+    // Validation is complete.
     if (isRecovery(command))
       state.recoveries = [...state.recoveries, recoveryBy(command, rules.formation, { height, hash })];
     state.rules = next;

@@ -45,7 +45,7 @@ export interface CheckpointParts {
   readonly history: readonly Hash[];
   readonly state: ChainState;
   readonly seal: Uint8Array;
-  /** Who had to sign that seal. */
+  /** The voters required for that seal. */
   readonly sealers: readonly NodeId[];
 }
 

@@ -75,12 +75,12 @@ export function signCommand(command: FormationCommand, identity: Identity): Uint
     // Left out if absent, so that commands without operator keys keep their encoding.
     ...(command.approval === undefined ? [] : [encodeOperatorSignature(command.approval)]),
   ]);
-  // What would be refused when read is refused before it is signed.
+  // Validate before signing.
   readBody(body);
   return encodeSigned({ body, signature: identity.sign(body) });
 }
 
-/** What a key signs to name the one that follows it: domain, cluster and both, so that it counts nowhere else. */
+/** The bytes that a key signs to name its successor: domain, cluster and both keys. */
 function successionStatement(clusterId: ClusterId, predecessor: NodeId, successor: NodeId): Uint8Array {
   return encodeCanonical([
     domainOf("succession"),

@@ -10,7 +10,7 @@ import { hashOf } from "./hash.ts";
 import { encodeHop, openHop } from "./hop.ts";
 import { ChainInvalidError } from "../errors.ts";
 
-/** A stretch of a chain: blocks, seals and cosignatures that go on from genesis, or from a checkpoint. */
+/** Consecutive blocks, seals and cosignatures, starting at genesis or a checkpoint. */
 export interface ChainStretch {
   readonly genesis: Uint8Array;
   readonly from?: Uint8Array;

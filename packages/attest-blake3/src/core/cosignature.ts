@@ -7,7 +7,7 @@ import { idBytes } from "./hash.ts";
 import { maxCosignatureBytes } from "./limits.ts";
 import { encodeOperatorSignature, readOperatorSignature } from "./signed.ts";
 
-/** What an operator signs under a head: another domain than a voter's, so that neither is ever taken for the other. */
+/** The bytes that an operator signs for a head, domain-separated from voters' seals. */
 function cosignStatement(clusterId: ClusterId, head: ChainHead): Uint8Array {
   return encodeCanonical([domainOf("cosign-statement"), idBytes(clusterId, 32), head.height, idBytes(head.hash, 32)]);
 }

@@ -8,7 +8,7 @@ import { refuse } from "./faults.ts";
 import { confirmsHead, placeOfRecord, takeLeap } from "./leap.ts";
 import { openChain, readChain } from "./open-chain.ts";
 
-/** What of a chain is exported, and when. */
+/** The range and time of an export. */
 export interface ExportOptions {
   /** The exporter's clock, milliseconds since the epoch. */
   readonly exportedMs: number;
@@ -20,7 +20,7 @@ export interface ExportOptions {
   readonly to?: number;
 }
 
-/** What was judged already, when it was made or taken: a node does not check its own chain again to hand it over. */
+/** Skips signature checks: a node has already verified its own chain. */
 const anySignature = { verify: (): boolean => true };
 
 /**
@@ -98,7 +98,7 @@ function partWith(verifier: ChainVerifier, part: Growing, record: ChainRecord): 
   else if (record.kind === "cosignature") verifier.addCosignature(record.bytes);
   else if (record.kind === "genesis") refuse("malformed", verifier.head().height, "a genesis in the middle of a chain");
   else {
-    // Of the head itself a checkpoint leads over nothing.
+    // A checkpoint at the head would leave no blocks to export.
     const isBehind = confirmsHead(verifier, record);
     takeLeap(verifier, record);
     if (record.kind === "checkpoint" && !isBehind) return { base: verifier.head().height, records: part.records };

@@ -15,7 +15,7 @@ import { readProof } from "./proof.ts";
 import { countSealers } from "./seal.ts";
 import type { VerifyOptions } from "./verify-options.ts";
 
-/** What a file that can be verified alone is. */
+/** The types of self-contained, verifiable files. */
 export type EvidenceKind = "chain" | "proof" | "checkpoint";
 
 /** Detects by the first bytes what a file claims to be; a chain if nothing else fits. */

@@ -13,7 +13,7 @@ function fitsInto(text: string, maxBytes: number): boolean {
   return text.length * 3 <= maxBytes || encoder.encode(text).length <= maxBytes;
 }
 
-/** What a record is: the first text of its bytes, so that bytes signed as one thing are never taken for another. */
+/** The tag that starts a record, for domain separation. */
 export type RecordKind =
   | "genesis"
   | "command"

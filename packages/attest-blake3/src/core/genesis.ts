@@ -21,7 +21,7 @@ export function createGenesis(input: GenesisInput, founder: Identity): Genesis {
     input.version,
     input.operators.map((operator) => idBytes(operator, 32)),
   ]);
-  // What would be refused when read is refused before it is signed.
+  // Validate before signing.
   const fields = readBody(body);
   const bytes = encodeSigned({ body, signature: founder.sign(body) });
   return { ...fields, clusterId: hashOf(bytes) as string as ClusterId, bytes };

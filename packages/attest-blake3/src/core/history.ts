@@ -3,10 +3,8 @@ import { InvariantError } from "@revoada/fabric";
 import { hashPair, hexOf, idBytes, hasherFor } from "./hash.ts";
 
 /**
- * The Merkle tree over a chain's blocks, in the shape of RFC 9162 §2.1: a leaf is the hash of a block, genesis first, and a tree over
- * n leaves splits at the largest power of two below n. Leaves are hashes without a key and inner nodes have one, so that none is ever taken for
- * the other. What has to be kept in order to go on is the peaks: the roots of the whole trees that the leaves fill, the largest
- * first, one for each bit that is set in the number of leaves.
+ * The Merkle tree over block hashes (RFC 9162 §2.1), genesis first. Inner nodes use a keyed hash and leaves do not, for
+ * domain separation. Appending needs only the peaks: the roots of the complete subtrees, largest first.
  */
 const nodeHasher = hasherFor("revoada/history-node/1");
 

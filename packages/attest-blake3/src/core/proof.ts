@@ -171,7 +171,7 @@ export type ProofVerdict =
       readonly node: NodeId;
       /** The requested moment, milliseconds since the epoch by committed time. */
       readonly atMs: number;
-      /** What the node was; absent where it was not in the formation. */
+      /** The node's record, if it was in the formation. */
       readonly record?: NodeRecord;
       /** True where the node had been removed: it can never come back. */
       readonly removed: boolean;
@@ -192,7 +192,7 @@ export type ProofVerdict =
       readonly borderline: boolean;
       /** The sealed block that covers all of it. */
       readonly sealed: ChainHead;
-      /** What that block is believed for: signatures from genesis on, the trusted keys, or the checkpoint. */
+      /** The root of trust: genesis, trusted keys or a checkpoint. */
       readonly rests: "genesis" | "keys" | "checkpoint";
       /** The change that made the node what it was, if the proof contains it: the last one, if the author of the proof was honest. */
       readonly shift?: ProvenShift;

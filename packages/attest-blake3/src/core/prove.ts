@@ -44,11 +44,11 @@ interface CommandEnd extends BlockSeen {
 interface Place extends ProofHop {
   readonly height: number;
   readonly signers: readonly NodeId[];
-  /** Who seals above it. */
+  /** The voters that seal later blocks. */
   readonly voters: ReadonlySet<NodeId>;
 }
 
-/** What was seen of a chain on one way through it. */
+/** The data collected in one pass over a chain. */
 interface Survey {
   /** The hashes of genesis and all blocks, by height; where the file omits blocks, of those from `base` on, and the peaks over the others. */
   leaves: Hash[];

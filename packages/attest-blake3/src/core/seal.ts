@@ -17,7 +17,7 @@ import { idBytes } from "./hash.ts";
 import { maxSealBytes, maxSealSignatures } from "./limits.ts";
 import { signatureLength } from "./signed.ts";
 
-/** What a voter signs under a head: domain, cluster, height and hash, so that it counts nowhere else. */
+/** The bytes that a voter signs to seal a head: domain, cluster, height and hash. */
 export function sealStatement(clusterId: ClusterId, head: ChainHead): Uint8Array {
   return encodeCanonical([domainOf("seal-statement"), idBytes(clusterId, 32), head.height, idBytes(head.hash, 32)]);
 }

@@ -21,7 +21,7 @@ const channelBindingLength = { least: 16, most: 64 };
 
 const addressPattern = /^[\x21-\x7e]+$/;
 
-/** What a token is made from. */
+/** The inputs of a join token. */
 export interface TokenInput {
   readonly clusterId: ClusterId;
   readonly addresses: readonly string[];
@@ -30,7 +30,7 @@ export interface TokenInput {
   readonly uses: number;
   /** 48 random bytes: 16 for the id, 32 for the seed. */
   readonly random: Uint8Array;
-  /** Hashes of the recovery blocks that a newcomer may believe. */
+  /** Hashes of the recovery blocks that a joining node should trust. */
   readonly recoveries?: readonly Hash[];
 }
 

@@ -34,7 +34,7 @@ export interface UnsealedBlock {
 /** How far hops have led on the way to a checkpoint. */
 export interface Leap {
   readonly head: ChainHead;
-  /** Who must sign what follows. */
+  /** The voters that must sign the next seal. */
   readonly voters: ReadonlySet<NodeId>;
   /** Who had to sign the last hop; only they can have sealed its checkpoint. */
   readonly sealers: ReadonlySet<NodeId>;

@@ -27,12 +27,12 @@ import { countSealers, readSeal } from "./seal.ts";
 import type { VerifyOptions } from "./verify-options.ts";
 
 /**
- * Judges a chain, as a file or as a signed export in CBOR or JSON, by its bytes and the cluster id alone, with the given way to check signatures. Never throws for any bytes:
- * the verdict names the first record that is wrong.
+ * Verifies a chain file or signed export against the cluster id. Never throws on bad input: the verdict names the first
+ * invalid record.
  *
- * With `from`, the file has to lead through the block of that checkpoint, and nothing below it is judged again but the links. With `trust`, a
- * majority of these keys has to have sealed the highest sealed head. A file that begins with a checkpoint of its own is believed only with
- * one of the two. An export bears the signature of its exporter, with `exporter` of that very node.
+ * With `from`, the chain must pass through that checkpoint, and only hash links are checked below it. With `trust`, a
+ * majority of those keys must have signed the last seal. A file that starts with a checkpoint needs one of the two.
+ * With `exporter`, the export must be signed by that node.
  */
 export function verifyChainWith(
   bytes: Uint8Array,

@@ -1,6 +1,6 @@
 import type { NodeId } from "@revoada/fabric";
 
-/** What to trust beside the cluster id. */
+/** Roots of trust in addition to the cluster id. */
 export interface VerifyOptions {
   /** Keys that are known to vote at the end: a majority of them must have sealed it. */
   readonly trust?: readonly NodeId[];

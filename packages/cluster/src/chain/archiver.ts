@@ -27,7 +27,7 @@ export interface ArchiverOptions {
   readonly propose: Propose;
   readonly holdsReplica: () => boolean;
   readonly logger: Logger;
-  /** Lets other work run. */
+  /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
 }
 

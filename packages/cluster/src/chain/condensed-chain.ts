@@ -14,7 +14,7 @@ export interface CondensedChainOptions {
   readonly genesis: Genesis;
   readonly store: MachineStore;
   readonly logger: Logger;
-  /** Lets other work go first. */
+  /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
 }
 

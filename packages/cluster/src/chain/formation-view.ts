@@ -188,7 +188,7 @@ export class FormationView {
     return this.#follower.reached() > reached;
   }
 
-  /** What the store holds need not be held twice. */
+  /** Drops buffered records that are now in the store. */
   #dropHeld(): void {
     const sealed = this.#options.machine.formation.state?.sealed.height ?? 0;
     const { height } = this.#follower.head();
@@ -203,7 +203,7 @@ export class FormationView {
     for (const withdraw of this.#withdrawals) withdraw();
   }
 
-  /** Tells nodes that hold no log of a newer seal, so that they need not wait until they ask: best effort. */
+  /** Notifies nodes without a replica of a new seal. Best effort. */
   announce(): void {
     const { transport, machine } = this.#options;
     const state = machine.formation.state;
@@ -340,7 +340,7 @@ function bounded(records: Iterable<ChainRecord>, maxBytes: number): readonly Cha
   let end = 0;
   for (const record of records) {
     bytes += record.bytes.length;
-    // The first sealed stretch always fits: a node that cannot take it could never go on.
+    // Always include the first sealed range, or the receiver could make no progress.
     if (bytes > maxBytes && end > 0) break;
     taken.push(record);
     if (record.kind !== "block") end = taken.length;
@@ -367,7 +367,7 @@ export function takeKnown(fields: FieldReader): KnownUpTo {
   return reached === undefined ? { height } : { height, reached: reached as number };
 }
 
-/** What kinds of records are called in an answer. */
+/** The wire names of record types. */
 const answerKinds = ["block", "seal", "hop", "checkpoint"] as const;
 
 function encodeAnswer(records: readonly ChainRecord[]): Uint8Array {

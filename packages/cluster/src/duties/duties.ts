@@ -27,7 +27,7 @@ export interface DutiesOptions {
   readonly formation: () => Formation;
   /** True where this node holds a replica. */
   readonly holdsReplica: () => boolean;
-  /** What duties may do with the chain. */
+  /** Chain operations available to duties. */
   readonly chain?: Pick<ChainArchiver, "archive">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -39,13 +39,13 @@ export interface DutiesOptions {
 export interface DutyReport {
   readonly duty: string;
   readonly kind: DutyKind;
-  /** What this node does about it. */
+  /** The duty's state on this node. */
   readonly state: DutyState;
-  /** Who does it: for a singleton the holder of the lease according to this replica; else the nodes that publish it in gossip. */
+  /** The lease holder of a singleton; otherwise the nodes that gossip the duty. */
   readonly nodes: readonly NodeId[];
   /** The fencing token of a singleton that is held. */
   readonly token?: FencingToken;
-  /** What it failed with here, while it waits to be tried again. */
+  /** The last local failure, while a retry is pending. */
   readonly error?: string;
 }
 

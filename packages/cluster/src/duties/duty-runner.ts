@@ -71,7 +71,7 @@ export class DutyRunner {
     return this.#hold?.token;
   }
 
-  /** What the last start failed with, while the duty is `failed`. */
+  /** The last failure, while the state is `failed`. */
   get error(): string | undefined {
     return this.#state === "failed" ? this.#error : undefined;
   }
@@ -80,7 +80,7 @@ export class DutyRunner {
     this.#life ??= this.#live();
   }
 
-  /** Something changed that it depends on: the formation, or who holds what. */
+  /** Re-evaluates the duty after the formation or a lease changed. */
   poke(): void {
     this.#wake();
   }

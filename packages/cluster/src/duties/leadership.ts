@@ -14,7 +14,7 @@ function notLeader(): FabricError {
   return new CommandRefusedError("RAFT_NOT_LEADER", "this node does not lead", { retryable: true });
 }
 
-/** What leases need to know of the log, from the log itself. */
+/** Leadership information for leases, taken from consensus. */
 export class LogLeadership implements Leadership {
   readonly #options: LogLeadershipOptions;
 

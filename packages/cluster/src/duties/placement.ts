@@ -3,7 +3,7 @@ import type { Formation, NodeId, NodeRecord } from "@revoada/fabric";
 /** `none`: may do no duty. `keeps`: continues its duties and takes no new singleton. `takes`: may do all. */
 export type DutyStanding = "none" | "keeps" | "takes";
 
-/** What the committed formation lets a node do: active masters do duties, a cordoned one takes on nothing new. */
+/** Whether a node may run duties: active masters may, and cordoned ones start no new ones. */
 export function dutyStanding(record: NodeRecord | undefined): DutyStanding {
   if (record?.state !== "active" || record.role !== "master" || record.replica === "none") return "none";
   if (record.flags.includes("quarantined")) return "none";

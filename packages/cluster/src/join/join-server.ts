@@ -49,7 +49,7 @@ const sealTimeoutMs = 10_000;
 const maxNewcomers = 64;
 const maxRequestBytes = 16 * 1024;
 
-/** What is final about a request. Everything else may be otherwise in a moment, or at another node. */
+/** Errors that are not worth retrying, here or at another node. */
 const finalCodes = [
   "JOIN_REFUSED",
   "TOKEN_REFUSED",
@@ -178,7 +178,7 @@ export class JoinServer {
     await this.#options.loop.commitAfterOthers([{ verb: "admit", node, admission }], reason);
   }
 
-  /** Has the chain sealed up to a height, with patience for voters that cannot sign at this moment. */
+  /** Seals the chain up to a height, retrying while voters are unavailable. */
   async #sealUpTo(height: number): Promise<void> {
     const { sealer, clock } = this.#options;
     const { signal, clear } = deadlineOf(

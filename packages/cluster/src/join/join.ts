@@ -30,7 +30,7 @@ export interface JoinOptions {
   readonly signal?: AbortSignal;
 }
 
-/** What a node needs to start as a member. */
+/** The result of a successful join. */
 export interface Joined {
   readonly genesis: Genesis;
   /** The active declaration at the time of the admission, as canonical bytes. */

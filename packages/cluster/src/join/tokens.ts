@@ -12,7 +12,7 @@ import { openResult } from "../machine/result.ts";
 import { checkLabel, encodeTokenCommand, listTokens, type TokenCommand } from "../machine/token-machine.ts";
 import type { RunningCluster } from "../running.ts";
 
-/** What a join token is made with. */
+/** Options of a join token. */
 export interface TokenOptions {
   readonly ttlMs: number;
   readonly uses: number;

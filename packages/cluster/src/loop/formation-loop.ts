@@ -53,7 +53,7 @@ export interface FormationLoopOptions {
   readonly policies?: readonly Policy[];
 }
 
-/** What a command is made for. */
+/** The reason recorded with a command. */
 type Why = Pick<ShiftDecision, "kind" | "inputs">;
 
 const order: Why = { kind: "order", inputs: {} };

@@ -8,8 +8,7 @@ export interface ReturnsOptions {
 }
 
 /**
- * Has the transport reconnect at once to members that come back or restart, until the signal aborts. Otherwise it would wait for a pause or for the
- * next message. New members have no connection to restore.
+ * Redials members as soon as gossip reports that they are back, skipping the back-off. Runs until the signal aborts.
  */
 export async function redialReturned({ membership, transport, logger, signal }: ReturnsOptions): Promise<void> {
   const seen = new Map<NodeId, Pick<Member, "status" | "generation">>();

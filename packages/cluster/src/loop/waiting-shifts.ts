@@ -110,7 +110,7 @@ export class WaitingShifts {
     for (const id of this.#held.keys()) if (!kept.has(id)) this.#held.delete(id);
   }
 
-  /** What waits now, the oldest first, as it would follow upon the head; decisions that can no longer be made are dropped. */
+  /** The pending changes at the current head, oldest first. Drops those that are no longer valid. */
   list(state: FormationState): readonly WaitingShift[] {
     const { genesis, formation, head, timeMs, orders } = state;
     for (const [id, { transitions }] of this.#held)

@@ -97,7 +97,7 @@ export class OfflineLog {
     this.#add("configuration", this.#options.encodeConfiguration(configuration));
   }
 
-  /** What was added, for the log. `vote` is whose term this was. */
+  /** The appended entries as a log batch. `vote` is the leader of their term. */
   batch(vote: string): LogBatch {
     const { commitIndex } = this.#options.recovered.hardState;
     return { hardState: { term: this.term, vote, commitIndex }, entries: [...this.#entries] };

@@ -10,14 +10,14 @@ import {
 import { encodeCanonical } from "../codec.ts";
 import { isAlone, OfflineLog, refusal, type OfflineOptions } from "./offline-log.ts";
 
-/** What going on alone would mean, worked out and not done. */
+/** The effect that a recovery would have. */
 export interface RecoveryPlan {
   readonly node: NodeId;
   /** The formation at the end of this node's log. */
   readonly formation: Formation;
   /** The log's configuration there: who could agree without this act. */
   readonly configuration: Configuration;
-  /** Who voted. */
+  /** The voters before the recovery. */
   readonly voters: readonly NodeId[];
   /** The nodes that are given up. They must never come back with their disks. */
   readonly lost: readonly NodeId[];

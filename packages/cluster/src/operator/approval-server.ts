@@ -17,7 +17,7 @@ import type { DroppedShift, WaitingShift } from "../loop/waiting-shifts.ts";
 import { protocols } from "../protocols.ts";
 import { commitOrder, formationOf, requireHeir, type LeaderTools } from "./tools.ts";
 
-/** What operators may sign now. */
+/** The changes and blocks that need an operator's signature. */
 export interface PendingApprovals {
   /** The head that approvals are for; voters have sealed it. */
   readonly head: ChainHead;
@@ -28,7 +28,7 @@ export interface PendingApprovals {
   readonly dropped: readonly DroppedShift[];
 }
 
-/** What a node asks of the leader in an operator's name. */
+/** An operator's request, forwarded to the leader. */
 type Request =
   | { readonly type: "pending" }
   | { readonly type: "approve"; readonly statement: Uint8Array; readonly approval: OperatorSignature }
@@ -55,7 +55,7 @@ export class ApprovalServer {
     this.#abort.abort(new CommandRefusedError("CLUSTER_NOT_STARTED", "the node is stopping"));
   }
 
-  /** What waits for an operator, upon a head that is sealed. Rejects with `CLUSTER_NO_OPERATORS`. */
+  /** The pending approvals at a sealed head. Rejects with `CLUSTER_NO_OPERATORS`. */
   async pending(options: { readonly signal: AbortSignal }): Promise<PendingApprovals> {
     return this.#decodePending(await this.#ask({ type: "pending" }, options.signal));
   }

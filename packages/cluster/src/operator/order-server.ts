@@ -67,7 +67,7 @@ export class OrderServer {
     return this.#order({ verb: "declare", node: this.#options.attestor.identity.id, ...order }, options.signal);
   }
 
-  /** Has the leader carry out an order, and asks again after a change of leader. */
+  /** Sends an order to the leader, retrying after a leader change. */
   #order(order: OperatorOrder, given: AbortSignal): Promise<ShiftOutcome> {
     const signal = AbortSignal.any([given, this.#abort.signal]);
     return retryWhileRetryable(this.#options, `${order.verb} ${shortId(order.node)}`, signal, () =>

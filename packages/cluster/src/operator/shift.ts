@@ -3,7 +3,7 @@ import { CommandRefusedError } from "../errors.ts";
 import type { FormationState } from "../machine/formation-state.ts";
 import { commitOrder, formationOf, requireHeir, type OperatorTools } from "./tools.ts";
 
-/** What an operator may ask of a node's place. */
+/** The role changes that an operator can request. */
 export const shiftVerbs: readonly ["promote", "demote", "reassign", "cordon", "quarantine", "restore", "drain"] = [
   "promote",
   "demote",
@@ -25,11 +25,11 @@ export interface ShiftOrder {
   readonly node: NodeId;
   /** For `promote` and `reassign`, and only for these. */
   readonly role?: (typeof shiftRoles)[number];
-  /** Says what would be committed, and commits nothing. */
+  /** Validate without committing. */
   readonly dryRun: boolean;
 }
 
-/** What an order came to. */
+/** The result of an order. */
 export interface ShiftOutcome {
   /** What was committed, or would be; empty where nothing changes. */
   readonly transitions: readonly Transition[];

@@ -16,7 +16,7 @@ export interface SwitchOrder {
   readonly declaration: Uint8Array;
   /** How long the switch may take before it is reverted. */
   readonly withinMs: number;
-  /** Says whether it would be committed, and commits nothing. */
+  /** Validate without committing. */
   readonly dryRun: boolean;
 }
 

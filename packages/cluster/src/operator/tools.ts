@@ -21,7 +21,7 @@ import type { FormationLoop } from "../loop/formation-loop.ts";
 import type { FormationState } from "../machine/formation-state.ts";
 import type { ClusterMachine } from "../machine/machine.ts";
 
-/** What the leader needs to carry out an operator's order. */
+/** The leader's dependencies for executing orders. */
 export interface OperatorTools {
   readonly attestor: Attestor;
   readonly consensus: Consensus<Uint8Array, Uint8Array>;
@@ -57,7 +57,7 @@ export function formationOf({ machine }: Pick<OperatorTools, "machine">): Format
   return state;
 }
 
-/** Says who is alive, as far as this node hears. */
+/** Liveness according to local gossip. */
 export function livingOf({
   membership,
   attestor,

@@ -26,7 +26,7 @@ interface Entry {
   readonly seenMs: number;
 }
 
-/** What is remembered of the hints of one source. */
+/** The stored hints of one source. */
 interface Page {
   readonly nodes: Map<NodeId, Entry>;
   readonly strangers: Map<Address, number>;

@@ -24,7 +24,7 @@ export interface ContractTime {
   until(condition: () => boolean): Promise<void>;
 }
 
-/** What drives virtual time, as the virtual clock of `@revoada/fabric/memory` does. */
+/** Advances virtual time, like the clock in `@revoada/fabric/memory`. */
 interface Driver {
   run<T>(promise: Promise<T>, wait: { readonly withinMs: number }): Promise<T>;
   runUntil(condition: () => boolean, wait: { readonly withinMs: number }): Promise<number>;

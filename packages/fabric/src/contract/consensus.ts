@@ -31,7 +31,7 @@ export interface ConsensusFixture extends AsyncDisposable {
   crash(id: NodeId): Promise<void>;
   /** Cuts a node off from every other, both ways. */
   isolate(id: NodeId): void;
-  /** Connects everybody again. */
+  /** Removes all partitions. */
   heal(): void;
 }
 

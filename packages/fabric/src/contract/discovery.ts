@@ -17,7 +17,7 @@ export { type ContractCase, type ContractTime, ContractViolation, realTime, virt
 export interface DiscoveryFixture extends AsyncDisposable {
   readonly time: ContractTime;
   readonly source: Discovery;
-  /** What the source is to find: one of its hints has this id, or none where it is absent, and all of these addresses. */
+  /** The hint that the source must produce: this id, if any, and all of these addresses. */
   readonly expected: Pick<AddressHint, "id" | "addresses">;
 }
 

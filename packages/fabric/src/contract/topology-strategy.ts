@@ -17,8 +17,8 @@ export { type ContractCase, ContractViolation } from "./case.ts";
 /** Options of {@link topologyStrategyContract}. */
 export interface TopologyContractOptions {
   /**
-   * Where the nodes of a case stand, by their number from 0 on; in three zones by turns unless told. A topology that gives roles by zone or
-   * rack needs enough of them for its shape, also after any one node or every other one is lost.
+   * The zone and rack of each test node. Default: three zones, round robin. A zone-aware topology needs enough zones to
+   * survive the loss of any one node or of every second node.
    */
   readonly placeOf?: PlaceOf;
 }

@@ -24,7 +24,7 @@ export interface TransportFixture extends AsyncDisposable {
   readonly left: Transport;
   /** Knows the addresses of `left`. */
   readonly right: Transport;
-  /** Knows nobody's address, and nobody knows its. */
+  /** Has no addresses configured, and no peer has its address. */
   readonly stranger: Transport;
 }
 

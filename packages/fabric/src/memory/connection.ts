@@ -4,7 +4,7 @@ import type { Clock } from "../seams/clock.ts";
 import type { Duplex, PeerContext, Protocol, ProtocolHandler, TransportChannel } from "../seams/transport.ts";
 import type { Failure, Frame } from "./frames.ts";
 import { MemoryStream, type StreamCarrier } from "./memory-stream.ts";
-import { Pipe, type PipeSurroundings } from "./pipe.ts";
+import { Pipe, type PipeDependencies } from "./pipe.ts";
 import {
   backpressureError,
   closedError,
@@ -32,7 +32,7 @@ export interface MemoryTransportLimits {
 /** Why an end of a connection is over. */
 export type EndReason = "closed" | "timeout" | "local" | "error";
 
-/** What an end needs of the transport that it belongs to. */
+/** The transport that owns a connection end. */
 export interface EndOwner {
   readonly localId: NodeId;
   /** Differs for each transport of a network. */
@@ -46,7 +46,7 @@ export interface EndOwner {
   ended(end: ConnectionEnd, reason: EndReason): void;
 }
 
-/** Somebody waits for the answer to what he has sent. */
+/** A request that awaits its response. */
 export interface Waiting {
   readonly resolve: (payload: Uint8Array) => void;
   readonly reject: (error: unknown) => void;
@@ -254,7 +254,7 @@ export class ConnectionEnd implements StreamCarrier {
   #onStreamAccepted(id: number): void {
     const opening = this.#takeOpening(id);
     if (opening === undefined) {
-      // Nobody waits for it any more.
+      // The request was already cancelled.
       this.push({ type: "stream-abort", id });
       return;
     }
@@ -268,7 +268,7 @@ export class ConnectionEnd implements StreamCarrier {
     this.#connection.breakStream(id, error);
   }
 
-  /** A part of a stream was lost on the way: neither side can go on with it. */
+  /** Fails a stream on both sides after a lost chunk. */
   breakStream(id: number, error: FabricError): void {
     this.#takeOpening(id)?.reject(error);
     this.#streams.get(id)?.break(error);
@@ -290,7 +290,7 @@ export class Connection {
       readonly acceptor: EndOwner;
       readonly channel: TransportChannel;
       readonly binding: Uint8Array;
-      readonly surroundings: PipeSurroundings;
+      readonly dependencies: PipeDependencies;
     },
     onOver: (connection: Connection) => void,
   ) {
@@ -299,8 +299,8 @@ export class Connection {
     this.#onOver = onOver;
     this.dialer = new ConnectionEnd(this, parts.dialer, parts.acceptor.localId);
     this.acceptor = new ConnectionEnd(this, parts.acceptor, parts.dialer.localId);
-    this.dialer.connectTo(this.#pipe(this.dialer, this.acceptor, parts.surroundings));
-    this.acceptor.connectTo(this.#pipe(this.acceptor, this.dialer, parts.surroundings));
+    this.dialer.connectTo(this.#pipe(this.dialer, this.acceptor, parts.dependencies));
+    this.acceptor.connectTo(this.#pipe(this.acceptor, this.dialer, parts.dependencies));
   }
 
   get isOpen(): boolean {
@@ -329,9 +329,9 @@ export class Connection {
     this.acceptor.breakStream(id, error);
   }
 
-  #pipe(from: ConnectionEnd, to: ConnectionEnd, surroundings: PipeSurroundings): Pipe {
+  #pipe(from: ConnectionEnd, to: ConnectionEnd, dependencies: PipeDependencies): Pipe {
     const link = { from: from.owner.localId, to: to.owner.localId, channel: this.channel, clock: to.owner.clock };
-    return new Pipe(link, surroundings, (frame) => to.receive(frame));
+    return new Pipe(link, dependencies, (frame) => to.receive(frame));
   }
 }
 

@@ -7,7 +7,7 @@ export interface Failure {
   readonly retryable: boolean;
 }
 
-/** What passes between two transports. Ids are unique in their connection. */
+/** A frame between two transports. Ids are unique per connection. */
 export type Frame =
   | { readonly type: "message"; readonly protocol: Protocol; readonly payload: Uint8Array }
   | { readonly type: "request"; readonly id: number; readonly protocol: Protocol; readonly payload: Uint8Array }
@@ -23,7 +23,7 @@ export type Frame =
   /** The kernel's own last word: no more comes from there. */
   | { readonly type: "fin" };
 
-/** What a message adds to a queue beside its payload, so that empty ones are bounded too. */
+/** Per-message overhead, so that queues of empty messages are bounded too. */
 const overheadBytes = 32;
 
 /** Bytes that a message takes up in a queue. */

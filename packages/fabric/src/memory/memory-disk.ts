@@ -30,7 +30,7 @@ export interface DiskOperation {
 export interface MemoryDiskOptions {
   /** Appears in error messages. */
   readonly name?: string;
-  /** What the disk holds at most; 1 TiB unless told. */
+  /** Default: 1 TiB. */
   readonly capacityBytes?: number;
   /** Decides which unsynced sectors survive a `random` crash. */
   readonly random?: Random;
@@ -60,7 +60,7 @@ export interface MemoryDisk extends Disk {
    * of the unsynced names a prefix survives, as on a journaling file system.
    */
   crash(outcome?: CrashOutcome): void;
-  /** Another disk that holds what a crash would leave now; this one goes on. */
+  /** A copy of this disk as a crash would leave it. */
   image(outcome?: CrashOutcome, options?: MemoryDiskOptions): MemoryDisk;
   /** Makes the next `count` syncs of contents fail; what they should have covered is in limbo, as after a real `EIO`. */
   failSyncs(count?: number): void;
@@ -238,7 +238,7 @@ class InMemoryDisk implements MemoryDisk {
       },
       datasync: async () => {
         check();
-        // What is covered is decided at the call, and durable only at the end.
+        // A sync covers the writes before the call, and takes effect when it completes.
         const sync = file.beginSync();
         await this.#datasync(path, sync, check);
       },

@@ -5,7 +5,7 @@ import type { Address, AdmissionPolicy, ProbeResult, Transport, TransportChannel
 import { Connection, type ConnectionEnd, type MemoryTransportLimits } from "./connection.ts";
 import { MemoryTransport } from "./memory-transport.ts";
 import { type DialOutcome, memoryAddress, type NetworkFabric, type Station } from "./network-fabric.ts";
-import type { FramePassport, FrameShaper, FrameVerdict, PipeSurroundings } from "./pipe.ts";
+import type { FramePassport, FrameShaper, FrameVerdict, PipeDependencies } from "./pipe.ts";
 import { seededRandom } from "./seeded-random.ts";
 import { addressInUseError } from "./transport-errors.ts";
 import type { VirtualHost } from "./virtual-clock.ts";
@@ -14,16 +14,16 @@ export interface MemoryNetworkOptions {
   readonly clock: Clock;
   /** Decides channel bindings. */
   readonly random?: Random;
-  /** One way, per link; 0 unless told. */
+  /** One-way latency per link. Default: 0. */
   readonly latencyMs?: number | ((from: NodeId, to: NodeId) => number);
   /** True (the default): transports find each other without `setAddresses`, as with a name service. */
   readonly directory?: boolean;
 }
 
 export interface MemoryTransportOptions {
-  /** The clock of the host that this transport runs on; the network's unless told. */
+  /** The host's clock. Default: the network's. */
   readonly clock?: Clock;
-  /** 7400 unless told. With another one a second process can run under the same id, as a copied machine would. */
+  /** Default: 7400. Another port allows a second process with the same id, like a cloned machine. */
   readonly port?: number;
   readonly admission?: AdmissionPolicy;
   readonly limits?: Partial<MemoryTransportLimits>;
@@ -75,7 +75,7 @@ function pairKey(one: NodeId, other: NodeId, channel: TransportChannel): string 
   return one < other ? `${one}-${other}-${channel}` : `${other}-${one}-${channel}`;
 }
 
-class InMemoryNetwork implements MemoryNetwork, NetworkFabric, PipeSurroundings {
+class InMemoryNetwork implements MemoryNetwork, NetworkFabric, PipeDependencies {
   readonly directory: boolean;
   readonly #options: MemoryNetworkOptions;
   readonly #random: Random;
@@ -226,7 +226,7 @@ class InMemoryNetwork implements MemoryNetwork, NetworkFabric, PipeSurroundings 
 
   #accept(from: Station, target: Station, peer: NodeId, channel: TransportChannel): DialOutcome {
     if (!target.isListening) return { type: "refused" };
-    // Whoever dialled is gone: its kernel resets what is answered.
+    // The dialer is gone, so its kernel resets the connection.
     if (!from.isListening) return { type: "refused" };
     if (target.localId !== peer) return { type: "wrong-peer", found: target.localId };
     if (!target.admits(from.localId, channel)) return { type: "not-admitted" };
@@ -237,7 +237,7 @@ class InMemoryNetwork implements MemoryNetwork, NetworkFabric, PipeSurroundings 
       return { type: "connected", end: existing.endOf(from.localId) };
     }
     const connection = new Connection(
-      { dialer: from, acceptor: target, channel, binding: this.#random.bytes(32), surroundings: this },
+      { dialer: from, acceptor: target, channel, binding: this.#random.bytes(32), dependencies: this },
       (over) => this.#connectionOver(key, over),
     );
     this.#connections.set(key, connection);

@@ -4,7 +4,7 @@ import type { Duplex } from "../seams/transport.ts";
 import { type Frame, messageBytes } from "./frames.ts";
 import { backpressureError, closedError, maxPayloadBytes, tooLargeError } from "./transport-errors.ts";
 
-/** What a stream needs of the connection that carries it. */
+/** The connection that carries a stream. */
 export interface StreamCarrier {
   readonly peer: NodeId;
   readonly binding: Uint8Array;

@@ -33,20 +33,20 @@ import {
 /** Something that waits until a peer is connected. */
 interface Waiter {
   readonly bytes: number;
-  /** False once nobody wants it any more. */
+  /** False once cancelled. */
   wanted(): boolean;
   connected(end: ConnectionEnd): void;
   failed(error: FabricError): void;
 }
 
-/** What a transport keeps for one peer on one channel. */
+/** The state for one peer and channel. */
 interface Lane {
   end: ConnectionEnd | undefined;
   /** Stands for the dial that is under way. */
   dial: object | undefined;
   waiters: Waiter[];
   waitingBytes: number;
-  /** True while a connection that was in use is missing, and nobody here ended it. */
+  /** True if a connection in use was lost and not closed locally. */
   lost: boolean;
 }
 

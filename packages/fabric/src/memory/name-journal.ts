@@ -1,7 +1,7 @@
 import type { Random } from "../seams/clock.ts";
 import type { CrashOutcome, SectorFile } from "./sector-file.ts";
 
-/** What a path names. */
+/** The target of a path. */
 type Named = SectorFile | "directory";
 
 /** One change of names that no `syncDirectory` has covered: paths and what they name afterwards (undefined: nothing). */

@@ -11,7 +11,7 @@ export interface Station extends EndOwner {
   kill(): void;
 }
 
-/** What a dial came to. */
+/** The result of a dial. */
 export type DialOutcome =
   | { readonly type: "connected"; readonly end: ConnectionEnd }
   | { readonly type: "refused" | "not-admitted" | "silence" }

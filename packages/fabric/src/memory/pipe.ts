@@ -3,7 +3,7 @@ import type { Clock } from "../seams/clock.ts";
 import type { TransportChannel } from "../seams/transport.ts";
 import { type Frame, frameBytes } from "./frames.ts";
 
-/** What a shaper sees of a frame that is about to travel. */
+/** The frame metadata passed to a shaper. */
 export interface FramePassport {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -14,13 +14,13 @@ export interface FramePassport {
   readonly bytes: number;
 }
 
-/** What becomes of a frame. An empty verdict lets it pass. */
+/** A shaper's decision. An empty verdict passes the frame. */
 export interface FrameVerdict {
   /** Lost. A request is then a timeout for its caller; a stream breaks off. */
   readonly drop?: boolean;
   /** Added to the link's latency. */
   readonly delayMs?: number;
-  /** Messages only: how often it arrives, 1 unless told. */
+  /** The number of deliveries, for messages only. Default: 1. */
   readonly copies?: number;
   /** Messages only: may overtake what was sent before it. */
   readonly unordered?: boolean;
@@ -29,8 +29,8 @@ export interface FrameVerdict {
 /** Decides over each frame. */
 export type FrameShaper = (frame: FramePassport) => FrameVerdict | undefined;
 
-/** What a pipe needs to know of the network around it. */
-export interface PipeSurroundings {
+/** A pipe's view of the network. */
+export interface PipeDependencies {
   latencyMs(from: NodeId, to: NodeId): number;
   isCut(from: NodeId, to: NodeId): boolean;
   judge(frame: FramePassport): FrameVerdict;
@@ -65,7 +65,7 @@ export class Pipe {
   readonly to: NodeId;
   readonly #channel: TransportChannel;
   readonly #clock: Clock;
-  readonly #surroundings: PipeSurroundings;
+  readonly #dependencies: PipeDependencies;
   readonly #deliver: (frame: Frame) => void;
   readonly #queue: Travelling[] = [];
   /** Frames at the front whose moment came while the link was cut. */
@@ -75,27 +75,27 @@ export class Pipe {
 
   constructor(
     link: { readonly from: NodeId; readonly to: NodeId; readonly channel: TransportChannel; readonly clock: Clock },
-    surroundings: PipeSurroundings,
+    dependencies: PipeDependencies,
     deliver: (frame: Frame) => void,
   ) {
     this.from = link.from;
     this.to = link.to;
     this.#channel = link.channel;
     this.#clock = link.clock;
-    this.#surroundings = surroundings;
+    this.#dependencies = dependencies;
     this.#deliver = deliver;
   }
 
   /** False where the frame was lost on its way. */
   push(frame: Frame): boolean {
     const bytes = frameBytes(frame);
-    const verdict = frame.type === "fin" ? {} : this.#surroundings.judge(this.#passport(frame, bytes));
+    const verdict = frame.type === "fin" ? {} : this.#dependencies.judge(this.#passport(frame, bytes));
     const copies = frame.type === "message" ? (verdict.copies ?? 1) : 1;
     if (verdict.drop === true || copies < 1) {
-      this.#surroundings.count("dropped");
+      this.#dependencies.count("dropped");
       return false;
     }
-    const delayMs = this.#surroundings.latencyMs(this.from, this.to) + (verdict.delayMs ?? 0);
+    const delayMs = this.#dependencies.latencyMs(this.from, this.to) + (verdict.delayMs ?? 0);
     const overtakes = frame.type === "message" && verdict.unordered === true;
     for (let copy = 0; copy < copies; copy += 1) {
       if (overtakes) this.#sendAside(frame, bytes, delayMs);
@@ -128,30 +128,30 @@ export class Pipe {
 
   #sendAside(frame: Frame, bytes: number, delayMs: number): void {
     this.queuedBytes += bytes;
-    this.#surroundings.arrive(this.#clock, delayMs, () => {
+    this.#dependencies.arrive(this.#clock, delayMs, () => {
       this.queuedBytes = Math.max(0, this.queuedBytes - bytes);
-      const lost = this.#surroundings.isCut(this.from, this.to);
-      this.#surroundings.count(lost ? "dropped" : "delivered");
+      const lost = this.#dependencies.isCut(this.from, this.to);
+      this.#dependencies.count(lost ? "dropped" : "delivered");
       if (!lost) this.#deliver(frame);
     });
   }
 
   #schedule(delayMs: number): void {
-    this.#surroundings.arrive(this.#clock, delayMs, () => this.#arrived());
+    this.#dependencies.arrive(this.#clock, delayMs, () => this.#arrived());
   }
 
   /** One frame's moment has come. Whichever it is, the first in the queue goes first. */
   #arrived(): void {
     if (this.#queue.length === 0) return;
-    if (this.#surroundings.isCut(this.from, this.to)) {
+    if (this.#dependencies.isCut(this.from, this.to)) {
       this.#overdue += 1;
-      this.#surroundings.count("held");
+      this.#dependencies.count("held");
       return;
     }
     const next = this.#queue.shift();
     if (next === undefined) return;
     this.queuedBytes -= next.bytes;
-    this.#surroundings.count("delivered");
+    this.#dependencies.count("delivered");
     this.#deliver(next.frame);
   }
 

@@ -3,7 +3,7 @@ import type { Random } from "../seams/clock.ts";
 /** Bytes that are kept together; a page is a whole number of sectors. */
 const pageBytes = 4096;
 
-/** What a sector survives as: sectors are written whole or not at all, pages need not be. */
+/** The unit of atomic writes. */
 export const sectorBytes = 512;
 
 const sectorsPerPage = pageBytes / sectorBytes;
@@ -23,7 +23,7 @@ interface Layer {
   size: number;
 }
 
-/** What becomes of that which no sync has covered. */
+/** The fate of unsynced data in a crash. */
 export type CrashOutcome = "nothing-lost" | "unsynced-lost" | "random";
 
 /**

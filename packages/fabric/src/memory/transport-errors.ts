@@ -27,7 +27,7 @@ export function tooLargeError(what: string, bytes: number): FabricError {
   return new FabricError("TRANSPORT_TOO_LARGE", `${what} of ${bytes} bytes, at most ${maxPayloadBytes}`);
 }
 
-/** Nothing says where the peer listens. */
+/** No address is known for the peer. */
 export function noAddressError(peer: NodeId): FabricError {
   return new FabricError("TRANSPORT_NO_ADDRESS", `no address is known for ${shortId(peer)}`, { retryable: true });
 }

@@ -2,7 +2,7 @@ import { FabricError, InvalidValueError, InvariantError } from "../errors.ts";
 import type { Clock } from "../seams/clock.ts";
 import { EventQueue, type QueuedEvent } from "./event-queue.ts";
 
-/** What was waited for did not come about within the virtual time that was granted. */
+/** A condition was not met within the virtual timeout. */
 export class ConditionNotMetError extends FabricError {
   constructor(what: string, withinMs: number) {
     super("CLOCK_CONDITION_NOT_MET", `${what} did not happen within ${withinMs} virtual milliseconds`);

@@ -16,7 +16,7 @@ export function systemRandom(): Random {
       used = 0;
     }
     const value = pool[used] as number;
-    // What was handed out is not kept.
+    // Erase the returned bytes from the pool.
     pool[used] = 0;
     used += 1;
     return value;

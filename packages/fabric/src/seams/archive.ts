@@ -34,7 +34,7 @@ export interface ArchiveOrder {
   readonly dryRun?: boolean;
 }
 
-/** What a duty may do with the chain of shifts. */
+/** Chain operations available to duties. */
 export interface DutyChain {
   /**
    * Archives the next segment: writes it to the sink, reads it back, verifies it, and has the cluster drop its blocks. Resolves with undefined where

@@ -30,7 +30,7 @@ export interface ChainHead {
   readonly hash: Hash;
 }
 
-/** The end of a chain, with what is needed to go on from there. */
+/** The head of a chain, with the state needed to append. */
 export interface ChainTip extends ChainHead {
   /**
    * The peaks of the Merkle tree over genesis and all blocks *below* this one, the largest first: one for each bit that is set in `height`.
@@ -39,7 +39,7 @@ export interface ChainTip extends ChainHead {
   readonly history: readonly Hash[];
 }
 
-/** What a chain leads to once a command is through: the last block of each command commits to it. */
+/** The state after a command. The command's last block commits to it. */
 export interface ChainState {
   readonly formation: Formation;
   /** Committed time: the largest `timeMs` of the commands so far, milliseconds since the epoch. */
@@ -59,7 +59,7 @@ export interface BlockInput {
   readonly ordinal: number;
   /** The exact signed bytes of the formation command. */
   readonly command: Uint8Array;
-  /** What the command led to: given with its last block, and with no other. */
+  /** The resulting state. Set on a command's last block only. */
   readonly after?: ChainState;
 }
 
@@ -80,7 +80,7 @@ export interface Seal {
   readonly signatures: readonly SealSignature[];
 }
 
-/** What an operator approves of: that these transitions, for this reason, follow upon this head and no other. */
+/** An operator's approval of transitions and their reason, bound to one chain head. */
 export interface ApprovalStatement {
   readonly clusterId: ClusterId;
   readonly head: ChainHead;
@@ -131,14 +131,14 @@ export interface ChainFault {
 /** A block by which one node continued alone. It rests on that node's signature; no majority agreed. */
 export interface ChainRecovery extends ChainHead {
   readonly node: NodeId;
-  /** Who was given up. */
+  /** The nodes that the recovery removed. */
   readonly lost: readonly NodeId[];
   /** The reason that the command gives. */
   readonly reason: string;
   readonly timeMs: number;
 }
 
-/** What operators have signed for in a chain that was founded with operator keys. */
+/** The operator signature status of a chain. */
 export interface OperatorVerdict {
   /** The operator keys at the head, in order. */
   readonly inForce: readonly NodeId[];
@@ -192,7 +192,7 @@ export interface ChainRecord {
   readonly bytes: Uint8Array;
 }
 
-/** What replaces archived blocks: a checkpoint, and the way to it. */
+/** The checkpoint and hops that replace archived blocks. */
 export interface ChainBase {
   /** The last archived block. */
   readonly head: ChainHead;
@@ -231,7 +231,7 @@ export interface TokenRecord {
   /** Milliseconds since the epoch, by committed time. */
   readonly expiresMs: number;
   readonly usesLeft: number;
-  /** What its maker calls it: one printable line of at most 64 characters. */
+  /** A label: one printable line of at most 64 characters. */
   readonly label?: string;
   /** The only role that admitted nodes may get; absent: any. */
   readonly limitedTo?: LimitedRole;
@@ -250,11 +250,11 @@ export interface JoinToken {
   readonly recoveries?: readonly Hash[];
 }
 
-/** What a follower trusts beside the cluster id. */
+/** Roots of trust in addition to the cluster id. */
 export interface FollowOptions {
   /** Says whether to trust a recovery block. By default none is: a single stolen key could make one. */
   readonly believes?: (recovery: ChainHead) => boolean;
-  /** A checkpoint to go on from in place of genesis: it is believed. */
+  /** A trusted checkpoint to start from instead of genesis. */
   readonly from?: Uint8Array;
 }
 

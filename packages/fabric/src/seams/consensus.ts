@@ -99,7 +99,7 @@ export interface AnnexStateMachine<Command, Result> extends StateMachine<Command
   ): readonly (Result | undefined)[] | Promise<readonly (Result | undefined)[]>;
 }
 
-/** What a committed proposal brings back. */
+/** The result of a committed proposal. */
 export interface Committed<Result> {
   readonly index: LogIndex;
   readonly term: Term;
@@ -108,7 +108,7 @@ export interface Committed<Result> {
 
 export type ConsensusRole = "leader" | "candidate" | "pre-candidate" | "follower" | "learner" | "outsider" | "stopped";
 
-/** What the leader knows of one other replica. */
+/** The leader's view of one replica. */
 export interface ReplicaProgress {
   readonly matchIndex: LogIndex;
   readonly state: "probe" | "replicate" | "snapshot";

@@ -3,9 +3,9 @@ import type { Address } from "./transport.ts";
 
 /** A possible address of a node. It is not trusted: the node proves its key when it is dialled. */
 export interface AddressHint {
-  /** What found it, for logs and limits: `static`, `dns`, `mdns`, `dht`. */
+  /** The source, for logs and limits: `static`, `dns`, `mdns` or `dht`. */
   readonly source: string;
-  /** The node that is said to be there. Absent where only an address is known. */
+  /** The claimed node id, if known. */
   readonly id?: NodeId;
   /** At least one. */
   readonly addresses: readonly Address[];
@@ -18,7 +18,7 @@ export interface AddressHint {
  * lookups are logged and retried. Input from outside is limited in size and number.
  */
 export interface Discovery extends AsyncDisposable {
-  /** What it is called in logs. */
+  /** The source's name in logs. */
   readonly name: string;
   /** Begins to look. Rejects with what can never work, such as an address that is in use. A second start does nothing. */
   start(): Promise<void>;

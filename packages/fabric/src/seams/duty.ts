@@ -19,7 +19,7 @@ export type DutyCatalog = Pick<
   "revision" | "compactedRevision" | "get" | "range" | "watch" | "counts" | "txn" | "compact"
 >;
 
-/** What a duty is given when it starts. */
+/** The context of a running duty. */
 export interface DutyContext {
   readonly duty: string;
   readonly node: NodeId;

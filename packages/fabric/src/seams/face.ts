@@ -52,14 +52,14 @@ export interface FaceReadOptions {
 /** One page of the leases of a catalog. */
 export interface LeasePage {
   readonly leases: readonly Lease[];
-  /** Give it back as `after` to go on; absent on the last page. */
+  /** Pass as `after` for the next page. Absent on the last page. */
   readonly next?: LeaseId;
 }
 
 /** One page of what is attached to a lease. */
 export interface LeaseResourcePage {
   readonly resources: readonly ResourceRef[];
-  /** Give it back as `after` to go on; absent on the last page. */
+  /** Pass as `after` for the next page. Absent on the last page. */
   readonly next?: ResourceRef;
 }
 
@@ -146,7 +146,7 @@ export interface Face extends AsyncDisposable {
   counts(): { readonly resources: number; readonly subscribers: number };
 }
 
-/** What a face is given. Anything more specific comes from the face's own options. */
+/** The components passed to a face. */
 export interface FaceComponents {
   readonly face: FabricFace;
   readonly catalog: Catalog;

@@ -83,13 +83,13 @@ export interface Leases {
   keys(id: LeaseId, options?: LeaseOptions): Promise<readonly Uint8Array[]>;
   /** Every lease, by id. Linearizable. */
   list(options?: LeaseOptions): Promise<readonly Lease[]>;
-  /** Who holds which duty, as this replica knows it: at once, perhaps late. Sorted by duty. */
+  /** The duty holders, sorted by duty. A local read that may be stale. */
   duties(): readonly HeldDuty[];
   /** Calls `listener` after a duty was taken or has become free, as this replica learns it, until the returned function is called. */
   onDutiesChange(listener: () => void): () => void;
 }
 
-/** What a catalog's leases need from the log: whether this node may count time, and whom to ask otherwise. */
+/** Tells the lease manager whether this node leads, and which node does otherwise. */
 export interface Leadership {
   /** The term in which this node leads, as far as it knows; undefined where it does not. */
   term(): Term | undefined;

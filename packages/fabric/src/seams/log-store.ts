@@ -9,7 +9,7 @@ export interface LogEntry {
   readonly payload: Uint8Array;
 }
 
-/** What must be stored together: a vote always with its term, in one record. */
+/** Term and vote, which must be stored atomically. */
 export interface HardState {
   readonly term: Term;
   readonly vote?: string;

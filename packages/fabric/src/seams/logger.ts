@@ -26,7 +26,7 @@ export interface Tracer {
   span<T>(name: string, attributes: LogFields, body: () => Promise<T>): Promise<T>;
 }
 
-/** Says nothing. */
+/** Discards all messages. */
 export const silentLogger: Logger = {
   debug() {},
   info() {},

@@ -63,7 +63,7 @@ export interface MachineStore extends StoreReader, AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** What a sub-machine may know of the command that it applies: replicated facts only, so that apply is deterministic. */
+/** The context of an applied command. It holds replicated data only, so that apply is deterministic. */
 export interface ApplyContext {
   readonly clusterId: ClusterId;
   readonly index: LogIndex;

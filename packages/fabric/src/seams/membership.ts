@@ -6,7 +6,10 @@ import type { Address } from "./transport.ts";
  */
 export type MemberStatus = "alive" | "suspect" | "dead" | "left";
 
-/** What a death rests on. `closed`: connections closed by the peer's kernel and redials refused; `silent`: only silence. */
+/**
+ * The evidence for a death. `closed`: the peer's kernel closed its connections and refused redials; `silent`: missed
+ * heartbeats.
+ */
 export type DeathEvidence = "closed" | "silent";
 
 /** One node, as this node sees it now. A hint, never a decision. */
@@ -51,7 +54,7 @@ export interface Membership extends AsyncDisposable {
   view(): MembershipView;
   /** Starts with a snapshot; bounded: a slow consumer gets a new snapshot instead of a backlog. */
   changes(options: { readonly signal: AbortSignal }): AsyncIterable<MembershipChange>;
-  /** Says something of this node. Key: 1–64 of [a-z0-9.-]; value ≤ 512 bytes; else `MEMBERSHIP_QUOTA`. */
+  /** Sets a local gossip key. Key: 1–64 of [a-z0-9.-]; value ≤ 512 bytes; else `MEMBERSHIP_QUOTA`. */
   set(key: string, value: string): void;
   /** The suspicion of a member, in phi; 0 where it was heard just now or is unknown. */
   phi(id: NodeId): number;

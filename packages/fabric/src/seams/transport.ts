@@ -12,7 +12,7 @@ export interface Protocol {
 /** `host:port`, IPv6 hosts in brackets. A hint: only the key that answers there counts. */
 export type Address = string;
 
-/** Who sent what a handler is given; proven, not claimed. */
+/** The authenticated sender of a message. */
 export interface PeerContext {
   readonly peer: NodeId;
   readonly protocol: Protocol;
@@ -46,7 +46,7 @@ export interface Duplex {
   abort(reason?: unknown): void;
 }
 
-/** What a node does with a protocol. What it does not offer is refused with `TRANSPORT_UNSUPPORTED`. */
+/** The handlers of a protocol. Missing ones are refused with `TRANSPORT_UNSUPPORTED`. */
 export interface ProtocolHandler {
   /** Answers a request. A thrown `FabricError` reaches the caller with its code, message and `retryable`. */
   readonly onRequest?: (payload: Uint8Array, context: PeerContext) => Promise<Uint8Array>;

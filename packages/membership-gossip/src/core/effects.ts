@@ -3,7 +3,7 @@ import type { GossipRecord } from "./items.ts";
 import type { RefusalReason } from "./refusal.ts";
 import type { Standing } from "./subject.ts";
 
-/** What the driver is to do or to tell, in order. */
+/** An action for the driver. Effects are performed in order. */
 export type Effect =
   | { readonly type: "send"; readonly peer: NodeId; readonly frame: Uint8Array }
   /** A member is new or differs from before; `status` is present where that is what changed. */
@@ -14,7 +14,7 @@ export type Effect =
     }
   | { readonly type: "forgotten"; readonly id: NodeId }
   | { readonly type: "addresses"; readonly id: NodeId; readonly addresses: readonly Address[] }
-  /** Knock at a door: others, or silence, say that nobody is there any more. */
+  /** Probe the port of a suspected node. */
   | { readonly type: "probe"; readonly id: NodeId }
   | {
       readonly type: "refused";
@@ -24,13 +24,13 @@ export type Effect =
     }
   /** The local node was accused and answered with a new incarnation. */
   | { readonly type: "refuted"; readonly by: NodeId; readonly incarnation: number }
-  /** A record under the own key that is not of this process was met. */
+  /** Received a record signed with the local key by another process. */
   | { readonly type: "own-conflict"; readonly generation: number; readonly resolved: boolean };
 
-/** What is known of one node, for views. */
+/** The data from which a member's view is built. */
 export interface MemberFacts {
   readonly record: GossipRecord;
-  /** All that it says of itself, its further pages included. */
+  /** The keys of all its pages. */
   readonly keys: ReadonlyMap<string, string>;
   readonly standing: Standing;
 }

@@ -9,7 +9,7 @@ const listType = 4;
 const prefixBytes = 8;
 const digits = "0123456789abcdef";
 
-/** Reads hostile bytes from front to end; throws a `Refusal` for whatever is not exactly as asked for. */
+/** Reads untrusted bytes sequentially. Throws a `Refusal` on any mismatch. */
 export class FrameReader {
   readonly #bytes: Uint8Array;
   #at = 0;
@@ -25,7 +25,7 @@ export class FrameReader {
     return byte;
   }
 
-  /** What a head of this type says: a value or a length, in its shortest form. */
+  /** Reads a CBOR head of this major type, which must be minimally encoded. */
   #head(type: number, name: string): number {
     const initial = this.#byte();
     const short = initial & 31;
@@ -64,13 +64,13 @@ export class FrameReader {
     return list;
   }
 
-  /** Bytes of their own: whoever keeps them does not keep the frame. */
+  /** Copies a range, so that keeping it does not retain the frame. */
   copyOf(start: number, end: number): Uint8Array {
     // Of a Buffer, `slice` would be a view.
     return Uint8Array.prototype.slice.call(this.#bytes, start, end);
   }
 
-  /** Reads over so many bytes. Where they begin. */
+  /** Skips bytes and returns their offset. */
   #skip(length: number): number {
     const start = this.#at;
     if (start + length > this.#bytes.length) throw new Refusal("malformed", "bytes that end too early");
@@ -87,25 +87,25 @@ export class FrameReader {
     return this.copyOf(start, this.#at);
   }
 
-  /** Reads over a byte string of exactly that length. Where its bytes begin. */
+  /** Skips a byte string of exactly this length and returns its offset. */
   skipBytes(length: number): number {
     this.#exactly(length);
     return this.#skip(length);
   }
 
-  /** Reads over a byte string of at most that length. Where its bytes begin; they end at {@link position}. */
+  /** Skips a byte string of at most this length and returns its offset. It ends at {@link position}. */
   skipBytesUpTo(most: number): number {
     const length = this.#head(bytesType, "bytes");
     if (length > most) throw new Refusal("oversize", `${length} bytes where ${most} are allowed`);
     return this.#skip(length);
   }
 
-  /** Where the next byte lies. */
+  /** The offset of the next byte. */
   get position(): number {
     return this.#at;
   }
 
-  /** True where bytes follow that are the same. */
+  /** Whether the next byte string equals the given one. */
   same(expected: Uint8Array): boolean {
     this.#exactly(expected.length);
     let same = true;
@@ -133,7 +133,7 @@ export class FrameReader {
     return (this.#byte() << 24) | (this.#byte() << 16) | (this.#byte() << 8) | this.#byte();
   }
 
-  /** Nothing may follow. */
+  /** Refuses trailing bytes. */
   finish(): void {
     if (this.#at !== this.#bytes.length) throw new Refusal("malformed", "bytes that follow a frame");
   }
@@ -199,7 +199,7 @@ export class FrameWriter {
       for (let shift = 24; shift >= 0; shift -= 8) this.#bytes[this.#at++] = (word >>> shift) & 255;
   }
 
-  /** All that was written, and begins anew. */
+  /** Returns the written bytes and resets the writer. */
   take(): Uint8Array {
     const taken = this.#bytes.slice(0, this.#at);
     this.#at = 0;

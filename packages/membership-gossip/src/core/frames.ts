@@ -7,29 +7,29 @@ import { limits } from "./limits.ts";
 import { Refusal } from "./refusal.ts";
 import { tagBytes } from "./tags.ts";
 
-/** What a node holds of one subject, in about 28 bytes. */
+/** A summary of one subject's state, about 28 bytes. */
 export interface DigestEntry {
   /** The first 8 bytes of the subject's id, in hex. */
   readonly prefix: string;
   readonly generation: number;
   readonly incarnation: number;
   readonly version: number;
-  /** Name exactly what is held, in 64 bits: the head, its pages, and what observers say. */
+  /** A 64-bit fingerprint of the head, pages and verdicts. */
   readonly tagHigh: number;
   readonly tagLow: number;
 }
 
-/** Up to where a subject is buried at the sender: nothing at or below is taken in there. */
+/** The sender's tombstone: it ignores records at or below this version. */
 export interface GraveEntry {
   readonly prefix: string;
   readonly generation: number;
   readonly incarnation: number;
 }
 
-/** What a node asks for. */
+/** A request for a subject's items. */
 export interface Wish {
   readonly prefix: string;
-  /** Pages that are missing; none where everything is asked for. */
+  /** The missing pages. Empty requests everything. */
   readonly pages: readonly number[];
 }
 
@@ -48,11 +48,11 @@ export type Frame =
   /** Hands over what the other lacks and asks for what the sender lacks. Answered by `news`. */
   | { readonly type: "exchange"; readonly items: readonly SignedItem[]; readonly wants: readonly Wish[] }
   | { readonly type: "news"; readonly items: readonly SignedItem[] }
-  /** What one observer says to the others and to the subject, and what nobody else needs to know yet. One way. */
+  /** A verdict sent only to the subject and its observers. One way. */
   | { readonly type: "word"; readonly items: readonly SignedItem[] }
-  /** A sign of life, one way and direct. */
+  /** A direct heartbeat. One way. */
   | { readonly type: "beat"; readonly generation: number; readonly incarnation: number; readonly sequence: number }
-  /** Asks the receiver to send its signs of life here. */
+  /** Asks the receiver to send heartbeats to the sender. */
   | { readonly type: "watch" };
 
 const frameVersion = 1;
@@ -68,13 +68,11 @@ let lastCluster: { readonly id: ClusterId; readonly bytes: Uint8Array } = {
   bytes: new Uint8Array(0),
 };
 
-/** A process speaks for one cluster mostly, and each frame bears its id. */
+/** Caches the cluster id's bytes, which every frame carries. */
 function bytesOf(clusterId: ClusterId): Uint8Array {
   if (lastCluster.id !== clusterId) lastCluster = { id: clusterId, bytes: fromHex(clusterId) };
   return lastCluster.bytes;
 }
-
-// --- writing ------------------------------------------------------------------------------------------------------------
 
 function writeItems(to: FrameWriter, items: readonly SignedItem[]): void {
   to.list(items.length);
@@ -155,14 +153,12 @@ export function encodeFrame(clusterId: ClusterId, frame: Frame): Uint8Array {
   return writer.take();
 }
 
-// --- reading ------------------------------------------------------------------------------------------------------------
-
-/** Finds an item by the bytes of a frame, where it is known already; `ItemMemory` is one. */
+/** Looks up an already decoded item by its bytes. Implemented by `ItemMemory`. */
 export interface KnownItems {
   find(frame: Uint8Array, span: ItemSpan): SignedItem | undefined;
 }
 
-/** A frame on its way to being read. */
+/** A frame being decoded. */
 interface Source {
   readonly bytes: Uint8Array;
   readonly from: FrameReader;
@@ -246,7 +242,7 @@ function readBody(type: Frame["type"], source: Source): Frame {
   }
 }
 
-/** Reads hostile bytes: bounds first, then shape. Items that are `known` come as they are known. Throws {@link Refusal}. */
+/** Decodes an untrusted frame, reusing `known` items. Throws {@link Refusal}. */
 export function decodeFrame(bytes: Uint8Array, clusterId: ClusterId, known?: KnownItems): Frame {
   if (bytes.length > limits.frameMaxBytes)
     throw new Refusal("oversize", `${bytes.length} bytes where ${limits.frameMaxBytes} are allowed`);

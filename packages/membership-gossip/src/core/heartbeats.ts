@@ -29,13 +29,13 @@ export class Heartbeats {
     return audience;
   }
 
-  /** Somebody asked. Good for a hundred cadences; it asks again every ten. */
+  /** Records a request for heartbeats. It lasts 100 rounds, and requesters renew it every 10. */
   watchedBy(peer: NodeId, nowMs: number): void {
     if (!this.#watchers.has(peer) && this.#watchers.size >= limits.watchersMax) return;
     this.#watchers.set(peer, nowMs + 100 * this.#cadenceMs);
   }
 
-  /** True where a node that is taken for dead may be told so now: not more often than every three cadences. */
+  /** Limits reminders to a dead node to one in three rounds. */
   mayTell(peer: NodeId, nowMs: number): boolean {
     const lastMs = this.#toldMs.get(peer) ?? Number.NEGATIVE_INFINITY;
     if (nowMs - lastMs < 3 * this.#cadenceMs) return false;

@@ -4,7 +4,7 @@ import {
   encodeVerdict,
   type GossipRecord,
   type Opinion,
-  sayTheSame,
+  hasSameContent,
   type SignedItem,
   type Verdict,
 } from "./items.ts";
@@ -12,50 +12,48 @@ import type { Judge } from "./judge.ts";
 import type { LocalHealthMonitor } from "./local-health.ts";
 import { ItemBasket } from "./reconcile.ts";
 import type { Outcome } from "./store.ts";
-import type { HeldVerdict, OwnSubject, Subject } from "./subject.ts";
-import type { Voice } from "./voice.ts";
+import type { HeldVerdict, MutableSubject, Subject } from "./subject.ts";
+import type { CoreContext } from "./context.ts";
 
 export interface IntakeOptions {
   readonly identity: Identity;
   readonly clusterId: ClusterId;
-  readonly voice: Voice;
+  readonly context: CoreContext;
   readonly judge: Judge;
   readonly health: LocalHealthMonitor;
 }
 
-/** Takes in what others signed, signs what this node thinks of others, and decides who is to hear of either. */
+/** Applies incoming signed items, signs local ones, and decides where to send them. */
 export class Intake {
   readonly #options: IntakeOptions;
-  readonly #voice: Voice;
+  readonly #context: CoreContext;
   readonly #judge: Judge;
   #verdictSequence = 0;
 
   constructor(options: IntakeOptions) {
     this.#options = options;
-    this.#voice = options.voice;
+    this.#context = options.context;
     this.#judge = options.judge;
   }
 
-  // --- what the local node says of itself -----------------------------------------------------------------------------
-
-  /** Signs what the local node says of itself, and lets it ride along with the next rounds. */
+  /** Signs the local record and queues it for piggybacking. */
   publish(): void {
-    const { store, own, now, self } = this.#voice;
+    const { store, own, now, self } = this.#context;
     const { record, item, pages } = own.publish(now.wallMs);
     const previous = store.subjects.get(self)?.record;
     const subject = store.put(record, item);
     for (const held of pages) {
       store.putPage(subject, held);
-      this.#voice.spread(held.page, held.item);
+      this.#context.spread(held.page, held.item);
     }
-    this.#voice.spread(record, item);
+    this.#context.spread(record, item);
     this.#judge.recordChanged(subject, previous, now.nowMs);
-    this.#voice.tell({ type: "member", id: self });
+    this.#context.tell({ type: "member", id: self });
   }
 
-  /** The head of the local node, and what changed with it last. */
+  /** The local head and the most recently changed pages. */
   ownItems(): readonly SignedItem[] {
-    const subject = this.#voice.store.subjects.get(this.#voice.self);
+    const subject = this.#context.store.subjects.get(this.#context.self);
     if (subject === undefined) return [];
     const basket = new ItemBasket();
     basket.add(subject.item);
@@ -63,16 +61,14 @@ export class Intake {
     return basket.items;
   }
 
-  // --- what the local node says of others -------------------------------------------------------------------------------
-
-  /** Signs a new opinion of a subject and tells those whom it concerns. */
-  issue(subject: OwnSubject, opinion: Opinion): void {
-    const voice = this.#voice;
+  /** Signs a new verdict and sends it to the nodes it concerns. */
+  issue(subject: MutableSubject, opinion: Opinion): void {
+    const context = this.#context;
     this.#verdictSequence += 1;
     const { generation, incarnation } = subject.record;
     const verdict: Verdict = {
-      observer: voice.self,
-      observerGeneration: voice.own.generation,
+      observer: context.self,
+      observerGeneration: context.own.generation,
       sequence: this.#verdictSequence,
       subject: subject.id,
       generation,
@@ -81,24 +77,24 @@ export class Intake {
     };
     const payload = encodeVerdict(this.#options.clusterId, verdict);
     const item = { payload, signature: this.#options.identity.sign(payload) };
-    voice.store.putVerdict(subject, { verdict, item, sinceMs: voice.now.nowMs, shared: false });
-    this.#shareWhatIsForAll(subject);
-    const shared = subject.verdictOf(voice.self)?.shared === true;
-    if (shared) voice.spread(verdict, item);
+    context.store.putVerdict(subject, { verdict, item, sinceMs: context.now.nowMs, shared: false });
+    this.#shareCorroborated(subject);
+    const shared = subject.verdictOf(context.self)?.shared === true;
+    if (shared) context.spread(verdict, item);
     const told = new Set(this.#judge.plan.observersOf(subject.id));
-    if (shared) for (const id of voice.audience()) told.add(id);
+    if (shared) for (const id of context.audience()) told.add(id);
     if (accuses(opinion) && opinion !== "closed") told.add(subject.id);
-    voice.send(told, { type: shared ? "news" : "word", items: [item] });
-    // Silence alone takes long. Where the door turns out to be shut as well, the death is known sooner.
-    if (opinion === "suspect") voice.tell({ type: "probe", id: subject.id });
+    context.send(told, { type: shared ? "news" : "word", items: [item] });
+    // A refused connection confirms a failure sooner than silence does.
+    if (opinion === "suspect") context.tell({ type: "probe", id: subject.id });
   }
 
   /**
-   * A death, a suspicion that as many share as a death takes, and whatever answers them are for everybody. What one observer
-   * alone suspects is not: where frames are lost that happens all the time, and mostly ends with the next sign of life.
+   * Gossips deaths, corroborated suspicions and their rebuttals to all members. A single observer's suspicion stays
+   * among the observers: packet loss causes many, and the next heartbeat usually clears them.
    */
-  #shareWhatIsForAll(subject: OwnSubject): void {
-    const { store } = this.#voice;
+  #shareCorroborated(subject: MutableSubject): void {
+    const { store } = this.#context;
     let accusers = 0;
     let forAll = false;
     for (const { verdict, shared } of subject.verdicts) {
@@ -109,17 +105,15 @@ export class Intake {
     for (const held of subject.verdicts) {
       if (held.shared) continue;
       store.share(subject, held);
-      this.#voice.spread(held.verdict, held.item);
+      this.#context.spread(held.verdict, held.item);
     }
   }
 
-  // --- what others say --------------------------------------------------------------------------------------------------
-
-  /** Honest nodes check before they relay: after the first forgery the rest of a frame is not worth a look. */
+  /** Applies a frame's items. Stops at the first forgery, because honest nodes verify before relaying. */
   take(peer: NodeId, items: readonly SignedItem[], shared = true): void {
     for (const item of items) {
-      const outcome = this.#voice.store.apply(item, this.#voice.now, shared);
-      if (outcome.type === "ignored") this.#voice.news.heardAgain(item);
+      const outcome = this.#context.store.apply(item, this.#context.now, shared);
+      if (outcome.type === "ignored") this.#context.news.heardAgain(item);
       else this.#absorb(peer, outcome);
       if (outcome.type === "refused" && (outcome.reason === "signature" || outcome.reason === "malformed")) return;
     }
@@ -128,7 +122,7 @@ export class Intake {
   #absorb(peer: NodeId, outcome: Exclude<Outcome, { readonly type: "ignored" }>): void {
     switch (outcome.type) {
       case "refused":
-        this.#voice.tell({ type: "refused", reason: outcome.reason, peer, detail: outcome.detail });
+        this.#context.tell({ type: "refused", reason: outcome.reason, peer, detail: outcome.detail });
         return;
       case "own":
         this.#meetOwn(outcome.record);
@@ -137,71 +131,72 @@ export class Intake {
         this.#recordTaken(outcome.subject, outcome.previous);
         return;
       case "page":
-        this.#voice.spread(outcome.held.page, outcome.held.item);
-        this.#voice.tell({ type: "member", id: outcome.subject.id });
+        this.#context.spread(outcome.held.page, outcome.held.item);
+        this.#context.tell({ type: "member", id: outcome.subject.id });
         return;
       case "verdict":
         this.#verdictTaken(outcome.subject, outcome.held);
         return;
       case "equivocation":
-        this.#voice.tell({
+        this.#context.tell({
           type: "refused",
           reason: "equivocation",
           peer,
           detail: `${outcome.origin} signed two contents`,
         });
         if (!outcome.kept) return;
-        this.#judge.review(this.#voice.store.subjects.takeOver(outcome.subject), this.#voice.now.nowMs);
-        this.#voice.tell({ type: "member", id: outcome.subject.id });
+        this.#judge.review(this.#context.store.subjects.takeOver(outcome.subject), this.#context.now.nowMs);
+        this.#context.tell({ type: "member", id: outcome.subject.id });
     }
   }
 
   #meetOwn(record: GossipRecord): void {
-    const { own, now } = this.#voice;
+    const { own, now } = this.#context;
     const resolved = own.surpass(record, now.wallMs);
-    this.#voice.tell({ type: "own-conflict", generation: own.generation, resolved });
+    this.#context.tell({ type: "own-conflict", generation: own.generation, resolved });
     if (!resolved) return;
     this.publish();
-    this.#voice.push(this.#voice.audience(), this.ownItems());
+    this.#context.push(this.#context.audience(), this.ownItems());
   }
 
-  #recordTaken(subject: OwnSubject, previous: GossipRecord | undefined): void {
+  #recordTaken(subject: MutableSubject, previous: GossipRecord | undefined): void {
     const { record, item } = subject;
-    this.#voice.spread(record, item);
-    this.#voice.tell({ type: "addresses", id: record.id, addresses: record.addresses });
-    this.#judge.recordChanged(subject, previous, this.#voice.now.nowMs);
-    if (previous === undefined || !sayTheSame(previous, record)) this.#voice.tell({ type: "member", id: record.id });
+    this.#context.spread(record, item);
+    this.#context.tell({ type: "addresses", id: record.id, addresses: record.addresses });
+    this.#judge.recordChanged(subject, previous, this.#context.now.nowMs);
+    if (previous === undefined || !hasSameContent(previous, record))
+      this.#context.tell({ type: "member", id: record.id });
   }
 
-  #verdictTaken(subject: OwnSubject, held: HeldVerdict): void {
+  #verdictTaken(subject: MutableSubject, held: HeldVerdict): void {
     const { verdict, item } = held;
-    if (held.shared) this.#voice.spread(verdict, item);
-    this.#shareWhatIsForAll(subject);
-    if (subject.id === this.#voice.self) {
-      if (accuses(verdict.opinion) && !this.#voice.own.left) this.#answer(subject, verdict);
+    if (held.shared) this.#context.spread(verdict, item);
+    this.#shareCorroborated(subject);
+    if (subject.id === this.#context.self) {
+      if (accuses(verdict.opinion) && !this.#context.own.left) this.#answer(subject, verdict);
       return;
     }
-    if (verdict.observer === this.#voice.self && verdict.observerGeneration === this.#voice.own.generation) {
+    if (verdict.observer === this.#context.self && verdict.observerGeneration === this.#context.own.generation) {
       this.#verdictSequence = Math.max(this.#verdictSequence, verdict.sequence);
     }
     const deadBefore = subject.status === "dead";
-    this.#judge.verdictChanged(subject, verdict.opinion, this.#voice.now.nowMs);
+    this.#judge.verdictChanged(subject, verdict.opinion, this.#context.now.nowMs);
     if (verdict.opinion === "closed" && !deadBefore && this.#judge.isObserverOf(subject.id)) {
-      this.#voice.tell({ type: "probe", id: subject.id });
+      this.#context.tell({ type: "probe", id: subject.id });
     }
   }
 
-  /** A single suspect gets a sign of life at once; what everybody hears is answered by a new incarnation, for everybody. */
+  /** Answers a single suspicion with a heartbeat, and a shared one with a new incarnation. */
   #answer(self: Subject, verdict: Verdict): void {
-    const voice = this.#voice;
-    if (verdict.opinion !== "closed") this.#options.health.blame(voice.now.nowMs, 1);
+    const context = this.#context;
+    if (verdict.opinion !== "closed") this.#options.health.blame(context.now.nowMs, 1);
     if (self.verdictOf(verdict.observer)?.shared !== true) {
-      voice.send([verdict.observer], voice.beat());
+      context.send([verdict.observer], context.beat());
       return;
     }
-    voice.own.raiseIncarnation();
+    context.own.raiseIncarnation();
     this.publish();
-    voice.push(new Set([verdict.observer, ...voice.audience()]), this.ownItems());
-    voice.tell({ type: "refuted", by: verdict.observer, incarnation: voice.own.incarnation });
+    context.push(new Set([verdict.observer, ...context.audience()]), this.ownItems());
+    context.tell({ type: "refuted", by: verdict.observer, incarnation: context.own.incarnation });
   }
 }

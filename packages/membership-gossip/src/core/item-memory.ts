@@ -7,7 +7,7 @@ export class KnownItem implements SignedItem {
   readonly payload: Uint8Array;
   readonly signature: Uint8Array;
   readonly item: Item;
-  /** Of a head: who it speaks of, where that is all there is to know. */
+  /** For a head: the shared subject that represents a healthy member. */
   calm: Subject | undefined = undefined;
 
   constructor({ payload, signature }: SignedItem, item: Item) {
@@ -34,10 +34,10 @@ function lieAt(expected: Uint8Array, bytes: Uint8Array, at: number): boolean {
 }
 
 /**
- * What was read lately. While something is news everybody tells it to everybody, so most items come in several times; those that are
- * known to the last bit, signature and all, are neither copied out of their frame nor decoded again.
+ * A cache of recently decoded items. Most items arrive several times; byte-identical ones are neither copied nor
+ * decoded again.
  *
- * Bounded; the oldest goes first. Two items whose signatures begin with the same 32 bits displace each other, which costs a decoding.
+ * Bounded; evicts the oldest. Items whose signatures share their first 32 bits evict each other.
  */
 export class ItemMemory {
   readonly #max: number;
@@ -47,21 +47,21 @@ export class ItemMemory {
     this.#max = max;
   }
 
-  /** The item that lies at that place of a frame, where it is known. */
+  /** Looks up the item at a span of a frame. */
   find(frame: Uint8Array, { payloadAt, payloadEnd, signatureAt }: ItemSpan): KnownItem | undefined {
     const known = this.#items.get(wordAt(frame, signatureAt));
     if (known === undefined || known.payload.length !== payloadEnd - payloadAt) return undefined;
     return lieAt(known.signature, frame, signatureAt) && lieAt(known.payload, frame, payloadAt) ? known : undefined;
   }
 
-  /** What is known of the same item. */
+  /** Looks up an identical item. */
   recall({ payload, signature }: SignedItem): KnownItem | undefined {
     const known = this.#items.get(wordAt(signature, 0));
     if (known === undefined || known.payload.length !== payload.length) return undefined;
     return lieAt(known.signature, signature, 0) && lieAt(known.payload, payload, 0) ? known : undefined;
   }
 
-  /** Remembers what an item says. */
+  /** Caches a decoded item. */
   remember(signed: SignedItem, item: Item): KnownItem {
     const known = new KnownItem(signed, item);
     const name = tagHighOf(signed);

@@ -13,10 +13,10 @@ export interface SignedItem {
 }
 
 /**
- * What a node says of itself, but for its further pages: the head, which holds the first page of its keys.
+ * A node's head record, which includes the first page of its keys.
  *
- * Head and pages are signed one by one, so that a key that changes often does not take all others with it. Each version of
- * either is whole: an absent key is a deleted key.
+ * Head and pages are signed separately, so a frequently changing key does not resend the others. Each version is
+ * complete: an absent key is deleted.
  */
 export interface GossipRecord {
   readonly id: NodeId;
@@ -24,7 +24,7 @@ export interface GossipRecord {
   readonly incarnation: number;
   readonly version: number;
   readonly status: "alive" | "left";
-  /** Wall-clock time after which nobody takes this record in any more. */
+  /** The wall time at which the record expires. */
   readonly notAfterMs: number;
   readonly addresses: readonly Address[];
   /** The keys of the first page. */
@@ -199,7 +199,7 @@ function decodeVerdict(fields: readonly unknown[]): Verdict {
   };
 }
 
-/** Reads signed bytes without believing them: the signature is checked by whoever is about to use the content. Throws {@link Refusal}. */
+/** Decodes an item without verifying its signature; the caller must do that. Throws {@link Refusal}. */
 export function decodeItem(payload: Uint8Array, clusterId: ClusterId): Item {
   const fields = decodeStrictly(payload, limits.recordMaxBytes);
   if (fields[0] === recordDomain) {
@@ -219,7 +219,7 @@ export function decodeItem(payload: Uint8Array, clusterId: ClusterId): Item {
   throw new Refusal("malformed", "neither a record nor a page nor a verdict");
 }
 
-/** Order of what one node says of itself: generation, then incarnation, then version. */
+/** Orders a node's records by generation, incarnation and version. */
 export function compareRecords(
   left: Pick<GossipRecord, "generation" | "incarnation" | "version">,
   right: Pick<GossipRecord, "generation" | "incarnation" | "version">,
@@ -227,30 +227,30 @@ export function compareRecords(
   return left.generation - right.generation || left.incarnation - right.incarnation || left.version - right.version;
 }
 
-/** Order of what one observer says of one subject. */
+/** Orders one observer's verdicts on one subject. */
 export function compareVerdicts(left: Verdict, right: Verdict): number {
   return left.observerGeneration - right.observerGeneration || left.sequence - right.sequence;
 }
 
-/** True where the opinion speaks against its subject. */
+/** Whether the opinion is an accusation. */
 export function accuses(opinion: Opinion): boolean {
   return opinion === "suspect" || opinion === "silent" || opinion === "closed";
 }
 
-/** Names what an item is about: a newer one under the same name replaces an older one. */
+/** An item's identity. A newer item with the same key replaces an older one. */
 export function subjectKey(item: GossipRecord | Page | Verdict): string {
   if ("observer" in item) return `${item.subject}/${item.observer}`;
   return "number" in item ? `${item.id}/${item.number}` : item.id;
 }
 
-/** What a key and its value take in a page: two texts of at most 3 bytes of head, in a list of 1. */
+/** The encoded size of an entry: up to 3 header bytes per string and 1 for the list. */
 export function entryBytes(key: string, value: string): number {
   const textBytes = (length: number): number => length + (length < 24 ? 1 : length < 256 ? 2 : 3);
   return 1 + textBytes(utf8Length(key)) + textBytes(utf8Length(value));
 }
 
 /** True where a view would show no difference. */
-export function sayTheSame(left: GossipRecord, right: GossipRecord): boolean {
+export function hasSameContent(left: GossipRecord, right: GossipRecord): boolean {
   if (left.generation !== right.generation || left.incarnation !== right.incarnation || left.status !== right.status)
     return false;
   if (left.keys.size !== right.keys.size || left.addresses.length !== right.addresses.length) return false;

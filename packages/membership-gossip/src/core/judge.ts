@@ -3,7 +3,7 @@ import { accuses, type GossipRecord, type Opinion } from "./items.ts";
 import type { LocalHealthMonitor } from "./local-health.ts";
 import { ObserverPlan } from "./observers.ts";
 import type { GossipStore } from "./store.ts";
-import { type Life, OwnSubject, type Subject, zoneKey } from "./subject.ts";
+import { type Life, MutableSubject, type Subject, zoneKey } from "./subject.ts";
 import { BeatTracker, type Circumstances } from "./tracker.ts";
 
 export interface JudgeOptions {
@@ -12,26 +12,25 @@ export interface JudgeOptions {
   readonly store: GossipStore;
   readonly health: LocalHealthMonitor;
   /** Signs and spreads a new opinion of the local node. */
-  readonly issue: (subject: OwnSubject, opinion: Opinion) => void;
-  /** The status or evidence of a subject is another now. */
+  readonly issue: (subject: MutableSubject, opinion: Opinion) => void;
+  /** Called when a subject's status or evidence changes. */
   readonly changed: (subject: Subject, before: MemberStatus | undefined) => void;
 }
 
 /** Default status: alive. */
-const nothingSaid = { status: "alive", evidence: undefined } as const;
+const defaultStanding = { status: "alive", evidence: undefined } as const;
 
-/** True where a node may be in another zone than before. One that is not named in the head may be named in any page. */
+/** Whether the zone may have changed. If the head has no zone, any page may hold it. */
 function mayHaveMoved(previous: GossipRecord, record: GossipRecord): boolean {
   const zone = record.keys.get(zoneKey);
   return zone !== previous.keys.get(zoneKey) || (zone === undefined && record.pages.length > 0);
 }
 
 /**
- * Turns signs of life and verdicts into statuses.
+ * Derives statuses from heartbeats and verdicts.
  *
- * A death needs two distinct accusers, one where there are at most three nodes. Accusations of silence do not count while
- * another observer, itself not accused, vouches that it hears the subject; a closed connection with a refused redial is
- * countered by nobody but the subject.
+ * A death needs two accusers, or one in clusters of up to three nodes. Accusations of silence are ignored while an
+ * unaccused observer still hears the subject. Only the subject can refute a closed connection with a refused redial.
  */
 export class Judge {
   readonly #options: JudgeOptions;
@@ -59,7 +58,7 @@ export class Judge {
     };
   }
 
-  /** What this node takes it for; undefined where it knows nothing of it. */
+  /** A node's status, if it is known. */
   statusOf(id: NodeId): MemberStatus | undefined {
     const subject = this.#options.store.subjects.get(id);
     return subject?.judged === true ? subject.status : undefined;
@@ -82,17 +81,17 @@ export class Judge {
     return this.#trackers.get(id)?.phi(this.circumstances(nowMs)) ?? 0;
   }
 
-  /** The nodes that this one watches over. */
+  /** The subjects that this node observes. */
   watched(): IterableIterator<NodeId> {
     return this.#trackers.keys();
   }
 
-  /** How many have to say so for it to be believed: two, or one where there are no more than three nodes. */
+  /** Accusers needed for a death: two, or one in clusters of up to three nodes. */
   get accusersNeeded(): number {
     return this.#options.store.subjects.size - this.#departed <= 3 ? 1 : 2;
   }
 
-  /** Works the observers out again where they may have changed, less often the more nodes there are. */
+  /** Recomputes the observers after a change, less often in larger clusters. */
   replan(nowMs: number): void {
     const { store, strategy, self } = this.#options;
     const pauseMs = strategy.gossipCadenceMs * Math.floor(store.subjects.size / 100);
@@ -122,7 +121,7 @@ export class Judge {
 
   #stopObserving(subject: Subject, nowMs: number): void {
     if (!this.#trackers.delete(subject.id) || !subject.awaitingBeats) return;
-    // It will not be heard here again: what its observers say of it has to do.
+    // This node no longer observes it, and relies on its observers' verdicts.
     const own = this.#options.store.subjects.takeOver(subject);
     own.awaitingBeats = false;
     this.refresh(own, nowMs);
@@ -132,8 +131,8 @@ export class Judge {
     return subject.record.status !== "left" && subject.status !== "dead";
   }
 
-  /** A new record of a subject was taken in. */
-  recordChanged(subject: OwnSubject, previous: GossipRecord | undefined, nowMs: number): void {
+  /** Handles a new record. */
+  recordChanged(subject: MutableSubject, previous: GossipRecord | undefined, nowMs: number): void {
     const { generation, incarnation } = subject.record;
     const tracker = this.#trackers.get(subject.id);
     const wasDead = subject.status === "dead";
@@ -167,29 +166,29 @@ export class Judge {
     this.#planStale = true;
   }
 
-  /** A verdict of somebody else was taken in. */
-  verdictChanged(subject: OwnSubject, opinion: Opinion, nowMs: number): void {
+  /** Handles another observer's verdict. */
+  verdictChanged(subject: MutableSubject, opinion: Opinion, nowMs: number): void {
     if (accuses(opinion)) this.#trackers.get(subject.id)?.seconded(this.circumstances(nowMs));
     this.review(subject, nowMs);
   }
 
-  /** A direct sign of life of the process that the record speaks of. */
+  /** Handles a direct heartbeat. */
   beat(subject: Subject, sequence: number, nowMs: number): void {
     const tracker = this.#trackers.get(subject.id);
-    // Of one that is calm a sign of life says nothing that is not known.
-    if (tracker?.beat(this.circumstances(nowMs), sequence) !== true || !(subject instanceof OwnSubject)) return;
+    // A heartbeat from a healthy member changes nothing.
+    if (tracker?.beat(this.circumstances(nowMs), sequence) !== true || !(subject instanceof MutableSubject)) return;
     if (tracker.steady) subject.awaitingBeats = false;
     if (subject.verdicts.length > 0 || subject.status !== "alive") this.review(subject, nowMs);
   }
 
-  /** The subject's connections were closed and its door was found shut, twice. */
+  /** Records that the subject closed its connections and refused two redials. */
   closed(subject: Subject, nowMs: number): void {
     this.#closed.set(subject.id, { generation: subject.record.generation, incarnation: subject.record.incarnation });
     this.#trackers.get(subject.id)?.lose();
     this.review(this.#options.store.subjects.takeOver(subject), nowMs);
   }
 
-  /** Judges every silence. */
+  /** Re-evaluates all subjects that are due. */
   evaluate(nowMs: number): void {
     const { store } = this.#options;
     const circumstances = this.circumstances(nowMs);
@@ -207,9 +206,9 @@ export class Judge {
     }
   }
 
-  /** Those of whom something may follow by now that did not before. Of those who are observed here that is so in every round. */
-  #due(nowMs: number): readonly OwnSubject[] {
-    const due: OwnSubject[] = [];
+  /** The subjects due for review. Those observed by this node are due in every round. */
+  #due(nowMs: number): readonly MutableSubject[] {
+    const due: MutableSubject[] = [];
     const needed = this.accusersNeeded;
     const isNew = needed !== this.#neededBefore;
     this.#neededBefore = needed;
@@ -224,9 +223,8 @@ export class Judge {
   }
 
   /**
-   * When time alone may change what follows from what is said of one that is not observed here: once a foreign accusation has stood for
-   * long enough. Whether somebody who vouches is trusted depends on what is said of that one, and what this node said itself is taken back
-   * as soon as it may be: both are looked at in every round.
+   * When to review a subject that this node does not observe: once another node's accusation has matured. Subjects with
+   * a vouching observer or a local verdict are reviewed in every round.
    */
   #nextReviewMs(subject: Subject, nowMs: number): number {
     let nextMs = Number.POSITIVE_INFINITY;
@@ -239,8 +237,8 @@ export class Judge {
     return nextMs;
   }
 
-  /** Says what this node thinks of the subject where that has changed, and draws the conclusion. */
-  review(subject: OwnSubject, nowMs: number): void {
+  /** Issues a new local verdict if needed, then updates the status. */
+  review(subject: MutableSubject, nowMs: number): void {
     if (subject.id !== this.#options.self && subject.record.status !== "left") {
       const said = subject.verdictOf(this.#options.self)?.verdict.opinion ?? "none";
       const opinion = this.#opinion(subject, said, nowMs);
@@ -253,7 +251,7 @@ export class Judge {
     const closed = this.#closed.get(subject.id);
     if (closed?.generation === subject.record.generation && closed.incarnation === subject.record.incarnation)
       return "closed";
-    // A death is taken back by its subject alone.
+    // Only the subject can refute its death.
     if (said === "silent" || said === "closed") return said;
     const circumstances = this.circumstances(nowMs);
     if (circumstances.frozen) return said;
@@ -272,8 +270,8 @@ export class Judge {
     return accusedMs > Number.NEGATIVE_INFINITY && tracker.lastBeatMs > accusedMs;
   }
 
-  /** Works the status out again. */
-  refresh(subject: OwnSubject, nowMs: number): void {
+  /** Recomputes the status. */
+  refresh(subject: MutableSubject, nowMs: number): void {
     const before = subject.judged ? subject.status : undefined;
     const evidenceBefore = subject.evidence;
     if (!subject.judged) {
@@ -293,7 +291,7 @@ export class Judge {
     this.#options.changed(subject, before);
   }
 
-  #moved(subject: OwnSubject, before: MemberStatus | undefined, nowMs: number): void {
+  #moved(subject: MutableSubject, before: MemberStatus | undefined, nowMs: number): void {
     const { status } = subject;
     subject.sinceMs = nowMs;
     if (before === "left") this.#departed -= 1;
@@ -313,12 +311,12 @@ export class Judge {
     if (subject.record.status === "left") return { status: "left", evidence: undefined };
     if (subject.id === this.#options.self) return { status: "alive", evidence: undefined };
     if (subject.deadAt !== undefined) return { status: "dead", evidence: subject.evidence };
-    if (subject.verdicts.length === 0 && !subject.awaitingBeats) return nothingSaid;
+    if (subject.verdicts.length === 0 && !subject.awaitingBeats) return defaultStanding;
     const said = subject.verdictOf(this.#options.self)?.verdict.opinion;
     const count = this.#countAccusers(subject, said === "silent" || said === "closed", nowMs);
     const needed = this.accusersNeeded;
     const hears = this.#hears(subject, nowMs);
-    // One foreign word is not enough against one's own ears, however few nodes there are: this node knocks at the door itself then.
+    // A single remote accusation does not override local heartbeats. This node probes the subject instead.
     if (count.closed >= (said === "heard" || hears ? 2 : needed)) return { status: "dead", evidence: "closed" };
     if (count.vouching > 0 || hears) return { status: "alive", evidence: undefined };
     if (count.dead >= needed) return { status: "dead", evidence: "silent" };
@@ -327,15 +325,15 @@ export class Judge {
     return { status: suspect ? "suspect" : "alive", evidence: undefined };
   }
 
-  /** True where this node itself hears the subject at present: fresher news than what others say of a silence. */
+  /** Whether this node currently receives the subject's heartbeats, which outweighs remote reports of silence. */
   #hears(subject: Subject, nowMs: number): boolean {
     const tracker = this.#trackers.get(subject.id);
     return tracker?.hearing === "heard" && tracker.steady && !tracker.quiet(this.circumstances(nowMs));
   }
 
   /**
-   * Counts who says what. Foreign silence counts only after it has stood for a while, so that the subject and those who hear it
-   * can answer first (news of a silence may be old, as after a partition), unless this node has found the death itself.
+   * Counts accusers. A remote report of silence may be stale, as after a partition, so it counts only after a delay
+   * that allows rebuttals, or once this node agrees.
    */
   #countAccusers(
     subject: Subject,

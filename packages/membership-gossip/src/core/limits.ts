@@ -1,4 +1,4 @@
-/** Every bound of the protocol in one place. What crosses one is refused and counted, never stretched. */
+/** The protocol's limits. Input that exceeds one is refused and counted. */
 export const limits = {
   keyMaxLength: 64,
   valueMaxBytes: 512,
@@ -7,7 +7,7 @@ export const limits = {
   factsMaxBytes: 16_384,
   addressesMax: 8,
   addressMaxLength: 261,
-  /** Keys and values of one page: small, so that a value that changes often takes little with it. */
+  /** Keys and values of one page. Small, so that a change resends little. */
   pageMaxBytes: 1_024,
   /** Pages of one node, the one in its head included. */
   pagesMax: 40,
@@ -17,17 +17,17 @@ export const limits = {
   pageItemMaxBytes: 1_280,
   verdictMaxBytes: 512,
   frameMaxBytes: 16_384,
-  /** What an exchange may spend on items; the rest follows in later rounds. */
+  /** The item budget of an exchange. The rest follows in later rounds. */
   frameBudgetBytes: 12_288,
-  /** What a frame may spend on news that rides along with it. */
+  /** A frame's budget for piggybacked updates. */
   newsBudgetBytes: 6_144,
-  /** What a digest may spend on its entries, and on the graves beside them. */
+  /** A digest's budget for entries and tombstones. */
   entriesBudgetBytes: 7_168,
   gravesBudgetBytes: 1_536,
   itemsPerFrameMax: 128,
   digestEntriesMax: 512,
   wantsMax: 128,
-  /** Pages that all the wishes of a frame may name together. */
+  /** The total number of pages that one frame may request. */
   wantedPagesMax: 512,
   membersMax: 10_000,
   verdictsPerSubjectMax: 16,
@@ -35,7 +35,7 @@ export const limits = {
   /** Recently refused members, so that they are not requested again in every round. */
   unwelcomeMax: 10_000,
   watchersMax: 64,
-  /** Items that were read lately and are not decoded again: all that is news at once, several times over. */
+  /** The size of the cache of decoded items. */
   rememberedItemsMax: 1_024,
   bucketCount: 32,
   /** A generation further ahead of the wall clock than this is refused. */
@@ -45,15 +45,15 @@ export const limits = {
   recordLifeMaxMs: 259_200_000,
   /** A grave stays this long after every record of its owner has expired. */
   graveSlackMs: 86_400_000,
-  /** How often in a row a node may move past records under its own key that this process did not make. */
+  /** How many consecutive conflicts with another process using the local key are answered. */
   ownConflictsMax: 8,
-  /** After so long it may do that once more. */
+  /** One more conflict may be answered after this long. */
   ownConflictRestMs: 2_000,
 } as const;
 
 /** Gossip partners per round. */
 export const fanOut = 3;
-/** Direct observers of a node; where there are no more than one more nodes than this, everybody observes everybody. */
+/** Observers per node. In smaller clusters all nodes observe each other. */
 export const observersPerSubject = 8;
 /** Requests that a node has under way at once. */
 export const openRequestsMax = 16;

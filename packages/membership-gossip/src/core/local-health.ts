@@ -4,21 +4,21 @@ export const tickMs = 100;
 const stallThresholdMs = 500;
 const holdMaxMs = 15_000;
 const receiveFreeTurns = 2;
-/** A host that is never without input has seen enough of it after this many turns. */
+/** Bounds the draining on a host that always has pending input. */
 const drainTurnsMax = 1_000;
 const scoreMax = 7;
-/** From this score on a node originates no suspicion … */
+/** At this score a node stops raising suspicions. */
 const unfitScore = 4;
-/** … but no longer than this, or a permanently slow node would leave the cluster blind. */
+/** Bounds that pause, so that a permanently slow node still detects failures. */
 const unfitMaxMs = 60_000;
-/** One point is forgiven after this much time without a reason for another. */
+/** The score drops by one after this long without an incident. */
 const forgivenessMs = 1_000;
 
 /**
- * What a node thinks of itself as an observer.
+ * Tracks whether this node is healthy enough to judge others.
  *
- * A stalled event loop sees everybody else as silent, and the first timer after the stall runs before any of what waits in
- * the sockets is read. So verdicts freeze until the input has been drained and then for as long again as the stall took.
+ * After a stall, timers fire before buffered input is read, so every peer looks silent. Verdicts are frozen until the
+ * input is drained, and then for the length of the stall.
  */
 export class LocalHealthMonitor {
   readonly #heartbeatMs: number;
@@ -40,20 +40,20 @@ export class LocalHealthMonitor {
     this.#heartbeatMs = heartbeatMs;
   }
 
-  /** Measures from now on: what was before the first tick is no lag. */
+  /** Resets the baseline, so that time before the first tick does not count as lag. */
   restart(nowMs: number): void {
     this.#lastTickMs = nowMs;
     this.#scoreChangedMs = nowMs;
   }
 
-  /** Everything that this host was late by so far; differences of it are subtracted from silences. */
+  /** Cumulative local lag. It is subtracted from observed silences. */
   lagMs(nowMs: number): number {
     return this.#lagMs + Math.max(0, nowMs - this.#lastTickMs - tickMs);
   }
 
   /**
-   * Takes notice of the time. Call it before anything that judges, and at least every {@link tickMs}; `tick` says that this call
-   * is the periodic one. True where a stall was found, upon which turns must be counted by {@link turn}.
+   * Records the time. Call before judging and at least every {@link tickMs}; `tick` marks the periodic call. Returns
+   * true after a stall; the driver must then call {@link turn}.
    */
   observe(nowMs: number, tick: boolean): boolean {
     const driftMs = nowMs - this.#lastTickMs - tickMs;
@@ -88,7 +88,7 @@ export class LocalHealthMonitor {
     return false;
   }
 
-  /** Something spoke against this host: a stall, or a suspicion that it had to refute. */
+  /** Raises the score after a stall or a refuted suspicion. */
   blame(nowMs: number, points: number): void {
     this.#score = Math.min(scoreMax, this.#score + points);
     this.#scoreChangedMs = nowMs;
@@ -107,7 +107,7 @@ export class LocalHealthMonitor {
     return this.#draining || nowMs < this.#frozenUntilMs;
   }
 
-  /** True where a silence may be held against others. */
+  /** Whether this node may raise suspicions. */
   maySuspect(nowMs: number): boolean {
     if (this.frozen(nowMs)) return false;
     return this.#unfitSinceMs === undefined || nowMs - this.#unfitSinceMs >= unfitMaxMs;

@@ -1,11 +1,11 @@
 import type { NodeId } from "@revoada/fabric";
 import { limits } from "./limits.ts";
 import { idHash } from "./observers.ts";
-import { calmOf, OwnSubject, type Subject } from "./subject.ts";
+import { sharedSubjectOf, MutableSubject, type Subject } from "./subject.ts";
 
 interface Bucket {
   readonly subjects: Subject[];
-  /** Since when each of them has its status; one's own subjects know it themselves. */
+  /** When each shared subject's status began. Mutable subjects store it themselves. */
   readonly sinceMs: number[];
 }
 
@@ -20,18 +20,18 @@ export function bucketOf(id: string): number {
 }
 
 /**
- * All known members, found by id, by the part of an id that digests name, or by place.
+ * All known members, indexed by id, id prefix and position.
  *
- * Members lie in the buckets that digests speak of. A table with open addressing leads from the hash of an id to a place, at 8 to 16 bytes
- * for each member. Most are calm most of the time, and one subject then stands for what there is to know of them (see {@link calmOf}).
+ * Members are stored in digest buckets, behind an open-addressing table of 8 to 16 bytes per member. Healthy members
+ * use a shared immutable subject (see {@link sharedSubjectOf}).
  */
 export class Members {
   readonly #buckets: readonly Bucket[] = Array.from({ length: limits.bucketCount }, () => ({
     subjects: [],
     sinceMs: [],
   }));
-  /** Those with something of their own. */
-  readonly #own = new Set<OwnSubject>();
+  /** The mutable subjects. */
+  readonly #own = new Set<MutableSubject>();
   /** `place * bucketCount + bucket + 1`, or 0. */
   #table = new Int32Array(32);
   #size = 0;
@@ -40,8 +40,8 @@ export class Members {
     return this.#size;
   }
 
-  /** Those of whom this node holds more than what anybody says of itself. */
-  get own(): ReadonlySet<OwnSubject> {
+  /** Members with local state beyond their head record. */
+  get own(): ReadonlySet<MutableSubject> {
     return this.#own;
   }
 
@@ -53,7 +53,7 @@ export class Members {
     return this.#at(this.#table[this.#entryOf(idHash(id), id)]);
   }
 
-  /** The member that digests name so. */
+  /** Looks up a member by id prefix. */
   named(prefix: string): Subject | undefined {
     return this.#at(this.#table[this.#entryOf(idHash(prefix), prefix)]);
   }
@@ -68,7 +68,7 @@ export class Members {
     return this.#buckets[bucket]?.subjects ?? [];
   }
 
-  /** The member at one of as many places as there are members, in no particular order. */
+  /** The member at an index, in arbitrary order. */
   at(place: number): Subject | undefined {
     let left = place;
     for (const { subjects } of this.#buckets) {
@@ -80,12 +80,12 @@ export class Members {
 
   /** Since when a member has its status. */
   sinceMs(subject: Subject): number {
-    if (subject instanceof OwnSubject) return subject.sinceMs;
+    if (subject instanceof MutableSubject) return subject.sinceMs;
     const code = this.#table[this.#entryOf(subject.hash, subject.id)] ?? 0;
     return this.#bucket(code).sinceMs[placeOf(code)] ?? 0;
   }
 
-  add(subject: OwnSubject): void {
+  add(subject: MutableSubject): void {
     if (2 * (this.#size + 1) > this.#table.length) this.#grow();
     const bucket = bucketOfHash(subject.hash);
     const { subjects, sinceMs } = this.#buckets[bucket] as Bucket;
@@ -96,20 +96,20 @@ export class Members {
     this.#own.add(subject);
   }
 
-  /** The same member as one that may be altered. Whatever was read of it before is out of date then. */
-  takeOver(subject: Subject): OwnSubject {
-    if (subject instanceof OwnSubject) return subject;
-    const own = OwnSubject.of(subject, this.sinceMs(subject));
+  /** Replaces a member with a mutable copy. Earlier references become stale. */
+  takeOver(subject: Subject): MutableSubject {
+    if (subject instanceof MutableSubject) return subject;
+    const own = MutableSubject.of(subject, this.sinceMs(subject));
     const code = this.#table[this.#entryOf(subject.hash, subject.id)] ?? 0;
     this.#bucket(code).subjects[placeOf(code)] = own;
     this.#own.add(own);
     return own;
   }
 
-  /** Lets go of whatever is the same for everybody by now. Nobody may hold on to one's own subjects meanwhile. */
+  /** Replaces mutable subjects with shared ones where possible. Callers must hold no references to them. */
   settle(): void {
     for (const own of this.#own) {
-      const calm = calmOf(own);
+      const calm = sharedSubjectOf(own);
       if (calm === undefined) continue;
       const code = this.#table[this.#entryOf(own.hash, own.id)] ?? 0;
       const { subjects, sinceMs } = this.#bucket(code);
@@ -127,7 +127,7 @@ export class Members {
     const lastMs = sinceMs.at(-1) ?? 0;
     const last = subjects.at(-1);
     this.#clear(entry);
-    // The last of the bucket goes to the place that is free now.
+    // Move the bucket's last member into the gap.
     if (last !== undefined && placeOf(code) < subjects.length - 1) {
       this.#table[this.#entryOf(last.hash, last.id)] = code;
       subjects[placeOf(code)] = last;
@@ -136,10 +136,8 @@ export class Members {
     subjects.pop();
     sinceMs.pop();
     this.#size -= 1;
-    if (subject instanceof OwnSubject) this.#own.delete(subject);
+    if (subject instanceof MutableSubject) this.#own.delete(subject);
   }
-
-  // --- the table ----------------------------------------------------------------------------------------------------------
 
   #bucket(code: number): Bucket {
     return this.#buckets[(code - 1) % limits.bucketCount] as Bucket;

@@ -12,25 +12,25 @@ interface Entry {
 }
 
 /**
- * For how many rounds something is news: push and pull together reach everybody in about log₃ of them; whatever is missed then is
- * found by the digests.
+ * How many rounds an update is piggybacked. Push-pull reaches all nodes in about log₃ n rounds; digests repair the
+ * rest.
  */
 export function newsRounds(population: number): number {
   return Math.ceil(Math.log2(population + 1) / 2) + 3;
 }
 
-/** What hearing an item again counts for, in rounds that it has ridden along. */
+/** How many rounds an update ages when it is received again. */
 const heardAgainRounds = 0.5;
 
 /**
- * What was learnt lately and rides along with every round until it must be everywhere. The newest goes first.
+ * Recent updates, piggybacked on each round, newest first.
  *
- * Whatever others tell once more is known around here already: it is dropped the sooner the more of them do (Demers et al., rumour
- * mongering with feedback and a counter). So news costs little once it is everywhere, however many rounds it might take to get there.
+ * Receiving an update again shortens its life (Demers et al., rumour mongering with feedback and a counter), so it
+ * costs little once it has spread.
  */
 export class News {
   readonly #items = new Map<string, Entry>();
-  /** The same by the first 32 bits of the signature: a clash only ends one of two a little sooner. */
+  /** Indexed by the first 32 signature bits. A collision only retires an update early. */
   readonly #bySignature = new Map<number, Entry>();
 
   /** `key` names what the item is about: a newer one replaces an older one. */
@@ -50,7 +50,7 @@ export class News {
     this.#bySignature.delete(tagHighOf(entry.item));
   }
 
-  /** Somebody else has told it too. */
+  /** Ages an update that was received again. */
   heardAgain(item: SignedItem): void {
     const entry = this.#bySignature.get(tagHighOf(item));
     if (entry !== undefined) entry.roundsLeft -= heardAgainRounds;
@@ -61,7 +61,7 @@ export class News {
     for (const key of this.#items.keys()) if (key.startsWith(id)) this.#drop(key);
   }
 
-  /** What fits into a frame; only of the buckets that differ, where the other side has told its own. */
+  /** Collects updates for a frame, limited to the differing buckets if those are known. */
   collect(differs: (bucket: number) => boolean = () => true): readonly SignedItem[] {
     if (this.#items.size === 0) return [];
     const basket = new ItemBasket(limits.newsBudgetBytes);
@@ -73,7 +73,7 @@ export class News {
     return basket.items;
   }
 
-  /** One more round has carried it. */
+  /** Ages all updates by one round. */
   age(): void {
     for (const [key, entry] of this.#items) {
       entry.roundsLeft -= 1;

@@ -1,11 +1,11 @@
 import type { NodeId } from "@revoada/fabric";
 import { observersPerSubject } from "./limits.ts";
 
-/** A node as the choice of observers sees it. */
+/** A node that can be chosen as an observer. */
 export interface Candidate {
   readonly id: NodeId;
   readonly zone: string;
-  /** {@link idHash} of its id, kept because it is asked for so often. */
+  /** The cached {@link idHash}. */
   readonly hash: number;
 }
 
@@ -31,7 +31,7 @@ function rendezvousWeight(subject: number, observer: number): number {
   return (hash ^ (hash >>> 16)) >>> 0;
 }
 
-/** Those of one zone, by what the choice of observers asks for, side by side: there may be thousands of them. */
+/** A zone's candidates, in parallel arrays for fast scans. */
 interface Zone {
   readonly ids: readonly NodeId[];
   readonly hashes: Int32Array;
@@ -76,7 +76,7 @@ export class ObserverPlan {
     return watcher !== undefined && watched !== undefined && this.watches(watcher, watched);
   }
 
-  /** The same, of two who take part. */
+  /** Like `observes`, for resolved candidates. */
   watches(watcher: Candidate, watched: Candidate): boolean {
     if (watcher.id === watched.id) return false;
     const zone = this.#zones.get(watcher.zone);
@@ -103,7 +103,7 @@ export class ObserverPlan {
     const chosen: NodeId[] = [];
     for (const zone of this.#zones.values())
       chosen.push(...best(watched, zone, this.#everybody ? zone.ids.length : this.#share));
-    // Few are asked for: the local node in each round, and those who are accused.
+    // The cache stays small: only the local node and accused nodes are looked up.
     if (this.#chosen.size >= chosenMax) this.#chosen.clear();
     this.#chosen.set(subject, chosen);
     return chosen;

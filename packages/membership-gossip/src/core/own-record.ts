@@ -100,7 +100,7 @@ export class OwnRecord {
     return leftMs < limits.recordLifeMs / 2 || leftMs > limits.recordLifeMs * 1.5;
   }
 
-  /** Sets a key; false where it says so already. Throws `MEMBERSHIP_QUOTA`. */
+  /** Sets a key. Returns false if it is unchanged. Throws `MEMBERSHIP_QUOTA`. */
   set(key: string, value: string): boolean {
     if (typeof key !== "string" || !keyPattern.test(key)) {
       throw new MembershipQuotaError(`key ${describeValue(key)}: expected 1 to 64 of [a-z0-9.-]`);
@@ -125,7 +125,7 @@ export class OwnRecord {
     return true;
   }
 
-  /** True where the addresses are other ones than before. */
+  /** Returns whether the addresses changed. */
   setAddresses(addresses: readonly Address[]): boolean {
     const bounded = boundAddresses(addresses);
     if (
@@ -146,9 +146,8 @@ export class OwnRecord {
   }
 
   /**
-   * Moves past a record under the own key that this process did not make: what an earlier run left behind when the caller's
-   * generation was not newer, or a second process with the same key. Two processes would go on like that for ever, so there is a limit
-   * to how often; it gives way with time, because the second process may be gone and its record must not stay.
+   * Supersedes a record that an earlier run or a second process signed with the local key. Rate limited, because two
+   * live processes would outbid each other forever.
    */
   surpass(other: GossipRecord, wallMs: number): boolean {
     const rested = Math.max(0, Math.floor((wallMs - this.#conflictMs) / limits.ownConflictRestMs));

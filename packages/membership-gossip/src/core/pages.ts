@@ -1,7 +1,7 @@
 import { entryBytes } from "./items.ts";
 import { limits } from "./limits.ts";
 
-/** Which key of the local node lies on which page, and which pages have to be signed again. */
+/** Assigns the local keys to pages and tracks which pages need signing. */
 export class KeyPages {
   readonly #values = new Map<string, string>();
   readonly #pageOf = new Map<string, number>();
@@ -22,7 +22,7 @@ export class KeyPages {
     return this.#bytes.length;
   }
 
-  /** What all keys and values would take if `key` said `value`. */
+  /** The total size after setting `key` to `value`. */
   bytesWith(key: string, value: string): number {
     const before = this.#values.get(key);
     return this.#totalBytes + entryBytes(key, value) - (before === undefined ? 0 : entryBytes(key, before));
@@ -59,7 +59,7 @@ export class KeyPages {
     return keys;
   }
 
-  /** Every page has to be signed again: the generation that they carry is another one. */
+  /** Marks all pages for signing after a generation change. */
   touchAll(): void {
     for (let page = 1; page < this.count; page++) this.#dirty.add(page);
   }

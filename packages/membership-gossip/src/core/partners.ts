@@ -11,7 +11,7 @@ export function isLive(subject: Subject): boolean {
   return subject.status === "alive" || subject.status === "suspect";
 }
 
-/** Who could be gossiped with. */
+/** The candidates for a round. */
 export interface PartnerChoice {
   readonly self: NodeId;
   readonly store: GossipStore;
@@ -20,8 +20,8 @@ export interface PartnerChoice {
 }
 
 /**
- * The partners of one round: a few of the living, now and then one of the dead, so that a healed partition is noticed, and now
- * and then a seed, so that islands merge. Whoever is alone tries both every time.
+ * Chooses a few live members, occasionally a dead one to detect healed partitions, and occasionally a seed to merge
+ * islands. An isolated node tries both in every round.
  */
 export function choosePartners({ self, store, dead, seeds }: PartnerChoice, random: Random): readonly NodeId[] {
   const live = sampleMembers(store, fanOut, random, (subject) => subject.id !== self && isLive(subject));

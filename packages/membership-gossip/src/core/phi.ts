@@ -24,14 +24,14 @@ function centralTail(z: number): number {
 
 const capacity = 200;
 
-/** The last 200 intervals between signs of life, with their mean and deviation kept as they come. */
+/** The last 200 heartbeat intervals, with running mean and deviation. */
 export class IntervalWindow {
   readonly #samples: number[] = [];
   #next = 0;
   #sum = 0;
   #sumOfSquares = 0;
 
-  /** Starts with what the cadence promises, so that the first seconds can be judged too (as Akka's detector does). */
+  /** Seeds the window with the configured interval, as Akka's detector does. */
   constructor(expectedMs: number) {
     this.add(expectedMs * 0.75);
     this.add(expectedMs * 1.25);
@@ -49,7 +49,9 @@ export class IntervalWindow {
     return this.#sum / this.#samples.length;
   }
 
-  /** Never below 100 ms nor a quarter of the mean: a run of punctual beats must not make a late one a death. */
+  /**
+   * At least 100 ms and a quarter of the mean, so that very regular heartbeats do not make the detector oversensitive.
+   */
   get sigmaMs(): number {
     const mean = this.meanMs;
     const variance = Math.max(0, this.#sumOfSquares / this.#samples.length - mean * mean);

@@ -4,25 +4,25 @@ import { ItemMemory, KnownItem } from "./item-memory.ts";
 import { decodeItem, type Item, type SignedItem } from "./items.ts";
 import { limits } from "./limits.ts";
 
-/** What a signed item says, and the item as it is kept from then on. */
+/** A decoded item and its retained bytes. */
 export interface ReadItem {
   readonly signed: SignedItem;
   readonly item: Item;
 }
 
 /**
- * Turns hostile bytes into frames and items; throws a `Refusal` for what it cannot read.
+ * Decodes untrusted frames and items, or throws a `Refusal`.
  *
- * A seam, so that the thousands of cores of a simulation can share what one of them has read.
+ * Injectable, so that simulated nodes can share decoded results.
  */
 export interface Reader {
   frame(bytes: Uint8Array, clusterId: ClusterId): Frame;
   item(signed: SignedItem, clusterId: ClusterId): ReadItem;
-  /** Told of each frame that was written, where it wants to know; it may keep `frame`, which nobody alters. */
+  /** Called for each encoded frame. It may retain `frame`, which is immutable. */
   wrote?(bytes: Uint8Array, frame: Frame): void;
 }
 
-/** Reads what it has not read lately. Of one cluster: what it remembers was checked to belong to it. */
+/** A caching reader. Use one per cluster: cached items are not checked against the cluster id again. */
 export class RememberingReader implements Reader {
   readonly #memory: ItemMemory;
 

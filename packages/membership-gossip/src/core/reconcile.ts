@@ -1,6 +1,6 @@
 import type { Random } from "@revoada/fabric";
 import type { DigestEntry, Frame, GraveEntry, Wish } from "./frames.ts";
-import { covers } from "./graves.ts";
+import { covers } from "./tombstones.ts";
 import { compareRecords, type SignedItem } from "./items.ts";
 import { limits } from "./limits.ts";
 import { bucketOf } from "./members.ts";
@@ -44,7 +44,7 @@ export class ItemBasket {
   }
 }
 
-/** The buckets whose fingerprints are other ones there than here. */
+/** The buckets whose fingerprints differ. */
 export function differingBuckets(store: GossipStore, remoteTags: Uint8Array): ReadonlySet<number> {
   const differing = new Set<number>();
   for (let bucket = 0; bucket < limits.bucketCount; bucket++)
@@ -117,7 +117,7 @@ function rotate<T>(list: readonly T[], random: Random): readonly T[] {
   return start === 0 ? list : [...list.slice(start), ...list.slice(0, start)];
 }
 
-/** What one side should hand over and what it should ask for. */
+/** The items to send and to request. */
 export interface ExchangePlan {
   readonly push: readonly Subject[];
   readonly wants: readonly Wish[];
@@ -151,7 +151,7 @@ export function planExchange(
   return { push: rotate(push, random), wants: bounded(rotate(wants, random)) };
 }
 
-/** Those of a bucket whom a digest that is complete there neither lists nor has buried. */
+/** Local members that a complete digest bucket has no entry or tombstone for. */
 function unlisted(
   store: GossipStore,
   { entries, graves }: Extract<Frame, { type: "digest" }>,
@@ -171,7 +171,7 @@ function bounded(wants: readonly Wish[]): readonly Wish[] {
   return wants.slice(0, limits.wantsMax).filter(({ pages }) => (pagesLeft -= pages.length) >= 0);
 }
 
-/** What is held of what the other side asks for. */
+/** Collects the requested items. */
 export function grant(store: GossipStore, wants: readonly Wish[]): readonly SignedItem[] {
   const basket = new ItemBasket();
   if (wants.length === 0) return basket.items;

@@ -1,4 +1,4 @@
-/** Why something from the network was not believed. Labels of the `revoada_membership_refused_total` counter. */
+/** Why network input was refused. Labels of `revoada_membership_refused_total`. */
 export type RefusalReason =
   | "malformed"
   | "oversize"

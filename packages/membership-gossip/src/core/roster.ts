@@ -10,13 +10,10 @@ export function sample<T>(list: readonly T[], count: number, random: Random): re
   return [...chosen].map((index) => list[index]).filter((element) => element !== undefined);
 }
 
-/** A list no longer than this is filtered; of a longer one some are drawn until enough are found. */
+/** Shorter lists are filtered; longer ones are sampled. */
 const drawnFrom = 64;
 
-/**
- * Up to `count` different members that are wanted, uniformly, without looking at all of a large cluster: members are drawn
- * until enough are found, and only where almost nobody is wanted are all of them looked at.
- */
+/** Samples up to `count` distinct matching members uniformly. Falls back to a full scan if few match. */
 export function sampleMembers(
   store: GossipStore,
   count: number,

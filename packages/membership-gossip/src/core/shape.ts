@@ -13,7 +13,7 @@ const strictOptions = {
   rejectDuplicateMapKeys: true,
 } as const;
 
-/** Decodes hostile bytes into plain values, with no memory beyond what the bytes themselves pay for. */
+/** Decodes untrusted bytes, with memory use bounded by the input size. */
 export function decodeStrictly(bytes: Uint8Array, maxBytes: number): readonly unknown[] {
   if (bytes.length > maxBytes) throw new Refusal("oversize", `${bytes.length} bytes where ${maxBytes} are allowed`);
   let value: unknown;

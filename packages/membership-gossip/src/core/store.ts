@@ -1,6 +1,6 @@
 import type { ClusterId, NodeId, SignatureVerifier } from "@revoada/fabric";
 import { compareBytes } from "./bytes.ts";
-import { Graveyard } from "./graves.ts";
+import { Tombstones } from "./tombstones.ts";
 import {
   accuses,
   compareRecords,
@@ -14,18 +14,18 @@ import { limits } from "./limits.ts";
 import type { Reader } from "./reader.ts";
 import { Refusal, type RefusalReason } from "./refusal.ts";
 import { bucketOf, Members } from "./members.ts";
-import { type HeldPage, type HeldVerdict, noVerdicts, OwnSubject, prefixOf, type Subject } from "./subject.ts";
+import { type HeldPage, type HeldVerdict, noVerdicts, MutableSubject, prefixOf, type Subject } from "./subject.ts";
 import { tagBytes, toggleTag } from "./tags.ts";
 
-/** What became of an item that came in. */
+/** The result of applying an item. */
 export type Outcome =
   | { readonly type: "ignored" }
   | { readonly type: "refused"; readonly reason: RefusalReason; readonly detail: string }
   /** A record under the local node's own key that is not from this process. */
   | { readonly type: "own"; readonly record: GossipRecord }
-  | { readonly type: "record"; readonly subject: OwnSubject; readonly previous: GossipRecord | undefined }
-  | { readonly type: "page"; readonly subject: OwnSubject; readonly held: HeldPage }
-  | { readonly type: "verdict"; readonly subject: OwnSubject; readonly held: HeldVerdict }
+  | { readonly type: "record"; readonly subject: MutableSubject; readonly previous: GossipRecord | undefined }
+  | { readonly type: "page"; readonly subject: MutableSubject; readonly held: HeldPage }
+  | { readonly type: "verdict"; readonly subject: MutableSubject; readonly held: HeldVerdict }
   /** One origin signed two contents under one version. `kept` says whether the new one won the tie. */
   | { readonly type: "equivocation"; readonly origin: NodeId; readonly subject: Subject; readonly kept: boolean };
 
@@ -48,37 +48,31 @@ function refused(reason: RefusalReason, detail: string): Outcome {
   return { type: "refused", reason, detail };
 }
 
-/**
- * True where some of what is said accuses, or the local node itself says anything: only then does the time that passes change what
- * follows from it. What was said and taken back stays known, and is looked at no more.
- */
+/** Whether time alone can change the subject's status: it is accused, or the local node has an active verdict on it. */
 function isUnsettled(verdicts: readonly HeldVerdict[], self: NodeId): boolean {
   for (const { verdict } of verdicts)
     if (accuses(verdict.opinion) || (verdict.observer === self && verdict.opinion !== "none")) return true;
   return false;
 }
 
-/** Of the observers of what is held, the one of the highest id: who has to go where there are too many. */
+/** The observer with the highest id, which is evicted first. */
 function highestOf(verdicts: readonly HeldVerdict[]): HeldVerdict {
   return verdicts.reduce((left, right) => (left.verdict.observer > right.verdict.observer ? left : right));
 }
 
 /**
- * All signed statements that a node holds: head and pages of each node, the verdicts about it, and the graves.
+ * Stores signed heads, pages and verdicts, and tombstones.
  *
- * The store believes nothing unsigned and judges nobody: it keeps the newest of each origin and drops what is older, expired,
- * buried, foreign or forged.
+ * Keeps the newest item of each origin, and drops stale, expired, tombstoned, foreign and forged ones. It does not
+ * derive statuses.
  */
 export class GossipStore {
   readonly subjects: Members = new Members();
-  /**
-   * Those whose standing may change with time alone (see {@link isUnsettled}), and the monotonic time before which it will not. Whatever
-   * comes in about one of them sets that time to 0.
-   */
-  readonly unsettled: Map<OwnSubject, number> = new Map();
-  /** Those who said good-bye, until they are forgotten. */
-  readonly departed: Set<OwnSubject> = new Set();
-  readonly graves: Graveyard = new Graveyard();
+  /** The next review time of each unsettled subject (see {@link isUnsettled}). Any new item resets it to 0. */
+  readonly unsettled: Map<MutableSubject, number> = new Map();
+  /** Members that left and are not yet forgotten. */
+  readonly departed: Set<MutableSubject> = new Set();
+  readonly graves: Tombstones = new Tombstones();
   /** Fingerprints of everything held, bucket by bucket. */
   readonly tags: Uint8Array = new Uint8Array(limits.bucketCount * tagBytes);
   readonly #unwelcome = new Set<string>();
@@ -88,7 +82,7 @@ export class GossipStore {
     this.#options = options;
   }
 
-  /** Whether the door lets this node in. */
+  /** Whether the admission policy allows this node. */
   admits(id: NodeId): boolean {
     return id === this.#options.self || this.#options.isKnown === undefined || this.#options.isKnown(id);
   }
@@ -98,7 +92,7 @@ export class GossipStore {
     return !this.#unwelcome.has(prefix) && !this.graves.coversPrefix(prefix, generation, incarnation);
   }
 
-  /** Those who were turned away may be asked for once more: the door may have opened. */
+  /** Clears the list of refused nodes, in case the admission policy changed. */
   forgetUnwelcome(): void {
     this.#unwelcome.clear();
   }
@@ -177,29 +171,29 @@ export class GossipStore {
   }
 
   /** Sets a record that is known to be good: the local node's own, or one just verified. */
-  put(record: GossipRecord, item: SignedItem): OwnSubject {
+  put(record: GossipRecord, item: SignedItem): MutableSubject {
     const held = this.subjects.get(record.id);
     if (held !== undefined) return this.#replace(held, record, item);
-    const subject = new OwnSubject(record, item);
+    const subject = new MutableSubject(record, item);
     this.subjects.add(subject);
     if (record.status === "left") this.departed.add(subject);
     this.#toggle(subject);
     return subject;
   }
 
-  /** Puts what is held of a subject into the fingerprint of its bucket, or takes it out again. */
+  /** XORs a subject's tag into or out of its bucket's fingerprint. */
   #toggle({ id, tagHigh, tagLow }: Subject): void {
     toggleTag(this.tags, bucketOf(id) * tagBytes, tagHigh, tagLow);
   }
 
-  /** What is held of a subject has changed. */
-  #retag(subject: OwnSubject): void {
+  /** Updates the fingerprints after a subject changed. */
+  #retag(subject: MutableSubject): void {
     this.#toggle(subject);
     subject.retag();
     this.#toggle(subject);
   }
 
-  #replace(held: Subject, record: GossipRecord, item: SignedItem): OwnSubject {
+  #replace(held: Subject, record: GossipRecord, item: SignedItem): MutableSubject {
     const subject = this.subjects.takeOver(held);
     const reborn = record.generation !== subject.record.generation;
     const renewed = reborn || record.incarnation !== subject.record.incarnation;
@@ -214,8 +208,6 @@ export class GossipStore {
     this.#retag(subject);
     return subject;
   }
-
-  // --- pages ------------------------------------------------------------------------------------------------------------
 
   /** A page counts where the head names its version: a relay can neither keep an old one alive nor mix two versions. */
   #applyPage(page: Page, item: SignedItem): Outcome {
@@ -236,7 +228,7 @@ export class GossipStore {
     return { type: "page", subject: own, held: fresh };
   }
 
-  putPage(subject: OwnSubject, held: HeldPage): void {
+  putPage(subject: MutableSubject, held: HeldPage): void {
     const pages = [...subject.pages];
     while (pages.length < held.page.number) pages.push(undefined);
     pages[held.page.number - 1] = held;
@@ -244,12 +236,10 @@ export class GossipStore {
     this.#retag(subject);
   }
 
-  // --- verdicts ---------------------------------------------------------------------------------------------------------
-
   #applyVerdict(verdict: Verdict, item: SignedItem, now: Now, shared: boolean): Outcome {
     const subject = this.subjects.get(verdict.subject);
     if (subject === undefined || verdict.observer === verdict.subject) return ignored;
-    // While it is news the same comes in again and again, and then it is the same object.
+    // Fast path: a repeated item is the same cached object.
     const same = subject.verdicts.find((each) => each.item === item);
     if (same !== undefined && (same.shared || !shared)) return ignored;
     if (verdict.generation !== subject.record.generation || verdict.incarnation !== subject.record.incarnation)
@@ -272,19 +262,19 @@ export class GossipStore {
     return { type: "verdict", subject: own, held: own.verdictOf(verdict.observer) ?? fresh };
   }
 
-  /** Only nodes that were met here may accuse; otherwise made-up keys could. */
+  /** Only known members may accuse; otherwise any generated key could. */
   #mayJudge(observer: NodeId): boolean {
     if (this.#options.isKnown !== undefined) return this.admits(observer);
     return this.subjects.has(observer) || this.graves.get(observer) !== undefined;
   }
 
-  /** Everybody keeps the same few where there are too many: those of the lowest ids. */
+  /** Over the limit, keeps the lowest observer ids, so that all nodes converge. */
   #hasRoom({ verdicts }: Subject, observer: NodeId): boolean {
     return verdicts.length < limits.verdictsPerSubjectMax || observer < highestOf(verdicts).verdict.observer;
   }
 
-  /** What replaces a shared word is shared: whoever heard an accusation has to hear that it is taken back. */
-  putVerdict(subject: OwnSubject, held: HeldVerdict): void {
+  /** Stores a verdict. One that replaces a shared verdict is shared too, so retractions reach everyone. */
+  putVerdict(subject: MutableSubject, held: HeldVerdict): void {
     const { verdicts } = subject;
     const before = subject.verdictOf(held.verdict.observer);
     const isFull = before === undefined && verdicts.length >= limits.verdictsPerSubjectMax;
@@ -294,7 +284,7 @@ export class GossipStore {
   }
 
   /** From now on it is gossiped to all members. */
-  share(subject: OwnSubject, held: HeldVerdict): void {
+  share(subject: MutableSubject, held: HeldVerdict): void {
     const shared: HeldVerdict = { ...held, shared: true };
     this.#setVerdicts(
       subject,
@@ -302,20 +292,20 @@ export class GossipStore {
     );
   }
 
-  #setVerdicts(subject: OwnSubject, verdicts: readonly HeldVerdict[]): void {
+  #setVerdicts(subject: MutableSubject, verdicts: readonly HeldVerdict[]): void {
     subject.verdicts = verdicts;
     this.#retag(subject);
     if (isUnsettled(verdicts, this.#options.self)) this.unsettled.set(subject, 0);
     else this.unsettled.delete(subject);
   }
 
-  /** Takes a subject out, with a grave in its place where `wallMs` is given. */
+  /** Removes a subject, leaving a tombstone if `wallMs` is given. */
   remove(id: NodeId, graveAtWallMs?: number): boolean {
     const subject = this.subjects.get(id);
     if (subject === undefined || id === this.#options.self) return false;
     this.#toggle(subject);
     this.subjects.remove(subject);
-    if (subject instanceof OwnSubject) {
+    if (subject instanceof MutableSubject) {
       this.unsettled.delete(subject);
       this.departed.delete(subject);
     }

@@ -4,18 +4,18 @@ import type { GossipRecord, Page, SignedItem, Verdict } from "./items.ts";
 import { idHash } from "./observers.ts";
 import { tagHighOf, tagLowOf } from "./tags.ts";
 
-/** What a node makes of another, from its own ears and from the verdicts that it holds. */
+/** The local view of a member, derived from heartbeats and verdicts. */
 export interface Standing {
   readonly status: MemberStatus;
   readonly evidence: DeathEvidence | undefined;
   readonly sinceMs: number;
-  /** The (generation, incarnation) that a death was found for: quarantine, until the subject itself raises one of them. */
+  /** The version at which it was declared dead. It stays dead until it raises its generation or incarnation. */
   readonly deadAt: Life | undefined;
-  /** Back from the dead by its own word, not yet heard twice by this observer. */
+  /** It has refuted its death, but this observer has not yet received two heartbeats. */
   readonly awaitingBeats: boolean;
 }
 
-/** One life of a node, between two deaths that it might be accused of. */
+/** A node's generation and incarnation. */
 export interface Life {
   readonly generation: number;
   readonly incarnation: number;
@@ -24,12 +24,9 @@ export interface Life {
 export interface HeldVerdict {
   readonly verdict: Verdict;
   readonly item: SignedItem;
-  /** Monotonic time at which it came in here. */
+  /** The monotonic time of receipt. */
   readonly sinceMs: number;
-  /**
-   * Whether everybody is to know. What one observer suspects alone stays among the observers and the subject, so that frames
-   * lost here and there cost the cluster nothing; a suspicion that is shared, and a death, are for all.
-   */
+  /** Whether it is gossiped to all members, as deaths and corroborated suspicions are. */
   readonly shared: boolean;
 }
 
@@ -42,13 +39,13 @@ export const noVerdicts: readonly HeldVerdict[] = [];
 const noPages: readonly (HeldPage | undefined)[] = [];
 const noKeys: ReadonlyMap<string, string> = new Map();
 
-/** The zone that a node says it is in. */
+/** The gossip key of a node's zone. */
 export const zoneKey = "zone";
 
 /**
- * One node: its signed statements, those of its observers, and where it stands here.
+ * A member: its signed records, the verdicts on it, and its local status.
  *
- * Made so, it is calm: alive, and all that anybody holds of it is its head. What may be altered is an {@link OwnSubject}.
+ * This base class is immutable and represents a healthy member with only a head. {@link MutableSubject} is mutable.
  */
 export class Subject {
   readonly id: NodeId;
@@ -93,7 +90,7 @@ export class Subject {
     return keys.size === 0 ? noKeys : keys;
   }
 
-  /** What that observer says. */
+  /** The verdict of one observer. */
   verdictOf(observer: NodeId): HeldVerdict | undefined {
     for (const held of this.verdicts) if (held.verdict.observer === observer) return held;
     return undefined;
@@ -120,7 +117,7 @@ export class Subject {
     return missing;
   }
 
-  /** Everything signed about it that everybody is to know: the head first. */
+  /** The items to gossip, head first. */
   *items(): Generator<SignedItem> {
     yield this.item;
     for (const held of this.currentPages()) yield held.item;
@@ -128,8 +125,8 @@ export class Subject {
   }
 }
 
-/** A subject of which this node alone says what there is to know. */
-export class OwnSubject extends Subject implements Standing {
+/** A mutable subject with local state. */
+export class MutableSubject extends Subject implements Standing {
   declare record: GossipRecord;
   declare item: SignedItem;
   declare pages: readonly (HeldPage | undefined)[];
@@ -143,22 +140,22 @@ export class OwnSubject extends Subject implements Standing {
   declare awaitingBeats: boolean;
   sinceMs: number;
 
-  /** Whom nothing is known of yet has not been judged. */
+  /** A new subject starts unjudged. */
   constructor(record: GossipRecord, item: SignedItem) {
     super(record, item);
     this.judged = false;
     this.sinceMs = 0;
   }
 
-  /** What is known of a calm one, to be altered. */
-  static of({ record, item }: Subject, sinceMs: number): OwnSubject {
-    const own = new OwnSubject(record, item);
+  /** A mutable copy of a shared subject. */
+  static of({ record, item }: Subject, sinceMs: number): MutableSubject {
+    const own = new MutableSubject(record, item);
     own.judged = true;
     own.sinceMs = sinceMs;
     return own;
   }
 
-  /** Works the tag out again after something has changed. */
+  /** Recomputes the tag. */
   retag(): void {
     let [high, low] = [tagHighOf(this.item), tagLowOf(this.item)];
     const toggle = (item: SignedItem): void => {
@@ -173,11 +170,11 @@ export class OwnSubject extends Subject implements Standing {
 }
 
 /**
- * The calm subject that one's own has become, where it has: heard of but not spoken of, as almost everybody is at almost any time.
+ * The shared subject for a healthy member without verdicts, if it qualifies.
  *
- * There is one for each head that was read, so that the cores of a simulation share it: thousands of them hold thousands of members each.
+ * There is one per head, so that thousands of simulated nodes can share it.
  */
-export function calmOf(own: OwnSubject): Subject | undefined {
+export function sharedSubjectOf(own: MutableSubject): Subject | undefined {
   const { item, record } = own;
   const isCalm =
     own.judged &&
@@ -191,7 +188,7 @@ export function calmOf(own: OwnSubject): Subject | undefined {
   return (item.calm ??= new Subject(record, item));
 }
 
-/** The part of an id by which digests name it: 8 bytes of a key that nobody chooses freely. */
+/** The 8-byte id prefix used in digests. */
 export function prefixOf(id: NodeId): string {
   return id.slice(0, 16);
 }

@@ -3,9 +3,9 @@ import type { SignedItem } from "./items.ts";
 /** Bytes of a tag: the first bytes of a signature, which name its content. */
 export const tagBytes = 8;
 
-// The tag of a set of signed items is the exclusive or of the first 8 bytes of their signatures. An ed25519 signature begins with a
-// point that is fresh for each content, so no further hash is needed. Whoever grinds their own signatures into a collision hides nothing
-// but their own news, and from the fingerprint only: news travels on its own too.
+// The tag of a set of items is the XOR of the first 8 bytes of their signatures. An ed25519 signature starts with a
+// point unique to its message, so no hash is needed. A node that grinds a collision hides only its own updates, which
+// are also piggybacked.
 
 /** Four bytes as a signed integer of 32 bits. */
 export function wordAt(bytes: Uint8Array, at: number): number {

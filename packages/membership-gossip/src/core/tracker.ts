@@ -4,7 +4,7 @@ import { IntervalWindow } from "./phi.ts";
 const backoffMaxMs = 60_000;
 const beatsUntilHeard = 2;
 
-/** The host's own condition at the moment of judging. */
+/** The local host's health. */
 export interface Circumstances {
   readonly nowMs: number;
   /** All the lag of this host so far; see `LocalHealthMonitor.lagMs`. */
@@ -17,7 +17,7 @@ export interface Circumstances {
 /** How one observer hears one subject. `silent` is a suspect past `suspicionMs`. */
 export type Hearing = "heard" | "suspect" | "silent";
 
-/** Listens to the direct signs of life of one subject in one of its generations. */
+/** Tracks the heartbeats of one generation of a subject. */
 export class BeatTracker {
   readonly #strategy: MembershipStrategy;
   #window: IntervalWindow;
@@ -30,7 +30,7 @@ export class BeatTracker {
   #suspectSinceMs = 0;
   #refutations = 0;
 
-  /** Nothing has been heard yet: the first sign of life gets a while longer, for the two have still to find each other. */
+  /** The first heartbeat gets extra time, because the nodes still have to connect. */
   constructor(strategy: MembershipStrategy, nowMs: number, lagMs: number) {
     this.#strategy = strategy;
     this.#window = new IntervalWindow(strategy.gossipCadenceMs);
@@ -42,12 +42,12 @@ export class BeatTracker {
     return this.#hearing;
   }
 
-  /** When the last sign of life came, undefined before the first. */
+  /** When the last heartbeat came, undefined before the first. */
   get lastBeatMs(): number | undefined {
     return this.#lastBeatMs;
   }
 
-  /** True where enough was heard in a row since the last silence to call it alive. */
+  /** Whether enough consecutive heartbeats have arrived since the last silence. */
   get steady(): boolean {
     return this.#beatsInRow >= beatsUntilHeard;
   }
@@ -61,7 +61,7 @@ export class BeatTracker {
     return this.#window.phi(this.#silenceMs(now, this.#silentSinceMs) / now.stretch);
   }
 
-  /** A direct sign of life. Duplicates and late ones say nothing new; false then. */
+  /** Records a heartbeat. Returns false for a duplicate or reordered one. */
   beat(now: Circumstances, sequence: number): boolean {
     if (sequence <= this.#sequence) return false;
     this.#sequence = sequence;
@@ -81,7 +81,7 @@ export class BeatTracker {
     return true;
   }
 
-  /** True where the silence is one that a fit host would suspect. */
+  /** Whether a healthy host would suspect the subject by now. */
   quiet(now: Circumstances): boolean {
     return this.#tooQuiet(now);
   }
@@ -111,17 +111,17 @@ export class BeatTracker {
     return this.#hearing;
   }
 
-  /** The subject is dead by whatever evidence: its window says nothing about the one that may come back. */
+  /** Resets the interval window after the subject's death. */
   lose(): void {
     this.#beatsInRow = 0;
     this.#window = new IntervalWindow(this.#strategy.gossipCadenceMs);
   }
 
   /**
-   * The subject has proven, by a new incarnation, that it lived after it was accused.
+   * Records that the subject refuted an accusation.
    *
-   * Where this observer cannot hear it although others can, accusing it again at once would only make it raise its incarnation
-   * for ever. So the next accusation waits twice as long each time, unless another observer accuses it too.
+   * If only this observer cannot hear it, they would loop forever. So the delay before the next accusation doubles,
+   * unless another observer agrees.
    */
   refuted(now: Circumstances): void {
     if (this.#hearing === "heard" && this.steady) return;
@@ -132,7 +132,7 @@ export class BeatTracker {
     this.#lagAtLastMs = now.lagMs;
   }
 
-  /** Somebody else accuses the subject: no more patience than usual. */
+  /** Cancels the back-off because another observer accuses the subject. */
   seconded(now: Circumstances): void {
     if (this.#silentSinceMs > now.nowMs && this.#refutations > 0) this.#silentSinceMs = now.nowMs;
   }

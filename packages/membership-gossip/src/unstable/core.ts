@@ -1,5 +1,5 @@
 /**
- * The protocol without time, disk or network, for simulations and tools. Versions do not cover it.
+ * The I/O-free protocol core, for simulations and tools. Not covered by semver.
  *
  * @packageDocumentation
  */

@@ -31,7 +31,7 @@ export interface PolicyDecision extends ShiftDecision {
   readonly voluntary?: boolean;
 }
 
-/** What one policy works with in one observation. */
+/** A policy's inputs for one observation. */
 export interface PolicyContext {
   readonly draft: PolicyDraft;
   readonly observation: Observation;

@@ -111,7 +111,7 @@ export function withLimited(
   return roles;
 }
 
-/** What a topology makes of many nodes of which nothing is known. */
+/** Whether the topology assigns work to additional generic nodes. */
 function givesWork(topology: TopologyStrategy): boolean {
   const crowd = Array.from({ length: 2 * topology.minNodes + 8 }, (_item, place): Candidate => {
     const id = place.toString(16).padStart(64, "0") as NodeId;

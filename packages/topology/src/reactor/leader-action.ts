@@ -2,7 +2,7 @@ import { configurationOf, type Configuration, type NodeId, type ShiftDecision } 
 import type { TopologyReactor } from "./reactor.ts";
 import { memberKeys, type Observation } from "./situation.ts";
 
-/** What the leader's next action depends on. */
+/** The inputs of the leader's next action. */
 export interface LeaderSituation {
   readonly observation: Observation;
   /** True while a committed change of voters awaits the seal of the voters before it. */

@@ -96,7 +96,7 @@ function admissionOf(id: NodeId, { view, formation }: Observation, storeId: Retu
   };
 }
 
-/** What a node gossips about itself ends up in the log and is signed: it must be printable and short. */
+/** Makes gossiped text short and printable, because it ends up in the signed log. */
 function boundedText(text: string): string {
   return text.replaceAll(/[^\x20-\x7e]/g, "").slice(0, 64);
 }

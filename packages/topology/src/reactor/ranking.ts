@@ -4,7 +4,7 @@ import { compareVersions, migrationOf, versionOf } from "./migration.ts";
 import { failureDomainOf } from "./placement.ts";
 import { isReachable, isServing, isSettled, rackOf, type Observation } from "./situation.ts";
 
-/** What a node is ranked by; the lower, the better, field by field. */
+/** A node's ranking key, compared field by field. Lower is better. */
 type Standing = readonly number[];
 
 /**

@@ -9,7 +9,7 @@ import {
 } from "@revoada/fabric";
 import { reactorLimits } from "./limits.ts";
 
-/** What the leader's log knows about its replicas. */
+/** The leader's view of replication progress. */
 export interface ReplicationStatus extends Pick<
   ConsensusStatus,
   "term" | "commitIndex" | "configuration" | "quorum" | "quorumSinceMs"

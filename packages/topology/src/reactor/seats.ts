@@ -16,7 +16,7 @@ import { giveRole } from "./draft.ts";
 import { failureDomainOf, leastDomains } from "./placement.ts";
 import { candidateOf, isBarred, isReachable, isServing, unlimited } from "./situation.ts";
 
-/** What decides who votes. */
+/** The inputs for choosing voters. */
 export interface SeatPlan extends DesiredShape {
   readonly quorumSize: number;
   readonly topology: TopologyStrategy;

@@ -14,7 +14,7 @@ import {
 } from "@revoada/fabric";
 import type { ReactorLimits } from "./limits.ts";
 
-/** Everything that a decision may rest on. */
+/** The inputs of a decision. */
 export interface Observation {
   readonly view: MembershipView;
   readonly formation: Formation;

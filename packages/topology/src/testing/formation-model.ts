@@ -108,7 +108,7 @@ export class FormationModel {
     this.#configuration = { voters: [this.#leader], learners: [] };
   }
 
-  /** What is committed. */
+  /** The committed formation. */
   get formation(): Formation {
     return this.#formation;
   }
@@ -118,7 +118,7 @@ export class FormationModel {
     return this.#decisions;
   }
 
-  /** Who decides. */
+  /** The current leader. */
   get leader(): NodeId {
     return this.#leader;
   }
@@ -178,7 +178,7 @@ export class FormationModel {
     this.commit([{ kind: "order", transitions, reason: "", inputs: {} }]);
   }
 
-  /** Lets time pass in which nothing is decided. */
+  /** Advances time without running the reactor. */
   wait(ms: number): void {
     this.#nowMs += ms;
   }
@@ -210,7 +210,7 @@ export class FormationModel {
       .map(([id]) => id);
   }
 
-  /** What the leader would decide on now. */
+  /** The leader's current inputs. */
   observation(): Observation {
     const members = new Map<NodeId, Member>();
     for (const [id, { status, generation, incarnation, store, sinceMs, keys }] of this.#machines) {

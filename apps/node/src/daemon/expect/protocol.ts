@@ -23,7 +23,7 @@ const conversationMs = 10_000;
 const retryMs = 500;
 const tellEveryMs = 10_000;
 
-export interface ExpectSurroundings {
+export interface ExpectDependencies {
   readonly expectation: Expectation;
   readonly attestor: Attestor;
   readonly transport: Transport;
@@ -45,7 +45,7 @@ export interface Promises {
  * Serves the founder's proposals: accepts the first genesis and refuses any other. Unauthenticated requests are logged
  * and ignored. Returns a function that stops serving.
  */
-export function answerFounder(around: ExpectSurroundings, promises: Promises): () => void {
+export function answerFounder(around: ExpectDependencies, promises: Promises): () => void {
   const { transport, logger } = around;
   // Serialized, so that two proposals cannot both be accepted.
   let turn: Promise<void> = Promise.resolve();
@@ -63,7 +63,7 @@ export function answerFounder(around: ExpectSurroundings, promises: Promises): (
 }
 
 async function followerAnswer(
-  { expectation, attestor, logger }: ExpectSurroundings,
+  { expectation, attestor, logger }: ExpectDependencies,
   promises: Promises,
   stream: Duplex,
   word: Uint8Array,
@@ -93,7 +93,7 @@ async function followerAnswer(
 
 /** Handles one request. */
 async function converse(
-  { clock }: ExpectSurroundings,
+  { clock }: ExpectDependencies,
   stream: Duplex,
   answer: (word: Uint8Array) => Promise<Uint8Array>,
 ): Promise<void> {
@@ -113,7 +113,7 @@ async function converse(
  * Proposes a genesis to all other nodes and waits until they accept. Rejects with `NODE_EXPECT_REFUSED` if one has
  * accepted another, or `NODE_EXPECT_TIMEOUT`.
  */
-export async function agreeOnGenesis(around: ExpectSurroundings, genesis: Genesis, timeoutMs: number): Promise<void> {
+export async function agreeOnGenesis(around: ExpectDependencies, genesis: Genesis, timeoutMs: number): Promise<void> {
   const { expectation, clock, logger, signal } = around;
   const waiting = new Set<NodeId>(expectation.others.map(({ id }) => id));
   const controller = new AbortController();
@@ -141,7 +141,7 @@ export async function agreeOnGenesis(around: ExpectSurroundings, genesis: Genesi
   }
 }
 
-async function askUntilAnswered(around: ExpectSurroundings, id: NodeId, genesis: Uint8Array): Promise<void> {
+async function askUntilAnswered(around: ExpectDependencies, id: NodeId, genesis: Uint8Array): Promise<void> {
   const { clock, logger, signal } = around;
   for (;;) {
     signal.throwIfAborted();
@@ -168,7 +168,7 @@ async function askUntilAnswered(around: ExpectSurroundings, id: NodeId, genesis:
 }
 
 async function ask(
-  { expectation, transport, clock, signal }: ExpectSurroundings,
+  { expectation, transport, clock, signal }: ExpectDependencies,
   id: NodeId,
   genesis: Uint8Array,
 ): Promise<void> {

@@ -3,7 +3,7 @@ import type { NodeConfig } from "../../config/config.ts";
 import type { DataDirectory } from "../../data-directory/data-directory.ts";
 import { ExpectTimeoutError } from "../../errors.ts";
 import { readBounded } from "../../files.ts";
-import { agreeOnGenesis, answerFounder, type ExpectSurroundings } from "./protocol.ts";
+import { agreeOnGenesis, answerFounder, type ExpectDependencies } from "./protocol.ts";
 import { parseExpectedNodes, type Expectation, type ExpectedNode } from "./expectation.ts";
 import { decodeExpectRecord, encodeExpectRecord } from "./record.ts";
 
@@ -49,7 +49,7 @@ export function expectedToken(attestor: Attestor, expectation: Expectation, gene
 
 /** On the founder: persists a genesis, then waits until all nodes accept it. */
 export async function proposeGenesis(
-  around: ExpectSurroundings,
+  around: ExpectDependencies,
   data: DataDirectory,
   create: () => Genesis,
 ): Promise<Genesis> {
@@ -63,7 +63,7 @@ export async function proposeGenesis(
 }
 
 /** On other nodes: waits for the founder's genesis and accepts it. */
-export async function awaitGenesis(around: ExpectSurroundings, data: DataDirectory): Promise<Genesis> {
+export async function awaitGenesis(around: ExpectDependencies, data: DataDirectory): Promise<Genesis> {
   const { attestor, clock, expectation, logger, signal } = around;
   const remembered = await data.readExpect();
   let promised = remembered === undefined ? undefined : decodeExpectRecord(remembered, data.paths.expect);
@@ -94,6 +94,6 @@ export async function awaitGenesis(around: ExpectSurroundings, data: DataDirecto
 }
 
 /** Keeps answering bootstrap requests after the node has joined. */
-export function answerAsMember(around: ExpectSurroundings, genesis: Uint8Array): void {
+export function answerAsMember(around: ExpectDependencies, genesis: Uint8Array): void {
   answerFounder(around, { promised: () => genesis, promise: async () => undefined });
 }

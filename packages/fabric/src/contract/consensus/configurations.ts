@@ -11,7 +11,7 @@ function voterIds({ consensus }: Running): readonly NodeId[] {
     .toSorted();
 }
 
-/** Who votes and who leads. */
+/** Cases for membership changes and leadership. */
 export const configurationCases: Readonly<Record<string, Body>> = {
   "leadership is handed over to the voter that was named": async (replicas) => {
     const leader = await replicas.leader();

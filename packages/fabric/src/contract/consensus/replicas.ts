@@ -93,7 +93,7 @@ export class Replicas implements AsyncDisposable {
     }
   }
 
-  /** Those of the first configuration that run. */
+  /** The running voters of the initial configuration. */
   voting(): readonly Running[] {
     const voters = new Set(this.fixture.voters.map(({ id }) => id));
     return this.all.filter(({ member }) => voters.has(member.id));

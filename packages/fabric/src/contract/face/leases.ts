@@ -29,7 +29,7 @@ async function resourcesOf({ face, time }: FaceFixture, { id }: Lease): Promise<
   return (await time.run(face.leases.resources(id))).resources.map(({ name }) => name);
 }
 
-/** What a face with leases does; one without them has its own case. */
+/** Wraps a case that applies only to faces with leases. */
 function leased(body: Body): Body {
   return async (fixture) => {
     if (!fixture.face.leases.supported) return;

@@ -15,7 +15,7 @@ function flood(store: LogStore, batches: number): () => number {
   return () => acknowledged;
 }
 
-/** What a crash may and may not take. */
+/** Cases for crash durability. */
 export const durabilityCases: Readonly<Record<string, Body>> = {
   "what append has acknowledged survives a crash": async (fixture) => {
     const store = await opened(fixture);

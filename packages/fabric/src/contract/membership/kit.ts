@@ -40,7 +40,7 @@ export function untilAllAlive(fixture: MembershipFixture, ids: readonly NodeId[]
   );
 }
 
-/** Everybody but one. */
+/** All nodes except one. */
 export function othersThan(fixture: MembershipFixture, id: NodeId): readonly NodeId[] {
   return fixture.ids.filter((other) => other !== id);
 }

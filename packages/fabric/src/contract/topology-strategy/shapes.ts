@@ -3,7 +3,7 @@ import type { NodeId } from "../../ids.ts";
 import type { TopologyStrategy } from "../../seams/topology-strategy.ts";
 import { check, ContractViolation, equal } from "../case.ts";
 
-/** Where node number `index` of a case stands, from 0 on. */
+/** The zone and rack of test node `index`. */
 export type PlaceOf = (index: number) => Pick<Candidate, "zone" | "rack">;
 
 /** Makes nodes without roles. */

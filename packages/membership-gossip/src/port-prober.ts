@@ -5,31 +5,30 @@ const knocksNeeded = 2;
 const knockTimeoutMs = 1_000;
 const concurrentMax = 16;
 
-export interface DoorProberOptions {
+export interface PortProberOptions {
   readonly transport: Transport;
   readonly clock: Clock;
   readonly core: GossipCore;
-  /** Pause between the first refusal and the second knock. */
+  /** The delay between the two probes. */
   readonly pauseMs: number;
-  /** Tells the core that a life has ended by closed evidence. */
+  /** Reports a confirmed closed port to the core. */
   readonly closed: (id: NodeId, life: { readonly generation: number; readonly incarnation: number }) => void;
 }
 
 /**
- * Gathers closed evidence: connections that the peer's kernel ended, and then a door that is shut twice in a row.
+ * Detects dead processes: the peer's kernel closes the connections, then refuses two redials.
  *
- * A disconnect alone proves nothing. A member that is connected, connects meanwhile, answers, or cannot be reached at all, is
- * not accused. While the host doubts itself the knocks wait.
+ * A peer that reconnects, answers or times out is not accused. Probes are deferred while the local host is stalled.
  */
-export class DoorProber {
-  readonly #options: DoorProberOptions;
+export class PortProber {
+  readonly #options: PortProberOptions;
   readonly #connected = new Map<NodeId, number>();
   readonly #met = new Set<NodeId>();
   readonly #running = new Set<NodeId>();
   readonly #postponed = new Set<NodeId>();
   readonly #abort = new AbortController();
 
-  constructor(options: DoorProberOptions) {
+  constructor(options: PortProberOptions) {
     this.#options = options;
     for (const { peer, connected } of options.transport.statistics()) {
       if (connected.length === 0) continue;
@@ -51,7 +50,7 @@ export class DoorProber {
     if (event.reason === "closed") this.#knock(event.peer);
   }
 
-  /** Something else speaks for a death: worth a knock where there is no connection although there once was. */
+  /** Probes a suspected node that was connected before and is not now. */
   suspect(id: NodeId): void {
     if (this.#met.has(id) && !this.#connected.has(id)) this.#knock(id);
   }
@@ -61,7 +60,7 @@ export class DoorProber {
     this.#met.delete(id);
   }
 
-  /** Knocks at the doors that had to wait; call it when the time has moved on. */
+  /** Runs deferred probes. */
   resume(): void {
     if (this.#postponed.size === 0 || this.#options.core.frozen(this.#options.clock.monotonicMs())) return;
     const ids = [...this.#postponed];

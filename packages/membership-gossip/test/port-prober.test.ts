@@ -1,7 +1,7 @@
 import type { NodeId, ProbeResult, Transport, TransportEvent } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";
-import { DoorProber } from "../src/door-prober.ts";
+import { PortProber } from "../src/port-prober.ts";
 import { coreOf, now, signedRecord, tell } from "./cores.ts";
 import { identityOf } from "./identities.ts";
 
@@ -10,7 +10,7 @@ const closing: TransportEvent = { type: "disconnected", peer, channel: "gossip",
 const connecting: TransportEvent = { type: "connected", peer, channel: "gossip" };
 
 /** A prober whose knocks are answered as the script says. */
-function proberWith(answers: ProbeResult[], onKnock: (prober: DoorProber) => void = () => {}) {
+function proberWith(answers: ProbeResult[], onKnock: (prober: PortProber) => void = () => {}) {
   const clock = virtualClock();
   const core = coreOf(0);
   tell(core, 1, [signedRecord(1)]);
@@ -24,7 +24,7 @@ function proberWith(answers: ProbeResult[], onKnock: (prober: DoorProber) => voi
       return answers.shift() ?? "unreachable";
     },
   } as unknown as Transport;
-  const prober = new DoorProber({ transport, clock, core, pauseMs: 50, closed: (id) => found.push(id) });
+  const prober = new PortProber({ transport, clock, core, pauseMs: 50, closed: (id) => found.push(id) });
   return { prober, clock, core, found, knocks: () => knocks };
 }
 

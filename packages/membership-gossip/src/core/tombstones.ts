@@ -3,21 +3,21 @@ import type { GossipRecord, SignedItem } from "./items.ts";
 import { limits } from "./limits.ts";
 import { prefixOf } from "./subject.ts";
 
-/** What is left of a forgotten node. */
-export interface Grave {
+/** The tombstone of a forgotten node. */
+export interface Tombstone {
   readonly id: NodeId;
   readonly generation: number;
-  /** Up to this incarnation of the generation it is buried; a node that left is so for the whole generation. */
+  /** The highest incarnation covered. For a node that left, the whole generation. */
   readonly incarnation: number;
-  /** Wall-clock time after which no record of the time before can be valid any more. */
+  /** The wall time by which all covered records have expired. */
   readonly untilMs: number;
-  /** The signed verdicts it died of, to be shown to it should it live: it refutes them and is back. */
+  /** The verdicts against the node, kept so that it can refute them. */
   readonly verdicts: readonly SignedItem[];
 }
 
 /** True where (generation, incarnation) lies at or below the grave. */
 export function covers(
-  grave: Pick<Grave, "generation" | "incarnation"> | undefined,
+  grave: Pick<Tombstone, "generation" | "incarnation"> | undefined,
   generation: number,
   incarnation: number,
 ): boolean {
@@ -25,18 +25,18 @@ export function covers(
   return generation < grave.generation || (generation === grave.generation && incarnation <= grave.incarnation);
 }
 
-/** Keeps old news from reviving the forgotten. Bounded; the oldest goes first. */
-export class Graveyard {
-  readonly #graves = new Map<NodeId, Grave>();
-  readonly #byPrefix = new Map<string, Grave>();
+/** Tombstones that stop old records from reviving forgotten nodes. Bounded; evicts the oldest. */
+export class Tombstones {
+  readonly #graves = new Map<NodeId, Tombstone>();
+  readonly #byPrefix = new Map<string, Tombstone>();
 
-  get(id: NodeId): Grave | undefined {
+  get(id: NodeId): Tombstone | undefined {
     return this.#graves.get(id);
   }
 
   bury(record: GossipRecord, wallMs: number, verdicts: readonly SignedItem[]): void {
     this.remove(record.id);
-    const grave: Grave = {
+    const grave: Tombstone = {
       id: record.id,
       generation: record.generation,
       incarnation: record.status === "left" ? Number.MAX_SAFE_INTEGER : record.incarnation,
@@ -54,7 +54,7 @@ export class Graveyard {
     return covers(this.#graves.get(id), generation, incarnation);
   }
 
-  /** The same, for one whom a digest names. */
+  /** Like `covers`, by id prefix. */
   coversPrefix(prefix: string, generation: number, incarnation: number): boolean {
     return covers(this.#byPrefix.get(prefix), generation, incarnation);
   }
@@ -70,7 +70,7 @@ export class Graveyard {
     for (const grave of [...this.#graves.values()]) if (grave.untilMs < wallMs) this.remove(grave.id);
   }
 
-  values(): IterableIterator<Grave> {
+  values(): IterableIterator<Tombstone> {
     return this.#graves.values();
   }
 

@@ -19,12 +19,12 @@ export interface VoiceOptions {
   readonly clusterId: ClusterId;
   readonly strategy: MembershipStrategy;
   readonly isKnown: ((id: NodeId) => boolean) | undefined;
-  /** One of its own unless given. */
+  /** Default: a new caching reader. */
   readonly reader?: Reader;
 }
 
-/** What the parts of a core share: the time, what is held, and the ways to tell others and the driver. */
-export class Voice {
+/** State shared by the parts of a core: time, store and outgoing effects. */
+export class CoreContext {
   readonly self: NodeId;
   readonly store: GossipStore;
   readonly news: News = new News();
@@ -48,7 +48,7 @@ export class Voice {
     this.heartbeats = new Heartbeats(this.self, strategy.gossipCadenceMs);
   }
 
-  /** Hands over what has to be done since the last call. */
+  /** Returns and clears the pending effects. */
   takeEffects(): readonly Effect[] {
     const effects = this.#effects;
     if (effects.length > 0) this.#effects = [];
@@ -79,7 +79,7 @@ export class Voice {
     if (items.length > 0) this.send(peers, { type: "news", items });
   }
 
-  /** What rides along with the next rounds. */
+  /** Queues an item for piggybacking. */
   spread(about: GossipRecord | Page | Verdict, item: SignedItem): void {
     const id = "subject" in about ? about.subject : about.id;
     const entry = { item, bucket: bucketOf(id), afterHeads: "number" in about };
@@ -97,7 +97,7 @@ export class Voice {
     return wanted.map(({ id }) => id);
   }
 
-  /** A sign of life, as it goes out now. */
+  /** Encodes the next heartbeat. */
   beat(): Frame {
     const { generation, incarnation } = this.own;
     return { type: "beat", generation, incarnation, sequence: this.heartbeats.nextSequence() };
