@@ -1,0 +1,119 @@
+import type { RequestListener } from "node:http";
+import { privateCatalog, type Catalog, type PrivateCatalog } from "@revoada/fabric";
+import type { ContentOptions, PeerContent } from "../api.ts";
+import { sleep } from "../async.ts";
+import { ContentNode } from "../content-node.ts";
+import { messageOf } from "../errors.ts";
+import type { ValueBlobs } from "../large-values/reference.ts";
+import type { RegistryAuth } from "../registry/auth.ts";
+import { selectOrphans } from "../registry/garbage.ts";
+import type { Backend } from "../registry/http.ts";
+import { images, type Images } from "../registry/images.ts";
+import { Mirror } from "../registry/mirror.ts";
+import { Repositories } from "../registry/repositories.ts";
+import { registryListener } from "../registry/router.ts";
+import { UploadSessions } from "../registry/upload-sessions.ts";
+import { namedFiles, type NamedFiles } from "./files.ts";
+import { placement, type ContentMember } from "./placement.ts";
+import { recordOwner, Records } from "./records.ts";
+import { Replicator } from "./replicator.ts";
+import { releaseCompactedValues, valueBlobs } from "./values.ts";
+
+/** The options of {@link openClusterContent}. */
+export interface ClusterContentOptions extends Omit<ContentOptions, "peers" | "isNear" | "isRetained"> {
+  /** The cluster's whole catalog. Names, tags and holds are kept under private keys. */
+  readonly catalog: PrivateCatalog & Pick<Catalog, "compactedRevision">;
+  /** The nodes that store blobs, this one included. */
+  readonly members: () => readonly ContentMember[];
+  /** How many copies of a blob the cluster keeps. */
+  readonly copies: () => number;
+  /** The registries to pull through: each host, as in an image name, with its URL. */
+  readonly mirrors?: ReadonlyMap<string, string>;
+}
+
+/** A node's part in the content of a cluster. */
+export interface ClusterContent extends AsyncDisposable {
+  readonly blobs: PeerContent;
+  readonly files: NamedFiles;
+  readonly images: Images;
+  readonly values: ValueBlobs;
+  /** A request listener that serves the OCI distribution API. */
+  registry(auth: RegistryAuth): RequestListener;
+  /** Replaces lost copies of the blobs on this node, and returns how many still have too few. Also runs in the background. */
+  repair(): Promise<number>;
+  /** Releases layers of abandoned pushes and deleted images, and values that were compacted. Also runs in the background. */
+  sweep(): Promise<void>;
+}
+
+/** A change of the live members must last for one check before copies are made, so that a restart moves no data. */
+const checkMs = 5_000;
+const [retryMs, repairMs, sweepMs] = [60_000, 600_000, 3_600_000];
+/** How long a pushed layer waits for its manifest. */
+const orphanMs = 6 * 3_600_000;
+
+/** Opens a blob store whose files, images and values are replicated across a cluster. */
+export async function openClusterContent(options: ClusterContentOptions): Promise<ClusterContent> {
+  const { catalog, members, transport } = options;
+  const zoneOf = (node: string): string | undefined => members().find(({ id }) => id === node)?.zone;
+  const node = await ContentNode.open({
+    ...options,
+    peers: (hash) => placement(hash, members()),
+    isNear: (peer) => zoneOf(peer) === zoneOf(transport.localId),
+    isRetained: (hash) => replicator.isRetained(hash),
+  });
+  const wallMs = (): number => node.context.clock.wallMs();
+  const records = new Records(privateCatalog(catalog, recordOwner));
+  const replicator: Replicator = new Replicator(node, records, options.copies);
+  const repositories = new Repositories(records, replicator, wallMs);
+  const mirror = new Mirror(node, records, replicator, options.mirrors ?? new Map());
+  const backend: Backend = { node, repositories, replicator, mirror };
+  const uploads = new UploadSessions(backend);
+  const content: ClusterContent = {
+    blobs: node,
+    files: namedFiles(records, replicator, wallMs),
+    images: images(backend),
+    values: valueBlobs(node, replicator),
+    registry: (auth) => registryListener({ ...backend, uploads }, auth),
+    repair: () => replicator.repair(),
+    async sweep() {
+      await releaseCompactedValues(catalog, records);
+      for (const name of await repositories.names())
+        await repositories.delete(name, (repository) => selectOrphans(repository, wallMs() - orphanMs));
+      // A node that is down may come back with its cache.
+      if (members().every(({ isAlive }) => isAlive)) await mirror.forgetEvicted();
+    },
+    async [Symbol.asyncDispose]() {
+      await uploads.close();
+      await node[Symbol.asyncDispose]();
+    },
+  };
+  void maintain(content, node, options);
+  return content;
+}
+
+/** Repairs after the members have changed and periodically, and sweeps, until the node is closed. */
+async function maintain(
+  content: ClusterContent,
+  { context, signal }: ContentNode,
+  options: ClusterContentOptions,
+): Promise<void> {
+  const { clock, random, logger } = context;
+  let [seen, repairAtMs] = ["", 0];
+  while (!signal.aborted) {
+    try {
+      await sleep(clock, checkMs, signal);
+      const alive = options.members().flatMap(({ id, isAlive }) => (isAlive ? id : []));
+      const view = [options.copies(), ...alive.sort()].join();
+      if (view !== seen) repairAtMs = Math.min(repairAtMs, clock.monotonicMs() + checkMs);
+      seen = view;
+      if (clock.monotonicMs() >= repairAtMs && content.blobs.list().length > 0) {
+        repairAtMs = clock.monotonicMs() + retryMs;
+        if ((await content.repair()) === 0) repairAtMs += repairMs - retryMs;
+      }
+      // Sweeps are safe to run concurrently, so no lease is needed: on average one node sweeps per period.
+      if (random.float() < checkMs / sweepMs / alive.length) await content.sweep();
+    } catch (error) {
+      if (!signal.aborted) logger.warn("content maintenance failed", { error: messageOf(error) });
+    }
+  }
+}

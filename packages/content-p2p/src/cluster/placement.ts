@@ -1,0 +1,28 @@
+import { hash } from "node:crypto";
+import type { NodeId } from "@revoada/fabric";
+
+/** A node that can store blobs. */
+export interface ContentMember {
+  readonly id: NodeId;
+  readonly zone: string;
+  readonly isAlive: boolean;
+}
+
+/**
+ * The live members in the order in which they should hold a blob: rendezvous hashing, taking one node of each zone in turn.
+ *
+ * Dead members are removed last, so that nodes which disagree on who is alive still agree on the order.
+ */
+export function placement(key: string, members: readonly ContentMember[]): NodeId[] {
+  const perZone = new Map<string, number>();
+  return members
+    .map((member) => ({ ...member, score: hash("sha256", key + member.id) }))
+    .sort((a, b) => (a.score < b.score ? -1 : 1))
+    .map((member) => {
+      const round = perZone.get(member.zone) ?? 0;
+      perZone.set(member.zone, round + 1);
+      return { member, round };
+    })
+    .sort((a, b) => a.round - b.round)
+    .flatMap(({ member }) => (member.isAlive ? member.id : []));
+}

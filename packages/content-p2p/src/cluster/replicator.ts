@@ -1,0 +1,142 @@
+import { parseContentHash, shortId, type ContentHash, type FieldReader, type NodeId } from "@revoada/fabric";
+import { abortable, sleep } from "../async.ts";
+import type { ContentNode } from "../content-node.ts";
+import { ContentError, messageOf } from "../errors.ts";
+import { encode, withStream, type MessageStream } from "../exchange/wire.ts";
+import { holdKey, type Records } from "./records.ts";
+
+/** How many copies must exist before a reference to a blob is committed: as many as the cluster keeps, or a majority of that number. */
+export type Durability = "all" | "majority";
+
+/** How many nodes beyond the preferred holders are tried. */
+const spareHolders = 5;
+/** A commit that failed may still take effect, so the copies stay pinned this much longer. */
+const unknownOutcomeMs = 30_000;
+
+/**
+ * Keeps copies of held blobs on the nodes that their placement prefers.
+ *
+ * It adds the stream `replicate {hash}` to the protocol: the receiver fetches the blob, answers `{}`, and pins it until the stream is closed.
+ */
+export class Replicator {
+  readonly #node: ContentNode;
+  readonly #records: Records;
+  readonly #copies: () => number;
+
+  constructor(node: ContentNode, records: Records, copies: () => number) {
+    this.#node = node;
+    this.#records = records;
+    this.#copies = copies;
+    node.server.handle("replicate", (request, stream) => this.#serve(request, stream));
+  }
+
+  /** Copies local blobs to their holders, then runs `commit`, which must write a hold for each. No copy can be collected in between. */
+  async publish<T>(hashes: readonly ContentHash[], durability: Durability, commit: () => Promise<T>): Promise<T> {
+    const required = durability === "all" ? this.#copies() : Math.floor(this.#copies() / 2) + 1;
+    const { promise: released, resolve: release } = Promise.withResolvers<void>();
+    try {
+      for (const hash of hashes) await this.#replicate(hash, required, released);
+    } catch (error) {
+      release();
+      throw error;
+    }
+    const committed = commit();
+    const linger = (): Promise<void> => sleep(this.#node.context.clock, unknownOutcomeMs, this.#node.signal);
+    void committed.then(() => undefined, linger).then(release, release);
+    return committed;
+  }
+
+  /** Restores the number of copies of each held blob that this node has. Returns how many still have too few. */
+  async repair(): Promise<number> {
+    const held = new Set((await this.#records.list("hold/")).map(({ key }) => key.split("/")[1] as ContentHash));
+    const failures: unknown[] = [];
+    for (const hash of held) {
+      this.#node.signal.throwIfAborted();
+      if (!(await this.#node.has(hash))) continue;
+      const holders = this.#node.context.peers(hash).slice(0, this.#copies());
+      if ((await this.#countComplete(hash, holders)) === holders.length) continue;
+      await this.#replicate(hash, holders.length, Promise.resolve()).catch((error: unknown) => failures.push(error));
+    }
+    const { logger, metrics } = this.#node.context;
+    metrics.gauge("revoada_content_under_replicated_blobs", failures.length);
+    if (failures.length > 0)
+      logger.warn("blobs have too few copies", { blobs: failures.length, error: messageOf(failures[0]) });
+    return failures.length;
+  }
+
+  /**
+   * True if this node must keep its copy: the blob is held, and too few nodes that precede this one in the placement have it.
+   *
+   * Counting only preceding nodes means that two nodes never rely on each other's copy.
+   */
+  async isRetained(hash: ContentHash): Promise<boolean> {
+    if ((await this.#records.list(holdKey(hash, ""), 1)).length === 0) return false;
+    const { peers, transport } = this.#node.context;
+    const order = peers(hash).slice(0, this.#copies() + spareHolders);
+    const position = order.indexOf(transport.localId);
+    const preceding = position < 0 ? order : order.slice(0, position);
+    return preceding.length < this.#copies() || (await this.#countComplete(hash, preceding)) < this.#copies();
+  }
+
+  /** True if some node has the whole blob. Answers as soon as a likely one confirms it. */
+  async isAvailable(hash: ContentHash, likely: readonly NodeId[] = []): Promise<boolean> {
+    if (await this.#node.has(hash)) return true;
+    const nodes = [...likely, ...this.#node.context.peers(hash).slice(0, this.#copies())];
+    const { promise: confirmed, resolve } = Promise.withResolvers<boolean>();
+    const answers = nodes.map(async (node) => (await this.#countComplete(hash, [node])) > 0 && resolve(true));
+    void Promise.all(answers).then(() => resolve(false));
+    return (await confirmed) || (await this.#node.providers(hash)).some(({ complete }) => complete);
+  }
+
+  async #countComplete(hash: ContentHash, nodes: readonly NodeId[]): Promise<number> {
+    const answers = await Promise.all(nodes.map((node) => this.#node.askProvider(node, hash, this.#node.signal)));
+    return answers.filter((answer) => answer?.complete === true).length;
+  }
+
+  async #replicate(hash: ContentHash, required: number, released: Promise<void>): Promise<void> {
+    const { peers, transport } = this.#node.context;
+    void released.then(this.#node.pin(hash));
+    const candidates = [...new Set([...peers(hash).slice(0, this.#copies() + spareHolders), transport.localId])];
+    let reason = `only ${candidates.length} nodes are alive`;
+    const placeOneCopy = async (): Promise<boolean> => {
+      for (let peer = candidates.shift(); peer !== undefined; peer = candidates.shift()) {
+        try {
+          await (peer === transport.localId ? this.#node.fetch(hash) : this.#copyTo(peer, hash, released));
+          return true;
+        } catch (error) {
+          reason = `node ${shortId(peer)}: ${messageOf(error)}`;
+        }
+      }
+      return false;
+    };
+    const stored = (await Promise.all(Array.from({ length: this.#copies() }, placeOneCopy))).filter(Boolean).length;
+    if (stored >= required) return;
+    throw new ContentError("CONTENT_UNDER_REPLICATED", `stored ${stored} of ${required} required copies: ${reason}`);
+  }
+
+  /** Resolves when the peer has the blob, and leaves the stream open until `released`. */
+  #copyTo(peer: NodeId, hash: ContentHash, released: Promise<void>): Promise<void> {
+    const { context, signal } = this.#node;
+    return new Promise((resolve, reject) => {
+      withStream(context, { peer, request: { type: "replicate", hash }, signal }, async (stream) => {
+        stream.clearDeadline();
+        await stream.receive();
+        resolve();
+        await abortable(released, signal);
+      }).catch(reject);
+    });
+  }
+
+  async #serve(request: FieldReader, stream: MessageStream): Promise<void> {
+    const hash = parseContentHash(request.take("hash"));
+    const unpin = this.#node.pin(hash);
+    try {
+      stream.clearDeadline();
+      await this.#node.fetch(hash, { from: [stream.peer] });
+      await stream.send(encode({}));
+      await stream.finish();
+    } finally {
+      unpin();
+    }
+  }
+}

@@ -1,0 +1,129 @@
+/** The endpoints that read: blobs, manifests, tags, referrers and the list of repositories. */
+import { pipeline } from "node:stream/promises";
+import type { NodeId } from "@revoada/fabric";
+import { readAll } from "../async.ts";
+import { reply, replyJson, type Backend, type Call } from "./http.ts";
+import { indexType, isDigest, isTag, maxManifestBytes, parseDigest, parseManifest, RegistryError } from "./oci.ts";
+import type { DigestedBlob } from "./upload.ts";
+
+type Found = DigestedBlob & { readonly node?: NodeId; readonly mediaType?: string };
+
+/** containerd gives up on a mirror that sends no headers for 30 s, and downloading a layer from its origin can take longer. */
+const earlyHeadersMs = 10_000;
+
+function headersOf(digest: string, contentType: string): Record<string, string> {
+  return { "content-type": contentType, "docker-content-digest": digest, etag: `"${digest}"` };
+}
+
+function sourcesOf({ node }: Found): NodeId[] {
+  return node === undefined ? [] : [node];
+}
+
+/** A single byte range (RFC 9110 §14.1.2). Other forms are ignored, as the RFC allows. */
+function rangeOf({ request, response }: Call, { size, digest }: Found): { start: number; end: number } | undefined {
+  const { range = "", "if-range": condition = `"${digest}"` } = request.headers;
+  const [, first = "", last = ""] = /^bytes=(\d*)-(\d*)$/.exec(range) ?? [];
+  if (first + last === "" || condition !== `"${digest}"`) return undefined;
+  const start = first === "" ? Math.max(0, size - Number(last)) : Number(first);
+  const end = first === "" || last === "" ? size : Math.min(size, Number(last) + 1);
+  if (start < end) return { start, end };
+  response.setHeader("content-range", `bytes */${size}`);
+  throw new RegistryError(416, "SIZE_INVALID", `the range is outside the blob's ${size} bytes`);
+}
+
+async function findBlob({ node, repositories, replicator, mirror }: Backend, call: Call): Promise<Found> {
+  const { request, response, repository } = call;
+  const digest = parseDigest(call.id);
+  const link = await repositories.get(repository, "blob", digest);
+  // Clients skip a blob that HEAD finds, so a lost one must be reported missing for a push to restore it.
+  if (link !== undefined && (request.method === "GET" || (await replicator.isAvailable(link.hash)))) return link;
+  // The same goes for a blob that only the origin of a mirrored repository has.
+  const isPushProbe = request.method === "HEAD" && !call.url.searchParams.has("ns");
+  if (!mirror.covers(repository) || isPushProbe)
+    throw new RegistryError(404, "BLOB_UNKNOWN", `blob ${digest} is not in ${repository}`);
+  const cancel = node.context.clock.schedule(earlyHeadersMs, () => {
+    if (request.method === "GET") response.writeHead(200, headersOf(digest, "application/octet-stream")).flushHeaders();
+  });
+  return mirror.pull(repository, "blobs", digest).finally(cancel);
+}
+
+export async function getBlob(backend: Backend, call: Call): Promise<void> {
+  const { request, response, signal } = call;
+  const blob = await findBlob(backend, call);
+  const headers = {
+    ...headersOf(blob.digest, "application/octet-stream"),
+    "accept-ranges": "bytes",
+    "content-length": blob.size,
+  };
+  if (request.method === "HEAD") return reply(response, 200, headers);
+  const range = response.headersSent ? undefined : rangeOf(call, blob);
+  const chunks = backend.node.read(blob.hash, { ...range, from: sourcesOf(blob), signal });
+  try {
+    // Until the first bytes are here, a failure can still be answered with a status.
+    const first = await chunks.next();
+    if (range !== undefined) {
+      const contentRange = `bytes ${range.start}-${range.end - 1}/${blob.size}`;
+      response.writeHead(206, { ...headers, "content-length": range.end - range.start, "content-range": contentRange });
+    } else if (!response.headersSent) response.writeHead(200, headers);
+    if (first.done !== true) response.write(first.value);
+    await pipeline(chunks, response);
+  } finally {
+    await chunks.return(undefined);
+  }
+}
+
+function readManifest({ node }: Backend, blob: Found, signal: AbortSignal): Promise<Buffer> {
+  return readAll(node.read(blob.hash, { from: sourcesOf(blob), signal }), "the manifest", maxManifestBytes);
+}
+
+export async function getManifest(backend: Backend, { response, repository, id, signal }: Call): Promise<void> {
+  const { repositories, mirror } = backend;
+  const unknown = new RegistryError(404, "MANIFEST_UNKNOWN", `manifest ${id} is not in ${repository}`);
+  if (isDigest(id)) parseDigest(id);
+  else if (!isTag(id)) throw unknown;
+  let blob: Found | undefined = await repositories.manifest(repository, id);
+  if (mirror.covers(repository)) blob ??= await mirror.pull(repository, "manifests", id);
+  if (blob === undefined) throw unknown;
+  const bytes = await readManifest(backend, blob, signal);
+  const headers = headersOf(blob.digest, blob.mediaType ?? parseManifest(bytes).mediaType);
+  response.writeHead(200, { ...headers, "content-length": bytes.length }).end(bytes);
+}
+
+/** Applies the parameters `n` and `last` to sorted names, and links to the next page. */
+function paginate({ response, url }: Pick<Call, "response" | "url">, names: readonly string[]): readonly string[] {
+  const [n, last] = [url.searchParams.get("n"), url.searchParams.get("last") ?? ""];
+  if (n !== null && !/^\d+$/.test(n)) throw new RegistryError(400, "UNSUPPORTED", "n must be a whole number");
+  const rest = names.filter((name) => name > last);
+  const page = n === null ? rest : rest.slice(0, Number(n));
+  if (page.length > 0 && page.length < rest.length) {
+    const next = new URLSearchParams({ ...Object.fromEntries(url.searchParams), last: page.at(-1) ?? "" });
+    response.setHeader("link", `<${url.pathname}?${next.toString()}>; rel="next"`);
+  }
+  return page;
+}
+
+export async function listTags({ repositories }: Backend, call: Call): Promise<void> {
+  const name = call.repository;
+  if (!(await repositories.exists(name)))
+    throw new RegistryError(404, "NAME_UNKNOWN", `there is no repository ${name}`);
+  const tags = (await repositories.list(name, "tag")).map(({ value }) => value.tag);
+  replyJson(call.response, 200, { name, tags: paginate(call, tags) });
+}
+
+export async function listRepositories({ repositories }: Backend, call: Pick<Call, "response" | "url">): Promise<void> {
+  replyJson(call.response, 200, { repositories: paginate(call, await repositories.names()) });
+}
+
+export async function listReferrers(backend: Backend, { response, url, repository, id, signal }: Call): Promise<void> {
+  const [subject, filter] = [parseDigest(id), url.searchParams.get("artifactType")];
+  const manifests: object[] = [];
+  for (const { value: link } of await backend.repositories.list(repository, "manifest")) {
+    if (link.subject !== subject) continue;
+    const { mediaType, digest, size } = link;
+    const { artifactType, annotations } = parseManifest(await readManifest(backend, link, signal), mediaType);
+    if (filter === null || filter === artifactType)
+      manifests.push({ mediaType, digest, size, artifactType, annotations });
+  }
+  if (filter !== null) response.setHeader("oci-filters-applied", "artifactType");
+  replyJson(response, 200, { schemaVersion: 2, mediaType: indexType, manifests }, { "content-type": indexType });
+}
