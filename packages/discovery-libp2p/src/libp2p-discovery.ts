@@ -6,15 +6,16 @@ import {
   silentLogger,
   silentMetrics,
   type AddressHint,
+  type ContentRouter,
   type Discovery,
   type Logger,
   type Metrics,
 } from "@revoada/fabric";
-import { CID } from "multiformats/cid";
-import { create as createDigest } from "multiformats/hashes/digest";
+import type { CID } from "multiformats/cid";
 import { multiaddrOf } from "./core/endpoint.ts";
 import { groupLength, rendezvousOf, type Rendezvous } from "./core/rendezvous.ts";
 import type { Whereabouts } from "./core/whereabouts.ts";
+import { cidOf, DhtRouter } from "./dht-router.ts";
 import { DiscoveryListenError, DiscoveryOptionsError } from "./errors.ts";
 import { Exchange, whereaboutsProtocol } from "./exchange.ts";
 import { nodeIdOf, privateKeyOf } from "./keys.ts";
@@ -25,13 +26,12 @@ import type { Libp2pDiscoveryOptions } from "./options.ts";
 export interface Libp2pDiscovery extends Discovery {
   /** Multiaddrs under which this libp2p listens, with real ports and its PeerId. Empty before the start. */
   listening(): readonly string[];
+  /** Advertises and finds blobs in the DHT. Finds nothing if the DHT is off. */
+  readonly content: ContentRouter;
 }
 
-/** Multihash code of SHA-256 and multicodec of raw bytes. */
-const [sha256Code, rawCode] = [0x12, 0x55];
-
 /** The pause between searches: while no peer is connected or one has not sent its addresses, and otherwise. */
-const [aloneMs, everyMs, jitter] = [2_000, 15_000, 0.25];
+const [retrySearchMs, searchIntervalMs, jitter] = [2_000, 15_000, 0.25];
 /** How long the addresses of a peer count as fresh. */
 const freshMs = 30_000;
 /** How long a conversation, a dial and a look-up in the DHT may take. */
@@ -39,9 +39,9 @@ const [exchangeMs, dialMs, lookUpMs] = [3_000, 5_000, 10_000];
 /** How often the node renews its record in the DHT, beside each new contact. */
 const provideMs = 10 * 60_000;
 /** The number of connections above which no more are made; each search closes one, so that all peers get their turn. */
-const enoughPeers = 32;
+const targetConnections = 32;
 /** The number of dials at once, to known members and to unknown peers. */
-const [maxKnownDials, maxStrangerDials] = [16, 4];
+const [maxKnownDials, maxUnknownDials] = [16, 4];
 const maxPeers = 64;
 const maxProviders = 64;
 /** The pause before an announced peer that could not be dialled is tried again. */
@@ -83,8 +83,9 @@ export function libp2pDiscovery(options: Libp2pDiscoveryOptions): Libp2pDiscover
 
 class Libp2pSource implements Libp2pDiscovery {
   readonly name = "libp2p";
+  readonly content: DhtRouter;
   readonly #options: Libp2pDiscoveryOptions;
-  readonly #places: { readonly listen: readonly string[]; readonly peers: readonly Multiaddr[] };
+  readonly #addresses: { readonly listen: readonly string[]; readonly peers: readonly Multiaddr[] };
   readonly #rendezvous: Rendezvous;
   readonly #cid: CID;
   readonly #logger: Logger;
@@ -92,33 +93,35 @@ class Libp2pSource implements Libp2pDiscovery {
   readonly #feed = new HintFeed();
   readonly #abort = new AbortController();
   /** When a peer last sent its addresses, and when it was last dialled; by PeerId. */
-  readonly #heardMs = new Map<string, number>();
+  readonly #exchangedMs = new Map<string, number>();
   readonly #dialledMs = new Map<string, number>();
   /** How a dialled peer was found. */
   readonly #sources = new Map<string, Source>();
   /** Who answered at the addresses that were given to begin with. */
-  readonly #begun = new Map<Multiaddr, PeerId>();
+  readonly #bootstrapPeers = new Map<Multiaddr, PeerId>();
   readonly #unreached = new Set<Multiaddr>();
-  readonly #asking = new Set<string>();
+  readonly #exchanging = new Set<string>();
   readonly #running = new Set<Promise<unknown>>();
   #network: Libp2p | undefined;
   #exchange: Exchange | undefined;
   #starting: Promise<void> | undefined;
-  readonly #dialling = { known: 0, strangers: 0 };
+  readonly #dialling = { known: 0, unknown: 0 };
   #providedMs = Number.NEGATIVE_INFINITY;
   #providedTo = 0;
   #cancel = (): void => {};
 
   constructor(
     options: Libp2pDiscoveryOptions,
-    places: { readonly listen: readonly string[]; readonly peers: readonly Multiaddr[] },
+    addresses: { readonly listen: readonly string[]; readonly peers: readonly Multiaddr[] },
   ) {
     this.#options = options;
-    this.#places = places;
+    this.#addresses = addresses;
     this.#rendezvous = rendezvousOf(options.group);
-    this.#cid = CID.createV1(rawCode, createDigest(sha256Code, this.#rendezvous.providerDigest));
+    this.#cid = cidOf(this.#rendezvous.providerDigest);
     this.#logger = (options.logger ?? silentLogger).child({ layer: "discovery", source: "libp2p" });
     this.#metrics = options.metrics ?? silentMetrics;
+    const hasDht = (): boolean => options.dht !== false && (this.#network?.getConnections().length ?? 0) > 0;
+    this.content = new DhtRouter(() => (hasDht() ? this.#network : undefined), this.#abort.signal, this.#logger);
   }
 
   listening(): readonly string[] {
@@ -167,7 +170,7 @@ class Libp2pSource implements Libp2pDiscovery {
     }
     this.#network = network;
     this.#logger.info("discovery by libp2p started", { listening: this.listening() });
-    this.#lookNow();
+    this.#searchPeriodically();
   }
 
   #createNetwork(privateKey: Ed25519PrivateKey): Promise<Libp2p> {
@@ -175,12 +178,12 @@ class Libp2pSource implements Libp2pDiscovery {
     return createNetwork({
       privateKey,
       rendezvous: this.#rendezvous,
-      listen: this.#places.listen,
-      peers: this.#places.peers.map(String),
+      listen: this.#addresses.listen,
+      peers: this.#addresses.peers.map(String),
       mdns: mdns === true ? {} : mdns === false ? undefined : mdns,
       dht,
       isWelcome,
-      onAnnounced: (peer) => this.#announced(peer),
+      onAnnounced: (peer) => this.#onAnnouncement(peer),
     });
   }
 
@@ -196,49 +199,49 @@ class Libp2pSource implements Libp2pDiscovery {
     return AbortSignal.any([this.#abort.signal, AbortSignal.timeout(ms)]);
   }
 
-  // --- looking ----------------------------------------------------------------------------------------------------------
-
-  #lookNow(): void {
+  #searchPeriodically(): void {
     void this.#track(
-      this.#look().finally(() => {
+      this.#search().finally(() => {
         const { clock, random } = this.#options;
         if (this.#abort.signal.aborted) return;
         const connections = this.#network?.getConnections() ?? [];
-        const isAtHome = connections.length > 0 && connections.every(({ remotePeer }) => this.#isFresh(remotePeer));
-        const base = isAtHome ? everyMs : aloneMs;
-        this.#cancel = clock.schedule(base * (1 - jitter + 2 * jitter * random.float()), () => this.#lookNow());
+        const isSettled = connections.length > 0 && connections.every(({ remotePeer }) => this.#isFresh(remotePeer));
+        const base = isSettled ? searchIntervalMs : retrySearchMs;
+        this.#cancel = clock.schedule(base * (1 - jitter + 2 * jitter * random.float()), () =>
+          this.#searchPeriodically(),
+        );
       }),
     );
   }
 
-  async #look(): Promise<void> {
+  async #search(): Promise<void> {
     const network = this.#network;
     if (network === undefined || this.#abort.signal.aborted) return;
-    await Promise.all(this.#places.peers.map((address) => this.#begin(network, address)));
-    this.#tidy(network);
+    await Promise.all(this.#addresses.peers.map((address) => this.#dialBootstrapPeer(network, address)));
+    this.#pruneConnections(network);
     const stale = network.getConnections().filter((connection) => !this.#isFresh(connection.remotePeer));
     await Promise.all(stale.map((connection) => this.#ask(connection)));
-    if (this.#options.dht !== false && network.getConnections().length > 0) await this.#lookUp(network);
+    if (this.#options.dht !== false && network.getConnections().length > 0) await this.#queryDht(network);
     this.#metrics.gauge("revoada_discovery_libp2p_connections", network.getConnections().length);
   }
 
   /** One of the configured peers, if it is not connected. */
-  async #begin(network: Libp2p, address: Multiaddr): Promise<void> {
-    const known = this.#begun.get(address);
+  async #dialBootstrapPeer(network: Libp2p, address: Multiaddr): Promise<void> {
+    const known = this.#bootstrapPeers.get(address);
     if (known !== undefined && network.getConnections(known).length > 0) return;
     // All nodes may share one list, which then includes this node.
     if (network.getMultiaddrs().some((own) => own.toString().startsWith(`${withoutPeer(address)}/p2p/`))) return;
     try {
       const connection = await network.dial(address, { signal: this.#deadline(dialMs) });
-      this.#begun.set(address, connection.remotePeer);
+      this.#bootstrapPeers.set(address, connection.remotePeer);
       this.#unreached.delete(address);
     } catch (error) {
-      this.#complain(address, error);
+      this.#logDialFailure(address, error);
     }
   }
 
   /** Said once aloud; with every further attempt there may be another reason. */
-  #complain(address: Multiaddr, error: unknown): void {
+  #logDialFailure(address: Multiaddr, error: unknown): void {
     if (this.#abort.signal.aborted) return;
     this.#metrics.count("revoada_discovery_failures_total", 1, { source: "libp2p" });
     this.#logger[this.#unreached.has(address) ? "debug" : "warn"]("peer not reached, retrying later", {
@@ -249,15 +252,15 @@ class Libp2pSource implements Libp2pDiscovery {
   }
 
   /** Closes one connection where there are enough, so that peers which are found later can connect. */
-  #tidy(network: Libp2p): void {
+  #pruneConnections(network: Libp2p): void {
     const connections = network.getConnections();
-    if (connections.length < enoughPeers) return;
+    if (connections.length < targetConnections) return;
     const chosen = connections[this.#options.random.uint32() % connections.length];
     if (chosen !== undefined) void this.#track(chosen.close({ signal: this.#deadline(exchangeMs) }));
   }
 
   /** Says in the DHT that this node is one of the group, and asks who else is. */
-  async #lookUp(network: Libp2p): Promise<void> {
+  async #queryDht(network: Libp2p): Promise<void> {
     const nowMs = this.#options.clock.monotonicMs();
     const peers = network.getPeers().length;
     try {
@@ -271,20 +274,20 @@ class Libp2pSource implements Libp2pDiscovery {
       })) {
         count += 1;
         if (count > maxProviders) break;
-        this.#meet({ id, multiaddrs: [...multiaddrs] }, "dht");
+        this.#onPeerFound({ id, multiaddrs: [...multiaddrs] }, "dht");
       }
     } catch (error) {
       this.#logger.debug("DHT query failed", { error: String(error) });
     }
   }
 
-  #announced(peer: PeerInfo): void {
+  #onAnnouncement(peer: PeerInfo): void {
     this.#metrics.count("revoada_discovery_announcements_total");
-    this.#meet(peer, "mdns");
+    this.#onPeerFound(peer, "mdns");
   }
 
   /** Handles an announced peer. Bounded: of a thousand announced peers only a few are dialled. */
-  #meet({ id, multiaddrs }: PeerInfo, source: Source): void {
+  #onPeerFound({ id, multiaddrs }: PeerInfo, source: Source): void {
     const network = this.#network;
     const key = id.toString();
     if (network === undefined || this.#abort.signal.aborted || id.equals(network.peerId)) return;
@@ -293,10 +296,10 @@ class Libp2pSource implements Libp2pDiscovery {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - (this.#dialledMs.get(key) ?? Number.NEGATIVE_INFINITY) < redialMs) return;
     const plain = multiaddrs.filter((address) => isPlain(address.toString())).slice(0, 8);
-    const isKnown = node !== undefined && this.#options.isKnown?.(node) === true;
-    const kind = isKnown ? "known" : "strangers";
-    const isCrowded = this.#dialling[kind] >= (isKnown ? maxKnownDials : maxStrangerDials);
-    if (plain.length === 0 || isCrowded || network.getConnections().length >= enoughPeers) return;
+    const isKnown = this.#options.isKnown?.(node) === true;
+    const kind = isKnown ? "known" : "unknown";
+    const isAtDialLimit = this.#dialling[kind] >= (isKnown ? maxKnownDials : maxUnknownDials);
+    if (plain.length === 0 || isAtDialLimit || network.getConnections().length >= targetConnections) return;
     remember(this.#dialledMs, key, nowMs);
     remember(this.#sources, key, source);
     this.#dialling[kind] += 1;
@@ -315,43 +318,42 @@ class Libp2pSource implements Libp2pDiscovery {
     await network.dial(whole, { signal: this.#deadline(dialMs) });
   }
 
-  // --- telling each other -----------------------------------------------------------------------------------------------
-
   #isFresh(peer: PeerId): boolean {
-    const heardMs = this.#heardMs.get(peer.toString());
-    return heardMs !== undefined && this.#options.clock.monotonicMs() - heardMs < freshMs;
+    const exchangedMs = this.#exchangedMs.get(peer.toString());
+    return exchangedMs !== undefined && this.#options.clock.monotonicMs() - exchangedMs < freshMs;
   }
 
   /** Closes a connection without an answer: to the kernel it may look alive for hours. */
   async #ask(connection: Connection): Promise<void> {
     const exchange = this.#exchange;
     const key = connection.remotePeer.toString();
-    if (exchange === undefined || this.#asking.has(key)) return;
-    this.#asking.add(key);
+    if (exchange === undefined || this.#exchanging.has(key)) return;
+    this.#exchanging.add(key);
     try {
-      this.#heard(connection, await exchange.ask(connection, this.#deadline(exchangeMs)));
+      this.#onAddresses(connection, await exchange.ask(connection, this.#deadline(exchangeMs)));
     } catch (error) {
       if (this.#abort.signal.aborted) return;
       this.#logger.debug("address exchange with a peer failed", { error: String(error) });
       connection.abort(error instanceof Error ? error : new Error(String(error)));
     } finally {
-      this.#asking.delete(key);
+      this.#exchanging.delete(key);
     }
   }
 
   async #answer(stream: Stream, connection: Connection): Promise<void> {
     const exchange = this.#exchange;
     if (exchange === undefined) return;
-    this.#heard(connection, await exchange.answer(stream, connection, this.#deadline(exchangeMs)));
+    this.#onAddresses(connection, await exchange.answer(stream, connection, this.#deadline(exchangeMs)));
   }
 
-  #heard(connection: Connection, { id, addresses }: Whereabouts): void {
+  #onAddresses(connection: Connection, { id, addresses }: Whereabouts): void {
     const key = connection.remotePeer.toString();
     // Peers that do not listen yet are asked again at the next search.
     if (addresses.length === 0) return;
-    remember(this.#heardMs, key, this.#options.clock.monotonicMs());
+    remember(this.#exchangedMs, key, this.#options.clock.monotonicMs());
     const source = connection.direction === "outbound" ? (this.#sources.get(key) ?? "libp2p") : "libp2p";
     this.#logger.debug("received addresses of a node", { node: shortId(id), addresses });
+    void this.content.flush();
     this.#feed.offer({ source, id, addresses });
   }
 }

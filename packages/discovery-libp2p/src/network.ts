@@ -31,6 +31,7 @@ export interface NetworkOptions {
 }
 
 const maxConnections = 128;
+const hourMs = 3_600_000;
 const maxRecords = 16_384;
 
 /** What libp2p runs here. */
@@ -49,7 +50,8 @@ function privateDht(): ReturnType<typeof kadDHT> {
     clientMode: false,
     peerInfoMapper: passthroughMapper,
     routingTableUpdateMaxQueueSize: 1024,
-    reprovide: { maxQueueSize: 64 },
+    // Records are republished hourly, and those of a dead provider expire after two hours instead of 48.
+    reprovide: { validity: 2 * hourMs, threshold: hourMs, interval: hourMs / 6, concurrency: 2, maxQueueSize: 1024 },
   });
 }
 
@@ -77,6 +79,9 @@ export function createNetwork(options: NetworkOptions): Promise<Libp2p> {
     nodeInfo: { name: "revoada", version: "1" },
     addresses: { listen: [...listen] },
     datastore: new BoundedDatastore(maxRecords),
+    // By default an address expires an hour after it was first seen, however often it is announced again, and the DHT omits peers without one.
+    // Later the peer expires, and every lookup that meets one of its provider records fails. Identify replaces outdated addresses instead.
+    peerStore: { maxAddressAge: Infinity },
     transports: [tcp()],
     connectionProtector: preSharedKey({ psk: swarmKey(rendezvous.networkKey) }),
     connectionEncrypters: [noise()],
