@@ -1,8 +1,11 @@
+import { Readable } from "node:stream";
 import { dnsDiscovery, PeerFinder, staticSeeds } from "@revoada/discovery";
 import {
   shortId,
   type Address,
   type Clock,
+  type ContentHash,
+  type ContentRouter,
   type Discovery,
   type Logger,
   type Membership,
@@ -48,11 +51,27 @@ export class Finding implements AsyncDisposable {
   #wanted: Uint8Array | undefined;
   /** Switches one after the other. */
   #turn: Promise<void> = Promise.resolve();
-  #isOver = false;
+  #isClosed = false;
   #isKnown: (id: NodeId) => boolean = () => true;
   /** Whoever is known to be alive is not sought. */
   #isAlive: (id: NodeId) => boolean = () => false;
   #isRemoved: (id: NodeId) => boolean = () => false;
+  #dht: ContentRouter | undefined;
+  /** Kept so that a DHT which is started later advertises them too. */
+  readonly #provided = new Set<ContentHash>();
+
+  /** Advertises and finds blobs in the current DHT, if there is one. */
+  readonly content: ContentRouter = {
+    provide: (hash) => {
+      this.#provided.add(hash);
+      this.#dht?.provide(hash);
+    },
+    withdraw: (hash) => {
+      this.#provided.delete(hash);
+      this.#dht?.withdraw(hash);
+    },
+    findProviders: (hash, options) => this.#dht?.findProviders(hash, options) ?? Readable.from([]),
+  };
 
   constructor(options: FindingOptions) {
     this.#options = options;
@@ -80,9 +99,9 @@ export class Finding implements AsyncDisposable {
     const turn = this.#turn.then(async () => {
       const before = this.#config;
       try {
-        await this.#beginAnew(config);
+        await this.#restart(config);
       } catch (error) {
-        await this.#beginAnew(before);
+        await this.#restart(before);
         throw error;
       }
     });
@@ -90,7 +109,7 @@ export class Finding implements AsyncDisposable {
     return turn;
   }
 
-  async #beginAnew(config: NodeConfig): Promise<void> {
+  async #restart(config: NodeConfig): Promise<void> {
     this.#config = config;
     this.#group = undefined;
     await this.#finder?.shutdown();
@@ -122,14 +141,14 @@ export class Finding implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#isOver = true;
+    this.#isClosed = true;
     await this.#turn;
     await this.#finder?.shutdown();
   }
 
   async #meet(group: Uint8Array): Promise<void> {
     this.#wanted = group;
-    if (!this.isLooking || this.#isOver) return;
+    if (!this.isLooking || this.#isClosed) return;
     if (this.#group !== undefined && Buffer.compare(this.#group, group) === 0) return;
     await this.#finder?.shutdown();
     this.#finder = undefined;
@@ -179,7 +198,7 @@ export class Finding implements AsyncDisposable {
     const own = libp2pListen ?? listen.replace(/:\d+$/, ":0");
     if (mdns && /^(?:127\.|localhost:|\[::1\]:)/.test(own))
       logger.warn("mDNS tells others of an address that only this host reaches: see --listen", { listen: own });
-    return libp2pDiscovery({
+    const discovery = libp2pDiscovery({
       privateKey: seed,
       group,
       listen: [own],
@@ -194,6 +213,9 @@ export class Finding implements AsyncDisposable {
       logger,
       metrics,
     });
+    this.#dht = discovery.content;
+    for (const hash of this.#provided) discovery.content.provide(hash);
+    return discovery;
   }
 
   #refuse(id: NodeId): false {

@@ -15,6 +15,7 @@ import { defaultFormats } from "@revoada/format";
 import type { ClusterKeys } from "../access/cluster-access.ts";
 import { Encryption } from "../access/encryption.ts";
 import type { NodeConfig } from "../config/config.ts";
+import { NodeContent } from "../content/node-content.ts";
 import { RunningNodes } from "../faces/cluster-nodes.ts";
 import { FaceHost, type FaceReport } from "../faces/face-host.ts";
 import { storedObjectCodec } from "../faces/object-codec.ts";
@@ -51,6 +52,7 @@ interface StartedServices {
 /** What a node offers over its cluster: the faces that its settings name, and the cluster's certificates and tokens. */
 export class NodeServices implements AsyncDisposable {
   readonly encryption: Encryption = new Encryption();
+  readonly content: NodeContent = new NodeContent();
   readonly #started = Promise.withResolvers<StartedServices>();
   readonly #formats = defaultFormats();
   #parts: StartedServices | undefined;
@@ -89,9 +91,13 @@ export class NodeServices implements AsyncDisposable {
     const formats = this.#formats;
     const objects = objectCatalog(catalog, storedObjectCodec(formats));
     const id = node.identity.identity.id;
+    const network = { transport: node.transport, dht: node.finding.content };
+    this.content.start({ ...options, ...network, nodes, access, directory: join(directory, "content") });
+    this.#release.use(this.content);
     const pods = new PodRunner({
       node: { id, name, addresses: advertisedAddresses(config.advertise, node.transport.listening()) },
       processes: config.processes,
+      registryUrl: () => this.content.registryUrl(),
       config,
       nodes,
       formation: () => cluster.formation(),

@@ -1,0 +1,112 @@
+import type { ImageInfo, ImportedImage } from "@revoada/content-p2p/cluster";
+import type { CommandSpec } from "../command.ts";
+import { withContent } from "../content-client.ts";
+import { formatSpan, renderTable } from "../output.ts";
+import { formatBytes } from "../progress.ts";
+import { clientFlags, durationFlag, show } from "./common.ts";
+
+const defaultTokenTtlMs = 86_400_000;
+
+const importImage: CommandSpec = {
+  path: ["image", "import"],
+  summary: "import container images from an archive",
+  details: [
+    "Takes what docker save, podman save, ctr image export and skopeo write, also compressed with gzip or zstd.",
+  ],
+  arguments: [{ name: "FILE", required: true, completes: "file" }],
+  flags: [
+    { name: "name", value: "IMAGE", summary: "the image's name in pods (default: as in the archive)" },
+    ...clientFlags,
+  ],
+  examples: [
+    { command: "revoada image import nginx.tar", meaning: "pods can then use it without a registry" },
+    { command: "revoada image import - --name revoada.internal/app:1", meaning: "from standard input" },
+  ],
+  run: withContent(async (client, invocation) => {
+    const [file = ""] = invocation.arguments;
+    const images = await client.upload<ImportedImage[]>("import", { name: invocation.value("name") }, file);
+    show(invocation, { images }, () => images.map(({ name, digest }) => `imported ${name} ${digest}\n`).join(""));
+  }),
+};
+
+const list: CommandSpec = {
+  path: ["image", "ls"],
+  summary: "list the images that were pushed or imported",
+  arguments: [],
+  flags: clientFlags,
+  examples: [{ command: "revoada image ls", meaning: "by the names that pods use" }],
+  run: withContent(async (client, invocation) => {
+    const images = await client.call<ImageInfo[]>("listImages");
+    const rows = images.map(({ name, digest, size, pushedMs }) => [
+      name,
+      digest.slice(0, 19),
+      formatBytes(size),
+      formatSpan(Date.now() - pushedMs),
+    ]);
+    show(invocation, { images }, (paint) =>
+      rows.length === 0 ? "no images\n" : renderTable(["IMAGE", "DIGEST", "SIZE", "AGE"], rows, paint),
+    );
+  }),
+};
+
+const remove: CommandSpec = {
+  path: ["image", "rm"],
+  summary: "remove an image from the cluster",
+  details: ["Layers that no other image uses are deleted when a node needs the space, or with content gc."],
+  arguments: [{ name: "IMAGE", required: true }],
+  flags: clientFlags,
+  examples: [
+    { command: "revoada image rm revoada.internal/app:1", meaning: "one tag; a digest removes all of its tags" },
+  ],
+  run: withContent(async (client, invocation) => {
+    const removed = await client.call<string>("removeImage", { name: invocation.arguments[0] });
+    show(invocation, { removed }, () => `removed ${removed}\n`);
+  }),
+};
+
+const token: CommandSpec = {
+  path: ["image", "token"],
+  summary: "print a password for the registry of every node",
+  details: ["Run it on a master, and log in with any user name. A token cannot be revoked before it expires."],
+  arguments: [],
+  flags: [
+    { name: "pull-only", summary: "do not allow pushing and deleting" },
+    { name: "ttl", value: "DURATION", summary: "how long the token is valid (default: 24h)" },
+    ...clientFlags,
+  ],
+  examples: [
+    {
+      command: "revoada image token | docker login 127.0.0.1:5000 -u me --password-stdin",
+      meaning: "before docker push",
+    },
+  ],
+  run: withContent(async (client, invocation) => {
+    const access = invocation.has("pull-only") ? "pull" : "push";
+    const issued = await client.call<{ token: string }>("token", {
+      access,
+      ttlMs: durationFlag(invocation, "ttl") ?? defaultTokenTtlMs,
+    });
+    show(invocation, issued, () => `${issued.token}\n`);
+  }),
+};
+
+const registry: CommandSpec = {
+  path: ["image", "registry"],
+  summary: "print the URLs of this node's registry",
+  arguments: [],
+  flags: [{ name: "ca", summary: "print the certificate authority of its HTTPS URLs instead" }, ...clientFlags],
+  examples: [
+    { command: "revoada image registry --ca > ca.crt", meaning: "for the certs.d directory of Docker or Podman" },
+  ],
+  run: withContent(async (client, invocation) => {
+    if (invocation.has("ca")) {
+      const certificate = await client.call<string>("authority");
+      return show(invocation, { certificate }, () => `${certificate.trimEnd()}\n`);
+    }
+    const urls = await client.call<string[]>("registries");
+    show(invocation, { urls }, () => `${urls.join("\n") || "no registry is served; see revoada up --registry"}\n`);
+  }),
+};
+
+/** The commands of `revoada image`. */
+export const imageCommands: readonly CommandSpec[] = [importImage, list, remove, token, registry];

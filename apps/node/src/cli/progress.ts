@@ -1,0 +1,46 @@
+import type { CliOutput } from "./io.ts";
+import { oneLine } from "./output.ts";
+
+const redrawMs = 100;
+const barColumns = 24;
+const clearLine = "\r\u001b[K";
+
+/** `1536` as `1.5 KiB`. */
+export function formatBytes(bytes: number): string {
+  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
+  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 1)} ${units[power]}`;
+}
+
+/** One line that shows the progress of a transfer. It writes nothing unless the output is a terminal. */
+export class ProgressBar {
+  readonly #output: CliOutput;
+  readonly #label: string;
+  readonly #startedMs = performance.now();
+  #drawnMs = -Infinity;
+
+  constructor(output: CliOutput, label: string) {
+    this.#output = output;
+    this.#label = oneLine(label);
+  }
+
+  /** A `size` of 0 is unknown. */
+  update(done: number, size: number): void {
+    const nowMs = performance.now();
+    if (nowMs - this.#drawnMs < redrawMs) return;
+    this.#drawnMs = nowMs;
+    const rate = `${formatBytes((1000 * done) / Math.max(1, nowMs - this.#startedMs))}/s`;
+    if (size === 0) return this.show(`${formatBytes(done)}  ${rate}`);
+    const bar = "=".repeat(Math.round(barColumns * Math.min(1, done / size))).padEnd(barColumns);
+    this.show(`[${bar}] ${formatBytes(done)} / ${formatBytes(size)}  ${rate}`);
+  }
+
+  show(text: string): void {
+    if (this.#output.isTerminal)
+      this.#output.write(clearLine + `${text}  ${this.#label}`.slice(0, this.#output.columns - 1));
+  }
+
+  clear(): void {
+    if (this.#output.isTerminal) this.#output.write(clearLine);
+  }
+}

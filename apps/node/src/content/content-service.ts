@@ -1,0 +1,78 @@
+import {
+  gossipRouter,
+  openClusterContent,
+  type ClusterContent,
+  type ContentMember,
+} from "@revoada/content-p2p/cluster";
+import { replicasOf, type ClusterNodes, type ProtocolHandler } from "@revoada/fabric";
+import { ContentControl } from "./content-control.ts";
+import type { ContentServiceOptions } from "./options.ts";
+import { Registries } from "./registries.ts";
+
+export interface ContentService {
+  readonly content: ClusterContent;
+  readonly handler: Required<ProtocolHandler>;
+  readonly registries: Registries;
+  readonly control: ContentControl;
+  close(): Promise<void>;
+}
+
+const defaultQuotaBytes = 20 * 2 ** 30;
+/** Content must not take the last disk space from the log. */
+const minFreeBytes = 256 * 2 ** 20;
+
+/** Parses `HOST` or `HOST=URL`. */
+function parseMirror(setting: string): [host: string, url: string] {
+  const [, host = "", url] = /^([^=]*)(?:=(.*))?$/.exec(setting) ?? [];
+  return [host, url ?? `https://${host === "docker.io" ? "registry-1.docker.io" : host}`];
+}
+
+function membersOf(nodes: ClusterNodes): ContentMember[] {
+  const { members } = nodes.membership();
+  return Array.from(nodes.formation().nodes, ([id, { zone }]) => {
+    const status = members.get(id)?.status;
+    return { id, zone, isAlive: status === "alive" || status === "suspect" };
+  });
+}
+
+/** Opens the content store and starts the configured registries. */
+export async function startContentService(options: ContentServiceOptions): Promise<ContentService> {
+  const { cluster, nodes, transport, config, clock } = options;
+  const cadenceMs = cluster.declaration.strategy.content.syncCadenceMs;
+  const hints = gossipRouter({ membership: cluster.running().membership, cadenceMs, clock });
+  const handler = Promise.withResolvers<Required<ProtocolHandler>>();
+  const content = await openClusterContent({
+    ...options,
+    transport: {
+      localId: transport.localId,
+      request: transport.request.bind(transport),
+      open: transport.open.bind(transport),
+      // NodeContent has registered the protocol already, and forwards to this handler.
+      handle(_protocol, given) {
+        handler.resolve(given as Required<ProtocolHandler>);
+        return () => {};
+      },
+    },
+    catalog: cluster.catalog(),
+    members: () => membersOf(nodes),
+    copies: () => Math.max(1, replicasOf(nodes.formation(), "voter").length),
+    routers: [hints, options.dht],
+    mirrors: new Map(config.registryMirrors?.map(parseMirror)),
+    quotaBytes: config.contentQuota ?? defaultQuotaBytes,
+    uploadBytesPerSecond: config.contentUploadLimit ?? Infinity,
+    minFreeBytes,
+    logger: options.logger.child({ layer: "content" }),
+  });
+  const registries = new Registries(content, options);
+  return {
+    content,
+    handler: await handler.promise,
+    registries,
+    control: new ContentControl(content, registries, options),
+    async close() {
+      registries.close();
+      await content[Symbol.asyncDispose]();
+      hints[Symbol.dispose]();
+    },
+  };
+}

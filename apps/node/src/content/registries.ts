@@ -1,0 +1,112 @@
+import { once } from "node:events";
+import { createServer, type Server } from "node:http";
+import { createServer as createSecureServer, type Server as SecureServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { hostname } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ClusterContent, RegistryAccess } from "@revoada/content-p2p/cluster";
+import { advertisedAddresses } from "../daemon/addresses.ts";
+import type { ContentServiceOptions } from "./options.ts";
+
+/** The claim that makes a cluster token a registry token. Tokens of other faces cannot carry it. */
+const accessClaim = "revoada.dev/registry";
+const [firstRetryMs, maxRetryMs] = [250, 30_000];
+const renewCertificateMs = 86_400_000;
+/** An upload may take any time, but not go silent for longer than this. It also covers waiting for the copies of a layer. */
+const idleTimeoutMs = 900_000;
+const maxConnections = 512;
+
+const hostOf = (address: string): string => address.replace(/:\d+$/, "").replaceAll(/[[\]]/g, "");
+const isLoopback = (address: string): boolean => /^(?:127(?:\.\d+){3}|localhost|::1)$/.test(hostOf(address));
+
+/** The listeners of the node's registry: plain HTTP with anonymous pulls on loopback, HTTPS with tokens elsewhere. */
+export class Registries {
+  /** The URLs that are being served. */
+  readonly urls: string[] = [];
+  readonly #content: ClusterContent;
+  readonly #options: ContentServiceOptions;
+  readonly #closing = new AbortController();
+  #loopback: Promise<string> | undefined;
+
+  constructor(content: ClusterContent, options: ContentServiceOptions) {
+    this.#content = content;
+    this.#options = options;
+    for (const address of options.config.registry ?? []) {
+      const listening = this.#listen(address);
+      if (isLoopback(address)) this.#loopback ??= listening;
+      void this.#retry(address, listening, firstRetryMs);
+    }
+  }
+
+  loopbackUrl(): Promise<string> {
+    const anyPort = (): Promise<string> => this.#listen("127.0.0.1:0");
+    this.#loopback = this.#loopback?.catch(anyPort) ?? anyPort();
+    return this.#loopback;
+  }
+
+  issueToken(access: RegistryAccess, ttlMs: number): Promise<{ readonly token: string; readonly expiresMs: number }> {
+    return this.#options.access.issueToken({ aud: "revoada-registry", [accessClaim]: access }, { ttlMs });
+  }
+
+  close(): void {
+    this.#closing.abort();
+  }
+
+  /** A port in use, or a cluster that cannot sign a certificate yet, does not stop the node. */
+  async #retry(address: string, attempt: Promise<string>, delayMs: number): Promise<void> {
+    const { signal } = this.#closing;
+    try {
+      await attempt;
+    } catch (error) {
+      if (signal.aborted) return;
+      this.#options.logger.warn("failed to serve the registry, retrying", { address, error: String(error) });
+      const next = sleep(delayMs, undefined, { signal }).then(() => this.#listen(address));
+      void this.#retry(address, next, Math.min(2 * delayMs, maxRetryMs));
+    }
+  }
+
+  async #listen(address: string): Promise<string> {
+    const { access, logger } = this.#options;
+    const { signal } = this.#closing;
+    const verifyToken = async (token: string): Promise<RegistryAccess | undefined> => {
+      const claim = (await access.verifyToken(token))?.[accessClaim];
+      return claim === "pull" || claim === "push" ? claim : undefined;
+    };
+    const server: Server = isLoopback(address) ? createServer() : await this.#secureServer(address);
+    server.on("request", this.#content.registry({ verifyToken, anonymousPull: isLoopback(address) }));
+    server.requestTimeout = 0;
+    server.timeout = idleTimeoutMs;
+    server.maxConnections = maxConnections;
+    signal.throwIfAborted();
+    await once(server.listen({ host: hostOf(address), port: Number(address.split(":").at(-1)), signal }), "listening", {
+      signal,
+    });
+    server.on("error", (error) => logger.warn("the registry failed to accept a connection", { error: String(error) }));
+    signal.addEventListener("abort", () => server.closeAllConnections());
+    const { port } = server.address() as AddressInfo;
+    const url = `${isLoopback(address) ? "http" : "https"}://${address.replace(/\d+$/, String(port))}`;
+    this.urls.push(url);
+    logger.info("serving the registry", { url });
+    return url;
+  }
+
+  async #secureServer(address: string): Promise<SecureServer> {
+    const { access, config, logger } = this.#options;
+    const addresses = [...advertisedAddresses(undefined, [address]), ...advertisedAddresses(config.advertise, [])];
+    const names = [...new Set([hostname(), "localhost", "127.0.0.1", ...addresses.map(hostOf)])];
+    const issue = async (): Promise<{ cert: string; key: string }> => {
+      const { certificate, privateKey } = await access.serverCertificate(names);
+      return { cert: certificate, key: privateKey };
+    };
+    const server = createSecureServer(await issue());
+    const renew = (): void => {
+      issue()
+        .then((context) => server.setSecureContext(context))
+        .catch((error: unknown) => logger.warn("failed to renew the registry's certificate", { error: String(error) }));
+    };
+    return server.once("listening", () => {
+      const timer = setInterval(renew, renewCertificateMs);
+      server.once("close", () => clearInterval(timer));
+    });
+  }
+}
