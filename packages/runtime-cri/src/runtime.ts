@@ -46,8 +46,8 @@ export interface CriRuntimeOptions {
   readonly dns?: () => PodDns;
   /** Resolves with `host:port` of a registry that is tried first, with the origin's host in front of the repository. */
   readonly mirror?: () => Promise<string>;
-  /** Awaited before a sandbox is created. Rejects while pods cannot get an address. */
-  readonly networkReady?: () => Promise<void>;
+  /** Awaited before a sandbox is created. Rejects while the pod cannot get an address. */
+  readonly networkReady?: (pod: RunPod) => Promise<void>;
   /** Called when the result of `hostPorts()` may have changed. */
   readonly onHostPorts?: () => void;
   /** The size at which a log is rotated. Default: 10 MiB. */
@@ -153,7 +153,7 @@ class Runtime implements CriRuntime {
   }
 
   async prepare(pod: RunPod): Promise<PodNetwork> {
-    if (!pod.hostNetwork) await this.#options.networkReady?.();
+    await this.#options.networkReady?.(pod);
     this.#assertPortsFree(pod);
     const sandbox = this.#sandboxes.get(pod.id) ?? new Sandbox(this.#context, pod);
     this.#sandboxes.set(pod.id, sandbox);

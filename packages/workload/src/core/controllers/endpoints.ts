@@ -21,10 +21,10 @@ import { Plan, type Moment } from "./plan.ts";
 export const serviceLabel = "kubernetes.io/service-name";
 const managerLabel = "endpointslice.kubernetes.io/managed-by";
 const manager = "endpointslice-controller.k8s.io";
-/** Most endpoints of one slice. */
+/** The maximum number of endpoints in a slice. */
 const sliceSize = 100;
 
-/** What a service is resolved from. */
+/** The input of the endpoints controller. */
 export interface ServiceView {
   readonly service: Service;
   /** Pods of its namespace. */
@@ -41,12 +41,14 @@ interface Group {
   readonly pods: readonly Pod[];
 }
 
-/** The port of a pod that a port of a service leads to; undefined where the pod has none of that name. */
+/** Resolves a target port; undefined if the pod has no port of that name. */
 function portOf(
   pod: Pod,
   { name, port, protocol = "TCP", targetPort = port, appProtocol }: ServicePort,
 ): EndpointPort | undefined {
-  const declared = pod.spec.containers.flatMap((container) => container.ports ?? []);
+  const declared = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].flatMap(
+    (container) => container.ports ?? [],
+  );
   const wanted =
     typeof targetPort === "number"
       ? targetPort
@@ -64,7 +66,7 @@ function groupsOf({ service, pods }: ServiceView): readonly Group[] {
   const { selector = {}, ports = [] } = service.spec ?? {};
   const groups = new Map<string, { readonly ports: readonly EndpointPort[]; readonly pods: Pod[] }>();
   const selected = pods.filter(
-    (pod) => hasLabels(pod.metadata.labels, selector) && pod.status?.podIP !== undefined && !isPodFinished(pod),
+    (pod) => hasLabels(pod.metadata.labels, selector) && (pod.status?.podIP ?? "") !== "" && !isPodFinished(pod),
   );
   for (const pod of selected.toSorted((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1))) {
     const reached = ports.flatMap((port) => portOf(pod, port) ?? []);
@@ -82,11 +84,11 @@ function isServing(pod: Pod, service: Service): boolean {
   return isOpen || (isPodReady(pod) && pod.metadata.deletionTimestamp === undefined);
 }
 
-function addressOf(pod: Pod): EndpointAddress {
-  const { nodeName, hostname } = pod.spec;
+function addressOf(pod: Pod, service: Service): EndpointAddress {
+  const { nodeName, hostname, subdomain } = pod.spec;
   return {
     ip: pod.status?.podIP ?? "",
-    ...(hostname === undefined ? {} : { hostname }),
+    ...(hostname === undefined || subdomain !== service.metadata.name ? {} : { hostname }),
     ...(nodeName === undefined ? {} : { nodeName }),
     targetRef: referenceTo(pod),
   };
@@ -94,10 +96,10 @@ function addressOf(pod: Pod): EndpointAddress {
 
 function subsetsOf(groups: readonly Group[], service: Service): NonNullable<Endpoints["subsets"]> {
   return groups.map(({ ports, pods }) => {
-    const addresses = pods.filter((pod) => isServing(pod, service)).map(addressOf);
+    const addresses = pods.filter((pod) => isServing(pod, service)).map((pod) => addressOf(pod, service));
     const notReadyAddresses = pods
       .filter((pod) => !isServing(pod, service) && pod.metadata.deletionTimestamp === undefined)
-      .map(addressOf);
+      .map((pod) => addressOf(pod, service));
     return {
       ...(addresses.length === 0 ? {} : { addresses }),
       ...(notReadyAddresses.length === 0 ? {} : { notReadyAddresses }),
@@ -107,7 +109,7 @@ function subsetsOf(groups: readonly Group[], service: Service): NonNullable<Endp
 }
 
 function endpointOf(pod: Pod, { service, zoneOf }: ServiceView): EndpointSliceEndpoint {
-  const { ip, targetRef: _, ...rest } = addressOf(pod);
+  const { ip, targetRef: _, ...rest } = addressOf(pod, service);
   const zone = zoneOf(pod.spec.nodeName ?? "");
   return {
     addresses: [ip],
@@ -134,6 +136,11 @@ function metadataOf(service: Service, name: string, moment: Moment): ObjectMeta 
   };
 }
 
+/** Users and other controllers may add slices of their own. */
+function isManaged({ metadata }: EndpointSlice): boolean {
+  return metadata.labels?.[managerLabel] === manager;
+}
+
 function writeSlices(view: ServiceView, groups: readonly Group[], plan: Plan): void {
   const { service, slices } = view;
   const wanted = new Set<string>();
@@ -154,21 +161,21 @@ function writeSlices(view: ServiceView, groups: readonly Group[], plan: Plan): v
       if (!isSame(next, before)) plan.put(next);
     }
   }
-  for (const slice of slices) if (!wanted.has(slice.metadata.name)) plan.drop(slice);
+  for (const slice of slices) if (!wanted.has(slice.metadata.name) && isManaged(slice)) plan.drop(slice);
 }
 
-/** Keeps the addresses behind a service: its pods, and whether they take requests. Pods that are reached at different ports stand in different subsets and slices. */
+/** Writes a Service's Endpoints and EndpointSlices. Pods with different target ports go into different subsets and slices. */
 export function reconcileService(view: ServiceView, moment: Moment): Plan {
   const plan = new Plan(moment);
   const { service, endpoints } = view;
-  // Whoever leaves the selector out keeps the endpoints by hand.
-  if (service.spec?.selector === undefined || service.spec.type === "ExternalName") return plan;
+  // The endpoints of a Service without a selector are managed by its user.
+  if (Object.keys(service.spec?.selector ?? {}).length === 0 || service.spec?.type === "ExternalName") return plan;
   const groups = groupsOf(view);
-  const { [serviceLabel]: _, [managerLabel]: __, ...labels } = metadataOf(service, "", moment).labels ?? {};
+  const { labels = {} } = service.metadata;
   const next: Endpoints = {
     apiVersion: "v1",
     kind: "Endpoints",
-    metadata: endpoints?.metadata ?? { ...metadataOf(service, service.metadata.name, moment), labels },
+    metadata: { ...(endpoints?.metadata ?? metadataOf(service, service.metadata.name, moment)), labels },
     subsets: subsetsOf(groups, service),
   };
   if (!isSame(next, endpoints)) plan.put(next);
@@ -176,7 +183,7 @@ export function reconcileService(view: ServiceView, moment: Moment): Plan {
   return plan;
 }
 
-/** Deletes what is left of a service that has gone. */
+/** Deletes the endpoints of a deleted Service. */
 export function forgetService(
   endpoints: Endpoints | undefined,
   slices: readonly EndpointSlice[],
@@ -184,6 +191,6 @@ export function forgetService(
 ): Plan {
   const plan = new Plan(moment);
   if (endpoints !== undefined) plan.drop(endpoints);
-  for (const slice of slices) plan.drop(slice);
+  for (const slice of slices.filter(isManaged)) plan.drop(slice);
   return plan;
 }

@@ -5,7 +5,7 @@ import { Plan, type Moment } from "./plan.ts";
 /** Keeps a claim, and so its data, for as long as a pod uses it. */
 const protection = "kubernetes.io/pvc-protection";
 
-/** A claim that is deleted goes once no pod uses it any more. */
+/** Holds back the deletion of a claim until no pod uses it. */
 export function reconcileVolumeClaim(claim: PersistentVolumeClaim, isUsed: boolean, moment: Moment): Plan {
   const plan = new Plan(moment);
   const { metadata } = claim;

@@ -1,39 +1,111 @@
-import type { ClusterView } from "../engine/cluster-view.ts";
-import { claimRefsOf } from "../engine/pod-claims.ts";
+import {
+  localClass,
+  localProvisioner,
+  nodeOfClaim,
+  nodeOfVolume,
+  pathOfVolume,
+  type PersistentVolume,
+  selectedNodeAnnotation,
+  type StorageClass,
+  storageClassRef,
+} from "../../contract/local-volume.ts";
+import { parseQuantity } from "../../helpers/quantity.ts";
+import { matchesLabels } from "../../helpers/selectors.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
+import type { ClusterView } from "../engine/cluster-view.ts";
+import { claimRefsOf } from "../engine/pod-claims.ts";
 
-/** Says on which node the directory of a claim is. Kubernetes' own name for it. */
-const selectedNode = "volume.kubernetes.io/selected-node";
+export { nodeOfClaim };
+
+/** Classes written for k3s or kind work unchanged. */
+const localProvisioners = new Set([localProvisioner, "rancher.io/local-path"]);
+
+function bytesOf({ spec }: PersistentVolume): number {
+  return parseQuantity(spec?.capacity?.["storage"]) ?? 0;
+}
+
+/** A reference without a uid reserves the volume for a future claim. A claim lacks its uid briefly after `revoada apply`. */
+export function isReservedFor({ spec }: PersistentVolume, { metadata }: PersistentVolumeClaim): boolean {
+  const { name, namespace, uid = metadata.uid } = spec?.claimRef ?? {};
+  return name === metadata.name && namespace === metadata.namespace && uid === (metadata.uid ?? uid);
+}
+
+function satisfies(volume: PersistentVolume, { spec: wanted = {} }: PersistentVolumeClaim): boolean {
+  const { metadata, spec = {} } = volume;
+  // The API fills in the default class only once its object exists, which must not change what matches.
+  const [offeredClass, wantedClass] = [spec, wanted].map(({ storageClassName }) => storageClassName || localClass);
+  return (
+    spec.claimRef === undefined &&
+    metadata.deletionTimestamp === undefined &&
+    offeredClass === wantedClass &&
+    (spec.volumeMode ?? "Filesystem") === (wanted.volumeMode ?? "Filesystem") &&
+    (wanted.accessModes ?? []).every((mode) => spec.accessModes?.includes(mode) === true) &&
+    bytesOf(volume) >= (parseQuantity(wanted.resources?.requests?.["storage"]) ?? 0) &&
+    (wanted.selector === undefined || matchesLabels(wanted.selector, metadata.labels))
+  );
+}
+
+/** The volume that is bound to a claim, or else the smallest available one that satisfies it. */
+export function volumeFor({ index }: ClusterView, claim: PersistentVolumeClaim): PersistentVolume | undefined {
+  const name = claim.spec?.volumeName;
+  const volumes = [...index.ofKind<PersistentVolume>("PersistentVolume")]
+    .map(({ object }) => object)
+    .filter(({ metadata }) => name === undefined || metadata.name === name);
+  const reserved = volumes.find((volume) => isReservedFor(volume, claim));
+  const isBeingProvisioned = name === undefined && nodeOfClaim(claim) !== undefined;
+  if (reserved !== undefined || isBeingProvisioned) return reserved;
+  return volumes.filter((volume) => satisfies(volume, claim)).toSorted((a, b) => bytesOf(a) - bytesOf(b))[0];
+}
+
+function whyNotProvisioned({ index }: ClusterView, claim: PersistentVolumeClaim): string | undefined {
+  const { spec = {} } = claim;
+  const ref = storageClassRef(claim);
+  if (ref.name === "" || spec.volumeName !== undefined || spec.selector !== undefined)
+    return "matches no available persistentvolume";
+  if ("dataSource" in spec || "dataSourceRef" in spec) return "has a data source, which is not supported";
+  const storageClass: StorageClass | undefined = index.get(ref)?.object;
+  if (storageClass === undefined)
+    return ref.name === localClass
+      ? undefined
+      : `needs storageclass "${ref.name}": create it with the provisioner ${localProvisioner}`;
+  if (localProvisioners.has(storageClass.provisioner ?? "")) return undefined;
+  return `matches no available persistentvolume, and the provisioner ${storageClass.provisioner} is not built in (CSI is not supported)`;
+}
+
+function whyUnusable(view: ClusterView, claim: PersistentVolumeClaim): string | undefined {
+  if (claim.metadata.deletionTimestamp !== undefined) return "is being deleted";
+  if (claim.spec?.volumeMode === "Block") return "needs a block device, which is not supported";
+  const volume = volumeFor(view, claim);
+  if (volume === undefined) return nodeOfClaim(claim) === undefined ? whyNotProvisioned(view, claim) : undefined;
+  const node = nodeOfVolume(volume);
+  if (pathOfVolume(volume) === undefined)
+    return "has a volume that is neither local nor hostPath (CSI is not supported)";
+  if (node === undefined && volume.spec?.nodeAffinity !== undefined)
+    return "has a volume whose node affinity names no kubernetes.io/hostname";
+  const isBound = node === undefined ? claim.spec?.volumeName !== undefined : nodeOfClaim(claim) === node;
+  return isBound ? undefined : "is not bound yet";
+}
 
 /** The claims of a pod, or why it has to wait for one of them. */
 export function claimsOfPod(view: ClusterView, pod: Pod): readonly PersistentVolumeClaim[] | string {
   const claims: PersistentVolumeClaim[] = [];
   for (const ref of claimRefsOf(pod)) {
-    const found: PersistentVolumeClaim | undefined = view.index.get(ref)?.object;
-    if (found === undefined) return `persistentvolumeclaim "${ref.name}" not found`;
-    if (found.metadata.deletionTimestamp !== undefined) return `persistentvolumeclaim "${ref.name}" is being deleted`;
-    claims.push(found);
+    const claim: PersistentVolumeClaim | undefined = view.index.get(ref)?.object;
+    if (claim === undefined) return `persistentvolumeclaim "${ref.name}" not found`;
+    const problem = whyUnusable(view, claim);
+    if (problem !== undefined) return `persistentvolumeclaim "${ref.name}" ${problem}`;
+    claims.push(claim);
   }
   return claims;
 }
 
-/** The node that a claim's directory is on; undefined before its first pod was placed. */
-export function nodeOfClaim({ metadata }: PersistentVolumeClaim): string | undefined {
-  return metadata.annotations?.[selectedNode];
-}
-
-/** A claim whose directory is on this node from now on. */
+/** Pins a claim to the node that keeps its data. */
 export function boundClaim(claim: PersistentVolumeClaim, node: string): PersistentVolumeClaim {
-  const { accessModes, resources } = claim.spec ?? {};
+  const { accessModes = [], resources } = claim.spec ?? {};
   return {
     ...claim,
-    metadata: { ...claim.metadata, annotations: { ...claim.metadata.annotations, [selectedNode]: node } },
-    status: {
-      ...claim.status,
-      phase: "Bound",
-      ...(accessModes === undefined ? {} : { accessModes }),
-      ...(resources?.requests === undefined ? {} : { capacity: resources.requests }),
-    },
+    metadata: { ...claim.metadata, annotations: { ...claim.metadata.annotations, [selectedNodeAnnotation]: node } },
+    status: { accessModes, capacity: resources?.requests ?? {}, ...claim.status, phase: "Bound" },
   };
 }

@@ -1,0 +1,97 @@
+import type { ResourceRef } from "@revoada/fabric";
+import { referenceTo } from "../helpers/objects.ts";
+import type { KubernetesObject, ObjectReference, Quantity } from "../types/meta.ts";
+import type { NodeSelectorTerm } from "../types/pod.ts";
+import type { PersistentVolumeClaim } from "../types/volume.ts";
+
+/** The built-in storage class. It works whether or not its object exists. */
+export const localClass: string = "local-path";
+/** Provisions a volume as a directory on the node of the claim's first pod. */
+export const localProvisioner: string = "revoada.dev/local-path";
+/** On a claim: the node that has its data. */
+export const selectedNodeAnnotation: string = "volume.kubernetes.io/selected-node";
+
+const provisionerAnnotation = "pv.kubernetes.io/provisioned-by";
+const hostnameLabel = "kubernetes.io/hostname";
+
+/** A kind of storage that claims can request. */
+export interface StorageClass extends KubernetesObject {
+  readonly provisioner?: string;
+  readonly reclaimPolicy?: string;
+  readonly volumeBindingMode?: string;
+}
+
+/** Storage for one claim. Only `local` and `hostPath` volumes can be mounted. */
+export interface PersistentVolume extends KubernetesObject {
+  readonly spec?: {
+    readonly accessModes?: readonly string[];
+    readonly capacity?: Readonly<Record<string, Quantity>>;
+    readonly claimRef?: ObjectReference;
+    readonly hostPath?: { readonly path: string };
+    readonly local?: { readonly path: string };
+    readonly nodeAffinity?: { readonly required?: { readonly nodeSelectorTerms?: readonly NodeSelectorTerm[] } };
+    readonly persistentVolumeReclaimPolicy?: string;
+    readonly storageClassName?: string;
+    readonly volumeMode?: string;
+  };
+  readonly status?: { readonly phase?: string };
+}
+
+/** The node that has a claim's data; undefined until its first pod is scheduled. */
+export function nodeOfClaim({ metadata }: PersistentVolumeClaim): string | undefined {
+  return metadata.annotations?.[selectedNodeAnnotation];
+}
+
+/** The first host name in a volume's node affinity. */
+export function nodeOfVolume({ spec }: PersistentVolume): string | undefined {
+  const requirements = (spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []).flatMap(
+    (term) => term.matchExpressions ?? [],
+  );
+  return requirements.find(({ key, operator }) => key === hostnameLabel && operator === "In")?.values?.[0];
+}
+
+/** A volume's directory; undefined for sources such as CSI or NFS. */
+export function pathOfVolume({ spec }: PersistentVolume): string | undefined {
+  return (spec?.local ?? spec?.hostPath)?.path;
+}
+
+/** The class that a claim requests. */
+export function storageClassRef({ spec }: PersistentVolumeClaim): ResourceRef {
+  return { group: "storage.k8s.io", kind: "StorageClass", name: spec?.storageClassName ?? localClass };
+}
+
+/** The name of the volume that is provisioned for a claim. */
+export function localVolumeName({ metadata }: PersistentVolumeClaim): string {
+  return `pvc-${metadata.uid}`;
+}
+
+/** The volume that a node publishes for a claim's directory. */
+export function localVolume(
+  claim: PersistentVolumeClaim,
+  storageClass: StorageClass | undefined,
+  { node, path }: { readonly node: string; readonly path: string },
+): PersistentVolume {
+  const onNode = { matchExpressions: [{ key: hostnameLabel, operator: "In", values: [node] }] } as const;
+  return {
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: { name: localVolumeName(claim), annotations: { [provisionerAnnotation]: localProvisioner } },
+    spec: {
+      accessModes: claim.spec?.accessModes ?? ["ReadWriteOnce"],
+      capacity: claim.spec?.resources?.requests ?? {},
+      claimRef: referenceTo(claim),
+      local: { path },
+      nodeAffinity: { required: { nodeSelectorTerms: [onNode] } },
+      persistentVolumeReclaimPolicy: storageClass?.reclaimPolicy ?? "Delete",
+      storageClassName: storageClassRef(claim).name,
+      volumeMode: "Filesystem",
+    },
+    status: { phase: "Bound" },
+  };
+}
+
+/** True for a provisioned volume whose claim is gone and whose data is to be deleted. */
+export function isReclaimable({ metadata, spec, status }: PersistentVolume): boolean {
+  const isProvisioned = metadata.annotations?.[provisionerAnnotation] === localProvisioner;
+  return isProvisioned && status?.phase === "Released" && spec?.persistentVolumeReclaimPolicy === "Delete";
+}

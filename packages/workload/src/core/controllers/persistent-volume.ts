@@ -1,0 +1,112 @@
+import {
+  isReclaimable,
+  localClass,
+  localProvisioner,
+  nodeOfClaim,
+  nodeOfVolume,
+  type PersistentVolume,
+  type StorageClass,
+  storageClassRef,
+} from "../../contract/local-volume.ts";
+import { isSame } from "../../helpers/canonical.ts";
+import { referenceTo } from "../../helpers/objects.ts";
+import { timestamp } from "../../helpers/time.ts";
+import type { PersistentVolumeClaim } from "../../types/volume.ts";
+import type { ClusterView } from "../engine/cluster-view.ts";
+import type { Controller, Task } from "../engine/tasks.ts";
+import { boundClaim, isReservedFor, volumeFor } from "../scheduler/volumes.ts";
+import { withoutFinalizer } from "./lifecycle.ts";
+import { Plan } from "./plan.ts";
+
+/** Keeps a volume while it is bound. */
+const protection = "kubernetes.io/pv-protection";
+
+/** Publishes the built-in class on first use, so that a cluster without volumes stores nothing for them. */
+function publishLocalClass(claim: PersistentVolumeClaim, { index }: ClusterView, plan: Plan): void {
+  const ref = storageClassRef(claim);
+  if (ref.name !== localClass || nodeOfClaim(claim) === undefined || index.get(ref) !== undefined) return;
+  const isOnly = [...index.ofKind(ref.kind, ref.group)].length === 0;
+  const storageClass: StorageClass = {
+    apiVersion: "storage.k8s.io/v1",
+    kind: "StorageClass",
+    metadata: {
+      name: localClass,
+      uid: plan.moment.uid(),
+      creationTimestamp: timestamp(plan.moment.wallMs),
+      annotations: { "storageclass.kubernetes.io/is-default-class": String(isOnly) },
+    },
+    provisioner: localProvisioner,
+    reclaimPolicy: "Delete",
+    volumeBindingMode: "WaitForFirstConsumer",
+  };
+  plan.put(storageClass);
+}
+
+function bind(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void {
+  const volume = claim.metadata.uid === undefined ? undefined : volumeFor(view, claim);
+  if (volume === undefined) return;
+  const { accessModes = [], capacity = {}, storageClassName = "" } = volume.spec ?? {};
+  const node = nodeOfVolume(volume);
+  const next: PersistentVolumeClaim = {
+    ...(node === undefined ? claim : boundClaim(claim, node)),
+    spec: { storageClassName, ...claim.spec, volumeName: volume.metadata.name },
+    status: { ...claim.status, phase: "Bound", accessModes, capacity },
+  };
+  const reserved: PersistentVolume = { ...volume, spec: { ...volume.spec, claimRef: referenceTo(claim) } };
+  if (!isSame(next, claim)) plan.put(next);
+  if (volume.spec?.claimRef?.uid === undefined) plan.put(reserved);
+  publishLocalClass(next, view, plan);
+}
+
+function phaseOf(volume: PersistentVolume, { index }: ClusterView): string {
+  const { uid, name = "", namespace = "default" } = volume.spec?.claimRef ?? {};
+  if (uid === undefined) return "Available";
+  const claim = index.get({ kind: "PersistentVolumeClaim", namespace, name })?.object;
+  return claim !== undefined && isReservedFor(volume, claim) ? "Bound" : "Released";
+}
+
+function updateVolume(volume: PersistentVolume, view: ClusterView, plan: Plan): void {
+  const phase = phaseOf(volume, view);
+  const { deletionTimestamp, finalizers = [] } = volume.metadata;
+  let next: PersistentVolume | undefined = { ...volume, status: { ...volume.status, phase } };
+  if (isReclaimable(next)) {
+    // Its node deletes the directory and then the object, unless it has left the cluster.
+    if (!view.members.has(nodeOfVolume(volume) ?? "")) next = undefined;
+  } else if (deletionTimestamp !== undefined) {
+    if (phase !== "Bound") next = withoutFinalizer(next, protection);
+  } else if (phase === "Bound" && !finalizers.includes(protection)) {
+    next = { ...next, metadata: { ...next.metadata, finalizers: [...finalizers, protection] } };
+  }
+  if (next === undefined) plan.drop(volume);
+  else if (!isSame(next, volume)) plan.put(next);
+}
+
+/** Binds claims to PersistentVolumes and keeps the phase of volumes. */
+export const volumeBinder: Controller = {
+  name: "volume-binder",
+  rank: 2,
+  reconcile(view, ref, moment) {
+    const item = view.index.get(ref);
+    if (item === undefined || item.ignored !== undefined) return undefined;
+    const plan = new Plan(moment);
+    if (ref.kind === "PersistentVolume") updateVolume(item.object, view, plan);
+    else bind(item.object, view, plan);
+    return plan;
+  },
+};
+
+/** What the binder must look at after an object changed. */
+export function volumeTasks(ref: Task["ref"], { index }: ClusterView): readonly Task[] {
+  const withOwn = (others: readonly { readonly ref: Task["ref"] }[]): readonly Task[] =>
+    [{ ref }, ...others].map((one) => ({ controller: volumeBinder.name, ref: one.ref }));
+  if (ref.group !== undefined) return [];
+  if (ref.kind === "PersistentVolumeClaim")
+    return withOwn(
+      [...index.ofKind<PersistentVolume>("PersistentVolume")].filter(
+        ({ object }) => object.spec?.claimRef?.name === ref.name,
+      ),
+    );
+  if (ref.kind !== "PersistentVolume") return [];
+  const claims = [...index.ofKind<PersistentVolumeClaim>("PersistentVolumeClaim")];
+  return withOwn(claims.filter(({ object }) => (object.spec?.volumeName ?? ref.name) === ref.name));
+}

@@ -1,0 +1,218 @@
+import type { ResourceRef } from "@revoada/fabric";
+import { withServiceDefaults } from "../../defaults/service.ts";
+import { hash32, isSame } from "../../helpers/canonical.ts";
+import { withCondition } from "../../helpers/conditions.ts";
+import { refOf, refText } from "../../helpers/objects.ts";
+import { timestamp } from "../../helpers/time.ts";
+import type { Node } from "../../types/core.ts";
+import type { KubernetesObject } from "../../types/meta.ts";
+import type { EndpointSlice, Service, ServicePort } from "../../types/service.ts";
+import { type ClusterView, standingOf } from "../engine/cluster-view.ts";
+import type { Controller, Task } from "../engine/tasks.ts";
+import { serviceLabel } from "./endpoints.ts";
+import { Plan } from "./plan.ts";
+
+const group = "networking.k8s.io";
+const defaultRange = "10.96.0.0/16";
+/** The start of the range is left to Services that choose their address, such as the API's. */
+const staticAddresses = 16;
+const nodePorts = { first: 30_000, count: 2768 };
+/** Set by nodes that forward Services in the kernel. */
+const networkAnnotation = "revoada.dev/pod-network";
+const conflictCondition = "LoadBalancerPortsError";
+
+/** Reserves a cluster IP. The Kubernetes API writes the same objects, so the two never assign one address twice. */
+interface IpAddress extends KubernetesObject {
+  readonly spec?: { readonly parentRef?: Readonly<Record<string, string>> };
+}
+
+interface ServiceCidr extends KubernetesObject {
+  readonly spec?: { readonly cidrs?: readonly string[] };
+}
+
+/** Starts at a hash of `seed`, so that a Service that is applied again gets the same number. */
+function firstFree(
+  seed: string,
+  { first, count }: typeof nodePorts,
+  isTaken: (number: number) => boolean,
+): number | undefined {
+  const start = hash32(seed);
+  for (let step = 0; step < count; step += 1) {
+    const candidate = first + ((start + step) % count);
+    if (!isTaken(candidate)) return candidate;
+  }
+  return undefined;
+}
+
+function formatAddress(number: number): string {
+  return [24, 16, 8, 0].map((shift) => (number >>> shift) & 255).join(".");
+}
+
+function freeAddress(ref: ResourceRef, { index }: ClusterView): string | undefined {
+  const range: ServiceCidr | undefined = index.get({ group, kind: "ServiceCIDR", name: "kubernetes" })?.object;
+  const [base = "", bits] = (range?.spec?.cidrs?.[0] ?? defaultRange).split("/");
+  const size = 2 ** (32 - Number(bits));
+  const skipped = Math.min(staticAddresses, size / 2);
+  const first = base.split(".").reduce((sum, part) => sum * 256 + Number(part), 0) + skipped;
+  const isTaken = (number: number): boolean =>
+    index.get({ group, kind: "IPAddress", name: formatAddress(number) }) !== undefined;
+  const found = firstFree(refText(ref), { first, count: size - skipped - 1 }, isTaken);
+  return found === undefined ? undefined : formatAddress(found);
+}
+
+function reservationsOf({ name, namespace = "default" }: ResourceRef, { index }: ClusterView): readonly IpAddress[] {
+  return [...index.ofKind<IpAddress>("IPAddress", group)]
+    .map(({ object }) => object)
+    .filter(({ spec }) => {
+      const parent = spec?.parentRef ?? {};
+      return parent["resource"] === "services" && parent["name"] === name && parent["namespace"] === namespace;
+    });
+}
+
+function otherServices(service: Service, { index }: ClusterView): readonly Service[] {
+  const own = index.get(refOf(service));
+  return [...index.ofKind<Service>("Service")].filter((item) => item !== own).map(({ object }) => object);
+}
+
+function warn(service: Service, reason: string, message: string, plan: Plan): void {
+  plan.event({ about: service, type: "Warning", reason, message, component: "service-controller" });
+}
+
+function withClusterIp(service: Service, reserved: readonly IpAddress[], view: ClusterView, plan: Plan): Service {
+  const { type, clusterIP: given = "" } = service.spec ?? {};
+  if (type === "ExternalName" || !/^[\d.]*$/.test(given)) return service;
+  const clusterIP = given || (reserved[0]?.metadata.name ?? freeAddress(refOf(service), view));
+  if (clusterIP === undefined) {
+    warn(service, "ClusterIPNotAllocated", "the Service range is full", plan);
+    return service;
+  }
+  const holder = view.index.get({ group, kind: "IPAddress", name: clusterIP })?.object;
+  const { name, namespace = "default" } = service.metadata;
+  if (holder === undefined) {
+    const metadata = { name: clusterIP, uid: plan.moment.uid(), creationTimestamp: timestamp(plan.moment.wallMs) };
+    const spec = { parentRef: { group: "", resource: "services", namespace, name } };
+    plan.put({ apiVersion: `${group}/v1`, kind: "IPAddress", metadata, spec } as IpAddress);
+  } else if (!reserved.includes(holder)) {
+    warn(service, "ClusterIPAlreadyAllocated", `cluster IP ${clusterIP} belongs to another Service`, plan);
+  }
+  if (given !== "") return service;
+  const family = { ipFamilies: ["IPv4"], ipFamilyPolicy: "SingleStack" };
+  return withServiceDefaults({ ...service, spec: { ...family, ...service.spec, clusterIP, clusterIPs: [clusterIP] } });
+}
+
+function withNodePorts(service: Service, view: ClusterView, plan: Plan): Service {
+  const { type, ports = [], allocateLoadBalancerNodePorts = true } = service.spec ?? {};
+  const isExposed = type === "NodePort" || (type === "LoadBalancer" && allocateLoadBalancerNodePorts);
+  if (!isExposed || ports.every(({ nodePort = 0 }) => nodePort !== 0)) return service;
+  const all = [service, ...otherServices(service, view)].flatMap(({ spec }) => spec?.ports ?? []);
+  const taken = new Set(all.map(({ nodePort }) => nodePort));
+  const assign = (port: ServicePort): ServicePort => {
+    const nodePort =
+      port.nodePort || firstFree(`${refText(refOf(service))}:${port.port}`, nodePorts, (one) => taken.has(one));
+    if (nodePort === undefined) warn(service, "PortNotAllocated", "the node port range is full", plan);
+    taken.add(nodePort);
+    return nodePort === undefined ? port : { ...port, nodePort };
+  };
+  return { ...service, spec: { ...service.spec, ports: ports.map(assign) } };
+}
+
+/** A Service with a class belongs to another implementation. */
+function isLoadBalancer({ spec }: Service): boolean {
+  return spec?.type === "LoadBalancer" && spec.loadBalancerClass === undefined;
+}
+
+function hasIngress({ status }: Service): boolean {
+  return ((status?.loadBalancer as { ingress?: readonly unknown[] } | undefined)?.ingress ?? []).length > 0;
+}
+
+/** All load balancers share the nodes' addresses, so a port stays with the Service that has it. */
+function portConflict(service: Service, view: ClusterView): string | undefined {
+  const portsOf = ({ spec }: Service): readonly string[] =>
+    (spec?.ports ?? []).map(({ port, protocol = "TCP" }) => `${port}/${protocol}`);
+  const own = new Set(portsOf(service));
+  for (const other of otherServices(service, view).filter((one) => isLoadBalancer(one) && hasIngress(one))) {
+    const port = portsOf(other).find((one) => own.has(one));
+    if (port !== undefined)
+      return `port ${port} of the nodes is used by Service ${other.metadata.namespace}/${other.metadata.name}`;
+  }
+  return undefined;
+}
+
+/** With the policy `Local`, only nodes that run one of the Service's pods qualify. */
+function ingressAddresses(
+  { metadata, spec }: Service,
+  routers: readonly Node[],
+  view: ClusterView,
+  wallMs: number,
+): readonly string[] {
+  const endpoints = [...view.index.ofKind<EndpointSlice>("EndpointSlice", "discovery.k8s.io", metadata.namespace ?? "")]
+    .filter(({ object }) => object.metadata.labels?.[serviceLabel] === metadata.name)
+    .flatMap(({ object }) => object.endpoints ?? []);
+  const serving = new Set(
+    endpoints.filter(({ conditions }) => conditions?.serving !== false).map(({ nodeName }) => nodeName),
+  );
+  const eligible = routers.filter(
+    ({ metadata: { name, labels = {} } }) =>
+      ["alive", "restarting"].includes(standingOf(view, name, wallMs)) &&
+      !("node.kubernetes.io/exclude-from-external-load-balancers" in labels),
+  );
+  // Without any pod the Service keeps its addresses, and with them its ports.
+  const isLocal = spec?.externalTrafficPolicy === "Local" && serving.size > 0;
+  return eligible
+    .filter((node) => !isLocal || serving.has(node.metadata.name))
+    .flatMap(({ status }) => status?.addresses?.find(({ type }) => type === "InternalIP")?.address ?? [])
+    .toSorted();
+}
+
+function withIngress(service: Service, view: ClusterView, wallMs: number): Service {
+  if (!isLoadBalancer(service)) return service;
+  const routers = [...view.index.ofKind<Node>("Node")]
+    .map(({ object }) => object)
+    .filter(({ metadata }) => metadata.annotations?.[networkAnnotation] !== undefined);
+  if (routers.length === 0) return service;
+  const message = portConflict(service, view);
+  const before = service.status?.conditions ?? [];
+  const conditions =
+    message === undefined
+      ? before.filter(({ type }) => type !== conflictCondition)
+      : withCondition(
+          before,
+          { type: conflictCondition, status: "True", reason: "PortInUse", message },
+          timestamp(wallMs),
+        );
+  const ingress =
+    message === undefined ? ingressAddresses(service, routers, view, wallMs).map((ip) => ({ ip, ipMode: "VIP" })) : [];
+  return { ...service, status: { loadBalancer: { ingress }, conditions } };
+}
+
+/** Assigns cluster IPs and node ports to Services that were stored without the Kubernetes API, and the nodes' addresses to load balancers. */
+export const serviceAddresses: Controller = {
+  name: "service-addresses",
+  rank: 2,
+  reconcile(view, ref, moment) {
+    const item = view.index.get(ref);
+    if (item?.ignored !== undefined) return undefined;
+    const plan = new Plan(moment);
+    const reserved = reservationsOf(ref, view);
+    let service: Service | undefined = item?.object;
+    if (service !== undefined && (service.spec?.ports ?? []).length > 0) {
+      service = withIngress(
+        withNodePorts(withClusterIp(service, reserved, view, plan), view, plan),
+        view,
+        moment.wallMs,
+      );
+      if (!isSame(service, item?.object)) plan.put(service);
+    }
+    for (const address of reserved) if (address.metadata.name !== service?.spec?.clusterIP) plan.drop(address);
+    return plan;
+  },
+};
+
+/** The Services whose addresses may be affected by a change of this object. */
+export function serviceTasks(ref: ResourceRef, { index }: ClusterView): readonly Task[] {
+  if (!["Service", "Node", "EndpointSlice"].includes(ref.kind)) return [];
+  const nearby = index.ofKind<Service>("Service", undefined, ref.kind === "EndpointSlice" ? ref.namespace : undefined);
+  const balancers = [...nearby].filter(({ object }) => isLoadBalancer(object)).map((item) => item.ref);
+  const own = ref.kind === "Service" && ref.group === undefined ? [ref] : [];
+  return [...own, ...balancers].map((one) => ({ controller: serviceAddresses.name, ref: one }));
+}
