@@ -31,6 +31,8 @@ function project(
       pool: "forks",
       // Tests of packages keep nothing in module scope and on the process that another file could see.
       isolate: false,
+      // Node loads the sources itself: no transform, a shared compile cache, and calls across modules can be inlined.
+      experimental: { viteModuleRunner: false, nodeLoader: false },
       include: [`test/${testFiles}`],
       exclude: excluded,
       execArgv: nodeArguments,
