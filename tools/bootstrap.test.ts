@@ -25,5 +25,5 @@ test("an unknown job is refused in one line, before anything is fetched", () => 
   const done = spawnSync(process.execPath, [join(root, "tools", "bootstrap.mjs"), "stop"], { encoding: "utf8" });
   expect(done.status).toBe(2);
   expect(done.stdout).toBe("");
-  expect(done.stderr).toBe('revoada: unknown job "stop", expected one of: start, test, pack, compile\n');
+  expect(done.stderr).toBe('revoada: unknown job "stop", expected one of: start, test, verify, pack, compile\n');
 });

@@ -1,7 +1,4 @@
-/**
- * `pnpm verify`: everything that a change has to pass, the same here and in continuous integration. Nothing is repaired: each
- * step fails and says which command would. All steps run, so that one run tells all.
- */
+/** `pnpm verify [STEP]...`: runs the given checks, or all of them. Changes nothing, and continues after a failure. */
 import { spawnSync } from "node:child_process";
 import { root } from "./workspace.ts";
 
@@ -26,7 +23,8 @@ function runStep(step: string): { readonly step: string; readonly status: number
   return { step, status: done.status ?? 1, elapsedMs: performance.now() - startedMs };
 }
 
-const results = steps.map(runStep);
+const selected = process.argv.slice(2);
+const results = (selected.length > 0 ? selected : steps).map(runStep);
 process.stdout.write("\n");
 for (const { step, status, elapsedMs } of results) {
   process.stdout.write(`${status === 0 ? "ok    " : "FAILED"} ${step} (${(elapsedMs / 1_000).toFixed(1)} s)\n`);
