@@ -1,0 +1,30 @@
+import { FabricError } from "@revoada/fabric";
+
+/** A refused request. Clients match on Nomad's messages, so these keep its wording and capitalization. */
+export class ApiError extends FabricError {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super("NOMAD_REQUEST_REFUSED", message);
+    this.status = status;
+  }
+}
+
+/** Throws an {@link ApiError}. Nomad answers 400 for a malformed request and 500 for one that fails validation. */
+export function fail(status: number, message: string): never {
+  throw new ApiError(status, message);
+}
+
+/** Joins messages in the list format of Nomad's errors. */
+export function errorList(messages: readonly string[]): string {
+  const count = messages.length === 1 ? "1 error" : `${messages.length} errors`;
+  return `${count} occurred:\n${messages.map((message) => `\t* ${message}\n`).join("")}\n`;
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+export function quote(text: string): string {
+  return JSON.stringify(text);
+}

@@ -1,0 +1,65 @@
+// Questions about a job specification that several layers ask.
+import { type Fields, own } from "../decode.ts";
+import type { JobSpec, Network, Port, Service, TaskGroup } from "./types.ts";
+
+export function isBatch({ Type }: Pick<JobSpec, "Type">): boolean {
+  return Type === "batch" || Type === "sysbatch";
+}
+
+/** True for jobs that run on every node. */
+export function isSystem({ Type }: Pick<JobSpec, "Type">): boolean {
+  return Type === "system" || Type === "sysbatch";
+}
+
+export function isParameterized(job: JobSpec): boolean {
+  return job.ParameterizedJob !== null && !job.Dispatched;
+}
+
+/** True for periodic and parameterized jobs, which run only through their children. */
+export function isParent(job: JobSpec): boolean {
+  return job.Periodic !== null || isParameterized(job);
+}
+
+export function findGroup(job: JobSpec | undefined, name: string): TaskGroup | undefined {
+  return job?.TaskGroups.find((group) => group.Name === name);
+}
+
+/** The group's networks, including the deprecated ones under a task's resources. */
+export function networksOf(group: TaskGroup): readonly Network[] {
+  return [...group.Networks, ...group.Tasks.flatMap((task) => task.Resources.Networks)];
+}
+
+export function portsOf(group: TaskGroup): readonly Port[] {
+  return networksOf(group).flatMap((network) => [...network.ReservedPorts, ...network.DynamicPorts]);
+}
+
+export function servicesOf(group: TaskGroup): readonly Service[] {
+  return [...group.Services, ...group.Tasks.flatMap((task) => task.Services)];
+}
+
+export function runtimeOf(group: TaskGroup): "cri" | "process" {
+  return group.Tasks.some((task) => task.Driver === "docker") ? "cri" : "process";
+}
+
+/** Replaces `${name}` and `${env["name"]}`. Unknown names stay, so that a shell can expand them. */
+export function interpolate(text: string, values: Fields<string>): string {
+  return text.replaceAll(
+    /\$\{(?:env\["([^"]+)"\]|([\w.-]+))\}/g,
+    (whole, quoted: string | undefined, plain: string) => own(values, quoted ?? plain) ?? whole,
+  );
+}
+
+/** Matches `text` against a pattern in which `*` stands for any characters. */
+export function matchesGlob(pattern: string, text: string): boolean {
+  const [head = "", ...parts] = pattern.split("*");
+  const tail = parts.pop();
+  if (tail === undefined) return pattern === text;
+  if (!text.startsWith(head)) return false;
+  let offset = head.length;
+  for (const part of parts) {
+    offset = text.indexOf(part, offset);
+    if (offset < 0) return false;
+    offset += part.length;
+  }
+  return text.slice(offset).endsWith(tail);
+}

@@ -1,0 +1,112 @@
+// What Nomad can run and Revoada cannot is refused. Settings that have no effect cause a warning.
+import { own } from "../decode.ts";
+import { errorList, fail, messageOf, quote } from "../errors.ts";
+import { region } from "../names.ts";
+import { checkTemplate } from "../template/render.ts";
+import { driverConfig, driverOptions, ignoredOptions } from "./driver-config.ts";
+import { networksOf, portsOf, runtimeOf, servicesOf } from "./spec.ts";
+import type { JobSpec, Task, TaskGroup } from "./types.ts";
+import { jobErrors } from "./validate.ts";
+
+function* driverRefusals(task: Task): Generator<string> {
+  const options = own(driverOptions, task.Driver);
+  if (options === undefined) return yield `driver ${quote(task.Driver)} is not supported: use raw_exec, exec or docker`;
+  for (const [option, value] of Object.entries(task.Config))
+    if (value !== false && !options.includes(option) && !ignoredOptions.includes(option))
+      yield `option ${quote(option)} of driver ${task.Driver} is not supported`;
+  try {
+    const { network_mode, mounts } = driverConfig(task);
+    if (!["", "bridge", "host"].includes(network_mode)) yield `network_mode ${quote(network_mode)} is not supported`;
+    for (const { type, source } of mounts) {
+      if (type !== "bind") yield `mounts of type ${quote(type)} are not supported`;
+      else if (source.startsWith("/")) yield `mounting host path ${quote(source)} is not supported: use a host volume`;
+    }
+  } catch (error) {
+    yield messageOf(error);
+  }
+}
+
+function* taskRefusals(task: Task): Generator<string> {
+  yield* driverRefusals(task);
+  if (task.Vault !== null) yield "Vault is not supported: use variables and nomadVar";
+  if (task.CSIPluginConfig !== null) yield "CSI plugins are not supported";
+  if (task.Resources.Devices.length > 0) yield "devices are not supported";
+  if (task.Identities.length > 0) yield "named workload identities are not supported";
+  if (task.Driver === "docker" && !/^(|root|nobody|\d+(:\d+)?)$/.test(task.User))
+    yield `user name ${quote(task.User)} is not supported for docker: use a numeric id`;
+  for (const { GetterSource } of task.Artifacts)
+    if (!/^(https?:\/\/|\$\{)/.test(GetterSource)) yield `artifact source ${quote(GetterSource)} is not supported: use an http or https URL`;
+  for (const { EmbeddedTmpl, LeftDelim, RightDelim, DestPath } of task.Templates) {
+    try {
+      checkTemplate(EmbeddedTmpl, { left: LeftDelim, right: RightDelim });
+    } catch (error) {
+      yield `template ${quote(DestPath)}: ${messageOf(error)}`;
+    }
+  }
+}
+
+function* groupRefusals(group: TaskGroup): Generator<string> {
+  const hasImages = runtimeOf(group) === "cri";
+  if (hasImages && group.Tasks.some(({ Driver }) => Driver.endsWith("exec"))) yield "mixing docker with exec or raw_exec in one group is not supported";
+  for (const { Name, Connect, Provider } of servicesOf(group)) {
+    if (Connect !== null) yield `service ${quote(Name)}: Consul Connect is not supported`;
+    else if (Provider === "consul") yield `service ${quote(Name)}: Consul is not supported: set provider = "nomad"`;
+  }
+  for (const [name, { Type }] of Object.entries(group.Volumes))
+    if (Type !== "host") yield `volume ${quote(name)}: ${Type.toUpperCase()} volumes are not supported`;
+  for (const { Mode, DNS } of networksOf(group)) {
+    if (Mode === "bridge" && !hasImages) yield 'network mode "bridge" is supported only for docker';
+    if (!["", "host", "bridge"].includes(Mode)) yield `network mode ${quote(Mode)} is not supported`;
+    if (DNS !== null) yield "the dns block of a network is not supported";
+  }
+  for (const { HostNetwork } of portsOf(group)) if (HostNetwork !== "default") yield `host_network ${quote(HostNetwork)} is not supported`;
+  if (group.MaxClientDisconnect) yield "max_client_disconnect is not supported";
+  if (group.StopAfterClientDisconnect) yield "stop_after_client_disconnect is not supported";
+  if (group.Disconnect !== null) yield "the disconnect block is not supported";
+  for (const task of group.Tasks) yield* taskRefusals(task).map((reason) => `task ${quote(task.Name)}: ${reason}`);
+}
+
+function* refusals(job: JobSpec): Generator<string> {
+  if (job.Multiregion !== null) yield "multiregion jobs are not supported";
+  if (job.Region !== region) yield `region ${quote(job.Region)} does not exist: the cluster is region ${quote(region)}`;
+  for (const group of job.TaskGroups) yield* groupRefusals(group).map((reason) => `group ${quote(group.Name)}: ${reason}`);
+}
+
+/** Why a job is invalid or, if it is valid, why it cannot run here. */
+export function jobProblems(job: JobSpec): readonly string[] {
+  const errors = [...jobErrors(job)];
+  return errors.length > 0 ? errors : [...refusals(job)];
+}
+
+/** Throws unless the job can be registered. */
+export function checkJob(job: JobSpec): void {
+  const problems = jobProblems(job);
+  if (problems.length > 0) fail(500, errorList(problems));
+}
+
+function* taskWarnings({ Config, LogConfig, Identity, Resources }: Task): Generator<string> {
+  for (const option of ignoredOptions) if (option in Config) yield `option ${quote(option)} has no effect`;
+  if (LogConfig.Disabled || LogConfig.MaxFiles !== 10 || LogConfig.MaxFileSizeMB !== 10) yield "the logs block has no effect: the node rotates all logs alike";
+  if (Identity?.Env === true || Identity?.File === true) yield "the identity block has no effect: tasks get no token";
+  if (Resources.Cores > 0) yield "cores are reserved but not pinned";
+}
+
+function* groupWarnings(group: TaskGroup): Generator<string> {
+  const { Update, Count } = group;
+  if (Update !== null && Update.MaxParallel > 1 && Update.MaxParallel > Count)
+    yield `Update max parallel count is greater than task group count (${Update.MaxParallel} > ${Count}). A destructive change would result in the simultaneous replacement of all allocations.`;
+  if (group.EphemeralDisk.Migrate) yield "the ephemeral disk is kept on the same node but not copied to another";
+  if (networksOf(group).some(({ MBits }) => MBits > 0)) yield "mbits has been deprecated as of Nomad 0.12.0. Please remove mbits from the network block";
+  if (networksOf(group).some(({ Hostname }) => Hostname !== "")) yield "the hostname of a network has no effect";
+  for (const task of group.Tasks) yield* taskWarnings(task).map((warning) => `task ${quote(task.Name)}: ${warning}`);
+}
+
+/** The `Warnings` field of a response; empty if there are none. */
+export function jobWarnings(job: JobSpec): string {
+  const warnings = job.TaskGroups.flatMap((group) => {
+    const found = [...groupWarnings(group)];
+    return found.length === 0 ? [] : [`Group ${quote(group.Name)} has warnings: ${errorList(found)}`];
+  });
+  if (warnings.length === 0) return "";
+  return `${warnings.length} warning${warnings.length === 1 ? "" : "s"}:\n${warnings.map((one) => `\n* ${one}`).join("")}`;
+}
