@@ -1,5 +1,3 @@
-import type { Clock } from "@revoada/fabric";
-
 // Durations and most timestamps of the API are in nanoseconds.
 export const millisecond = 1e6;
 export const second = 1e9;
@@ -41,19 +39,3 @@ export function isoTime(ms: number): string {
   return new Date(ms).toISOString();
 }
 
-/** Node fires a longer timer immediately. */
-const maxTimerMs = 2 ** 31 - 1;
-
-/** Resolves after `delayMs`, or as soon as `signal` aborts. */
-export function sleep(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return Promise.resolve();
-  return new Promise((resolve) => {
-    const finish = (): void => {
-      cancel();
-      signal.removeEventListener("abort", finish);
-      resolve();
-    };
-    const cancel = clock.schedule(Math.min(Math.max(0, delayMs), maxTimerMs), finish);
-    signal.addEventListener("abort", finish);
-  });
-}

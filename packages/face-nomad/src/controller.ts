@@ -1,0 +1,124 @@
+/**
+ * The controller that turns Nomad jobs into pods. It runs on one master, whether or not that master serves the API.
+ *
+ * @packageDocumentation
+ */
+import { type FaceControllerContext, isPodFinished, WorkQueue } from "@revoada/workload";
+import { isSystem } from "./job/spec.ts";
+import { objectName, scoped } from "./names.ts";
+import { watchDeployment } from "./scheduler/deployments.ts";
+import { drainNodes } from "./scheduler/drain.ts";
+import { collectGarbage } from "./scheduler/garbage.ts";
+import { applyManifest, launchIfDue } from "./scheduler/jobs.ts";
+import { syncNodes } from "./scheduler/nodes.ts";
+import { observeAllocations } from "./scheduler/observe.ts";
+import { stopAnnotation } from "./scheduler/pods.ts";
+import { scheduleJob } from "./scheduler/schedule.ts";
+import { createDefaults } from "./state/defaults.ts";
+import { deriveJob } from "./state/derive.ts";
+import type { RowChange } from "./state/mirror.ts";
+import { isOpen } from "./state/records.ts";
+import { Store, type StoreContext } from "./state/store.ts";
+import { jobKey, objectKey, ownerKey, schemas, tableNames } from "./state/tables.ts";
+import type { Transaction } from "./state/transaction.ts";
+
+/** One transaction, and the type of the events that it causes. */
+type Step = readonly [eventType: string, change: (tx: Transaction, key: string) => void];
+
+const nodeSteps: readonly Step[] = [["NodePoolUpserted", createDefaults], ["NodeRegistration", syncNodes], ["NodeDrain", drainNodes]];
+const manifestSteps: readonly Step[] = [["JobRegistered", applyManifest]];
+const jobSteps: readonly Step[] = [
+  ["AllocationUpdated", observeAllocations], ["DeploymentStatusUpdate", watchDeployment], ["PlanResult", scheduleJob],
+  ["JobRegistered", launchIfDue], ["EvaluationUpdated", deriveJob], ["JobBatchDeregistered", collectGarbage],
+];
+
+class Controller {
+  readonly #context: StoreContext;
+  readonly #store: Store;
+  readonly #nodes: WorkQueue;
+  readonly #manifests: WorkQueue;
+  readonly #jobs: WorkQueue;
+  /** The job of each evaluation that is pending or blocked. */
+  readonly #waiting = new Map<string, string>();
+  readonly #systemJobs = new Set<string>();
+  readonly #draining = new Set<string>();
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+    this.#store = new Store(context, tableNames.filter((table) => schemas[table].kind !== "Secret"));
+    this.#nodes = new WorkQueue(context, (key) => this.#run(nodeSteps, key));
+    this.#manifests = new WorkQueue(context, (key) => this.#run(manifestSteps, key));
+    this.#jobs = new WorkQueue(context, (key) => this.#run(jobSteps, key));
+  }
+
+  start(): void {
+    this.#store.onChange((change) => this.#onChange(change));
+    this.#nodes.add("all");
+  }
+
+  async #run(steps: readonly Step[], key: string): Promise<number> {
+    await this.#store.synced();
+    let wakeMs = Infinity;
+    for (const [eventType, change] of steps) {
+      const { result } = await this.#store.update(eventType, (tx) => {
+        change(tx, key);
+        return tx.wakeMs;
+      });
+      wakeMs = Math.min(wakeMs, result);
+    }
+    return wakeMs - this.#context.clock.wallMs();
+  }
+
+  #addJobs(keys: Iterable<string>): void {
+    for (const key of keys) this.#jobs.add(key);
+  }
+
+  #onChange({ table, row }: RowChange): void {
+    const { state } = this.#store;
+    switch (table) {
+      case "manifests":
+        return this.#manifests.add(objectKey(row));
+      case "namespaces":
+      case "pools":
+        for (const manifest of state.all("manifests")) if (manifest.status?.phase === "refused") this.#manifests.add(objectKey(manifest));
+        return;
+      case "jobs":
+        if (isSystem(row) && state.get(table, jobKey(row)) !== undefined) this.#systemJobs.add(jobKey(row));
+        else this.#systemJobs.delete(jobKey(row));
+        this.#manifests.add(scoped(row.Namespace, objectName(row.ID)));
+        return this.#jobs.add(jobKey(row));
+      case "evaluations":
+        if (isOpen(row) && state.get(table, row.ID) !== undefined) this.#waiting.set(row.ID, ownerKey(row));
+        else this.#waiting.delete(row.ID);
+        return this.#jobs.add(ownerKey(row));
+      case "allocations":
+        if (this.#draining.size > 0) this.#nodes.add("all");
+        return this.#jobs.add(ownerKey(row));
+      case "deployments":
+      case "services":
+      case "activities":
+        return this.#jobs.add(ownerKey(row));
+      case "pods": {
+        const allocation = state.get("allocations", row.metadata.uid ?? "");
+        if (allocation !== undefined) this.#jobs.add(ownerKey(allocation));
+        const freesCapacity = isPodFinished(row) || row.metadata.annotations?.[stopAnnotation] !== undefined || state.get(table, objectKey(row)) === undefined;
+        return this.#addJobs(freesCapacity ? this.#waiting.values() : []);
+      }
+      case "kubeNodes":
+        return this.#nodes.add("all");
+      case "nodes":
+        if (state.get(table, row.ID)?.DrainStrategy) this.#draining.add(row.ID);
+        else this.#draining.delete(row.ID);
+        this.#nodes.add("all");
+        return this.#addJobs([...this.#waiting.values(), ...this.#systemJobs]);
+      case "scheduler":
+        return this.#addJobs([...this.#waiting.values(), ...state.all("jobs").map(jobKey)]);
+      default:
+    }
+  }
+}
+
+/** Runs the controller until the context's signal aborts. */
+export async function start(context: FaceControllerContext): Promise<void> {
+  new Controller(context).start();
+}

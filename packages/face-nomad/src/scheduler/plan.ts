@@ -1,0 +1,117 @@
+import { isDestructive } from "../job/diff.ts";
+import type { TaskGroup } from "../job/types.ts";
+import { slug } from "../names.ts";
+import { type Allocation, commitIndex, hasEnded, type Job, newRecord, type PlacementMetrics } from "../state/records.ts";
+import type { Transaction } from "../state/transaction.ts";
+import { findPlacement, isInScope, mismatch, type PlacementRequest } from "./placement.ts";
+import { annotatePod, newPod, stopAnnotation, versionAnnotation } from "./pods.ts";
+import { rescheduleHistory } from "./reschedule.ts";
+
+/** The `DesiredDescription` of a stopped allocation. */
+export const stopReasons = {
+  unneeded: "alloc not needed due to job update",
+  updated: "alloc is being updated due to job update",
+  migrated: "alloc is being migrated",
+  drained: "alloc not needed as node is tainted",
+  rescheduled: "alloc was rescheduled because it failed",
+  lost: "alloc is lost since its node is down",
+} as const;
+
+/** How many allocations of a group a plan treats in which way. */
+export type GroupUpdates = Record<"Ignore" | "Place" | "Migrate" | "Stop" | "InPlaceUpdate" | "DestructiveUpdate" | "Canary" | "Preemptions", number>;
+
+export interface AllocationRequest extends PlacementRequest {
+  readonly slot: number;
+  readonly deploymentId?: string;
+  readonly isCanary?: boolean;
+}
+
+/** The fields of an allocation that nothing has happened to yet. */
+export const freshAllocation = {
+  DesiredStatus: "run", DesiredDescription: "", DesiredTransition: {}, ClientStatus: "pending", ClientDescription: "", TaskStates: null,
+  DeploymentID: "", DeploymentStatus: null, PreviousAllocation: "", NextAllocation: "", FollowupEvalID: "", RescheduleTracker: null, upSinceMs: null, endedMs: null,
+} as const;
+
+/** The changes that one evaluation makes to allocations and their pods. */
+export class Plan {
+  readonly tx: Transaction;
+  readonly evalId: string;
+  readonly updates: Map<string, GroupUpdates> = new Map();
+  /** By group: why its first failed placement failed, and how many more did. */
+  readonly failures: Map<string, PlacementMetrics> = new Map();
+  readonly #destructive = new Map<string, boolean>();
+
+  constructor(tx: Transaction, evalId: string) {
+    this.tx = tx;
+    this.evalId = evalId;
+  }
+
+  count(group: string, kind: keyof GroupUpdates, amount = 1): void {
+    const updates = this.updates.get(group) ?? { Ignore: 0, Place: 0, Migrate: 0, Stop: 0, InPlaceUpdate: 0, DestructiveUpdate: 0, Canary: 0, Preemptions: 0 };
+    updates[kind] += amount;
+    this.updates.set(group, updates);
+  }
+
+  /** True if an allocation of an older version cannot be updated in place. */
+  mustReplace(allocation: Allocation, job: Job, group: TaskGroup): boolean {
+    const before = this.tx.get("versions", allocation.versionId);
+    const node = this.tx.get("nodes", allocation.NodeID);
+    if (before === undefined || node === undefined) return true;
+    const key = `${before.versionId} ${group.Name}`;
+    if (!this.#destructive.has(key)) this.#destructive.set(key, isDestructive(before, job, group.Name));
+    return this.#destructive.get(key) === true || !isInScope(job, node) || mismatch(job, group, node) !== undefined;
+  }
+
+  stop(allocation: Allocation, reason: string, kind: keyof GroupUpdates = "Stop"): void {
+    if (this.tx.isFull) return;
+    this.count(allocation.TaskGroup, kind);
+    this.#stop(allocation, reason);
+  }
+
+  updateInPlace(allocation: Allocation, job: Job, deploymentId = ""): void {
+    const { tx } = this;
+    if (tx.isFull) return;
+    this.count(allocation.TaskGroup, "InPlaceUpdate");
+    tx.patch("allocations", allocation, {
+      EvalID: this.evalId, JobVersion: job.Version, versionId: job.versionId, lineageId: job.lineageId, AllocModifyIndex: commitIndex,
+      ...(deploymentId === "" ? {} : { DeploymentID: deploymentId, DeploymentStatus: null, placedMs: tx.nowMs, upSinceMs: null }),
+    });
+    annotatePod(tx, allocation, versionAnnotation, String(job.Version));
+  }
+
+  /** Places an allocation and stops the one that it replaces. If no node fits, the old one stays. */
+  place(request: AllocationRequest, kind?: keyof GroupUpdates): void {
+    const { tx } = this;
+    const { job, group, previous, slot } = request;
+    if (tx.isFull) return;
+    if (kind !== undefined) this.count(group.Name, kind);
+    const failure = this.failures.get(group.Name);
+    const isHopeless = failure !== undefined && request.node === undefined && previous === undefined;
+    const { metrics, chosen } = isHopeless ? { metrics: failure, chosen: undefined } : findPlacement(tx, request);
+    if (chosen === undefined) {
+      this.failures.set(group.Name, failure === undefined ? metrics : { ...failure, CoalescedFailures: failure.CoalescedFailures + 1 });
+      return;
+    }
+    const ID = tx.uuid();
+    const hasFailed = previous?.ClientStatus === "failed";
+    const allocation = tx.put("allocations", {
+      ID, Name: `${job.ID}.${group.Name}[${slot}]`, Namespace: job.Namespace, JobID: job.ID, JobType: job.Type, JobVersion: job.Version, TaskGroup: group.Name,
+      ...freshAllocation, ...newRecord,
+      EvalID: this.evalId, NodeID: chosen.node.ID, NodeName: chosen.node.Name, Metrics: metrics,
+      DeploymentID: request.deploymentId ?? "",
+      DeploymentStatus: request.isCanary === true ? { Healthy: null, Canary: true, Timestamp: null, ModifyIndex: 0 } : null,
+      PreviousAllocation: previous?.ID ?? "",
+      RescheduleTracker: hasFailed && group.ReschedulePolicy !== null ? { Events: rescheduleHistory(group.ReschedulePolicy, previous, tx.nowNs) } : null,
+      AllocModifyIndex: commitIndex, CreateTime: tx.nowNs, ModifyTime: tx.nowNs,
+      versionId: job.versionId, lineageId: job.lineageId, podName: `${slug(`${job.ID}-${group.Name}`)}-${ID.slice(0, 13)}`, slot, ports: chosen.ports, placedMs: tx.nowMs,
+    });
+    tx.put("pods", newPod(allocation, group, job.ParentID || job.ID));
+    if (previous !== undefined && tx.patch("allocations", previous, { NextAllocation: ID }).DesiredStatus === "run")
+      this.#stop(previous, hasFailed ? stopReasons.rescheduled : stopReasons.updated);
+  }
+
+  #stop(allocation: Allocation, reason: string): void {
+    this.tx.patch("allocations", allocation, { DesiredStatus: "stop", DesiredDescription: reason, AllocModifyIndex: commitIndex });
+    if (!hasEnded(allocation)) annotatePod(this.tx, allocation, stopAnnotation, allocation.DesiredTransition.NoShutdownDelay === true ? "now" : "graceful");
+  }
+}

@@ -1,0 +1,154 @@
+import { own } from "../decode.ts";
+import { findGroup, isBatch } from "../job/spec.ts";
+import type { TaskGroup } from "../job/types.ts";
+import { type Allocation, type Deployment, hasEnded, isActive, isLive, type Job } from "../state/records.ts";
+import { jobKey } from "../state/tables.ts";
+import { isoTime } from "../time.ts";
+import { awaitsPromotion, currentDeployment, joinDeployment } from "./deployments.ts";
+import { evaluate } from "./jobs.ts";
+import { type AllocationRequest, type Plan, stopReasons } from "./plan.ts";
+import { rescheduleAtMs } from "./reschedule.ts";
+
+const isCanary = (allocation: Allocation): boolean => allocation.DeploymentStatus?.Canary === true;
+
+/**
+ * True if an allocation counts towards its group's `Count`. A failed one does until it is rescheduled, and a completed
+ * batch allocation does so that it is not run again; a new version of the job releases both.
+ */
+export function holdsSlot(allocation: Allocation, job: Job): boolean {
+  if (!hasEnded(allocation) || allocation.DesiredStatus === "stop") return isLive(allocation);
+  if (allocation.ClientStatus === "complete" && !isBatch(job)) return false;
+  // During an update, an old allocation that fails must still wait for its reschedule delay.
+  return allocation.versionId === job.versionId || (!isBatch(job) && allocation.lineageId === job.lineageId && allocation.CreateTime > job.SubmitTime);
+}
+
+/**
+ * Reconciles one group of a service or batch job.
+ *
+ * Slots 0 to `Count - 1` each get one allocation. Canaries run beside them until they are promoted, and then displace
+ * the older allocation of their slot.
+ */
+export class ReplicatedGroup {
+  readonly #plan: Plan;
+  readonly #job: Job;
+  readonly #group: TaskGroup;
+  #deployment: Deployment | undefined;
+
+  constructor(plan: Plan, job: Job, group: TaskGroup) {
+    this.#plan = plan;
+    this.#job = job;
+    this.#group = group;
+    this.#deployment = currentDeployment(plan.tx, job);
+  }
+
+  reconcile(): void {
+    const [plan, job, group] = [this.#plan, this.#job, this.#group];
+    this.#stopSurplus();
+    if (plan.tx.isFull) return;
+    const outdated = this.#holders().filter((one) => one.versionId !== job.versionId);
+    const toReplace = new Set(outdated.filter((one) => hasEnded(one) || plan.mustReplace(one, job, group)));
+    this.#startDeployment(toReplace.size > 0);
+    for (const allocation of outdated) if (!toReplace.has(allocation)) plan.updateInPlace(allocation, job, this.#deploymentId());
+    const rollout = own(this.#deployment?.TaskGroups ?? {}, group.Name);
+    if (rollout !== undefined && awaitsPromotion(rollout)) {
+      if (!this.#isHalted()) this.#fill(rollout.DesiredCanaries, { ...this.#request(), isCanary: true });
+      this.#fill(group.Count, this.#unpromotedRequest());
+    } else {
+      this.#fill(group.Count, this.#request());
+      const remaining = this.#holders().filter((one) => toReplace.has(one));
+      for (const previous of remaining.slice(0, this.#updateLimit())) plan.place({ ...this.#request(), slot: previous.slot, previous }, "DestructiveUpdate");
+    }
+    plan.count(group.Name, "Ignore", this.#holders().filter(({ EvalID }) => EvalID !== plan.evalId).length);
+  }
+
+  #allocations(): readonly Allocation[] {
+    return this.#plan.tx.by("allocations", "job", jobKey(this.#job)).filter((one) => one.TaskGroup === this.#group.Name);
+  }
+
+  /** By slot, the newest first. */
+  #holders(): readonly Allocation[] {
+    return this.#allocations().filter((one) => holdsSlot(one, this.#job)).sort((a, b) => a.slot - b.slot || b.JobVersion - a.JobVersion);
+  }
+
+  #isHalted(): boolean {
+    return this.#deployment?.Status === "paused" || this.#deployment?.Status === "failed";
+  }
+
+  #deploymentId(): string {
+    const deployment = this.#deployment;
+    return deployment !== undefined && isActive(deployment) && Object.hasOwn(deployment.TaskGroups, this.#group.Name) ? deployment.ID : "";
+  }
+
+  #request(): Omit<AllocationRequest, "slot"> {
+    return { job: this.#job, group: this.#group, deploymentId: this.#deploymentId() };
+  }
+
+  /** Until the canaries are promoted, the other slots are refilled with the version that they ran. */
+  #unpromotedRequest(): Omit<AllocationRequest, "slot"> {
+    const [latest] = this.#allocations().filter((one) => !isCanary(one)).sort((a, b) => b.placedMs - a.placedMs);
+    const job = this.#plan.tx.get("versions", latest?.versionId ?? "");
+    const group = findGroup(job, this.#group.Name);
+    return job === undefined || group === undefined ? this.#request() : { job, group };
+  }
+
+  #stopSurplus(): void {
+    const taken = new Set<number>();
+    for (const allocation of this.#holders()) {
+      const isSurplus = isCanary(allocation) ? allocation.DeploymentID !== this.#deploymentId() : allocation.slot >= this.#group.Count || taken.has(allocation.slot);
+      if (isSurplus) this.#plan.stop(allocation, stopReasons.unneeded);
+      else if (allocation.DesiredTransition.Migrate === true) this.#plan.stop(allocation, stopReasons.migrated, "Migrate");
+      if (!isCanary(allocation)) taken.add(allocation.slot);
+    }
+  }
+
+  #startDeployment(isDestructive: boolean): void {
+    const { Update, Count, Name } = this.#group;
+    if (Update === null || Update.MaxParallel === 0 || Count === 0) return;
+    if (this.#deployment !== undefined && (!isActive(this.#deployment) || this.#deploymentId() !== "")) return;
+    this.#deployment = joinDeployment(this.#plan.tx, this.#job, Name, {
+      AutoRevert: Update.AutoRevert, AutoPromote: Update.AutoPromote, ProgressDeadline: Update.ProgressDeadline,
+      DesiredTotal: Count, DesiredCanaries: isDestructive ? Update.Canary : 0,
+    });
+  }
+
+  /** Fills the empty slots below `count`, and those whose allocation failed and is due to be rescheduled. */
+  #fill(count: number, request: Omit<AllocationRequest, "slot">): void {
+    const candidates = this.#allocations().filter((one) => isCanary(one) === (request.isCanary === true) && one.NextAllocation === "");
+    const bySlot = Map.groupBy(candidates, ({ slot }) => slot);
+    const mayGrow = !this.#isHalted() && request.job === this.#job;
+    for (let slot = 0; slot < count && !this.#plan.tx.isFull; slot += 1) {
+      const earlier = (bySlot.get(slot) ?? []).sort((a, b) => b.CreateTime - a.CreateTime);
+      const holder = earlier.find((one) => holdsSlot(one, this.#job));
+      if (holder !== undefined && !this.#isRescheduleDue(holder)) continue;
+      const last = holder ?? earlier[0];
+      const previous = last?.lineageId === this.#job.lineageId && last.DesiredDescription !== stopReasons.unneeded && (holder || !isBatch(this.#job) || last.DesiredStatus === "stop") ? last : undefined;
+      if (previous === undefined && !mayGrow) continue;
+      const kind = request.isCanary === true ? "Canary" : "Place";
+      this.#plan.place({ ...request, slot, previous }, previous?.DesiredDescription === stopReasons.migrated ? undefined : kind);
+    }
+  }
+
+  /** Also announces a delayed reschedule as a waiting evaluation. */
+  #isRescheduleDue(allocation: Allocation): boolean {
+    const { tx, evalId } = this.#plan;
+    if (allocation.ClientStatus !== "failed") return false;
+    if (allocation.DesiredTransition.ForceReschedule === true) return true;
+    if (this.#isHalted() && allocation.DeploymentID === this.#deployment?.ID) return false;
+    const atMs = rescheduleAtMs(this.#group.ReschedulePolicy, allocation);
+    if (tx.isDue(atMs)) return true;
+    if (atMs < Infinity && allocation.FollowupEvalID === "") {
+      const fields = { WaitUntil: isoTime(atMs), StatusDescription: "created for delayed rescheduling", PreviousEval: evalId };
+      tx.patch("allocations", allocation, { FollowupEvalID: evaluate(tx, this.#job, "alloc-failure", fields) });
+    }
+    return false;
+  }
+
+  /** How many more allocations may be replaced now. */
+  #updateLimit(): number {
+    const { Update } = this.#group;
+    if (Update === null || Update.MaxParallel === 0) return Infinity;
+    const health = this.#holders().filter(({ DeploymentID }) => DeploymentID === this.#deployment?.ID).map(({ DeploymentStatus }) => DeploymentStatus?.Healthy);
+    if (this.#isHalted() || health.includes(false)) return 0;
+    return Math.max(0, Update.MaxParallel - health.filter((isHealthy) => isHealthy !== true).length);
+  }
+}

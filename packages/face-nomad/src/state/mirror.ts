@@ -1,0 +1,119 @@
+import type { ObjectChange, ResourceRef } from "@revoada/fabric";
+import { changedRef, Informer, type InformerContext, refText } from "@revoada/workload";
+import { messageOf } from "../errors.ts";
+import { indexScope, MemoryState, rowScope, type State } from "./state.ts";
+import { type Rows, schemas, type TableName, tableOf, type TableSchema } from "./tables.ts";
+
+/** A row that was written, or its last version if it was deleted. */
+export type RowChange = { [Name in TableName]: { readonly table: Name; readonly row: Rows[Name] } }[TableName];
+
+/** A view of the state that remembers what was read through it. */
+export interface Query extends State {
+  readonly scopes: ReadonlySet<string>;
+  /** The revision of the last change to anything that was read. */
+  index(): number;
+}
+
+/** Keeps tables in memory, current with the catalog, and wakes the queries that wait for them. */
+export class Mirror {
+  readonly #context: InformerContext;
+  readonly #informer: Informer;
+  readonly #state = new MemoryState();
+  readonly #keys = new Map<string, string>();
+  readonly #changedAt = new Map<string, number>();
+  readonly #waiters = new Map<string, Set<() => void>>();
+  readonly #listeners = new Set<(change: RowChange) => void>();
+  /** Deletions up to the first list are unknown, so this is the lowest index that a list can report. */
+  #listedAt: number | undefined;
+
+  constructor(context: InformerContext, tables: readonly TableName[]) {
+    this.#context = context;
+    this.#informer = new Informer(context, tables.map((table) => ({ group: schemas[table].group, kind: schemas[table].kind })));
+    this.#informer.onChange((changes, revision) => {
+      this.#listedAt ??= revision;
+      const scopes = changes.flatMap((change) => {
+        const table = tableOf(changedRef(change));
+        return table !== undefined && tables.includes(table) ? this.#apply(table, change, revision) : [];
+      });
+      for (const wake of new Set([...new Set(scopes)].flatMap((scope) => [...(this.#waiters.get(scope) ?? [])]))) wake();
+    });
+  }
+
+  get state(): State {
+    return this.#state;
+  }
+
+  get revision(): number {
+    return this.#informer.revision;
+  }
+
+  /** The revision of a mirrored object; 0 if it does not exist. */
+  revisionOf(ref: ResourceRef): number {
+    return this.#informer.get(ref)?.revision ?? 0;
+  }
+
+  /** Resolves after the first list, and once the write at `revision` is visible. */
+  synced(revision = 0): Promise<void> {
+    return this.#informer.synced(revision);
+  }
+
+  onChange(listener: (change: RowChange) => void): void {
+    this.#listeners.add(listener);
+  }
+
+  query(): Query {
+    const scopes = new Set<string>();
+    let index = 1;
+    const track = (table: TableName, scope: string): State => {
+      scopes.add(scope);
+      // An empty scope has no revision of its own. That of its table is at least as recent as its last deletion.
+      index = Math.max(index, this.#changedAt.get(scope) ?? this.#changedAt.get(table) ?? this.#listedAt ?? 1);
+      return this.#state;
+    };
+    return {
+      scopes,
+      index: () => index,
+      get: (table, key) => track(table, rowScope(table, key)).get(table, key),
+      all: (table) => track(table, table).all(table),
+      by: (table, name, value) => track(table, indexScope(table, name, value)).by(table, name, value),
+    };
+  }
+
+  /** Calls `wake` after each revision that changes one of the scopes, until the returned function is called. */
+  subscribe(scopes: ReadonlySet<string>, wake: () => void): () => void {
+    for (const scope of scopes) this.#waiters.set(scope, (this.#waiters.get(scope) ?? new Set()).add(wake));
+    return () => {
+      for (const scope of scopes) {
+        const waiters = this.#waiters.get(scope);
+        waiters?.delete(wake);
+        if (waiters?.size === 0) this.#waiters.delete(scope);
+      }
+    };
+  }
+
+  #apply(table: TableName, change: ObjectChange, revision: number): readonly string[] {
+    const schema: TableSchema<Rows[TableName]> = schemas[table];
+    const ref = refText(changedRef(change));
+    try {
+      const row = change.type === "put" ? schema.decode(change.object) : undefined;
+      const key = row === undefined ? this.#keys.get(ref) : schema.key(row);
+      if (key === undefined) return [];
+      const changed = { table, row: row ?? this.#state.get(table, key) } as RowChange;
+      const scopes = this.#state.set(table, key, row);
+      for (const scope of scopes) {
+        if (scope !== table && this.#state.isEmpty(scope)) this.#changedAt.delete(scope);
+        else this.#changedAt.set(scope, revision);
+      }
+      if (change.type === "delete") this.#keys.delete(ref);
+      else {
+        this.#keys.set(ref, key);
+        this.#changedAt.set(rowScope(table, key), change.object.revision);
+      }
+      for (const listener of this.#listeners) listener(changed);
+      return scopes;
+    } catch (error) {
+      this.#context.logger.warn("ignoring an object that cannot be decoded", { object: ref, error: messageOf(error) });
+      return [];
+    }
+  }
+}
