@@ -50,6 +50,11 @@ export function list<Value>(decode: Decoder<Value>): Decoder<readonly Value[]> {
   return (value, path) => array(value, path).map((item, index) => decode(item, `${path}[${index}]`));
 }
 
+/** A list, or a single item: HCL has a list of blocks where JSON may have one object. */
+export function blocks<Value>(decode: Decoder<Value>): Decoder<readonly Value[]> {
+  return (value, path) => list(decode)([value ?? []].flat(), path);
+}
+
 export function mapValues<From, To>(fields: Fields<From>, change: (value: From, key: string) => To): Record<string, To> {
   return Object.fromEntries(Object.entries(fields).map(([key, value]) => [key, change(value, key)]));
 }

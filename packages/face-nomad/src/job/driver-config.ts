@@ -1,4 +1,4 @@
-import { type Decoder, type Fields, flag, integer, list, map, struct, text, textOr } from "../decode.ts";
+import { blocks, type Decoder, type Fields, flag, integer, list, map, struct, text, textOr } from "../decode.ts";
 import type { Task } from "./types.ts";
 
 /** A path relative to the task's directory that a container sees at `target`. */
@@ -19,6 +19,11 @@ export interface DriverConfig {
   readonly network_mode: string;
   readonly pids_limit: number;
   readonly cpu_hard_limit: boolean;
+  readonly force_pull: boolean;
+  readonly tty: boolean;
+  readonly readonly_rootfs: boolean;
+  readonly cap_drop: readonly string[];
+  readonly auth: readonly { readonly username: string; readonly password: string; readonly server_address: string }[];
   readonly port_map: readonly Fields<number>[];
   readonly mounts: readonly BindMount[];
 }
@@ -29,19 +34,18 @@ const processOptions = ["command", "args", "work_dir"];
 export const driverOptions: Fields<readonly string[]> = {
   raw_exec: processOptions,
   exec: processOptions,
-  docker: [...processOptions, "image", "entrypoint", "ports", "port_map", "network_mode", "volumes", "mount", "mounts", "pids_limit", "cpu_hard_limit"],
+  docker: [...processOptions, "image", "entrypoint", "ports", "port_map", "network_mode", "volumes", "mount", "mounts", "pids_limit", "cpu_hard_limit", "force_pull", "tty", "readonly_rootfs", "cap_drop", "auth"],
 };
 
 /** Options of `docker` that do not change what the program sees. They are accepted with a warning. */
-export const ignoredOptions: readonly string[] = ["labels", "logging", "force_pull", "auth_soft_fail", "image_pull_timeout"];
+export const ignoredOptions: readonly string[] = ["labels", "logging", "auth_soft_fail", "image_pull_timeout"];
 
 // Driver options are weakly typed: `args = [8080]` is common.
 const word: Decoder<string> = (value, path) => (typeof value === "number" || typeof value === "boolean" ? String(value) : text(value, path));
+const toggle: Decoder<boolean> = (value, path) => value === "true" || (value !== "false" && flag(value, path));
 const whole: Decoder<number> = (value, path) => integer(typeof value === "string" ? Number(value) : value, path);
 
-function blocks<Value>(decode: Decoder<Value>): Decoder<readonly Value[]> {
-  return (value, path) => list(decode)([value ?? []].flat(), path);
-}
+
 
 const bindMounts = blocks(struct<BindMount>({ type: textOr("volume"), source: text, target: text, readonly: flag }));
 
@@ -50,7 +54,7 @@ const volume: Decoder<BindMount> = (value, path) => {
   return { type: "bind", source, target, readonly: options.split(",").includes("ro") };
 };
 
-const decode = struct({ image: text, entrypoint: list(word), command: word, args: list(word), work_dir: text, network_mode: text, pids_limit: whole, cpu_hard_limit: flag, port_map: blocks(map(whole)), volumes: list(volume), mount: bindMounts, mounts: bindMounts });
+const decode = struct({ image: text, entrypoint: list(word), command: word, args: list(word), work_dir: text, network_mode: text, pids_limit: whole, cpu_hard_limit: toggle, force_pull: toggle, tty: toggle, readonly_rootfs: toggle, cap_drop: list(text), auth: blocks(struct({ username: text, password: text, server_address: text })), port_map: blocks(map(whole)), volumes: list(volume), mount: bindMounts, mounts: bindMounts });
 
 /** Throws if an option has the wrong type. */
 export function driverConfig(task: Task): DriverConfig {

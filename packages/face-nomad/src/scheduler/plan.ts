@@ -1,6 +1,7 @@
 import { isDestructive } from "../job/diff.ts";
 import type { TaskGroup } from "../job/types.ts";
 import { slug } from "../names.ts";
+import { schedulerConfig } from "../state/defaults.ts";
 import { type Allocation, commitIndex, hasEnded, type Job, newRecord, type PlacementMetrics } from "../state/records.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { findPlacement, isInScope, mismatch, type PlacementRequest } from "./placement.ts";
@@ -103,7 +104,7 @@ export class Plan {
       PreviousAllocation: previous?.ID ?? "",
       RescheduleTracker: hasFailed && group.ReschedulePolicy !== null ? { Events: rescheduleHistory(group.ReschedulePolicy, previous, tx.nowNs) } : null,
       AllocModifyIndex: commitIndex, CreateTime: tx.nowNs, ModifyTime: tx.nowNs,
-      versionId: job.versionId, lineageId: job.lineageId, podName: `${slug(`${job.ID}-${group.Name}`)}-${ID.slice(0, 13)}`, slot, ports: chosen.ports, placedMs: tx.nowMs,
+      versionId: job.versionId, lineageId: job.lineageId, podName: `${slug(`${job.ID}-${group.Name}`)}-${ID.slice(0, 13)}`, slot, ports: chosen.ports, mayOversubscribe: schedulerConfig(tx).MemoryOversubscriptionEnabled, placedMs: tx.nowMs,
     });
     tx.put("pods", newPod(allocation, group, job.ParentID || job.ID));
     if (previous !== undefined && tx.patch("allocations", previous, { NextAllocation: ID }).DesiredStatus === "run")

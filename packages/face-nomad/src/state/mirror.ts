@@ -35,7 +35,7 @@ export class Mirror {
         const table = tableOf(changedRef(change));
         return table !== undefined && tables.includes(table) ? this.#apply(table, change, revision) : [];
       });
-      for (const wake of new Set([...new Set(scopes)].flatMap((scope) => [...(this.#waiters.get(scope) ?? [])]))) wake();
+      for (const scope of scopes) for (const wake of this.#waiters.get(scope) ?? []) wake();
     });
   }
 
@@ -79,16 +79,24 @@ export class Mirror {
     };
   }
 
-  /** Calls `wake` after each revision that changes one of the scopes, until the returned function is called. */
-  subscribe(scopes: ReadonlySet<string>, wake: () => void): () => void {
-    for (const scope of scopes) this.#waiters.set(scope, (this.#waiters.get(scope) ?? new Set()).add(wake));
-    return () => {
-      for (const scope of scopes) {
-        const waiters = this.#waiters.get(scope);
-        waiters?.delete(wake);
-        if (waiters?.size === 0) this.#waiters.delete(scope);
-      }
-    };
+  /** Resolves when something that the query read changes, when `signal` aborts, or after `timeoutMs`. */
+  changed({ scopes }: Query, signal: AbortSignal, timeoutMs?: number): Promise<void> {
+    if (signal.aborted) return Promise.resolve();
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        cancel?.();
+        signal.removeEventListener("abort", wake);
+        for (const scope of scopes) {
+          const waiters = this.#waiters.get(scope);
+          waiters?.delete(wake);
+          if (waiters?.size === 0) this.#waiters.delete(scope);
+        }
+        resolve();
+      };
+      const cancel = timeoutMs === undefined ? undefined : this.#context.clock.schedule(timeoutMs, wake);
+      signal.addEventListener("abort", wake);
+      for (const scope of scopes) this.#waiters.set(scope, (this.#waiters.get(scope) ?? new Set()).add(wake));
+    });
   }
 
   #apply(table: TableName, change: ObjectChange, revision: number): readonly string[] {

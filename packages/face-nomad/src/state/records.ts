@@ -171,6 +171,8 @@ export interface Allocation extends OfJob, Indexed {
   /** The number in its name. */
   readonly slot: number;
   readonly ports: readonly AllocatedPort[];
+  /** True if its tasks may use `memory_max`. */
+  readonly mayOversubscribe: boolean;
   /** When it was placed or updated in place; the healthy deadline counts from here. */
   readonly placedMs: number;
   /** Since when all its tasks and checks have been up. */

@@ -1,0 +1,109 @@
+/**
+ * Runs the pod of an allocation on its node, with Nomad's semantics for tasks.
+ *
+ * @packageDocumentation
+ */
+import type { AgentFrame, RunStatus } from "@revoada/fabric";
+import { type FaceWorker, type FaceWorkerContext, type Pod, type PodStatus, retry, timestamp, withCondition } from "@revoada/workload";
+import { messageOf } from "./errors.ts";
+import { clientStatusOf, reportAnnotation, stopAnnotation, versionAnnotation } from "./scheduler/pods.ts";
+import { AllocationRunner } from "./worker/allocation-runner.ts";
+import { readAssignment, rootOf, succeedPrevious } from "./worker/assignment.ts";
+import { listFiles, readFile, statFile } from "./worker/browse.ts";
+import type { WorkerCall } from "./worker/calls.ts";
+import { AllocationDirectory } from "./worker/directory.ts";
+
+const frameBytes = 32_768;
+
+async function answer(runner: AllocationRunner, call: Exclude<WorkerCall, { verb: "read" }>): Promise<unknown> {
+  switch (call.verb) {
+    case "ls":
+      return listFiles(runner.context.directory, call.path);
+    case "stat":
+      return statFile(runner.context.directory, call.path);
+    case "checks":
+      return runner.checks.results();
+    case "restart":
+      return runner.restart(call.task, call.allTasks);
+    case "signal":
+      return Promise.all(runner.running(call.task).map((task) => task.signal(call.signal)));
+  }
+}
+
+class AllocationWorker implements FaceWorker {
+  readonly #agent: FaceWorkerContext;
+  readonly #stopped = new AbortController();
+  readonly #finished: Promise<void>;
+  #runner: AllocationRunner | undefined;
+  #version: string | undefined;
+
+  constructor(agent: FaceWorkerContext) {
+    this.#agent = agent;
+    this.#version = agent.pod().metadata.annotations?.[versionAnnotation];
+    this.#finished = retry("failed to start an allocation", agent, async () => {
+      this.#runner ??= new AllocationRunner({ agent, assignment: await readAssignment(agent), directory: new AllocationDirectory(rootOf(agent, agent.uid)) });
+      this.update(agent.pod());
+      await succeedPrevious(this.#runner.context, AbortSignal.any([this.#stopped.signal, agent.signal]));
+    }).then(() => this.#runner?.run());
+  }
+
+  update({ metadata: { annotations = {} } }: Pod): void {
+    const runner = this.#runner;
+    if (annotations[stopAnnotation] !== undefined) this.#stopped.abort();
+    if (this.#stopped.signal.aborted) void runner?.stop(annotations[stopAnnotation] === "now");
+    if (runner === undefined || annotations[versionAnnotation] === this.#version) return;
+    this.#version = annotations[versionAnnotation];
+    void retry("failed to update an allocation", this.#agent, async () => runner.updateInPlace(await readAssignment(this.#agent)));
+  }
+
+  onRun(run: RunStatus): void {
+    for (const task of this.#runner?.runners ?? []) task.onRun(run);
+  }
+
+  async terminate(): Promise<void> {
+    this.#stopped.abort();
+    this.update(this.#agent.pod());
+    await this.#finished;
+  }
+
+  status(derived: PodStatus): PodStatus {
+    if (this.#runner === undefined) return this.#agent.pod().status ?? derived;
+    const { tasks, checksPass } = this.#runner.report();
+    const status = clientStatusOf(tasks);
+    const isReady = checksPass && !this.#stopped.signal.aborted && this.#runner.runners.every(({ task, isRunning }) => isRunning || task.Lifecycle?.Sidecar === false);
+    const ready = { type: "Ready", status: isReady ? "True" : "False" } as const;
+    const others = (derived.conditions ?? []).filter(({ type }) => type !== ready.type);
+    const before = this.#agent.pod().status?.conditions?.filter(({ type }) => type === ready.type);
+    return {
+      ...derived,
+      phase: status === "complete" ? "Succeeded" : status === "failed" ? "Failed" : this.#agent.runs().size > 0 ? "Running" : "Pending",
+      ...(status === "complete" ? { reason: "Completed" } : {}),
+      conditions: [...others, ...withCondition(before, ready, timestamp(this.#agent.clock.wallMs()))],
+    };
+  }
+
+  annotations(): Readonly<Record<string, string>> {
+    return this.#runner === undefined ? {} : { [reportAnnotation]: JSON.stringify(this.#runner.report()) };
+  }
+
+  async *call(request: string, signal: AbortSignal): AsyncGenerator<AgentFrame> {
+    const call = JSON.parse(request) as WorkerCall;
+    try {
+      if (this.#runner === undefined) throw new Error("the allocation has not started yet");
+      if (call.verb === "read") {
+        for await (const bytes of readFile(this.#runner.context.directory, call, { clock: this.#agent.clock, signal })) yield { channel: "stdout", bytes };
+        return;
+      }
+      const json = Buffer.from(JSON.stringify((await answer(this.#runner, call)) ?? null));
+      for (let offset = 0; offset < json.length; offset += frameBytes) yield { channel: "stdout", bytes: json.subarray(offset, offset + frameBytes) };
+    } catch (error) {
+      const isMissing = (error as NodeJS.ErrnoException).code === "ENOENT" && "path" in call;
+      yield { channel: "stderr", bytes: Buffer.from(isMissing ? `stat ${call.path}: no such file or directory` : messageOf(error)) };
+    }
+  }
+}
+
+/** Creates the worker for the pod of one allocation. */
+export function podWorker(context: FaceWorkerContext): FaceWorker {
+  return new AllocationWorker(context);
+}

@@ -1,0 +1,53 @@
+// What a worker reads from the cluster before it starts an allocation.
+import { existsSync, renameSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { type FaceWorkerContext, sleep } from "@revoada/workload";
+import { findGroup } from "../job/spec.ts";
+import { objectName } from "../names.ts";
+import type { Assignment } from "../scheduler/environment.ts";
+import { hasEnded } from "../state/records.ts";
+import { type Rows, schemas } from "../state/tables.ts";
+import type { AllocationContext } from "./sandbox.ts";
+
+const pollMs = 200;
+
+async function read<Name extends "allocations" | "versions" | "nodes">(agent: FaceWorkerContext, table: Name, key = ""): Promise<Rows[Name] | undefined> {
+  const { group, kind } = schemas[table];
+  const object = await agent.objects.get({ group, kind, name: objectName(key) }, { signal: agent.signal });
+  return object && schemas[table].decode(object);
+}
+
+/** Reads the allocation of the worker's pod. The pod itself is not trusted to say what it may run and read. */
+export async function readAssignment(agent: FaceWorkerContext): Promise<Assignment> {
+  const allocation = await read(agent, "allocations", agent.uid);
+  const [job, node] = await Promise.all([read(agent, "versions", allocation?.versionId), read(agent, "nodes", allocation?.NodeID)]);
+  const group = findGroup(job, allocation?.TaskGroup ?? "");
+  const { name, namespace } = agent.pod().metadata;
+  if (allocation?.podName !== name || allocation.Namespace !== namespace || !job || !group || !node) throw new Error(`pod ${name} does not belong to an allocation`);
+  return { allocation, job, group, node };
+}
+
+/** The directory of an allocation on this node. */
+export function rootOf(agent: FaceWorkerContext, allocationId: string): string {
+  return join(dirname(agent.directory), allocationId, "allocation");
+}
+
+/** Waits until the allocation that this one replaces has ended, and takes over its sticky disk. */
+export async function succeedPrevious({ agent, assignment, directory }: AllocationContext, signal: AbortSignal): Promise<void> {
+  const { allocation: { PreviousAllocation }, group } = assignment;
+  if (PreviousAllocation === "" || agent.runs().size > 0) return;
+  for (;;) {
+    if (signal.aborted) return;
+    const previous = await read(agent, "allocations", PreviousAllocation);
+    if (previous === undefined || hasEnded(previous)) break;
+    await sleep(pollMs, { clock: agent.clock, signal });
+  }
+  const root = rootOf(agent, PreviousAllocation);
+  if (!group.EphemeralDisk.Sticky && !group.EphemeralDisk.Migrate) return;
+  for (const path of ["alloc/data", ...group.Tasks.map(({ Name }) => `${Name}/local`)]) {
+    if (!existsSync(join(root, path))) continue;
+    directory.makeDirectory(dirname(path), 0o1777);
+    // Tasks cannot replace the parents of these paths, and a rename does not follow a link in the last part.
+    renameSync(join(root, path), join(directory.root, path));
+  }
+}

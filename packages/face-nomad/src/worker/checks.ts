@@ -1,0 +1,117 @@
+import { once } from "node:events";
+import { request as httpRequest, type IncomingMessage } from "node:http";
+import { request as httpsRequest } from "node:https";
+import { connect } from "node:net";
+import { sleep } from "@revoada/workload";
+import { type Fields, mapValues } from "../decode.ts";
+import { messageOf, quote } from "../errors.ts";
+import { interpolate, servicesOf } from "../job/spec.ts";
+import type { Check, Service } from "../job/types.ts";
+import { digest } from "../names.ts";
+import { taskVariables } from "../scheduler/environment.ts";
+import { innerPort } from "../scheduler/pods.ts";
+import { toMs } from "../time.ts";
+import type { AllocationContext } from "./sandbox.ts";
+import type { TaskRunner } from "./task-runner.ts";
+
+interface Verdict {
+  readonly Status: "pending" | "success" | "failure";
+  readonly Output: string;
+  readonly StatusCode?: number;
+}
+
+interface CheckResult extends Verdict {
+  readonly ID: string;
+  readonly Check: string;
+  readonly Service: string;
+  readonly Group: string;
+  readonly Task: string;
+  /** Readiness checks do not affect deployments. */
+  readonly Mode: "healthiness" | "readiness";
+  readonly Timestamp: number;
+}
+
+/** Until a check has passed once it runs this often, so that a long interval does not delay a deployment. */
+const startupIntervalMs = 1000;
+
+async function probe(check: Check, target: { readonly host: string; readonly port: number }): Promise<Verdict> {
+  const signal = AbortSignal.timeout(toMs(check.Timeout));
+  if (check.Type === "tcp") {
+    const socket = connect(target);
+    await once(socket, "connect", { signal }).finally(() => socket.destroy());
+    return { Status: "success", Output: "nomad: tcp ok" };
+  }
+  const send = check.Protocol === "https" ? httpsRequest : httpRequest;
+  const options = { ...target, path: check.Path.replace(/^\/?/, "/"), method: check.Method || "GET", headers: mapValues(check.Header, (values) => values.join(", ")), rejectUnauthorized: !check.TLSSkipVerify, agent: false, signal };
+  const response = await new Promise<IncomingMessage>((resolve, reject) => void send(options, resolve).on("error", reject).end(check.Body));
+  const { statusCode: StatusCode = 0, statusMessage = "" } = response.destroy();
+  return StatusCode < 400 ? { Status: "success", StatusCode, Output: "nomad: http ok" } : { Status: "failure", StatusCode, Output: statusMessage };
+}
+
+/** Runs the service checks of an allocation, and restarts tasks as their `check_restart` says. */
+export class Checks {
+  readonly #context: AllocationContext;
+  readonly #runners: readonly TaskRunner[];
+  readonly #results = new Map<string, CheckResult>();
+  readonly #stop = new AbortController();
+
+  constructor(context: AllocationContext, runners: readonly TaskRunner[]) {
+    this.#context = context;
+    this.#runners = runners;
+    for (const service of servicesOf(context.assignment.group)) for (const check of service.Checks) void this.#watch(service, check);
+  }
+
+  get arePassing(): boolean {
+    return this.#results.values().every(({ Mode, Status }) => Mode === "readiness" || Status === "success");
+  }
+
+  results(): Fields {
+    return Object.fromEntries(this.#results);
+  }
+
+  stop(): void {
+    this.#stop.abort();
+  }
+
+  #target(label: string): { readonly host: string; readonly port: number } {
+    const { agent, assignment: { allocation, group, node } } = this.#context;
+    const { spec, status } = agent.pod();
+    const port = allocation.ports.find(({ Label }) => Label === label);
+    const podAddress = spec.hostNetwork === true ? undefined : status?.podIP;
+    return { host: podAddress ?? node.address, port: (port && (podAddress === undefined ? port.Value : innerPort(group, port))) ?? Number(label) };
+  }
+
+  async #watch(service: Service, check: Check): Promise<void> {
+    const { agent, assignment } = this.#context;
+    const { clock } = agent;
+    const signal = AbortSignal.any([this.#stop.signal, agent.signal]);
+    const runners = this.#runners.filter(({ task }) => check.TaskName === "" || task.Name === check.TaskName);
+    const values = taskVariables(assignment, runners[0]?.task);
+    const ID = digest([assignment.allocation.ID, service.Name, service.PortLabel, check]).slice(0, 32);
+    const record = (verdict: Verdict): void => {
+      if (this.#results.get(ID)?.Status !== verdict.Status) agent.report();
+      this.#results.set(ID, { ...verdict, ID, Check: check.Name, Service: interpolate(service.Name, values), Group: assignment.allocation.Name, Task: check.TaskName, Mode: check.OnUpdate === "ignore" ? "readiness" : "healthiness", Timestamp: Math.floor(clock.wallMs() / 1000) });
+    };
+    record({ Status: "pending", Output: "nomad: waiting to run" });
+    await Promise.race(runners.map(({ started }) => started));
+    let passedMs = 0;
+    while (!signal.aborted) {
+      const verdict = await probe({ ...check, Path: interpolate(check.Path, values) }, this.#target(check.PortLabel || service.PortLabel)).catch((error: unknown): Verdict => ({ Status: "failure", Output: `nomad: ${messageOf(error)}` }));
+      if (signal.aborted) return;
+      record(verdict);
+      if (verdict.Status === "success") passedMs = clock.wallMs();
+      else await this.#restartIfDue(check, runners, passedMs);
+      await sleep(passedMs === 0 ? startupIntervalMs : toMs(check.Interval), { clock, signal });
+    }
+  }
+
+  async #restartIfDue({ CheckRestart, Interval, Name }: Check, runners: readonly TaskRunner[], passedMs: number): Promise<void> {
+    if (CheckRestart === null || CheckRestart.Limit <= 0) return;
+    const mains = runners.filter(({ task }) => runners.length === 1 || task.Lifecycle === null);
+    if (!mains.every(({ isRunning }) => isRunning)) return;
+    const startedMs = Math.max(...mains.map(({ record }) => Date.parse(record.state.StartedAt ?? "")));
+    const failingSinceMs = Math.max(startedMs + toMs(CheckRestart.Grace), passedMs + toMs(Interval));
+    if (this.#context.agent.clock.wallMs() < failingSinceMs + (CheckRestart.Limit - 1) * toMs(Interval)) return;
+    await Promise.all(runners.map((runner) => runner.restart(`healthcheck: check ${quote(Name)} unhealthy`, "failure")));
+  }
+}

@@ -1,0 +1,167 @@
+import { existsSync } from "node:fs";
+import { join, posix } from "node:path";
+import type { RunContainer, RunMount } from "@revoada/fabric";
+import type { FaceWorkerContext, ProgramSpec } from "@revoada/workload";
+import { type Fields, own } from "../decode.ts";
+import { quote } from "../errors.ts";
+import { type DriverConfig, driverConfig } from "../job/driver-config.ts";
+import { interpolate } from "../job/spec.ts";
+import type { Task } from "../job/types.ts";
+import { objectName } from "../names.ts";
+import { type Assignment, taskEnvironment, taskVariables } from "../scheduler/environment.ts";
+import { coreMHz, mebibyte } from "../scheduler/nodes.ts";
+import { cpuMHzOf } from "../scheduler/pods.ts";
+import type { AllocationDirectory, FileOwner } from "./directory.ts";
+
+/** What the tasks of an allocation share. */
+export interface AllocationContext {
+  readonly agent: FaceWorkerContext;
+  readonly directory: AllocationDirectory;
+  /** Changes with an update in place. */
+  assignment: Assignment;
+}
+
+const nobody = 65_534;
+const keptRuns = 10;
+/** Where a process sees the allocation's directory when it cannot enter the node's data directory. */
+const mountedRoot = "/allocation";
+
+function numericUser(user: string): FileOwner | undefined {
+  const [, uid, gid = uid] = /^(\d+)(?::(\d+))?$/.exec(user.replace(/^root$/, "0").replace(/^nobody$/, String(nobody))) ?? [];
+  return uid === undefined ? undefined : { uid: Number(uid), gid: Number(gid) };
+}
+
+function containerSettings(config: DriverConfig, expand: (text: string) => string): RunContainer {
+  const host = /^([^/]*[.:][^/]*|localhost)\//.exec(expand(config.image))?.[1] ?? "docker.io";
+  return {
+    pullPolicy: config.force_pull ? "Always" : "IfNotPresent",
+    credentials: config.auth.map(({ username, password, server_address }) => ({ registry: expand(server_address) || host, username: expand(username), password: expand(password) })),
+    tty: config.tty,
+    security: { readOnlyRootFilesystem: config.readonly_rootfs, capabilities: { drop: config.cap_drop.map((name) => name.toUpperCase()) } },
+  };
+}
+
+/** A task's view of the node: its directories, environment and user. */
+export class Sandbox {
+  readonly context: AllocationContext;
+  readonly #name: string;
+  /** The variables that templates define. */
+  templateEnvironment: Fields<string> = {};
+
+  constructor(context: AllocationContext, name: string) {
+    this.context = context;
+    this.#name = name;
+  }
+
+  get task(): Task {
+    return this.context.assignment.group.Tasks.find(({ Name }) => Name === this.#name) as Task;
+  }
+
+  /** The task's name in the runtime. */
+  get program(): string {
+    return objectName(this.#name);
+  }
+
+  /** The owner of files that the daemon writes for the task; undefined for the daemon's own user. */
+  get owner(): FileOwner | undefined {
+    const { User, Driver } = this.task;
+    if (process.getuid?.() !== 0) return undefined;
+    return numericUser(User || (Driver === "docker" || this.context.agent.runsAsNodeUser ? "" : "nobody"));
+  }
+
+  create(): void {
+    // The sticky bit keeps tasks from replacing the directories that get mounted.
+    this.context.directory.makeDirectory(this.#name, 0o1777);
+    for (const name of ["local", "secrets", "tmp"]) this.context.directory.makeDirectory(join(this.#name, name));
+  }
+
+  variables(fromTemplates: Fields<string> = this.templateEnvironment): Fields<string> {
+    return taskVariables(this.context.assignment, this.task, { ...this.#directories(), ...fromTemplates });
+  }
+
+  expand(text: string): string {
+    return interpolate(text, this.variables());
+  }
+
+  /** Converts a path in the job, which is relative to the task's directory, to one relative to the allocation's. */
+  resolve(path: string): string {
+    const expanded = this.expand(path);
+    const root = `${this.#root()}/`;
+    if (expanded.startsWith(root)) return join(expanded.slice(root.length));
+    return /^\/alloc(\/|$)/.test(expanded) ? join(".", expanded) : join(this.#name, expanded);
+  }
+
+  programSpec(): ProgramSpec {
+    const { task } = this;
+    const config = driverConfig(task);
+    const values = this.variables();
+    const expandAll = (words: readonly string[]): readonly string[] => words.map((word) => interpolate(word, values));
+    const cpuMillis = Math.ceil((cpuMHzOf(task) * 1000) / coreMHz);
+    const workingDirectory = this.expand(config.work_dir);
+    const common = {
+      name: this.program,
+      environment: taskEnvironment(this.context.assignment, task, { ...this.#directories(), ...this.templateEnvironment }),
+      mounts: [...this.#directoryMounts(), ...config.mounts.map((mount) => this.#bind(this.resolve(mount.source), this.expand(mount.target), mount.readonly)), ...this.#volumeMounts()],
+      limits: {
+        cpuRequestMillis: cpuMillis,
+        ...(task.Driver === "raw_exec" ? {} : { memoryBytes: (this.context.assignment.allocation.mayOversubscribe && task.Resources.MemoryMaxMB || task.Resources.MemoryMB) * mebibyte }),
+        ...(config.cpu_hard_limit ? { cpuMillis } : {}),
+        ...(config.pids_limit > 0 ? { processes: config.pids_limit } : {}),
+      },
+    };
+    if (task.Driver !== "docker")
+      return {
+        ...common, command: [this.#findCommand(this.expand(config.command))], args: expandAll(config.args),
+        workingDirectory: workingDirectory || this.#home(), process: { keptRuns, ...(task.User === "" ? {} : { user: task.User }) },
+      };
+    return {
+      ...common, image: this.expand(config.image), command: expandAll(config.entrypoint),
+      args: expandAll(config.command === "" ? config.args : [config.command, ...config.args]),
+      user: numericUser(task.User) ?? {}, container: containerSettings(config, (text) => this.expand(text)),
+      ...(workingDirectory === "" ? {} : { workingDirectory }),
+    };
+  }
+
+  #root(): string {
+    return this.context.agent.runsAsNodeUser && this.task.User === "" ? this.context.directory.root : mountedRoot;
+  }
+
+  #home(): string {
+    return join(this.#root(), this.#name);
+  }
+
+  #directories(): Fields<string> {
+    const [root, home] = this.task.Driver === "raw_exec" ? [this.#root(), this.#home()] : ["", ""];
+    return { NOMAD_ALLOC_DIR: `${root}/alloc`, NOMAD_TASK_DIR: `${home}/local`, NOMAD_SECRETS_DIR: `${home}/secrets` };
+  }
+
+  /** Nomad looks for a command in `local/`, then in the task's directory, then on the node. */
+  #findCommand(command: string): string {
+    if (command.startsWith("/")) return command;
+    const found = [join("local", command), command].find((path) => existsSync(join(this.context.directory.root, this.#name, path)));
+    return found === undefined ? command : join(this.#home(), found);
+  }
+
+  #bind(source: string, path: string, readOnly = false): RunMount {
+    const { directory } = this.context;
+    if (!existsSync(join(directory.root, source))) directory.makeDirectory(source);
+    return { source: directory.visit(source, (_, real) => join(directory.root, real)), path, readOnly, isOfHost: false };
+  }
+
+  #directoryMounts(): readonly RunMount[] {
+    const { Driver } = this.task;
+    const whole = Driver !== "docker" && this.#root() === mountedRoot ? [this.#bind(".", mountedRoot)] : [];
+    const parts = Driver === "raw_exec" ? [] : ["/alloc", "/local", "/secrets"];
+    return [...whole, ...parts.map((path) => this.#bind(this.resolve(path), path))];
+  }
+
+  #volumeMounts(): readonly RunMount[] {
+    const { group, node } = this.context.assignment;
+    return this.task.VolumeMounts.map(({ Volume, Destination, ReadOnly }) => {
+      const request = own(group.Volumes, Volume);
+      const volume = own(node.HostVolumes, request?.Source ?? "");
+      if (volume === undefined) throw new Error(`the node has no host volume for ${quote(Volume)}`);
+      return { source: volume.Path, path: posix.resolve("/", this.expand(Destination)), readOnly: ReadOnly || volume.ReadOnly || request?.ReadOnly === true, isOfHost: true };
+    });
+  }
+}

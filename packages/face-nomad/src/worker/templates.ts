@@ -1,0 +1,107 @@
+import type { ObjectCatalog } from "@revoada/fabric";
+import { type FaceWorkerContext, sleep } from "@revoada/workload";
+import { taskMayRead } from "../acl/authorize.ts";
+import type { Template } from "../job/types.ts";
+import { digest } from "../names.ts";
+import { Mirror, type Query } from "../state/mirror.ts";
+import { MissingDependency, renderTemplate, type TemplateSources } from "../template/render.ts";
+import { toMs } from "../time.ts";
+import type { Sandbox } from "./sandbox.ts";
+
+const mirrors = new WeakMap<ObjectCatalog, { readonly mirror: Mirror; readonly stop: AbortController; users: number }>();
+
+/** The templates of a node share one mirror, which stops with the last of them. */
+function sharedMirror({ objects, clock, logger }: FaceWorkerContext, signal: AbortSignal): Mirror {
+  signal.throwIfAborted();
+  const stop = new AbortController();
+  const shared = mirrors.get(objects) ?? { mirror: new Mirror({ objects, clock, logger, signal: stop.signal }, ["services", "variables", "policies", "bootstrap"]), stop, users: 0 };
+  mirrors.set(objects, shared);
+  shared.users += 1;
+  signal.addEventListener("abort", () => {
+    shared.users -= 1;
+    if (shared.users > 0) return;
+    mirrors.delete(objects);
+    shared.stop.abort();
+  });
+  return shared.mirror;
+}
+
+/** Parses `KEY=value` lines. Double quotes allow JSON's escapes, single quotes none. */
+function parseEnvironment(text: string): (readonly [string, string])[] {
+  return text.split("\n").flatMap((line, index) => {
+    if (/^\s*(#|$)/.test(line)) return [];
+    const [, name, value = ""] = /^(?:export\s+)?([A-Za-z_][\w./]*)\s*=\s*(.*)$/.exec(line.trim()) ?? [];
+    if (name === undefined) throw new Error(`error parsing env template: line ${index + 1} is not KEY=value`);
+    const unquote = (part: string): string => (part.startsWith('"') ? (JSON.parse(part) as string) : part.startsWith("'") ? part.slice(1, -1) : "");
+    return [[name, value.replaceAll(/"(?:[^"\\]|\\.)*"|'[^']*'|\s*#.*/g, unquote)] as const];
+  });
+}
+
+/** Renders the templates of a task, and again when a service or variable that they read changes. */
+export class Templates {
+  readonly #sandbox: Sandbox;
+  readonly #signal: AbortSignal;
+  readonly #mirror: Mirror;
+  readonly #digests: Record<string, string>;
+  /** Fixed, so that a template with a timestamp does not change at every rendering. */
+  readonly #nowMs: number;
+  #changed: Promise<void> = Promise.resolve();
+
+  /** `digests`: of the content last written to each destination; updated in place. */
+  constructor(sandbox: Sandbox, digests: Record<string, string>, signal: AbortSignal) {
+    this.#sandbox = sandbox;
+    this.#signal = signal;
+    this.#digests = digests;
+    this.#mirror = sharedMirror(sandbox.context.agent, signal);
+    this.#nowMs = toMs(sandbox.context.assignment.allocation.CreateTime);
+  }
+
+  /** Renders for the first time or after the next change, once nothing is missing. Returns the templates whose output changed. */
+  async next(onMissing: (dependency: string) => void): Promise<readonly Template[]> {
+    await this.#mirror.synced();
+    for (;;) {
+      await this.#changed;
+      this.#signal.throwIfAborted();
+      const query = this.#mirror.query();
+      try {
+        return this.#render(query);
+      } catch (error) {
+        if (!(error instanceof MissingDependency)) throw error;
+        onMissing(error.message);
+      } finally {
+        this.#changed = this.#awaitChange(query);
+      }
+    }
+  }
+
+  async #awaitChange(query: Query): Promise<void> {
+    const waitNs = Math.max(...this.#sandbox.task.Templates.map(({ Wait }) => Wait?.Min ?? 0));
+    await this.#mirror.changed(query, this.#signal);
+    await sleep(toMs(waitNs), { clock: this.#sandbox.context.agent.clock, signal: this.#signal });
+  }
+
+  #render(query: Query): readonly Template[] {
+    const sandbox = this.#sandbox;
+    const { directory, assignment: { job, group } } = sandbox.context;
+    const identity = { Namespace: job.Namespace, JobID: job.ParentID || job.ID, Group: group.Name, Task: sandbox.task.Name };
+    const sources: TemplateSources = {
+      env: sandbox.variables({}),
+      nowMs: this.#nowMs,
+      services: () => query.all("services").filter(({ Namespace }) => Namespace === job.Namespace),
+      variables: () => query.all("variables").filter(taskMayRead(query, identity)),
+      file: (path) => directory.readText(sandbox.resolve(path)),
+    };
+    const outputs = sandbox.task.Templates.map((template) => {
+      const options = { left: template.LeftDelim, right: template.RightDelim, errorOnMissingKey: template.ErrMissingKey };
+      return { template, text: renderTemplate(template.EmbeddedTmpl || sources.file(template.SourcePath), sources, options) };
+    });
+    sandbox.templateEnvironment = Object.fromEntries(outputs.flatMap(({ template, text }) => (template.Envvars ? parseEnvironment(text) : [])));
+    const changed = outputs.filter(({ template, text }) => this.#digests[template.DestPath] !== digest(text));
+    for (const { template, text } of changed) {
+      const owner = { uid: template.Uid ?? sandbox.owner?.uid ?? -1, gid: template.Gid ?? sandbox.owner?.gid ?? -1 };
+      directory.write(sandbox.resolve(template.DestPath), text, Number.parseInt(template.Perms, 8), owner);
+      this.#digests[template.DestPath] = digest(text);
+    }
+    return changed.map(({ template }) => template);
+  }
+}
