@@ -714,9 +714,6 @@ importers:
       croner:
         specifier: 'catalog:'
         version: 11.1.0
-      fflate:
-        specifier: 'catalog:'
-        version: 0.8.3
       re2js:
         specifier: 'catalog:'
         version: 2.10.0
