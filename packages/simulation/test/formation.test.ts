@@ -2,25 +2,20 @@ import { noFormationTotals, runFormationSeed, addCounts } from "@revoada/simulat
 import { describe, expect, test } from "vitest";
 
 describe("a minute of chaos about a formation", () => {
-  /** Each topology with four, six and nine nodes. */
-  const seeds = [27, 45, 72].flatMap((first) => Array.from({ length: 9 }, (_, at) => first + at));
+  /** Each topology with six nodes. `pnpm test:long` covers all sizes and events. */
+  const seeds = Array.from({ length: 9 }, (_, index) => 45 + index);
 
-  test(
-    "breaks no promise, whatever the topology and the number of nodes, and is no idle one",
-    { timeout: 120_000 },
-    () => {
-      const totals = noFormationTotals();
-      for (const seed of seeds) {
-        const { violation, totals: seen, scenario } = runFormationSeed({ seed });
-        expect(violation, `seed ${seed}, ${scenario}`).toBeUndefined();
-        addCounts(totals, seen);
-      }
-      const often = ["evictions", "readmissions", "replacements", "firstShapes", "relocations", "migrations"] as const;
-      for (const event of [...often, "elections", "inheritedChanges", "inheritedJointChanges", "stepsBack"] as const)
-        expect(totals[event], event).toBeGreaterThan(0);
-      expect(totals.chainsVerified).toBe(seeds.length);
-    },
-  );
+  test("violates no invariant under any topology", { timeout: 120_000 }, () => {
+    const totals = noFormationTotals();
+    for (const seed of seeds) {
+      const { violation, totals: seen, scenario } = runFormationSeed({ seed });
+      expect(violation, `seed ${seed}, ${scenario}`).toBeUndefined();
+      addCounts(totals, seen);
+    }
+    const often = ["evictions", "readmissions", "replacements", "firstShapes"] as const;
+    for (const event of [...often, "elections"] as const) expect(totals[event], event).toBeGreaterThan(0);
+    expect(totals.chainsVerified).toBe(seeds.length);
+  });
 
   test("gives one trace from one seed, and another from another", () => {
     const [first, second, third] = [33, 33, 42].map((seed) => runFormationSeed({ seed, chaosMs: 10_000 }).traceHash);

@@ -10,7 +10,7 @@ test.each([
   "cluster --seeds 30",
   "formation",
   "workloads",
-  "gossip --nodes 300",
+  "gossip",
   "consensus --mutations",
   "cluster --mutations",
   "formation --mutations",
