@@ -19,6 +19,8 @@ export interface DaemonHost {
   readonly program?: readonly string[];
   /** Runs the daemon in its own session. Default: true. */
   readonly detached?: boolean;
+  /** Receives stdout and stderr. Default: `DIRECTORY.log`. */
+  readonly logFile?: string;
   readonly environment?: Readonly<Record<string, string>>;
   /** Where it listens; a free port on loopback unless told. */
   readonly listen?: string;
@@ -40,11 +42,16 @@ export class Daemon {
     this.host = host;
     this.name = name;
     this.directory = directory;
-    this.logFile = `${directory}.log`;
+    this.logFile = host.logFile ?? `${directory}.log`;
   }
 
   get pid(): number | undefined {
     return this.#child?.pid;
+  }
+
+  /** Null while the daemon runs, and if a signal killed it. */
+  get exitCode(): number | null {
+    return this.#child?.exitCode ?? null;
   }
 
   isRunning(): boolean {

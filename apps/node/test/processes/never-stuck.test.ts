@@ -84,7 +84,7 @@ test("a cluster goes round a quarantined node, grows to five voters while it run
   expect(stale.ageMs).toBeGreaterThan(0);
   const health = await ask("health");
   expect(health.code).toBe(5);
-  expect(health.out).toMatch(/condition +no-quorum/);
+  expect(health.out).toMatch(/condition +no quorum, writes fail/);
   expect(health.out).toMatch(/quorum no, for \d+s/);
 
   for (const node of [founder, ...others.slice(3)]) expect((await node.stop()).code).toBe(0);

@@ -1,12 +1,15 @@
-import { spawn, type ChildProcess } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import { isFabricError, prescribedHomelab, prescribedSolo, type FabricStrategy } from "@revoada/fabric";
 import { onTestFinished } from "vitest";
 import { connectNode, type NodeClient } from "../../src/client.ts";
 import type { NodeStatus } from "../../src/daemon/status.ts";
+import { Daemon as DaemonProcess } from "../../src/demo/process.ts";
 
 const entry = new URL("../../src/main.ts", import.meta.url).pathname;
 const nodeArguments = ["--conditions=@revoada/source", entry];
@@ -21,20 +24,6 @@ export interface Finished {
   readonly err: string;
 }
 
-function collect(child: ChildProcess): { readonly out: () => string; readonly err: () => string } {
-  const [out, err]: [Buffer[], Buffer[]] = [[], []];
-  child.stdout?.on("data", (chunk: Buffer) => out.push(chunk));
-  child.stderr?.on("data", (chunk: Buffer) => err.push(chunk));
-  return { out: () => Buffer.concat(out).toString("utf8"), err: () => Buffer.concat(err).toString("utf8") };
-}
-
-function ended(child: ChildProcess): Promise<number | null> {
-  return new Promise((resolve) => {
-    if (child.exitCode !== null || child.signalCode !== null) resolve(child.exitCode);
-    else child.once("close", (code) => resolve(code));
-  });
-}
-
 /** Runs one command to its end. */
 export function revoada(...words: readonly string[]): Promise<Finished> {
   return revoadaInto("pipe", ...words);
@@ -46,41 +35,52 @@ export async function revoadaInto(output: "pipe" | number, ...words: readonly st
     stdio: ["ignore", output, "pipe"],
     timeout: deadlineMs,
   });
-  const { out, err } = collect(child);
-  const code = await ended(child);
-  return { code, out: out(), err: err() };
+  const [out, err] = await Promise.all([
+    child.stdout === null ? "" : text(child.stdout),
+    child.stderr === null ? "" : text(child.stderr),
+    once(child, "close"),
+  ]);
+  return { code: child.exitCode, out, err };
 }
 
-/** A `revoada up` of its own process, ended with the test. */
+/** One run of `revoada up`, killed when the test finishes. */
 export class Daemon {
   readonly directory: string;
-  readonly #child: ChildProcess;
-  readonly #output: ReturnType<typeof collect>;
+  readonly #process: DaemonProcess;
 
-  /** `place` is the data directory, and the network namespace where it is not the machine's own. */
+  /** `place` is the data directory, optionally with a network namespace. */
   constructor(place: string | { readonly directory: string; readonly namespace: string }, ...words: readonly string[]) {
     const { directory, namespace } = typeof place === "string" ? { directory: place, namespace: undefined } : place;
     this.directory = directory;
-    const line = [process.execPath, ...nodeArguments, "up", "--data-dir", directory, ...words];
-    // `ip` becomes the program that it runs: the process is the daemon's.
-    const [program = "", ...args] = namespace === undefined ? line : ["ip", "netns", "exec", namespace, ...line];
-    this.#child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
-    this.#output = collect(this.#child);
-    onTestFinished(() => void this.#child.kill("SIGKILL"));
+    this.#process = new DaemonProcess(directory, directory, {
+      launcher: namespace === undefined ? [] : ["ip", "netns", "exec", namespace],
+      program: [process.execPath, ...nodeArguments],
+      logFile: join(workspace(), "daemon.log"),
+      detached: false,
+    });
+    this.#process.start(words);
+    onTestFinished(async () => {
+      await this.#process.kill();
+      await this.#process.endPrograms();
+    });
   }
 
-  /** Resolves with a client once the daemon answers and `fits`. */
+  #log(): string {
+    return readFileSync(this.#process.logFile, "utf8");
+  }
+
+  /** Waits until the daemon's status satisfies `fits`. */
   async until(fits: (status: NodeStatus) => boolean, withinMs = deadlineMs): Promise<NodeStatus> {
     const look = async (): Promise<NodeStatus | undefined> => {
-      if (this.#child.exitCode !== null)
-        throw new Error(`the daemon ended with ${this.#child.exitCode}:\n${this.#output.err()}`);
+      if (this.#process.exitCode !== null)
+        throw new Error(`the daemon ended with ${this.#process.exitCode}:\n${this.#log()}`);
       const status = await this.ask((node) => node.status()).catch((error: unknown) => {
         if (isFabricError(error)) return undefined;
         throw error;
       });
       return status !== undefined && fits(status) ? status : undefined;
     };
-    return until(`${this.directory} to be as it should`, look, withinMs);
+    return until(`${this.directory} to reach the expected status`, look, withinMs);
   }
 
   async ask<T>(work: (node: NodeClient) => Promise<T>): Promise<T> {
@@ -92,24 +92,22 @@ export class Daemon {
     }
   }
 
-  /** Resolves once the daemon has said so, in its log or elsewhere. */
+  /** Waits until the daemon's output matches. */
   async said(words: RegExp): Promise<void> {
-    await until(`${this.directory} to say ${words}`, async () =>
-      words.test(this.#output.out() + this.#output.err()) ? true : undefined,
-    );
+    await until(`${this.directory} to say ${words}`, async () => (words.test(this.#log()) ? true : undefined));
   }
 
   signal(name: NodeJS.Signals): void {
-    this.#child.kill(name);
+    this.#process.signal(name);
   }
 
-  /** Resolves with the exit code and all that was said, once the process is gone. */
-  async ended(): Promise<Finished> {
-    const code = await ended(this.#child);
-    return { code, out: this.#output.out(), err: this.#output.err() };
+  /** Waits for the exit and returns its code and the output. */
+  async ended(): Promise<Omit<Finished, "out">> {
+    await this.#process.ended();
+    return { code: this.#process.exitCode, err: this.#log() };
   }
 
-  async stop(): Promise<Finished> {
+  async stop(): Promise<Omit<Finished, "out">> {
     this.signal("SIGTERM");
     return this.ended();
   }
