@@ -19,6 +19,8 @@ import {
   leaseRevokeCommand,
   leaseTimeToLiveCommand,
 } from "./commands/leases.ts";
+import { contentCommands } from "./commands/content.ts";
+import { imageCommands } from "./commands/image.ts";
 import { kubeconfigCommand } from "./commands/kubeconfig.ts";
 import { leaveCommand, nodeRemoveCommand } from "./commands/node.ts";
 import {
@@ -83,6 +85,8 @@ export const commands: readonly CommandSpec[] = [
   execCommand,
   deleteCommand,
   watchCommand,
+  ...contentCommands,
+  ...imageCommands,
   leaseGrantCommand,
   leaseRevokeCommand,
   leaseKeepAliveCommand,

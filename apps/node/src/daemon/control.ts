@@ -102,6 +102,7 @@ export function registerControl(control: Control, host: ControlHost): void {
   });
   registerAccessControl(answer, host.services, () => cluster.running().origin.genesis.clusterId);
   registerPodControl(control, answer, host.services);
+  host.services.content.registerControl(control);
   registerOperatorControl(answer, cluster, host.wallMs);
   registerSwitchControl(answer, host);
   answer("reload", () => host.reload());

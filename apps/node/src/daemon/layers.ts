@@ -9,6 +9,7 @@ import {
   type HistoryLimits,
 } from "@revoada/cluster";
 import { raft, walLogStore } from "@revoada/consensus-raft";
+import { withLargeValues, withLargeWrites, type ValueBlobs } from "@revoada/content-p2p/large-values";
 import {
   type Clock,
   type Configuration,
@@ -45,6 +46,8 @@ export interface LayerOptions {
   readonly duties: readonly Duty[];
   readonly encryption: Encryption;
   readonly onDeclared: (declaration: ClusterDeclaration) => void;
+  /** Opens the store for catalog values above 1 MiB. */
+  readonly largeValues: () => Promise<ValueBlobs>;
   readonly disk: Disk;
   readonly clock: Clock;
   readonly random: Random;
@@ -117,7 +120,7 @@ export function nodeLayers(options: LayerOptions): ClusterLayers {
         metrics,
       }),
     catalog: () => catalogLayer(options),
-    sharedCatalog: (parts) => clusterCatalog({ ...parts, clock, logger }),
+    sharedCatalog: (parts) => withLargeWrites(clusterCatalog({ ...parts, clock, logger }), options.largeValues),
     formats: defaultFormats(),
     ...encryptedFace(pureRaftFace(), options.encryption),
     duties: [
@@ -144,8 +147,11 @@ function logStores(options: LayerOptions, groupId: Uint8Array): () => LogStore {
 }
 
 /** Both halves of the catalog, which meet in the store. */
-function catalogLayer({ node, clock, logger, metrics }: LayerOptions): CatalogLayer {
+function catalogLayer({ node, largeValues, clock, logger, metrics }: LayerOptions): CatalogLayer {
   const machine = catalogMachine();
   const { clusterId } = node.origin.genesis;
-  return { machine, create: (parts) => catalog({ ...parts, machine, clusterId, clock, logger, metrics }) };
+  return {
+    machine,
+    create: (parts) => withLargeValues(catalog({ ...parts, machine, clusterId, clock, logger, metrics }), largeValues),
+  };
 }
