@@ -1,0 +1,5 @@
+export * from "./admit-pod.ts";
+export * from "./exact-quantity.ts";
+export * from "./limit-range.ts";
+export * from "./pod-security.ts";
+export * from "./quota.ts";
