@@ -1,0 +1,147 @@
+import { globSync, readFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { decodeText } from "@revoada/format";
+import { maxGroupSize, parseGroup, type ProcessGroup } from "../objects.ts";
+import { expand, inSection, OptionError, type Options, parseIni, type Section } from "./ini.ts";
+import { hostPlaceholder, option, processConfig } from "./process-config.ts";
+import { environment, formatEnvironment, integer, list, processName } from "./values.ts";
+
+/** The values of `%(ENV_X)s`. */
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+export function readText(path: string): string {
+  return decodeText(readFileSync(path), path);
+}
+
+/** The process groups of a supervisord configuration and the files that it includes. Throws `FORMAT_INVALID`. */
+export function groupsOfConfig(path: string, text: string, env: Environment): ProcessGroup[] {
+  return new ConfigReader(path, text, env).groups();
+}
+
+class ConfigReader {
+  readonly #sections = new Map<string, Section>();
+  readonly #env: Environment;
+  /** Options of `[supervisord]` that its child processes inherit. */
+  readonly #inherited: Options;
+
+  constructor(path: string, text: string, env: Environment) {
+    this.#env = env;
+    this.#add(parseIni(path, text));
+    const patterns = this.#read("include", ["files"])["files"]?.split(/\s+/) ?? [];
+    for (const included of patterns.flatMap((pattern) => globSync(resolve(dirname(path), pattern)).sort()))
+      this.#add(parseIni(included, readText(included)));
+    this.#inherited = this.#read("supervisord", ["environment", "user", "umask", "directory"]);
+  }
+
+  groups(): ProcessGroup[] {
+    const grouped = new Set([...this.#sections.keys()].flatMap((header) => this.#members(header)));
+    const groups = new Map<string, ProcessGroup>();
+    for (const section of this.#sections.values()) {
+      if (grouped.has(section.header) || !/^(?:program|group|eventlistener|fcgi-program):/.test(section.header))
+        continue;
+      inSection(section, () => {
+        const group = this.#group(section);
+        if (groups.has(group.name)) throw new OptionError(`the name ${group.name} is already in use`);
+        groups.set(group.name, group);
+      });
+    }
+    return [...groups.values()].sort((a, b) => a.priority - b.priority || (a.name < b.name ? -1 : 1));
+  }
+
+  /** A repeated section adds to the earlier one. */
+  #add(sections: readonly Section[]): void {
+    for (const section of sections) {
+      const options = { ...this.#sections.get(section.header)?.options, ...section.options };
+      this.#sections.set(section.header, { ...section, options });
+    }
+  }
+
+  #variables({ path }: Section, own: Options = {}, env: Environment = {}): ReadonlyMap<string, string> {
+    const fromEnv = Object.entries({ ...this.#env, ...env }).map(([key, value = ""]) => [`ENV_${key}`, value] as const);
+    return new Map([
+      ...fromEnv,
+      ...Object.entries({ here: resolve(dirname(path)), host_node_name: hostPlaceholder, ...own }),
+    ]);
+  }
+
+  #read(header: string, keys: readonly string[]): Options {
+    const section = this.#sections.get(header);
+    if (section === undefined) return {};
+    const entries = Object.entries(section.options).filter(([key]) => keys.includes(key));
+    return inSection(section, () => expandAll(Object.fromEntries(entries), this.#variables(section)));
+  }
+
+  #members(header: string): string[] {
+    return header.startsWith("group:")
+      ? list(this.#read(header, ["programs"])["programs"] ?? "").map((name) => `program:${name}`)
+      : [];
+  }
+
+  #group({ header }: Section): ProcessGroup {
+    if (header.startsWith("fcgi-program:")) throw new OptionError("FastCGI sockets are not supported: use [program:x]");
+    const name = nameOf(header);
+    const priority = option(this.#read(header, ["priority"]), "priority", integer(), isListener(header) ? "-1" : "999");
+    const processes = (header.startsWith("group:") ? this.#members(header) : [header]).flatMap((member) => {
+      const section = this.#sections.get(member);
+      if (section === undefined) throw new OptionError(`[${member}] is not in this file or in one that it includes`);
+      return inSection(section, () => this.#processes(section, name));
+    });
+    return parseGroup({ name, priority, processes });
+  }
+
+  #processes(section: Section, group: string): Options[] {
+    const {
+      numprocs = "1",
+      numprocs_start = "0",
+      events = "",
+      ...options
+    } = { ...this.#sections.get("DEFAULT")?.options, ...section.options };
+    const counts = expandAll({ numprocs, numprocs_start }, this.#variables(section));
+    const [count, first] = [
+      option(counts, "numprocs", integer(0, maxGroupSize)),
+      option(counts, "numprocs_start", integer()),
+    ];
+    const template: Options = {
+      process_name: "%(program_name)s",
+      ...options,
+      ...(isListener(section.header) ? { events } : {}),
+    };
+    if (template["events"] === "") throw new OptionError('an event listener requires an "events" line');
+    if (count > 1 && !template["process_name"]?.includes("%(process_num)"))
+      throw new OptionError("process_name must contain %(process_num) when numprocs is more than 1");
+    const shared = option(this.#inherited, "environment", environment);
+    return Array.from({ length: count }, (_, index) => {
+      const names = {
+        program_name: nameOf(section.header),
+        group_name: group,
+        process_num: String(first + index),
+        numprocs: String(count),
+      };
+      const own = option(template, "environment", (text) =>
+        environment(expand(text, this.#variables(section, names, shared))),
+      );
+      const env = { ...shared, ...own };
+      const expanded = {
+        ...this.#inherited,
+        ...expandAll(template, this.#variables(section, names, env)),
+        environment: formatEnvironment(env),
+      };
+      processConfig(expanded);
+      return expanded;
+    });
+  }
+}
+
+function expandAll(options: Options, variables: ReadonlyMap<string, string>): Options {
+  return Object.fromEntries(
+    Object.keys(options).map((key) => [key, option(options, key, (text) => expand(text, variables))]),
+  );
+}
+
+function nameOf(header: string): string {
+  return processName(header.slice(header.indexOf(":") + 1).trim());
+}
+
+function isListener(header: string): boolean {
+  return header.startsWith("eventlistener:");
+}

@@ -1,0 +1,50 @@
+import { statSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { parseEnv } from "node:util";
+import { FormatInvalidError } from "@revoada/format";
+import { parseGroup, type ProcessGroup } from "../objects.ts";
+import { readText } from "./config-file.ts";
+import { inSection, type Options } from "./ini.ts";
+import { formatEnvironment, integer, quote } from "./values.ts";
+
+/** As in foreman and honcho: the first process type gets port 5000, and each further one 100 more. */
+const [firstPort, portStep] = ["5000", 100];
+
+/** One group, named after the directory, with a process for each line. A `.env` file beside it sets the environment. */
+export function groupsOfProcfile(path: string, text: string): ProcessGroup[] {
+  const types = processTypes(path, text);
+  if (types.length === 0) return [];
+  const directory = resolve(dirname(path));
+  const name = basename(directory).replaceAll(/[\s:]+/g, "-") || "app";
+  const envFile = join(directory, ".env");
+  const env = statSync(envFile, { throwIfNoEntry: false })?.isFile() ? parseEnv(readText(envFile)) : {};
+  const processOf = ([type, command]: readonly [string, string], index: number): Options => {
+    const port = String(integer(1, 65_535)(env["PORT"] ?? firstPort) + index * portStep);
+    return {
+      process_name: type,
+      command: `/bin/sh -c ${quote(command)}`,
+      directory,
+      environment: formatEnvironment({ ...env, PORT: port, PS: `${type}.1` }),
+      redirect_stderr: "true",
+      stopasgroup: "true",
+      ...(type === "release" ? { autorestart: "false", startsecs: "0" } : { autorestart: "true" }),
+      ...(type === "web" ? { revoada_ports: port } : {}),
+    };
+  };
+  return inSection({ header: name, path, line: 1, options: {} }, () => [
+    parseGroup({ name, processes: types.map(processOf) }),
+  ]);
+}
+
+function processTypes(path: string, text: string): [string, string][] {
+  const types = new Map<string, string>();
+  for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
+    if (/^\s*(?:#|$)/.test(line)) continue;
+    const position = { line: index + 1, column: 1 };
+    const [, type, command = ""] = /^([\w-]+)\s*:\s*(.+)$/.exec(line.trim()) ?? [];
+    if (type === undefined) throw new FormatInvalidError(path, 'expected "name: command"', position);
+    if (types.has(type)) throw new FormatInvalidError(path, `the process type ${type} is given twice`, position);
+    types.set(type, command);
+  }
+  return [...types];
+}

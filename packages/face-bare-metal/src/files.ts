@@ -1,0 +1,66 @@
+/**
+ * Turns supervisord configuration files and Procfiles into catalog objects, for `revoada apply` and `revoada delete`.
+ *
+ * @packageDocumentation
+ */
+import { basename } from "node:path";
+import { type Environment, groupsOfConfig } from "./config/config-file.ts";
+import { groupsOfProcfile } from "./config/procfile.ts";
+import { warningsOfGroup } from "./config/warnings.ts";
+import { apiGroup, fullName, type Process, type Program, programOf } from "./objects.ts";
+import { currentState } from "./process/state.ts";
+
+export type { Environment } from "./config/config-file.ts";
+export type { Options } from "./config/ini.ts";
+export type { ProcessGroup, Program } from "./objects.ts";
+
+/** One Program for each process group of the file. `env` has the values of `%(ENV_X)s`. Throws `FORMAT_INVALID`. */
+export function objectsOfFile(path: string, text: string, env: Environment = {}): Program[] {
+  const isProcfile = /^Procfile(?:\.|$)/i.test(basename(path));
+  return (isProcfile ? groupsOfProcfile(path, text) : groupsOfConfig(path, text, env)).map(programOf);
+}
+
+/** Describes the options of a Program that have no effect. */
+export function warningsOf(program: Program): string[] {
+  return warningsOfGroup(program.spec);
+}
+
+/** How `revoada get` lists a kind. */
+export interface ListedKind {
+  readonly group: string;
+  readonly kind: string;
+  readonly plural: string;
+  readonly shortNames: readonly string[];
+  readonly isNamespaced: boolean;
+  readonly columns: readonly { readonly name: string; cell(object: object): string }[];
+}
+
+const common = { group: apiGroup, shortNames: [], isNamespaced: false };
+
+/** The kinds of this face. */
+export const kinds: readonly ListedKind[] = [
+  {
+    ...common,
+    kind: "Program",
+    plural: "programs",
+    columns: [
+      { name: "Processes", cell: ({ spec }: Partial<Program>) => String(spec?.processes?.length ?? 0) },
+      { name: "Error", cell: ({ status }: Program) => status?.error ?? "" },
+    ],
+  },
+  {
+    ...common,
+    kind: "Process",
+    plural: "processes",
+    columns: [
+      { name: "Process", cell: ({ spec }: Partial<Process>) => (spec ? fullName(spec.group, spec.name) : "") },
+      {
+        name: "State",
+        cell: ({ spec, status }: Partial<Process>) => (spec && status ? currentState(spec, status) : ""),
+      },
+      { name: "Node", cell: ({ status }: Partial<Process>) => status?.placement?.node ?? "" },
+      { name: "Pod", cell: ({ status }: Partial<Process>) => status?.placement?.pod ?? "" },
+      { name: "Message", cell: ({ status }: Partial<Process>) => status?.waiting ?? status?.report.spawnError ?? "" },
+    ],
+  },
+];

@@ -1,0 +1,117 @@
+/** The catalog objects of this face. A Program has one Process for each of its processes, and a Process has one Pod. */
+import { hash } from "node:crypto";
+import type { CatalogObject, ResourceRef } from "@revoada/fabric";
+import type { KubernetesObject } from "@revoada/workload";
+import { OptionError, type Options } from "./config/ini.ts";
+import { processConfig } from "./config/process-config.ts";
+import { processName } from "./config/values.ts";
+import type { ProcessReport, ProcessSpec, ProcessStatus } from "./process/state.ts";
+
+export const apiGroup = "supervisor.revoada.dev";
+export const apiVersion: string = `${apiGroup}/v1`;
+export const podNamespace = "default";
+export const containerName = "main";
+/** On a Program that was added from a face's configuration file: its path. */
+export const configAnnotation: string = `${apiGroup}/config`;
+/** On a Pod: its {@link Assignment} as JSON, written by the controller. */
+export const assignmentAnnotation: string = `${apiGroup}/assignment`;
+/** On a Pod: its {@link ProcessReport} as JSON, written by the worker. */
+export const reportAnnotation: string = `${apiGroup}/report`;
+export const maxGroupSize = 256;
+
+/** A `[program:x]`, `[group:x]` or `[eventlistener:x]` section, with the expanded options of each process. */
+export interface ProcessGroup {
+  readonly name: string;
+  readonly priority: number;
+  readonly processes: readonly Options[];
+}
+
+/** A process group as it is stored. */
+export interface Program extends KubernetesObject {
+  readonly spec: ProcessGroup;
+  /** Present if `spec` is invalid. */
+  readonly status?: { readonly error: string };
+}
+
+export interface Process extends KubernetesObject {
+  readonly spec: ProcessSpec;
+  readonly status: ProcessStatus;
+}
+
+export interface Assignment {
+  readonly spec: ProcessSpec;
+  /** The last report from the pod that this one replaces. */
+  readonly previous: ProcessReport;
+}
+
+/** Holds the latest event of `sendRemoteCommEvent`. */
+export const remoteEventRef: ResourceRef = { group: apiGroup, kind: "RemoteEvent", name: "latest" };
+
+export function programRef(group: string): ResourceRef {
+  return { group: apiGroup, kind: "Program", name: objectName(group) };
+}
+
+export function processRef(group: string, name: string): ResourceRef {
+  return { group: apiGroup, kind: "Process", name: objectName(fullName(group, name)) };
+}
+
+/** The name that supervisorctl shows. */
+export function fullName(group: string, name: string): string {
+  return group === name ? name : `${group}:${name}`;
+}
+
+/** Names that are not DNS labels get a hash, so that `a_b` and `a-b` stay distinct. */
+function objectName(name: string): string {
+  const slug = name
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, "-")
+    .slice(0, 48)
+    .replaceAll(/^-|-$/g, "");
+  return slug === name ? name : `${slug || "x"}-${hash("sha256", name).slice(0, 8)}`;
+}
+
+export function programOf(spec: ProcessGroup): Program {
+  return { apiVersion, kind: "Program", metadata: { name: objectName(spec.name) }, spec };
+}
+
+/** Validates the `spec` of a Program, which may be hand-written. Throws an {@link OptionError}. */
+export function parseGroup(spec: unknown): ProcessGroup {
+  const { name, priority = 999, processes } = (spec ?? {}) as Partial<Record<keyof ProcessGroup, unknown>>;
+  if (
+    typeof name !== "string" ||
+    typeof priority !== "number" ||
+    !Array.isArray(processes) ||
+    !processes.every(isOptions)
+  )
+    throw new OptionError("expected a name, a numeric priority, and processes whose options are strings");
+  if (processes.length > maxGroupSize) throw new OptionError(`a group can have at most ${maxGroupSize} processes`);
+  const repeated = processes
+    .map((options) => processConfig(options).name)
+    .find((one, index, all) => all.indexOf(one) < index);
+  if (repeated !== undefined) throw new OptionError(`two processes are named ${repeated}`);
+  return { name: processName(name), priority, processes };
+}
+
+function isOptions(value: unknown): value is Options {
+  return typeof value === "object" && value !== null && Object.values(value).every((text) => typeof text === "string");
+}
+
+/** The group of a stored Program, or the reason why it is invalid. */
+export function storedGroup({ ref, value }: CatalogObject): ProcessGroup | string {
+  try {
+    const group = parseGroup(value["spec"]);
+    const { name } = programRef(group.name);
+    return ref.name === name ? group : `metadata.name must be ${name}`;
+  } catch (error) {
+    if (error instanceof OptionError) return error.message;
+    throw error;
+  }
+}
+
+/** Only the controller creates Processes. Objects that lack its fields are ignored. */
+export function storedProcess(object: CatalogObject | undefined): Process | undefined {
+  const process = object?.value as Partial<Process> | undefined;
+  return object?.ref.kind === "Process" && process?.spec?.options && process.status?.report
+    ? (process as Process)
+    : undefined;
+}
