@@ -1,10 +1,11 @@
 import type { Face, PlainValue, ResourceRef, ResourceSelector } from "@revoada/fabric";
 import type { Kind, KubeObject, Printer } from "@revoada/face-k8s/kinds";
+import type { ListedKind } from "@revoada/face-systemd/files";
 import { defaultFormats } from "@revoada/format";
 import { CliUsageError } from "../errors.ts";
 import { hint } from "./suggest.ts";
 
-/** The part of a face that tells which kinds there are. */
+/** The part of a face that kind discovery needs. */
 type Lists = Pick<Face, "list">;
 
 /** A kind as a command names it: `Deployment.apps`, `deployments`, `deploy`. */
@@ -22,13 +23,17 @@ export interface KnownKind {
 
 const definitions: ResourceSelector = { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition" };
 
-/** What a kind may be called. */
-function matches(kind: Kind, name: string, group: string | undefined): boolean {
+/** Matches the kind, its plural, its singular and its short names, in any case. */
+function matches(
+  kind: Pick<Kind, "group" | "kind" | "plural" | "shortNames"> & Partial<Pick<Kind, "singular">>,
+  name: string,
+  group: string | undefined,
+): boolean {
   if (group !== undefined && kind.group !== group) return false;
   return [kind.kind.toLowerCase(), kind.plural, kind.singular, ...kind.shortNames].includes(name.toLowerCase());
 }
 
-/** `deployments.v1.apps` → name and group; the version is no matter here. */
+/** `deployments.v1.apps` → name and group. The version is ignored. */
 function splitKind(word: string): { readonly name: string; readonly group?: string } {
   const dot = word.indexOf(".");
   if (dot < 0) return { name: word };
@@ -44,6 +49,39 @@ async function definedKinds(face: Lists, signal: AbortSignal): Promise<readonly 
   return items
     .flatMap(({ format, body }) => (format === "json" ? json.decode(body, "definition") : []))
     .flatMap(({ value }) => customKinds(value as unknown as KubeObject));
+}
+
+/** Plain `jobs` means those of Kubernetes, so Nomad's have short names. */
+const nomadJobs: ListedKind = {
+  group: "nomad.revoada.dev",
+  kind: "Job",
+  plural: "jobs",
+  shortNames: ["nomadjob", "nomadjobs"],
+  isNamespaced: true,
+  columns: ["type", "phase", "version", "message"].map((name) => ({
+    name,
+    cell: ({ status }: { status?: Record<string, string | number> }) => String(status?.[name] ?? ""),
+  })),
+};
+
+/** The kinds of the Nomad, systemd and supervisor faces. */
+async function faceKinds(): Promise<readonly ListedKind[]> {
+  const faces = await Promise.all([import("@revoada/face-systemd/files"), import("@revoada/face-bare-metal/files")]);
+  return [nomadJobs, ...faces.flatMap(({ kinds }) => kinds)];
+}
+
+function knownFaceKind({ group, kind, isNamespaced, columns }: ListedKind): KnownKind {
+  const printer: Printer = {
+    columns: [{ name: "Name" }, ...columns].map(({ name }) => ({
+      name,
+      type: "string",
+      format: "",
+      description: "",
+      priority: 0,
+    })),
+    cells: (object) => [object.metadata?.name, ...columns.map(({ cell }) => cell(object))],
+  };
+  return { kind, group, groups: [group], isNamespaced, printer };
 }
 
 /** A kind that is defined nowhere, but of which resources are stored: `Machine`, `machine`, `machines`. */
@@ -75,16 +113,21 @@ export async function findKind(face: Lists, word: string, signal: AbortSignal): 
     (await definedKinds(face, signal)).find((kind) => matches(kind, name, group));
   if (served !== undefined) {
     const { kind, storageGroup, isNamespaced } = served;
-    const [own, printer] = [group === undefined ? {} : { group: storageGroup }, printerOf(served)];
+    const [own, printer] = [
+      group === undefined && kind !== nomadJobs.kind ? {} : { group: storageGroup },
+      printerOf(served),
+    ];
     return { kind, ...own, groups: [...new Set([storageGroup, group ?? ""])], isNamespaced, printer };
   }
   const stored = await storedKind(face, { name, ...(group === undefined ? {} : { group }) }, signal);
+  const ofFace = (await faceKinds()).find((kind) => matches(kind, name, group ?? stored?.groups[0]));
+  if (ofFace !== undefined) return knownFaceKind(ofFace);
   if (stored !== undefined) return stored;
   const known = builtinKinds.flatMap(({ plural, singular }) => [plural, singular]);
   throw new CliUsageError("CLI_UNKNOWN_KIND", `unknown kind ${JSON.stringify(word.slice(0, 100))}${hint(name, known)}`);
 }
 
-/** Says which resources belong to a namespace though they name none, as Kubernetes decides it. */
+/** Returns a test for whether the kind of a resource is namespaced. */
 export async function namespacedKinds(face: Lists, signal: AbortSignal): Promise<(ref: ResourceRef) => boolean> {
   const { builtinKinds } = await import("@revoada/face-k8s/kinds");
   const kinds = [...builtinKinds, ...(await definedKinds(face, signal))];

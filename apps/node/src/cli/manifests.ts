@@ -1,108 +1,94 @@
 import { readdir, stat } from "node:fs/promises";
-import { extname, join, resolve } from "node:path";
-import { formatResourceRef, isFabricError, type ResourceDocument, type ResourceFormat } from "@revoada/fabric";
-import { defaultFormats, isEmptyBody, maxDocumentBytes, maxDocuments } from "@revoada/format";
+import { join, resolve } from "node:path";
+import { formatResourceRef } from "@revoada/fabric";
+import { maxDocumentBytes, maxDocuments } from "@revoada/format";
 import { CliFileError, CliFileTooLargeError, CliUsageError } from "../errors.ts";
 import { readBounded } from "../files.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
+import { decodeFile, fileFormats, formatOfName, type InputFile, isUnrelated, type Manifest } from "./file-formats.ts";
 
-/** The documents of one file. */
-export interface Manifest {
-  /** What messages call it: a path, or `stdin`. */
-  readonly source: string;
-  readonly format: ResourceFormat;
-  readonly documents: readonly ResourceDocument[];
-}
-
-const formatOfExtension: Readonly<Record<string, ResourceFormat>> = {
-  ".yaml": "yaml",
-  ".yml": "yaml",
-  ".json": "json",
-  ".rvd": "native",
-};
-
-export const bodyFormats = ["yaml", "json", "native"] as const;
 const maxFiles = 10_000;
 
-/** The flags that name files of resources. */
+/** The flags that select and parse files. */
 export const manifestFlags: readonly FlagSpec[] = [
   {
     name: "file",
     short: "f",
     value: "FILE|DIR|-",
-    summary: "files of resources, or every one of a directory; - reads standard input",
+    summary: "a file, a directory of files, or - for standard input",
     completes: "file",
     repeatable: true,
   },
-  { name: "recursive", short: "R", summary: "directories with those below them" },
-  { name: "format", value: "FORMAT", summary: "the format, where the name of a file tells none", choices: bodyFormats },
+  { name: "recursive", short: "R", summary: "include subdirectories" },
+  { name: "format", value: "FORMAT", summary: "the format, if the file name does not show it", choices: fileFormats },
+  { name: "var", value: "NAME=VALUE", summary: "set a variable of HCL files", repeatable: true },
+  {
+    name: "var-file",
+    value: "FILE",
+    summary: "set variables of HCL files from a file",
+    completes: "file",
+    repeatable: true,
+  },
 ];
 
 /**
- * Reads everything that `--file` names, in order. Files that hold no resource are passed over.
+ * Reads everything that `--file` names, in order, and skips files without resources.
  *
- * Rejects with `FORMAT_INVALID`, naming file, line and resource, with `CLI_NOTHING_TO_APPLY` where there is no resource at all, and as files do.
+ * Rejects with `FORMAT_INVALID`, or with `CLI_NOTHING_TO_APPLY` if there is no resource at all.
  */
 export async function readManifests(invocation: Invocation): Promise<readonly Manifest[]> {
-  const { io } = invocation;
   const manifests: Manifest[] = [];
-  for (const source of invocation.values("file")) {
-    if (source === "-") manifests.push(...decode(invocation, source, await readStdin(invocation)));
-    else
-      for (const path of await filesOf(invocation, source)) {
-        const bytes = await readBounded(resolve(io.workingDirectory, path), maxDocumentBytes, path);
-        manifests.push(...decode(invocation, path, bytes));
-      }
-  }
-  if (manifests.length === 0)
-    throw new CliUsageError("CLI_NOTHING_TO_APPLY", `${invocation.values("file").join(", ")}: there is no resource`);
+  for (const source of invocation.values("file"))
+    for await (const file of filesOf(invocation, source)) manifests.push(await decodeFile(invocation, file));
   const count = manifests.reduce((sum, { documents }) => sum + documents.length, 0);
+  if (count === 0)
+    throw new CliUsageError("CLI_NOTHING_TO_APPLY", `${invocation.values("file").join(", ")}: there is no resource`);
   if (count > maxDocuments)
-    throw new CliUsageError("CLI_NOTHING_TO_APPLY", `${count} resources, at most ${maxDocuments} are taken at once`);
-  return withoutRepeated(manifests);
+    throw new CliUsageError("CLI_NOTHING_TO_APPLY", `${count} resources, the limit is ${maxDocuments}`);
+  return withoutRepeated(manifests).filter(({ documents }) => documents.length > 0);
 }
 
-/** The file itself, or those of a directory that hold resources by their names, sorted. */
-async function filesOf(invocation: Invocation, source: string): Promise<readonly string[]> {
-  const path = resolve(invocation.io.workingDirectory, source);
-  try {
-    if (!(await stat(path)).isDirectory()) return [source];
-    const names = (await readdir(path, { recursive: invocation.has("recursive") }))
-      .filter((name) => formatOfExtension[extname(name).toLowerCase()] !== undefined)
-      .toSorted();
-    if (names.length > 0 && names.length <= maxFiles) return names.map((name) => join(source, name));
-    const why = names.length === 0 ? `no file ends in ${Object.keys(formatOfExtension).join(", ")}` : "too many files";
-    throw new CliUsageError("CLI_NOTHING_TO_APPLY", `${source}: ${why}`);
-  } catch (error) {
-    throw isFabricError(error) ? error : new CliFileError("read", source, error);
+async function* filesOf(invocation: Invocation, given: string): AsyncGenerator<InputFile> {
+  const locate = (source: string): string => resolve(invocation.io.workingDirectory, source);
+  const read = async (source: string): Promise<InputFile> => ({
+    source,
+    path: locate(source),
+    bytes: await readBounded(locate(source), maxDocumentBytes, source),
+  });
+  if (given === "-") return yield { source: "stdin", path: locate("stdin"), bytes: await readStdin(invocation) };
+  const names = await listDirectory(locate(given), invocation.has("recursive")).catch((error: unknown) => {
+    throw new CliFileError("read", given, error);
+  });
+  if (names === undefined) return yield await read(given);
+  if (names.length > maxFiles) throw new CliUsageError("CLI_NOTHING_TO_APPLY", `${given}: more than ${maxFiles} files`);
+  // Beside manifests, other files are usually their inputs, such as the supervisord.conf of an image.
+  const hasManifests = names.some(isManifest);
+  for (const name of names) {
+    const file = await read(join(given, name));
+    if (isUnrelated(file)) continue;
+    if (isManifest(name) || !hasManifests) yield file;
+    else invocation.io.stderr.write(`warning: skipped ${file.source}, which is beside manifests: name it with -f\n`);
   }
 }
 
-function decode(invocation: Invocation, path: string, bytes: Uint8Array): readonly Manifest[] {
-  const source = path === "-" ? "stdin" : path;
-  const asked = invocation.value("format") as ResourceFormat | undefined;
-  const format = asked ?? formatOfExtension[extname(path).toLowerCase()] ?? guess(bytes);
-  try {
-    return [{ source, format, documents: defaultFormats().get(format).decode(bytes, source) }];
-  } catch (error) {
-    if (isEmptyBody(error)) return [];
-    throw error;
-  }
+function isManifest(name: string): boolean {
+  return ["yaml", "json", "native"].includes(formatOfName(name) ?? "");
 }
 
-/** As kubectl has it: text that begins like a JSON object and is one is JSON, all other is YAML. */
-function guess(bytes: Uint8Array): ResourceFormat {
-  const start = bytes.findIndex((byte) => byte > 0x20);
-  if (bytes[start] !== 0x7b) return "yaml";
-  try {
-    defaultFormats().get("json").decode(bytes, "");
-    return "json";
-  } catch {
-    return "yaml";
-  }
+/** The sorted files of a known format, with the drop-ins of units. Undefined if `path` is not a directory. */
+async function listDirectory(path: string, recursive: boolean): Promise<readonly string[] | undefined> {
+  if (!(await stat(path)).isDirectory()) return undefined;
+  const names = await readdir(path, { recursive });
+  const dropInDirectories = recursive ? [] : names.filter((name) => formatOfName(`/${name}/any.conf`) === "systemd");
+  for (const directory of dropInDirectories)
+    names.push(...(await readdir(join(path, directory))).map((name) => join(directory, name)));
+  const files: string[] = [];
+  for (const name of names.filter((one) => formatOfName(join(path, one)) !== undefined).toSorted())
+    if (!(await stat(join(path, name))).isDirectory()) files.push(name);
+  return files;
 }
 
-/** Of a resource that several files hold, the last one counts, as with kubectl. Twice in one file is a mistake. */
+/** If several files hold a resource, the last one wins, as with kubectl. Twice in one file is an error. */
 function withoutRepeated(manifests: readonly Manifest[]): readonly Manifest[] {
   const sources = new Map<string, string>();
   for (const { source, documents } of manifests) {

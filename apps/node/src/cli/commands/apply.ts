@@ -1,7 +1,9 @@
 import { catalogLimits } from "@revoada/catalog";
 import {
   formatResourceRef,
+  isFabricError,
   type AppliedResource,
+  type ObjectValue,
   type PlainValue,
   type ResourceDocument,
   type ResourceFormat,
@@ -11,9 +13,11 @@ import type { NodeClient } from "../../client.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
+import type { Manifest } from "../file-formats.ts";
 import { namespacedKinds } from "../kinds.ts";
-import { manifestFlags, readManifests, type Manifest } from "../manifests.ts";
+import { manifestFlags, readManifests } from "../manifests.ts";
 import { renderTable, type Style } from "../output.ts";
+import { valueOf } from "../resource-access.ts";
 import {
   clientFlags,
   defaultNamespace,
@@ -31,7 +35,7 @@ const outcomeStyles: Readonly<Record<AppliedResource["outcome"], Style>> = {
   unchanged: "dim",
 };
 
-/** Puts documents that name no namespace, though resources of their kind have one, into `namespace`. */
+/** Sets the namespace in both the reference and the metadata. */
 function inNamespace(document: ResourceDocument, namespace: string): ResourceDocument {
   const { ref, value } = document;
   const fields = value as Readonly<Record<string, PlainValue>>;
@@ -42,7 +46,7 @@ function inNamespace(document: ResourceDocument, namespace: string): ResourceDoc
 /**
  * The manifests with the namespaces that kubectl would give them. Throws `CLI_INVALID_VALUE` for a resource that names another one than `--namespace`.
  */
-async function placed(
+async function withNamespaces(
   invocation: Invocation,
   node: NodeClient,
   manifests: readonly Manifest[],
@@ -66,13 +70,28 @@ async function placed(
   }));
 }
 
+/** Keeps the metadata and status that controllers added, since a face's file format can only express `spec`. */
+async function withStoredFields(node: NodeClient, manifest: Manifest, signal: AbortSignal): Promise<Manifest> {
+  const documents: ResourceDocument[] = [];
+  for (const document of manifest.documents) {
+    try {
+      const stored = valueOf(await node.face.get(document.ref, { signal })) as ObjectValue;
+      documents.push({ ...document, value: { ...stored, spec: (document.value as ObjectValue)["spec"] ?? null } });
+    } catch (error) {
+      if (!isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) throw error;
+      documents.push(document);
+    }
+  }
+  return { ...manifest, documents };
+}
+
 /** Refuses resources that the catalog cannot store, and names their file. */
 function checkSizes(manifests: readonly Manifest[]): void {
   const count = manifests.reduce((sum, { documents }) => sum + documents.length, 0);
   if (count > catalogLimits.operations)
     throw new CliUsageError(
       "CATALOG_TOO_LARGE",
-      `${count} resources, at most ${catalogLimits.operations} fit into one transaction: apply some of the files apart`,
+      `${count} resources, at most ${catalogLimits.operations} fit into one transaction: apply the files in several commands`,
     );
   for (const { source, format, documents } of manifests) {
     for (const document of documents) {
@@ -90,7 +109,10 @@ function checkSizes(manifests: readonly Manifest[]): void {
 function bodyOf(manifests: readonly Manifest[]): { readonly format: ResourceFormat; readonly body: Uint8Array } {
   const formats = new Set(manifests.map(({ format }) => format));
   if (formats.has("native") && formats.size > 1)
-    throw new CliUsageError("CLI_INVALID_VALUE", "files in the native format are applied apart from others");
+    throw new CliUsageError(
+      "CLI_INVALID_VALUE",
+      "files in the native format cannot be applied together with other formats",
+    );
   const [only = "yaml"] = formats;
   const format = formats.size === 1 ? only : "yaml";
   return {
@@ -106,8 +128,12 @@ async function apply(invocation: Invocation): Promise<number> {
   const [lease, fence] = [invocation.value("lease"), fenceOf(invocation)];
   const terms = { ...(lease === undefined ? {} : { lease: parseLease(lease, "--lease") }), ...fence };
   const read = await readManifests(invocation);
+  for (const warning of read.flatMap(({ warnings = [] }) => warnings))
+    invocation.io.stderr.write(`warning: ${warning}\n`);
   return withNode(invocation, async (node) => {
-    const manifests = await placed(invocation, node, read);
+    const manifests: Manifest[] = [];
+    for (const manifest of await withNamespaces(invocation, node, read))
+      manifests.push(manifest.isConverted ? await withStoredFields(node, manifest, invocation.io.signal) : manifest);
     checkSizes(manifests);
     const source = manifests.length === 1 ? (manifests[0] as Manifest).source : invocation.values("file").join(", ");
     const applied = await node.face.apply({ ...bodyOf(manifests), source, ...terms }, { signal: invocation.io.signal });
@@ -135,6 +161,7 @@ export const applyCommand: CommandSpec = {
   path: ["apply"],
   summary: "create or update resources from files",
   details: [
+    "Takes manifests (YAML, JSON, HCL), Nomad jobs, systemd units, supervisor configuration and Procfiles.",
     "All files are applied in one transaction: everything or nothing.",
     `Resources of Kubernetes that name no namespace go to --namespace, or to "${defaultNamespace}".`,
   ],
@@ -153,6 +180,7 @@ export const applyCommand: CommandSpec = {
   examples: [
     { command: "revoada apply -f web.yaml", meaning: "every document of a file" },
     { command: "revoada apply -f manifests/", meaning: "every file of a directory" },
+    { command: "revoada apply -f web.nomad.hcl --var count=3", meaning: "a Nomad job" },
     { command: "kubectl get deployment web -o yaml | revoada apply -f -", meaning: "from a pipe" },
     { command: "revoada apply -f host.yaml --lease 1042", meaning: "deleted when lease 1042 ends" },
   ],

@@ -33,16 +33,16 @@ interface Deleted {
 /** Deletes one resource. */
 type Delete = (ref: ResourceRef) => Promise<Deleted>;
 
-/** The resources of files, each where `apply` puts it. */
+/** For each resource of the files, the references under which `apply` may have stored it. */
 async function fromFiles(invocation: Invocation): Promise<readonly (readonly ResourceRef[])[]> {
   const manifests = await readManifests(invocation);
   const namespace = invocation.value("namespace") ?? defaultNamespace;
-  return manifests.flatMap(({ documents }) =>
-    documents.map(({ ref }) => (ref.namespace === undefined ? [{ ...ref, namespace }, ref] : [ref])),
+  return manifests.flatMap(({ documents, isConverted }) =>
+    documents.map(({ ref }) => (ref.namespace === undefined && !isConverted ? [{ ...ref, namespace }, ref] : [ref])),
   );
 }
 
-/** Tries one place after the other. */
+/** Deletes the first of the references that exists. */
 async function firstFound(places: readonly ResourceRef[], remove: Delete): Promise<Deleted> {
   let missing: unknown;
   for (const ref of places) {
@@ -74,7 +74,7 @@ async function deleteAll(invocation: Invocation, node: NodeClient): Promise<numb
       const deleted = await step();
       show(invocation, deleted, () => `${formatResourceRef(deleted.ref)} deleted at revision ${deleted.revision}\n`);
     } catch (error) {
-      // What is gone already must not keep the others.
+      // A missing resource does not stop the deletion of the others.
       if (steps.length === 1 || !isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) throw error;
       invocation.io.stderr.write(renderError(error, outputOf(invocation)));
       exitCode = exitCodes.notFound;
