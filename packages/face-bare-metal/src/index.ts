@@ -1,6 +1,6 @@
 /**
- * The API of supervisord over a Revoada cluster.
+ * supervisord's API over a Revoada cluster: `supervisorctl` starts, stops and tails programs on all machines.
  *
  * @packageDocumentation
  */
-export {};
+export { servedFace } from "./face.ts";

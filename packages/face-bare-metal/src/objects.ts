@@ -1,11 +1,11 @@
 /** The catalog objects of this face. A Program has one Process for each of its processes, and a Process has one Pod. */
 import { hash } from "node:crypto";
 import type { CatalogObject, ResourceRef } from "@revoada/fabric";
-import type { KubernetesObject } from "@revoada/workload";
+import type { KubernetesObject, Pod } from "@revoada/workload";
 import { OptionError, type Options } from "./config/ini.ts";
 import { processConfig } from "./config/process-config.ts";
 import { processName } from "./config/values.ts";
-import type { ProcessReport, ProcessSpec, ProcessStatus } from "./process/state.ts";
+import type { ProcessReport, ProcessSpec, ProcessStatus, Transition } from "./process/state.ts";
 
 export const apiGroup = "supervisor.revoada.dev";
 export const apiVersion: string = `${apiGroup}/v1`;
@@ -114,4 +114,22 @@ export function storedProcess(object: CatalogObject | undefined): Process | unde
   return object?.ref.kind === "Process" && process?.spec?.options && process.status?.report
     ? (process as Process)
     : undefined;
+}
+
+export function assignmentOf(pod: Pod): Assignment {
+  const text = pod.metadata.annotations?.[assignmentAnnotation];
+  if (text === undefined) throw new Error(`the pod lacks the annotation ${assignmentAnnotation}`);
+  return JSON.parse(text) as Assignment;
+}
+
+export function reportOf(pod: Pod): ProcessReport | undefined {
+  const text = pod.metadata.annotations?.[reportAnnotation];
+  return text === undefined ? undefined : (JSON.parse(text) as ProcessReport);
+}
+
+/** The transitions that a change of a Process added. */
+export function newTransitions(process: Process, previous: Process | undefined): readonly Transition[] {
+  const known =
+    previous?.metadata.uid === process.metadata.uid ? previous?.status.report.transitions.at(-1) : undefined;
+  return process.status.report.transitions.filter(({ sequence }) => sequence > (known?.sequence ?? 0));
 }

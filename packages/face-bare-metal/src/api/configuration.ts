@@ -1,0 +1,100 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Logger, ObjectWrite } from "@revoada/fabric";
+import { objectOf, refOf, valueOf } from "@revoada/workload";
+import { groupsOfConfig, readText } from "../config/config-file.ts";
+import { warningsOfGroup } from "../config/warnings.ts";
+import { configAnnotation, type Process, type ProcessGroup, programOf, programRef } from "../objects.ts";
+import { isStopped } from "./control.ts";
+import { Fault } from "./fault.ts";
+import type { ProcessTable } from "./process-table.ts";
+
+/** The face's configuration file as it was last read, and its differences to the groups in the cluster. */
+export class Configuration {
+  readonly #path: string | undefined;
+  readonly #table: ProcessTable;
+  readonly #logger: Logger;
+  #groups = new Map<string, ProcessGroup>();
+
+  constructor(path: string | undefined, table: ProcessTable, logger: Logger) {
+    this.#path = path;
+    this.#table = table;
+    this.#logger = logger;
+  }
+
+  /** Reads the file. Only groups that came from a file at the same path can count as removed. */
+  reread(): Record<"added" | "changed" | "removed", string[]> {
+    this.#groups = new Map(this.#read().map((group) => [group.name, group]));
+    const active = new Map(this.#table.programs().map(({ group }) => [group.name, group]));
+    const kept = new Set(this.available().map(({ name }) => name));
+    const names = [...this.#groups.keys()];
+    return {
+      added: names.filter((name) => !active.has(name)),
+      changed: names.filter((name) => active.has(name) && !isDeepStrictEqual(active.get(name), this.#groups.get(name))),
+      removed: [...active.keys()].filter((name) => !kept.has(name)).sort(),
+    };
+  }
+
+  /** The groups of the file, and those that were applied from elsewhere. */
+  available(): ProcessGroup[] {
+    const foreign = this.#table.programs().filter(({ object, group }) => {
+      const source = objectOf(object).metadata.annotations?.[configAnnotation];
+      return !this.#groups.has(group.name) && (source === undefined || source !== this.#path);
+    });
+    return [...this.#groups.values(), ...foreign.map(({ group }) => group)];
+  }
+
+  /** Adds the groups that the cluster lacks. It changes none, since this node's file may be older than another's. */
+  async addMissing(): Promise<void> {
+    const { added } = this.reread();
+    for (const group of this.#groups.values()) if (added.includes(group.name)) await this.#create(group);
+  }
+
+  async add(name: string): Promise<void> {
+    const group = this.available().find((candidate) => candidate.name === name);
+    if (group === undefined) throw new Fault("BAD_NAME", name);
+    if (!(await this.#create(group))) throw new Fault("ALREADY_ADDED", name);
+    await this.#table.created(group);
+  }
+
+  async remove(name: string): Promise<void> {
+    const processes = this.#table.ofGroup(name);
+    if (!processes.every(isStopped)) throw new Fault("STILL_RUNNING", name);
+    await this.#table.write({ writes: [{ type: "delete", ref: programRef(name) }, ...processes.map(deletion)] });
+  }
+
+  /** Applies the file and deletes all Processes. The controller creates them again, as after a restart of supervisord. */
+  async reload(): Promise<void> {
+    const { removed } = this.reread();
+    const groups = this.available();
+    const writes = [
+      ...removed.map((name): ObjectWrite => ({ type: "delete", ref: programRef(name) })),
+      ...this.#groups.values().map((group) => this.#put(group)),
+      ...this.#table.all().map(deletion),
+    ];
+    if (writes.length > 0) await this.#table.write({ writes });
+    for (const group of groups) await this.#table.created(group);
+  }
+
+  #read(): ProcessGroup[] {
+    try {
+      return this.#path === undefined ? [] : groupsOfConfig(this.#path, readText(this.#path), process.env);
+    } catch (error) {
+      throw new Fault("CANT_REREAD", (error as Error).message);
+    }
+  }
+
+  #create(group: ProcessGroup): Promise<boolean> {
+    for (const warning of warningsOfGroup(group)) this.#logger.warn(warning, { config: this.#path });
+    return this.#table.write({ expect: [{ ref: programRef(group.name), revision: 0 }], writes: [this.#put(group)] });
+  }
+
+  #put(group: ProcessGroup): ObjectWrite {
+    const program = programOf(group);
+    const metadata = { ...program.metadata, annotations: { [configAnnotation]: this.#path ?? "" } };
+    return { type: "put", ref: refOf(program), value: valueOf({ ...program, metadata }) };
+  }
+}
+
+function deletion(process: Process): ObjectWrite {
+  return { type: "delete", ref: refOf(process) };
+}

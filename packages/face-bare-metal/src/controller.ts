@@ -1,0 +1,180 @@
+/**
+ * Keeps one Process for each process of a Program and one Pod for each Process, and feeds the event listeners.
+ *
+ * @packageDocumentation
+ */
+import { isDeepStrictEqual } from "node:util";
+import type { CatalogObject, ObjectChange, ObjectWrite } from "@revoada/fabric";
+import {
+  afterDeletion,
+  controllerOf,
+  type FaceControllerContext,
+  Informer,
+  isPodFinished,
+  type KubernetesObject,
+  objectOf,
+  type Pod,
+  refOf,
+  timestamp,
+  uuidOf,
+  valueOf,
+  WorkQueue,
+} from "@revoada/workload";
+import type { Options } from "./config/ini.ts";
+import { processConfig } from "./config/process-config.ts";
+import { EventDispatcher } from "./events/dispatcher.ts";
+import {
+  apiGroup,
+  apiVersion,
+  podNamespace,
+  type Process,
+  type ProcessGroup,
+  processRef,
+  type Program,
+  programRef,
+  storedGroup,
+  storedProcess,
+} from "./objects.ts";
+import { newPod, statusFromPod, withRequest } from "./process/pod.ts";
+import { initialReport } from "./process/state.ts";
+
+const conflictRetryMs = 100;
+
+/** Starts the controller. It stops when the context's signal aborts. */
+export async function start(context: FaceControllerContext): Promise<void> {
+  const informer = new Informer(context, [{ group: apiGroup }, { group: "", kind: "Pod", namespace: podNamespace }]);
+  const controller = new Controller(context, informer);
+  const events = new EventDispatcher(context, informer);
+  informer.onChange((changes) => {
+    for (const change of changes) controller.notice(change);
+    events.notice(changes);
+  });
+  await informer.synced();
+}
+
+class Controller {
+  readonly #context: FaceControllerContext;
+  readonly #informer: Informer;
+  readonly #programs: WorkQueue;
+  readonly #processes: WorkQueue;
+  /** Pods by name, for each Process name. */
+  readonly #pods = new Map<string, Map<string, Pod>>();
+
+  constructor(context: FaceControllerContext, informer: Informer) {
+    this.#context = context;
+    this.#informer = informer;
+    this.#programs = new WorkQueue(context, (name) => this.#write(this.#planProgram(name)));
+    this.#processes = new WorkQueue(context, (name) => this.#write(this.#planProcess(name)));
+  }
+
+  notice(change: ObjectChange): void {
+    const object = change.type === "put" ? change.object : change.previous;
+    if (object?.ref.kind === "Program") this.#programs.add(object.ref.name);
+    if (object?.ref.kind === "Pod") this.#noticePod(object, change.type);
+    const process = storedProcess(object);
+    if (process === undefined) return;
+    this.#processes.add(process.metadata.name);
+    if (change.type === "delete" || change.previous === undefined)
+      this.#programs.add(programRef(process.spec.group).name);
+  }
+
+  #noticePod(object: CatalogObject, type: ObjectChange["type"]): void {
+    const pod = objectOf<Pod>(object);
+    const owner = Array.isArray(pod.metadata.ownerReferences) ? controllerOf(pod) : undefined;
+    if (owner?.apiVersion !== apiVersion) return;
+    const pods = this.#pods.get(owner.name) ?? new Map<string, Pod>();
+    if (type === "put") this.#pods.set(owner.name, pods.set(object.ref.name, pod));
+    else if (pods.delete(object.ref.name) && pods.size === 0) this.#pods.delete(owner.name);
+    this.#processes.add(owner.name);
+  }
+
+  /** A process whose options changed is replaced. An invalid Program leaves its processes as they are. */
+  #planProgram(name: string): ObjectWrite[] {
+    const stored = this.#informer.get({ group: apiGroup, kind: "Program", name });
+    const group = stored && storedGroup(stored);
+    const writes =
+      stored === undefined ? [] : recordError(objectOf<Program>(stored), typeof group === "string" ? group : undefined);
+    if (typeof group === "string") return writes;
+    const existing = this.#informer
+      .list({ kind: "Process" })
+      .flatMap((object) => storedProcess(object) ?? [])
+      .filter(({ spec }) => programRef(spec.group).name === name);
+    const surplus = new Map(existing.map((process) => [process.metadata.name, process]));
+    for (const wanted of group?.processes.map((options) => this.#newProcess(group, options)) ?? []) {
+      const current = surplus.get(wanted.metadata.name);
+      surplus.delete(wanted.metadata.name);
+      if (!isDeepStrictEqual({ ...current?.spec, request: wanted.spec.request }, wanted.spec)) writes.push(put(wanted));
+    }
+    return [...writes, ...surplus.values().map(remove)];
+  }
+
+  #newProcess(group: ProcessGroup, options: Options): Process {
+    const { name, autostart } = processConfig(options);
+    return {
+      apiVersion,
+      kind: "Process",
+      metadata: {
+        name: processRef(group.name, name).name,
+        uid: this.#uid(),
+        creationTimestamp: timestamp(this.#context.clock.wallMs()),
+      },
+      spec: {
+        group: group.name,
+        groupPriority: group.priority,
+        name,
+        options,
+        request: { serial: 1, action: autostart ? "start" : "stop" },
+      },
+      status: { report: initialReport, waiting: "waiting for a pod" },
+    };
+  }
+
+  /** A new pod is created only after the previous one is gone, so that their ports and files do not collide. */
+  #planProcess(name: string): ObjectWrite[] {
+    const nowMs = this.#context.clock.wallMs();
+    const process = storedProcess(this.#informer.get({ group: apiGroup, kind: "Process", name }));
+    const pods = [...(this.#pods.get(name)?.values() ?? [])];
+    const current = pods.find((pod) => controllerOf(pod)?.uid === process?.metadata.uid && !isPodFinished(pod));
+    const writes = pods.flatMap((pod) => {
+      const next = pod === current && process !== undefined ? withRequest(pod, process) : afterDeletion(pod, nowMs);
+      if (next === pod) return [];
+      return next === undefined ? remove(pod) : put(next);
+    });
+    if (process === undefined) return writes;
+    const created = pods.length === 0 ? newPod(process, this.#uid(), nowMs) : undefined;
+    const updated: Process = { ...process, status: statusFromPod(process, current ?? created) };
+    // Writing the Process with its new pod makes a repeated creation fail on the Process's revision.
+    if (created !== undefined) return [put(created), put(updated)];
+    return isDeepStrictEqual(updated.status, process.status) ? writes : [...writes, put(updated)];
+  }
+
+  /** Writes if the objects are as cached. Returns a delay to ask for another attempt. */
+  async #write(writes: readonly ObjectWrite[]): Promise<number | undefined> {
+    if (writes.length === 0) return undefined;
+    const expect = writes.map(({ ref }) => ({ ref, revision: this.#informer.get(ref)?.revision ?? (0 as const) }));
+    const { succeeded, revision } = await this.#context.objects.write(
+      { expect, writes },
+      { signal: this.#context.signal },
+    );
+    if (!succeeded) return conflictRetryMs;
+    await this.#informer.synced(revision);
+    return undefined;
+  }
+
+  #uid(): string {
+    return uuidOf(this.#context.random.bytes(16));
+  }
+}
+
+function recordError({ status, ...program }: Program, error: string | undefined): ObjectWrite[] {
+  const updated: Program = error === undefined ? program : { ...program, status: { error } };
+  return status?.error === error ? [] : [put(updated)];
+}
+
+function put(object: KubernetesObject): ObjectWrite {
+  return { type: "put", ref: refOf(object), value: valueOf(object) };
+}
+
+function remove(object: KubernetesObject): ObjectWrite {
+  return { type: "delete", ref: refOf(object) };
+}

@@ -1,0 +1,56 @@
+import { join } from "node:path";
+import type { RunStatus } from "@revoada/fabric";
+import type { FaceWorkerContext } from "@revoada/workload";
+import type { Channel, ProcessConfig } from "../config/process-config.ts";
+import { LogFile } from "../log-file.ts";
+import { containerName } from "../objects.ts";
+import { load, save } from "./saved.ts";
+
+/** Where the output of a run begins in each log. */
+interface Origin extends Readonly<Record<Channel, number>> {
+  readonly startedMs: number;
+}
+
+/** Copies the runtime's logs, which are per run and mix both channels, to one file per channel with stable offsets. */
+export class ProcessOutput {
+  readonly logs: Readonly<Record<Channel, LogFile>>;
+  readonly #context: FaceWorkerContext;
+  readonly #config: ProcessConfig;
+
+  constructor(context: FaceWorkerContext, config: ProcessConfig) {
+    const open = (channel: Channel): LogFile =>
+      new LogFile(join(context.directory, `${channel}.log`), config[channel].maxBytes);
+    this.logs = { stdout: open("stdout"), stderr: open("stderr") };
+    this.#context = context;
+    this.#config = config;
+  }
+
+  /** Copies until the run ends, skipping what an earlier daemon has copied. `onStdout` sees the run from its start. */
+  async copy(run: RunStatus, onStdout: (bytes: Uint8Array) => void): Promise<void> {
+    const { runtime, uid, signal, clock } = this.#context;
+    // Counting bytes fails once the runtime has dropped the beginning. Continue with new output then.
+    const position = { ...(run.hasLostLogs ? this.#ends() : this.#originOf(run)) };
+    const options = { follow: true, ...(run.hasLostLogs ? { sinceMs: clock.wallMs() } : {}) };
+    for await (const { channel, bytes } of runtime.logs(uid, containerName, options, signal)) {
+      if (channel !== "stdout" && channel !== "stderr") continue;
+      if (channel === "stdout") onStdout(bytes);
+      const fresh = bytes.subarray(Math.max(0, this.logs[channel].totalBytes - position[channel]));
+      position[channel] += bytes.length;
+      const { isKept, emitsEvents } = this.#config[channel];
+      if (fresh.length > 0 && (isKept || emitsEvents)) await this.logs[channel].append(fresh);
+    }
+  }
+
+  #originOf({ startedMs }: RunStatus): Origin {
+    const path = join(this.#context.directory, "origin.json");
+    const saved = load<Origin>(path);
+    if (saved?.startedMs === startedMs) return saved;
+    const origin = { startedMs, ...this.#ends() };
+    save(path, origin);
+    return origin;
+  }
+
+  #ends(): Record<Channel, number> {
+    return { stdout: this.logs.stdout.totalBytes, stderr: this.logs.stderr.totalBytes };
+  }
+}

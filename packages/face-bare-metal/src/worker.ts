@@ -1,0 +1,156 @@
+/**
+ * Runs one supervised process on its pod's node.
+ *
+ * @packageDocumentation
+ */
+import { join } from "node:path";
+import { type AgentFrame, type AgentStream, isFabricError, type RunStatus } from "@revoada/fabric";
+import { type FaceWorker, type FaceWorkerContext, type Pod, retry } from "@revoada/workload";
+import { processConfig, type ProcessConfig } from "./config/process-config.ts";
+import { ListenerProtocol } from "./events/protocol.ts";
+import { assignmentOf, containerName, reportAnnotation, reportOf } from "./objects.ts";
+import type { WorkerCall } from "./process/calls.ts";
+import { commandError, programSpec } from "./process/command.ts";
+import { type ProcessHost, ProcessMachine } from "./process/machine.ts";
+import { ProcessOutput } from "./process/output.ts";
+import { load, save } from "./process/saved.ts";
+import type { ProcessReport } from "./process/state.ts";
+
+/** Creates the worker for the pod of a Process. */
+export function podWorker(context: FaceWorkerContext): FaceWorker {
+  return new ProcessWorker(context);
+}
+
+class ProcessWorker implements FaceWorker {
+  readonly #context: FaceWorkerContext;
+  readonly #config: ProcessConfig;
+  readonly #output: ProcessOutput;
+  readonly #machine: ProcessMachine;
+  #copying: Promise<void> = Promise.resolve();
+  #listener: ListenerProtocol | undefined;
+  #stdin: AgentStream | undefined;
+
+  constructor(context: FaceWorkerContext) {
+    const { spec, previous } = assignmentOf(context.pod());
+    const config = processConfig(spec.options);
+    const reportPath = join(context.directory, "report.json");
+    const host: ProcessHost = {
+      ...context,
+      latestRun: () => this.#latestRun(),
+      spawn: () => this.#spawn(spec.group),
+      kill: () =>
+        context.runtime.stop(context.uid, containerName, {
+          signal: config.stopSignal,
+          graceMs: config.stopWaitSeconds * 1000,
+        }),
+      publish: (report) => this.#publish(reportPath, report),
+    };
+    this.#context = context;
+    this.#config = config;
+    this.#output = new ProcessOutput(context, config);
+    this.#machine = new ProcessMachine(
+      host,
+      spec,
+      load<ProcessReport>(reportPath) ?? reportOf(context.pod()) ?? previous,
+    );
+    const run = this.#latestRun();
+    if (run !== undefined) this.#copying = this.#copyOutput(run);
+  }
+
+  update(pod: Pod): void {
+    this.#machine.wake(assignmentOf(pod).spec);
+  }
+
+  onRun(): void {
+    this.#machine.wake();
+  }
+
+  terminate(): Promise<void> {
+    return this.#machine.terminate();
+  }
+
+  annotations(): Record<string, string> {
+    return { [reportAnnotation]: JSON.stringify(this.#machine.report) };
+  }
+
+  async *call(request: string, caller: AbortSignal): AsyncGenerator<AgentFrame> {
+    const answer = await this.#answer(
+      JSON.parse(request) as WorkerCall,
+      AbortSignal.any([caller, this.#context.signal]),
+    );
+    for await (const bytes of typeof answer === "string" ? [Buffer.from(answer)] : (answer ?? []))
+      yield { channel: "stdout", bytes };
+  }
+
+  async #answer(call: WorkerCall, signal: AbortSignal): Promise<AsyncIterable<Uint8Array> | string | void> {
+    const { logs } = this.#output;
+    switch (call.verb) {
+      case "signal":
+        return this.#context.runtime.signal(this.#context.uid, containerName, call.signal);
+      case "stdin":
+        return this.#write(call.text);
+      case "ready":
+        return this.#listener?.ready(signal);
+      case "event":
+        return this.#listener?.send(() => this.#write(call.text), signal);
+      case "size":
+        return String(await logs[call.channel].size());
+      case "clear":
+        return logs[call.channel].clear();
+      case "read":
+        return logs[call.channel].read(call.offset, call.length);
+      case "follow":
+        return logs[call.channel].follow(call.backlogBytes, signal);
+    }
+  }
+
+  #latestRun(): RunStatus | undefined {
+    return this.#context.runs().get(containerName);
+  }
+
+  /** A full disk must not keep the process from being supervised. */
+  #publish(path: string, report: ProcessReport): void {
+    this.#context.report();
+    try {
+      save(path, report);
+    } catch (error) {
+      this.#context.logger.warn("failed to save the process state", { error });
+    }
+  }
+
+  async #spawn(group: string): Promise<RunStatus> {
+    // The runtime serves the logs of the latest run, so the previous one has to be copied first.
+    await this.#copying;
+    await this.#stdin?.[Symbol.asyncDispose]();
+    this.#stdin = undefined;
+    const spec = programSpec(this.#config, group, this.#context.nodeName);
+    try {
+      const run = await this.#context.start(spec);
+      this.#copying = this.#copyOutput(run);
+      return run;
+    } catch (error) {
+      throw isFabricError(error, "RUNTIME_COMMAND_NOT_FOUND") ? commandError(spec) : error;
+    }
+  }
+
+  /** Retries for as long as the process runs. */
+  #copyOutput(run: RunStatus): Promise<void> {
+    const onViolation = (output: string): void =>
+      this.#context.event("Warning", "ListenerProtocol", `expected READY or RESULT, got ${JSON.stringify(output)}`);
+    return retry("failed to copy the output of the process", this.#context, async () => {
+      if (this.#config.events.length > 0) this.#listener = new ListenerProtocol(onViolation);
+      try {
+        await this.#output.copy(this.#latestRun() ?? run, (bytes) => this.#listener?.receive(bytes));
+      } catch (error) {
+        if (this.#latestRun()?.state === "running") throw error;
+      } finally {
+        this.#listener?.close();
+      }
+    });
+  }
+
+  async #write(text: string): Promise<void> {
+    this.#stdin ??= await this.#context.runtime.attach(this.#context.uid, containerName, { stdin: true });
+    await this.#stdin.send({ channel: "stdin", bytes: Buffer.from(text) });
+  }
+}
