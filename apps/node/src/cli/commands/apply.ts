@@ -1,7 +1,9 @@
 import { catalogLimits } from "@revoada/catalog";
+import { maxLargeValueBytes, mayBeLarge } from "@revoada/content-p2p/large-values";
 import {
   formatResourceRef,
   isFabricError,
+  resourceKey,
   type AppliedResource,
   type ObjectValue,
   type PlainValue,
@@ -96,10 +98,11 @@ function checkSizes(manifests: readonly Manifest[]): void {
   for (const { source, format, documents } of manifests) {
     for (const document of documents) {
       const bytes = encodeStored(format, document).length;
-      if (bytes > catalogLimits.valueBytes)
+      const maxBytes = mayBeLarge(resourceKey(document.ref)) ? maxLargeValueBytes : catalogLimits.valueBytes;
+      if (bytes > maxBytes)
         throw new CliUsageError(
           "CATALOG_TOO_LARGE",
-          `${source}: ${formatResourceRef(document.ref)} takes ${bytes} bytes, at most ${catalogLimits.valueBytes} can be stored`,
+          `${source}: ${formatResourceRef(document.ref)} takes ${bytes} bytes, at most ${maxBytes} can be stored`,
         );
     }
   }
