@@ -66,6 +66,9 @@ catalogs:
     '@peculiar/x509':
       specifier: 3.1.0
       version: 3.1.0
+    '@rgrove/parse-xml':
+      specifier: 5.0.0
+      version: 5.0.0
     '@types/dns-packet':
       specifier: 5.6.5
       version: 5.6.5
@@ -652,6 +655,9 @@ importers:
       '@revoada/workload':
         specifier: workspace:^
         version: link:../workload
+      '@rgrove/parse-xml':
+        specifier: 'catalog:'
+        version: 5.0.0
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -1912,6 +1918,10 @@ packages:
   '@publint/pack@0.1.7':
     resolution: {integrity: sha512-4EDEmvxWtgsCnnVeBvtFIFZtUhPPt1+bA9JrSwU4Sa//6oKtzCSlGGXYJr44OD9aGISymbieJ4mCKHUygUDU+g==}
     engines: {node: '>=18'}
+
+  '@rgrove/parse-xml@5.0.0':
+    resolution: {integrity: sha512-SgHFyisNAkS2ZbM8SCriUm1N0bxLiz0POKvpDeAtrnLrXaYG1PawNwu1rSjmE/vcVHbZzYWNgVP6xkep6R4uXg==}
+    engines: {node: '>=22.12.0'}
 
   '@rolldown/binding-android-arm-eabi@1.2.19':
     resolution: {integrity: sha512-e+Ebe0WT+9tbXmNKPIiC8YrWAHYwug3m6i4p3rZGGulfZri1jtI4HslT+OZnFf/OIHowWF71DTlHwXBP2SiA7A==}
@@ -4316,6 +4326,8 @@ snapshots:
   '@publint/pack@0.1.7':
     dependencies:
       tinyexec: 1.3.1
+
+  '@rgrove/parse-xml@5.0.0': {}
 
   '@rolldown/binding-android-arm-eabi@1.2.19':
     optional: true
