@@ -14,6 +14,7 @@ import {
 import { defaultFormats } from "@revoada/format";
 import type { ClusterKeys } from "../access/cluster-access.ts";
 import { Encryption } from "../access/encryption.ts";
+import { podTokenIssuer } from "../access/pod-tokens.ts";
 import type { NodeConfig } from "../config/config.ts";
 import { NodeContent } from "../content/node-content.ts";
 import { RunningNodes } from "../faces/cluster-nodes.ts";
@@ -97,6 +98,7 @@ export class NodeServices implements AsyncDisposable {
     const pods = new PodRunner({
       node: { id, name, addresses: advertisedAddresses(config.advertise, node.transport.listening()) },
       processes: config.processes,
+      issueToken: podTokenIssuer(access, clock),
       registryUrl: () => this.content.registryUrl(),
       config,
       nodes,
