@@ -36,7 +36,7 @@ export async function flipBit(directory: string, name: string, position: number)
 }
 
 /** Nodes on one in-memory network. Each knows all others unless it is given `peers`. */
-export function testNetwork(clock = systemClock()) {
+export function testNetwork() {
   const network = memoryNetwork({ clock: systemClock() });
   const ids: NodeId[] = [];
   async function connect() {
@@ -51,10 +51,13 @@ export function testNetwork(clock = systemClock()) {
     const counters = new Map<string, number>();
     const count = (name: string, value = 1) => void counters.set(name, (counters.get(name) ?? 0) + value);
     const metrics = { ...silentMetrics, count };
-    const content = await openContent({ directory, transport, peers: () => ids, clock, metrics, ...options });
+    const content = await openContent({ directory, transport, peers: () => ids, metrics, ...options });
     onTestFinished(async () => content[Symbol.asyncDispose]());
     const counter = (name: string) => counters.get(`revoada_content_${name}_total`) ?? 0;
     return Object.assign(content, { id: transport.localId, directory, counter });
   }
   return { network, connect, add };
 }
+
+/** Matches an error by its code. */
+export const code = (expected: string) => ({ code: expected });

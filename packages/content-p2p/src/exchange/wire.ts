@@ -125,23 +125,24 @@ export class MessageStream {
   readonly #messages: AsyncIterator<Uint8Array>;
   readonly #watchdog: Watchdog;
   readonly #removeListener: () => void;
+  #timeout: ContentError | undefined;
 
   constructor(duplex: Duplex, clock: Clock, signal: AbortSignal) {
     this.peer = duplex.peer;
     this.#duplex = duplex;
     this.#messages = duplex.receive({ reuse: true })[Symbol.asyncIterator]();
-    this.#watchdog = new Watchdog(clock, streamTimeoutMs, (error) => duplex.abort(error));
+    this.#watchdog = new Watchdog(clock, streamTimeoutMs, (error) => duplex.abort((this.#timeout = error)));
     this.#removeListener = onAbort(signal, () => duplex.abort(signal.reason));
   }
 
   async send(message: Uint8Array): Promise<void> {
-    await this.#duplex.send(message).catch(throwCause);
+    await this.#duplex.send(message).catch(this.#throwCause);
     this.#watchdog.feed();
   }
 
   /** The next message. Its memory is reused when another one is requested. */
   async receive(): Promise<Uint8Array> {
-    const next = await this.#messages.next().catch(throwCause);
+    const next = await this.#messages.next().catch(this.#throwCause);
     if (next.done === true) throw new ContentError("CONTENT_PROTOCOL", "the peer ended the stream early");
     this.#watchdog.feed();
     return next.value;
@@ -155,7 +156,7 @@ export class MessageStream {
   /** Closes this side and waits until the peer has closed its side. */
   async finish(): Promise<void> {
     await this.#duplex.close();
-    if ((await this.#messages.next()).done !== true)
+    if ((await this.#messages.next().catch(this.#throwCause)).done !== true)
       throw new ContentError("CONTENT_PROTOCOL", "the peer sent more than was requested");
   }
 
@@ -165,11 +166,12 @@ export class MessageStream {
     this.#removeListener();
     this.#duplex.abort(reason);
   }
-}
 
-/** Unwraps the reason for which either side aborted a stream. */
-function throwCause(error: unknown): never {
-  throw isFabricError(error, "TRANSPORT_CLOSED") && isFabricError(error.cause) ? error.cause : error;
+  /** Unwraps the reason for which either side aborted a stream. */
+  readonly #throwCause = (error: unknown): never => {
+    if (this.#timeout !== undefined) throw this.#timeout;
+    throw isFabricError(error, "TRANSPORT_CLOSED") && isFabricError(error.cause) ? error.cause : error;
+  };
 }
 
 /** Opens a stream, sends a request, and releases the stream when `use` has settled. */

@@ -1,4 +1,5 @@
 /** Imports the archives of `docker save`, `podman save`, `ctr image export` and `skopeo copy`. */
+import type { ContentHash } from "@revoada/fabric";
 import { readAll, type ByteSource } from "../async.ts";
 import { ContentError } from "../errors.ts";
 import type { Backend } from "./http.ts";
@@ -53,7 +54,7 @@ class Archive {
   readonly #node: Backend["node"];
   /** A string is the target of a link. */
   readonly #files = new Map<string, DigestedBlob | string>();
-  readonly #unpins: (() => void)[] = [];
+  readonly #pinned: { readonly hash: ContentHash; readonly unpin: () => void }[] = [];
   #manifests = 0;
 
   constructor(node: Backend["node"]) {
@@ -102,8 +103,10 @@ class Archive {
     return { blob, manifest: { ...manifest, manifests: children.map((child) => child.blob) }, layers, children };
   }
 
-  release(): void {
-    for (const unpin of this.#unpins) unpin();
+  /** Deletes the files that the node does not have to keep. What cannot be deleted now is left to the collector. */
+  async release(): Promise<void> {
+    for (const { unpin } of this.#pinned) unpin();
+    await Promise.allSettled(this.#pinned.map(({ hash }) => this.#node.remove(hash)));
   }
 
   /** Archives of Docker before version 25 have no manifest of the image itself, so one is written. */
@@ -157,7 +160,7 @@ class Archive {
 
   #store(source: ByteSource): Promise<DigestedBlob> {
     return withUpload(this.#node, { source }, async (blob) => {
-      this.#unpins.push(this.#node.pin(blob.hash));
+      this.#pinned.push({ hash: blob.hash, unpin: this.#node.pin(blob.hash) });
       return blob;
     });
   }
@@ -209,6 +212,6 @@ export async function importImages(backend: Backend, source: ByteSource, name?: 
       await publish(backend, repository, image, isDigest(reference) ? [] : [reference]);
     return images.map(([image, imageName]) => ({ name: formatImageName(imageName), digest: image.blob.digest }));
   } finally {
-    archive.release();
+    await archive.release();
   }
 }

@@ -1,0 +1,83 @@
+import { expect, test } from "vitest";
+import { digestOf, imageOf, manifestType, serve, testCluster } from "./cluster-kit.ts";
+
+const image = imageOf(1);
+const layer = image.layers[0]!;
+const tagPath = "/v2/library/app/manifests/v1?ns=origin.test";
+const layerPath = `/v2/library/app/blobs/${digestOf(layer)}?ns=origin.test`;
+
+/** A cluster that mirrors a registry which, like Docker Hub, wants a token and redirects downloads to a store that refuses it. */
+async function mirroring(zones: string) {
+  const origin = { image, downloads: 0, fault: "" };
+  const find = (id: string) =>
+    id === "v1"
+      ? origin.image.manifest
+      : [origin.image.manifest, ...origin.image.blobs].find((blob) => digestOf(blob) === id);
+  const store = await serve(({ url = "", headers }, response) => {
+    const bytes = find(url.slice(1))!;
+    origin.downloads++;
+    if (headers.authorization !== undefined) response.writeHead(400).end();
+    else if (origin.fault === "cuts off") response.write(bytes.subarray(1), () => response.destroy());
+    else response.end(origin.fault === "corrupts" ? bytes.subarray(1) : bytes);
+  });
+  const registry: string = await serve(({ url = "", method, headers }, response) => {
+    const id = url.split("/").at(-1)!;
+    if (origin.fault === "down") response.writeHead(503).end();
+    else if (url === "/auth?service=hub&scope=repository%3Alibrary%2Fapp%3Apull") response.end('{"token":"granted"}');
+    else if (headers.authorization !== "Bearer granted")
+      response.writeHead(401, { "www-authenticate": `Bearer realm="${registry}/auth",service="hub"` }).end();
+    else if (find(id) === undefined) response.writeHead(404).end();
+    else if (method === "HEAD") response.writeHead(200, { "docker-content-digest": digestOf(find(id)!) }).end();
+    else response.writeHead(307, { location: `${store}/${id}` }).end();
+  });
+  return { origin, ...(await testCluster(zones, { mirrors: new Map([["origin.test", registry]]) })) };
+}
+
+test("five nodes that pull at once download each part from the origin once", async () => {
+  const { nodes, origin } = await mirroring("aaaaa");
+  const pulls = nodes.map(async ({ call }) => {
+    expect(await call("GET", tagPath)).toMatchObject({
+      bytes: image.manifest,
+      headers: { "content-type": manifestType },
+    });
+    expect((await call("GET", layerPath)).bytes.equals(layer)).toBe(true);
+  });
+  await Promise.all(pulls);
+  expect(origin.downloads).toBe(2);
+});
+
+test("a tag follows the origin, and keeps its last image while the origin is down", async () => {
+  const { first, last, origin } = await mirroring("aa");
+  await first.call("GET", tagPath);
+  origin.image = imageOf(2);
+  expect((await first.call("GET", tagPath)).bytes).toEqual(origin.image.manifest);
+  origin.fault = "down";
+  expect((await last.call("GET", "/v2/origin.test/library/app/manifests/v1")).bytes).toEqual(origin.image.manifest);
+  expect(await last.outcome("GET", layerPath)).toBe("502 UNAVAILABLE");
+});
+
+test.for(["corrupts", "cuts off"])("a layer that the origin %s is neither served nor stored", async (fault) => {
+  const { first, origin } = await mirroring("a");
+  origin.fault = fault;
+  expect([await first.outcome("GET", layerPath), first.blobs.list()]).toEqual(["502 UNAVAILABLE", []]);
+});
+
+test("missing and private images get 404, so that the runtime asks the origin itself", async () => {
+  const { first } = await mirroring("a");
+  for (const path of [tagPath.replace("v1", "v2"), tagPath.replace("library", "private")])
+    expect(await first.outcome("GET", path)).toBe("404 MANIFEST_UNKNOWN");
+});
+
+test("an evicted layer is downloaded again", async () => {
+  const { first, origin } = await mirroring("a");
+  await first.call("HEAD", layerPath);
+  expect(await first.blobs.collect()).toBe(1);
+  expect([await first.outcome("GET", layerPath), origin.downloads]).toEqual(["200", 2]);
+});
+
+test("an image pushed under the origin's name takes precedence", async () => {
+  const { first, origin } = await mirroring("a");
+  expect(await first.outcome("HEAD", `/v2/origin.test/library/app/blobs/${digestOf(layer)}`)).toBe("404");
+  await first.push("origin.test/library/app", "v1", imageOf(2));
+  expect([(await first.call("GET", tagPath)).bytes, origin.downloads]).toEqual([imageOf(2).manifest, 0]);
+});
