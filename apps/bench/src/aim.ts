@@ -1,8 +1,8 @@
-/** What was aimed at, and what came of it. */
+/** A target and its measured result. */
 export interface Aim {
   readonly aim: string;
   readonly measured: string;
-  /** Undefined where it was not measured. */
+  /** Undefined if it was not measured. */
   readonly met: boolean | undefined;
 }
 

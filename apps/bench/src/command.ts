@@ -1,7 +1,7 @@
 import { parseArgs } from "node:util";
 import { suites } from "./sections.ts";
 
-/** What the command line asks for. */
+/** The parsed command line. */
 export interface Command {
   readonly sections: readonly string[];
   readonly quick: boolean;
@@ -14,13 +14,13 @@ export interface Command {
   readonly from?: string;
 }
 
-/** The command line says what cannot be. */
+/** An invalid command line. */
 export class UsageError extends Error {}
 
 const defaultLimitSeconds = 1800;
 
 function sectionsOf(names: readonly string[], only: string | undefined): readonly string[] {
-  // What was a suite of its own is a section now.
+  // `consensus` is a deprecated name for the `commits` section.
   const wanted = names.map((name) => (name === "consensus" ? "raft" : name));
   const unknown = wanted.find((name) => !Object.hasOwn(suites, name));
   if (unknown !== undefined)

@@ -13,7 +13,7 @@ import type { DisturbedFigures, HostileFigures } from "./transport/disturbed.ts"
 import type { Comparison } from "./turns.ts";
 import type { WorkloadFigures } from "./workloads.ts";
 
-/** Under what conditions figures came about. */
+/** The environment of a measurement. */
 export interface Conditions {
   readonly date: string;
   readonly node: string;
@@ -26,12 +26,12 @@ export interface Conditions {
   /** The file system of the system's temporary directory, where all logs are. */
   readonly fileSystem: string;
   readonly quick: boolean;
-  /** Processes that ran or wanted to, on average over the minute before: what else the machine had to do. */
+  /** The one-minute load average before the section. */
   readonly loadBefore: number;
   readonly tookSeconds: number;
 }
 
-/** All that was measured, in one run or in several. What was not is not there. */
+/** The results of one or more runs. */
 export interface Figures {
   /** By the name of the section. */
   readonly conditions: Readonly<Record<string, Conditions>>;

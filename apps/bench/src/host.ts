@@ -1,6 +1,4 @@
-/**
- * What the host says of processes and of time.
- */
+/** Process statistics and clocks of the host. */
 import { readFileSync } from "node:fs";
 
 /** Linux counts in hundredths of a second towards programs, whatever its own tick is. */
@@ -52,7 +50,6 @@ export function hostMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }
 
-/** Waits. */
 export function pause(ms: number): Promise<void> {
   return new Promise((resolve) => {
     setTimeout(resolve, ms);

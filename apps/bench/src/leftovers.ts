@@ -1,7 +1,4 @@
-/**
- * Processes and directories of this run. Whatever ends the run, they go: each is taken back by whoever made it, and what is left
- * when the run is broken off is taken back here.
- */
+/** Tracks this run's processes and directories, and removes any that are left when it is aborted. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -10,13 +7,13 @@ import { join } from "node:path";
 const endings = new Set<() => void>();
 const directories = new Set<string>();
 
-/** Takes note of what ends processes that this run has started. The answer takes the note back, once they have ended. */
+/** Registers a cleanup action. Returns a function that unregisters it. */
 export function noteEnding(end: () => void): () => void {
   endings.add(end);
   return () => void endings.delete(end);
 }
 
-/** Takes note of a process that this run has started. The answer takes the note back, once it has ended. */
+/** Registers a child process. Returns a function that unregisters it. */
 export function noteProcess(pid: number): () => void {
   return noteEnding(() => void process.kill(pid, "SIGKILL"));
 }
@@ -50,7 +47,7 @@ function clearLeftovers(): void {
   directories.clear();
 }
 
-/** Ends the run where a person, the system or the clock says so, leaves nothing behind, and delivers what there is by then. */
+/** On a signal or timeout, cleans up and reports the results so far. */
 export function boundRun(totalMs: number, say: (line: string) => void, deliver: () => void): () => void {
   const end = (why: string, code: number): void => {
     say(`ended early: ${why}`);

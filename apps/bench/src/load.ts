@@ -3,9 +3,9 @@ import { percentile } from "./statistics.ts";
 /** What a run of callers measured. Latencies in milliseconds. */
 export interface LoadResult {
   readonly callers: number;
-  /** Ended well within the measured time, whenever they began. */
+  /** Operations that succeeded within the measured interval. */
   readonly operations: number;
-  /** Everything that ended well, warming up included: what CPU time is divided by. */
+  /** All successful operations, including warm-up. The divisor for CPU time. */
   readonly allOperations: number;
   readonly failed: number;
   readonly perSecond: number;
@@ -50,8 +50,8 @@ class Samples {
 }
 
 /**
- * Closed loop: each caller proposes, waits for the answer, and proposes again. Counted is what ends within the measured time; to count
- * only what also began in it would take a whole latency's worth away from a slow program, and next to nothing from a fast one.
+ * Runs closed-loop callers. Counts operations that finish within the interval: requiring them to start in it too would
+ * penalize slow programs.
  */
 export async function runCallers(
   options: LoadOptions,

@@ -47,7 +47,7 @@ function writeFigures(figures: Figures, { json }: Command): void {
   if (json !== undefined) write(json, `${JSON.stringify(figures, undefined, 1)}\n`);
 }
 
-/** Figures of earlier runs: those to be shown, or those that new ones are put beside. */
+/** Loads earlier results, to display or merge. */
 function figuresBefore({ from, json }: Command): Figures {
   const path = from ?? json;
   if (path === undefined || (from === undefined && !existsSync(path))) return { conditions: {} };
@@ -58,7 +58,7 @@ function figuresBefore({ from, json }: Command): Figures {
   }
 }
 
-/** What is known at any time, so that it can be delivered at any time. */
+/** Accumulates results, so that an aborted run can still report them. */
 class Run {
   figures: Figures;
   readonly failed: string[] = [];

@@ -11,7 +11,7 @@ interface Waiting {
   readonly timer: NodeJS.Timeout;
 }
 
-/** What is measured runs as it is published, compiled: to strip types at run time weighs 30 MiB in each process. */
+/** Benchmarks run compiled code: type stripping would add 30 MiB per process. */
 function compiledOf(script: URL): URL {
   return new URL(script.href.replace(/\/src\/(.+)\.ts$/, "/dist/$1.js"));
 }
@@ -31,7 +31,7 @@ export class Worker implements AsyncDisposable {
     });
     const forget = noteProcess(this.pid);
     this.#child.on("message", (message) => this.#onAnswer(message as Answer));
-    // An order cannot be sent to a process that has just been killed: its end tells those who wait.
+    // Ignore send errors; the exit handler rejects pending calls.
     this.#child.on("error", () => {});
     this.#ended = new Promise((resolve) => {
       this.#child.once("exit", (code, signal) => {

@@ -4,8 +4,8 @@ const opening = /<!-- figures: ([a-z-]+) -->/g;
 const closing = "<!-- end of figures -->";
 
 /**
- * Puts tables and their pictures in place of what stands between their marks in a page, which are comments in Markdown. A place for
- * which there is no table keeps what it has. Throws where a mark has no end, or a table no place.
+ * Replaces the content between a page's marker comments with tables and plots. Markers without a table are left
+ * unchanged. Throws for an unclosed marker or a table without one.
  */
 export function fillPage(page: string, tables: readonly NamedTable[]): string {
   const open = new Map(tables.map((table) => [table.name, table]));

@@ -1,6 +1,6 @@
 import { hostMs } from "./host.ts";
 
-/** Writes that may be out at once: whoever waits for a leader does not pile up without end. */
+/** Bounds the writes in flight while there is no leader. */
 const maxOut = 500;
 
 /** Begins a write at regular times, whatever became of those before, and remembers when each was acknowledged. */

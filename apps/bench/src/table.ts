@@ -18,7 +18,7 @@ export function figure(value: number | undefined, digits = 0): string {
   return value.toLocaleString("en-US", { minimumFractionDigits: digits, maximumFractionDigits: digits });
 }
 
-/** A time with as many digits as it deserves. */
+/** Formats a duration with precision that suits its size. */
 export function milliseconds(value: number | undefined): string {
   if (value === undefined || !Number.isFinite(value)) return "–";
   return `${figure(value, value < 10 ? 2 : value < 100 ? 1 : 0)} ms`;

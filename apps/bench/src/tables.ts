@@ -1,6 +1,4 @@
-/**
- * Figures as tables in Markdown: what is printed, and what stands in the page.
- */
+/** Renders results as Markdown tables. */
 import { aimsTable } from "./aims.ts";
 import { chainsTable } from "./chain/chain.ts";
 import { faceCostsTable, facesTable } from "./faces/tables.ts";
@@ -294,7 +292,7 @@ function spreadTable(sizes: readonly SimulatedSize[]): string {
 export interface NamedTable {
   readonly name: string;
   readonly caption: string;
-  /** Undefined where nothing was measured. */
+  /** Undefined if nothing was measured. */
   readonly markdown: string | undefined;
   readonly pictures?: readonly (readonly [file: string, alternative: string])[];
 }

@@ -1,6 +1,6 @@
 import { FabricError } from "@revoada/fabric";
 
-/** A promise of the architecture that a run broke: the seed that broke it reproduces it. */
+/** A violated invariant. The seed reproduces it. */
 export class InvariantViolation extends FabricError {
   readonly invariant: string;
 

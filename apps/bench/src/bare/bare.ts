@@ -34,7 +34,7 @@ export class BareProgram implements Program, AsyncDisposable {
     await leader.ask({ type: "lead", ports });
   }
 
-  /** It never forgets, so each load begins a log of its own and the disk does not fill up. */
+  /** Starts a new log for each load, because this program never compacts. */
   async #beginLogs(): Promise<void> {
     this.#logs += 1;
     await Promise.all(

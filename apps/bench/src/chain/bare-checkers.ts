@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import type { SignatureVerifier } from "@revoada/fabric";
 
-/** One question of whether a signature is right. */
+/** One signature check. */
 export type Check = Parameters<SignatureVerifier["verify"]>;
 
 /** Threads that check signatures which they have been given before: the bare rate of several cores. */

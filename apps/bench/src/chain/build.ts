@@ -14,7 +14,7 @@ import {
   type Transition,
 } from "@revoada/fabric";
 
-/** A chain that was made for measuring, and whom and when to ask it about. */
+/** A generated chain, with a node and a time to prove. */
 export interface MadeChain {
   readonly clusterId: ClusterId;
   readonly file: Uint8Array;
@@ -26,7 +26,7 @@ export interface MadeChain {
 
 const foundedMs = 1_700_000_000_000;
 const paceMs = 60_000;
-/** Every so many commands a seat changes hands; the others mark a node and unmark it. */
+/** The interval between voter changes, in commands. Other commands toggle a node's flag. */
 const swapEvery = 10;
 
 function storeOf(index: number): StoreId {

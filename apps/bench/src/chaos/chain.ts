@@ -5,20 +5,17 @@ type Report = Awaited<ReturnType<Awaited<ReturnType<Daemon["client"]>>["chainSho
 /** One block, as `chain show` tells it. */
 export type Block = Report["blocks"][number];
 
-/** What gives a node another role, and so may not happen to it twice within the interval without a failure in between. */
+/** Role changes that damping applies to. */
 const shifts = new Set(["promote", "reassign", "demote"]);
-/** True where a node gets the role for which it was demoted: no table leads from one role to a lesser one in a single step. */
+/** True if a node gets the role for which it was demoted: no table leads from one role to a lesser one in a single step. */
 function completes(before: Block, block: Block): boolean {
   return before.verb === "demote" && block.verb === "promote" && block.role !== "master";
 }
 
-/** What a failure, or a node that comes or goes, forces upon the formation. */
+/** Transitions forced by a failure, join or departure. */
 const forced = new Set(["evict", "depart", "admit", "remove", "forget", "quarantine", "restore"]);
 
-/**
- * Shifts of one node that follow each other faster than the interval although nothing failed, came or went in between: what
- * damping is there to prevent.
- */
+/** Finds unforced role changes of one node that violate the damping interval. */
 export function hastyShifts(
   blocks: readonly Block[],
   intervalMs: number,

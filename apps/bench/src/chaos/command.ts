@@ -3,11 +3,11 @@ import { formationScenarios } from "./formation-scenarios.ts";
 import { membershipScenarios } from "./membership-scenarios.ts";
 import type { Scenario } from "./scenario.ts";
 
-/** What the command line asks for. */
+/** The parsed command line. */
 export interface ChaosCommand {
-  /** All unless told. */
+  /** All by default. */
   readonly only?: readonly string[];
-  /** Plays with this many nodes whatever is played with as many; with every number unless told. */
+  /** Run only scenarios of this cluster size. Default: all sizes. */
   readonly nodes?: number;
   readonly seed: number;
   readonly maxMinutes: number;

@@ -8,7 +8,7 @@ import { pause, type Expectation, type Stage } from "./stage.ts";
 /** Within this time every call ends, whatever happens to the cluster. */
 const callBoundMs = 15_000;
 
-/** So heavy that the room which a log has made ahead is used up within seconds. */
+/** Large enough to exhaust the log's preallocated space within seconds. */
 const entryBytes = 48 * 1024;
 
 function names(stage: Stage, daemons: readonly Daemon[]): ReadonlySet<string> {
@@ -34,7 +34,7 @@ async function minorityCutOff(stage: Stage): Promise<Expectation> {
   stage.heal();
   const cut = names(stage, away);
   return {
-    // The minority may see the others go, which says nothing to anybody.
+    // The minority may declare the majority dead, which has no effect.
     mayDie: (observer, subject) => cut.has(observer) !== cut.has(subject) || cut.has(subject),
     mustDie: [...cut],
     findings,
@@ -91,7 +91,7 @@ async function diskFull(stage: Stage): Promise<Expectation> {
   const filler = join(leader.directory, "filler");
   stage.note(`the disk of ${stage.name(leader)} is full but for 64 KiB`);
   await fillUp(leader.directory, filler, 64 * 1024);
-  // The log has made room for itself ahead: only once that is used up is the disk full for it.
+  // The log sees a full disk only after its preallocated space is used up.
   stage.ledger.burden(entryBytes);
   const other = await until("another leader", 30_000, async () => {
     const { daemon } = await stage.fleet.leader();
@@ -146,7 +146,7 @@ async function threeAtOnce(stage: Stage): Promise<Expectation> {
   return { mayDie: (_, subject) => dead.has(subject), mustDie: [...dead], findings };
 }
 
-/** Who does what, under everything that takes those away who do it. */
+/** Scenarios that test role assignment under failures. */
 export const formationScenarios: readonly Scenario[] = [
   {
     name: "minority-cut",

@@ -24,7 +24,7 @@ export class Guest implements AsyncDisposable {
     });
   }
 
-  /** Is let in as a worker, and connects to everybody. */
+  /** Joins as a worker and connects to all nodes. */
   static async enter(host: Daemon, daemons: readonly Daemon[]): Promise<Guest> {
     const [clock, random] = [systemClock(), systemRandom()];
     const seed = random.bytes(32);
@@ -59,7 +59,7 @@ export class Guest implements AsyncDisposable {
     }
   }
 
-  /** The code of the refusal of something that nobody offers: it says whether the guest was let in. */
+  /** Requests an unknown protocol. The error code shows whether the guest is admitted. */
   async #answer(peer: NodeId, channel: TransportChannel): Promise<string> {
     try {
       await this.#transport.request(peer, { name: "/revoada/none/1", channel }, new Uint8Array(1));
@@ -77,7 +77,7 @@ export class Guest implements AsyncDisposable {
     return this.#endedMs;
   }
 
-  /** Those nodes that take anything of it still. */
+  /** The nodes that still accept the guest. */
   async welcomedBy(peers: Iterable<NodeId>): Promise<readonly NodeId[]> {
     const found: NodeId[] = [];
     for (const peer of peers)

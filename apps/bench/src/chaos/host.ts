@@ -6,7 +6,7 @@ import { noteEnding } from "../leftovers.ts";
 /** No command here takes longer than this unless something is wrong. */
 const commandTimeoutMs = 10_000;
 
-/** Something that was waited for did not come, or the host does not do what was asked of it. */
+/** A timeout or a failed host command. */
 class ChaosError extends Error {
   override readonly name = "ChaosError";
 }
@@ -30,7 +30,7 @@ function works(program: string, ...args: readonly string[]): boolean {
   }
 }
 
-/** Tries each, and goes on where one fails: what ends may be gone already. */
+/** Runs cleanup steps, ignoring failures. */
 export function attempt(...steps: readonly (() => unknown)[]): void {
   for (const step of steps) {
     try {
@@ -46,12 +46,12 @@ export type Need = "namespaces" | "cpu" | "clock" | "mounts";
 
 const isRoot = process.platform === "linux" && process.getuid?.() === 0;
 
-/** Where Debian puts the library that tells a process another time; Node has threads. */
+/** The path of Debian's thread-safe libfaketime. */
 const clockLibrary = ["x86_64-linux-gnu", "aarch64-linux-gnu"]
   .map((triplet) => `/usr/lib/${triplet}/faketime/libfaketimeMT.so.1`)
   .find((path) => existsSync(path));
 
-/** Why this host cannot play a scenario that needs this; undefined where it can. */
+/** Why this host cannot play a scenario that needs this; undefined if it can. */
 export function missing(need: Need): string | undefined {
   switch (need) {
     case "namespaces":
@@ -66,7 +66,7 @@ export function missing(need: Need): string | undefined {
   }
 }
 
-/** The clock that one process is told. Its monotonic clock is left alone, as it is where somebody sets a host's time. */
+/** A fake wall clock for one process. Its monotonic clock is unaffected. */
 export class ToldClock {
   readonly environment: Readonly<Record<string, string>>;
   readonly #file: string;

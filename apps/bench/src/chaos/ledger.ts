@@ -5,7 +5,6 @@ import { checkLinearizable, type Operation } from "@revoada/simulation";
 const registerCount = 8;
 /** Between two operations of one caller, so that the daemons and not their callers are what is busy. */
 const thinkMs = 25;
-/** More than this many findings say no more. */
 const maxFindings = 10;
 
 const encoder = new TextEncoder();
@@ -13,7 +12,7 @@ const decoder = new TextDecoder();
 
 type Kind = "entry" | "put" | "get";
 
-/** One caller for each daemon, which writes and reads through that daemon alone, and what each was told. */
+/** Runs one client per daemon and records the results. */
 export class Ledger {
   acknowledged = 0;
   unknown = 0;
@@ -65,7 +64,7 @@ export class Ledger {
     return Math.max(0, ...calls.map(({ tookMs }) => tookMs));
   }
 
-  /** What is wrong with what callers were told, read back through one daemon; nothing where all is well. */
+  /** Checks the recorded results against one daemon's state and returns the findings. */
   async judge(daemon: Daemon): Promise<readonly string[]> {
     const findings = [...this.#surprises];
     findings.push(...lostEntries(this.#entries, await readEntries(daemon)));

@@ -61,7 +61,7 @@ async function play({ scenario, nodes }: Choice, { seed, keep }: ChaosCommand): 
   return inScratch("chaos", playIn, kept);
 }
 
-/** What goes wrong on the way is a finding too: what was seen until then is worth more than an error. */
+/** Reports an exception as a finding, so that the timeline is kept. */
 async function findingsOf(stage: Stage, { play: make }: Choice["scenario"]): Promise<readonly string[]> {
   try {
     return await stage.judge(await make(stage));

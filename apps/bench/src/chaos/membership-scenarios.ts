@@ -5,10 +5,10 @@ import type { Scenario } from "./scenario.ts";
 import { pause, type Expectation, type Stage } from "./stage.ts";
 
 const nobody = (): boolean => false;
-/** What is left to happen after a fault has ended, before it is asked whether all is well. */
+/** Time to settle after a fault, before the checks. */
 const settleMs = 3000;
 
-/** Stops a process for a while; the kernel answers for it, so that nobody can tell that from a slow one. */
+/** Pauses a process. Its connections stay open, so it looks slow. */
 async function stopped(stage: Stage, daemon: Daemon, forMs: number): Promise<void> {
   stage.note(`${stage.name(daemon)} stopped`);
   daemon.signal("SIGSTOP");
@@ -156,7 +156,7 @@ async function removedMember(stage: Stage): Promise<Expectation> {
   };
 }
 
-/** Who is there and who is alive, under everything that makes one doubt it. */
+/** Scenarios that test failure detection. */
 export const membershipScenarios: readonly Scenario[] = [
   {
     name: "stall-1s",

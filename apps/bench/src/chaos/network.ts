@@ -12,7 +12,7 @@ export interface Network extends Disposable {
   addressOf(index: number): { readonly host: string; readonly port: number };
   /** Where a program of ours can listen so that every daemon reaches it. */
   readonly here: string;
-  /** Each of these packets is lost on its way in, silently. Replaces what was told before. */
+  /** Replaces the rules that drop incoming packets. */
   drop(rules: readonly Drop[]): void;
 }
 
@@ -20,7 +20,7 @@ export interface Network extends Disposable {
 export interface Drop {
   readonly to: number;
   readonly from?: readonly number[];
-  /** In per cent; all unless told. */
+  /** In per cent; all by default. */
   readonly share?: number;
 }
 
@@ -31,7 +31,7 @@ class Namespaces implements Network {
   readonly describe: string;
   readonly #count: number;
   readonly #tag = `rvc${process.pid}`;
-  // Two runs at once do not meet: the network is that of the process.
+  // Derive the subnet from the pid, so that concurrent runs do not collide.
   readonly #prefix = `10.98.${process.pid % 250}`;
   readonly #forget: () => void;
 

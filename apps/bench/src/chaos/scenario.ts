@@ -1,7 +1,7 @@
 import type { Need } from "./host.ts";
 import type { Expectation, Setting, Stage } from "./stage.ts";
 
-/** One thing that goes wrong, and what must hold afterwards. */
+/** A fault and the expected outcome. */
 export interface Scenario {
   readonly name: string;
   readonly about: string;

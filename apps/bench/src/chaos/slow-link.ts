@@ -1,6 +1,6 @@
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
-/** What a piece of a stream waits for, and how much that differs. */
+/** Delay and jitter. */
 export interface Delay {
   readonly oneWayMs: number;
   readonly jitterMs: number;
@@ -9,7 +9,7 @@ export interface Delay {
 /** More than this in flight in one direction, and the sender waits, as on a link with a window. */
 const inFlightBytes = 4 * 1024 * 1024;
 
-/** Stands before a daemon and hands on whatever is sent to it, or by it on the same connection, late and in order. */
+/** A TCP proxy in front of a daemon that delays both directions, preserving order. */
 export class SlowLink implements Disposable {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();

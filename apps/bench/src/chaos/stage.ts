@@ -17,21 +17,21 @@ export interface Setting {
   readonly nodes: number;
   readonly topology?: string;
   readonly strategy?: string;
-  /** As many masters and voters as topology and strategy ask for; 3 unless told. */
+  /** As many masters and voters as topology and strategy ask for; 3 by default. */
   readonly masters?: number;
-  /** The clock of each node, in seconds ahead of the host's; the host's own unless told. */
+  /** The clock of each node, in seconds ahead of the host's; the host's own by default. */
   readonly clocks?: (index: number) => number;
-  /** What stands before each node. */
+  /** The link delay of each node. */
   readonly delay?: Delay;
   /** Every data directory is on a file system of its own in memory, of so many bytes. */
   readonly diskBytes?: number;
 }
 
-/** What a scenario says about what happened, for the verdict. */
+/** The outcome that a scenario expects. */
 export interface Expectation {
   /** Whether the design lets `observer` take `subject` for dead. */
   readonly mayDie: (observer: string, subject: string) => boolean;
-  /** Who must have been taken for dead, or the scenario shows nothing. */
+  /** Nodes that must have been declared dead. */
   readonly mustDie?: readonly string[];
   /** No role may shift at all. */
   readonly noShift?: boolean;
@@ -44,7 +44,6 @@ const entry = new URL("../../../node/src/main.ts", import.meta.url).pathname;
 const dampingMs = 5000;
 const chainVerifyTimeoutMs = 60_000;
 
-/** Waits. */
 export function pause(forMs: number): Promise<void> {
   return new Promise((resolve) => {
     setTimeout(resolve, forMs);
@@ -165,7 +164,7 @@ export class Stage implements AsyncDisposable {
     await this.whole(withinMs);
   }
 
-  /** Who leads, who votes beside it, and who does not, as the leader says. */
+  /** The leader, the other voters and the non-voters. */
   async cast(): Promise<{
     readonly leader: Daemon;
     readonly voters: readonly Daemon[];
@@ -210,9 +209,8 @@ export class Stage implements AsyncDisposable {
   }
 
   /**
-   * What is wrong at the end; nothing where all is well. Everybody must be there again, the formation as declared, every
-   * acknowledged write present, the history linearizable, all replicas equal, the chain valid from its bytes alone, nobody taken for
-   * dead whom the design protects.
+   * Checks the healed cluster: formation, acknowledged writes, linearizability, state hashes, chain, and false deaths.
+   * Returns the findings.
    */
   async judge(expected: Expectation): Promise<readonly string[]> {
     const findings = [...(expected.findings ?? [])];
@@ -274,7 +272,7 @@ export class Stage implements AsyncDisposable {
     const mayBeEvicted = (subject: string): boolean =>
       this.fleet.daemons.some((observer) => this.name(observer) !== subject && mayDie(this.name(observer), subject));
     const evicted = evictedSince(blocks, 0).map(nameOf);
-    // Where clocks are told, times of blocks say nothing about time.
+    // With fake clocks, block times are meaningless.
     const isTimed = this.setting.clocks === undefined;
     for (const block of blocks) this.timeline.note(describeBlock(block, nameOf), isTimed ? block.timeMs : undefined);
     return [
@@ -309,7 +307,7 @@ async function slowLinks(
   return links;
 }
 
-/** Who was taken for dead although the design protects it, and who was not although it was away. */
+/** Finds false and missed failure detections. */
 export function falseDeaths(changes: readonly Change[], { mayDie, mustDie = [] }: Expectation): readonly string[] {
   const deaths = changes.filter(({ aspect, to }) => aspect === "liveness" && to === "dead");
   const wrong = deaths
@@ -319,7 +317,7 @@ export function falseDeaths(changes: readonly Change[], { mayDie, mustDie = [] }
   return [...wrong, ...missed.map((name) => `nobody noticed that ${name} was away`)];
 }
 
-/** Verifies a chain as an operator would, by the command line alone. Undefined where it verifies. */
+/** Verifies a chain as an operator would, by the command line alone. Undefined if it verifies. */
 function refusalOf(file: string, cluster: string): Promise<string | undefined> {
   const args = [...process.execArgv, entry, "chain", "verify", file, "--cluster", cluster];
   return new Promise((resolve) => {

@@ -2,7 +2,7 @@ import type { Daemon } from "@revoada/node/unstable/fleet";
 
 type Status = Awaited<ReturnType<Daemon["status"]>>;
 
-/** What of a node is told: what gossip says, what is committed, and what it says of itself. */
+/** An observed property: gossip status, committed role or local state. */
 export type Aspect = "liveness" | "place" | "leads" | "condition" | "answers";
 
 /** One observer saw one thing change. Times in milliseconds since the beginning of the scenario. */
@@ -28,7 +28,7 @@ const mergeWithinMs = 1500;
 /** Everything that one node says, as a flat list of aspects. */
 type View = ReadonlyMap<string, string>;
 
-/** Asks every daemon again and again what it sees, and keeps what changes. */
+/** Polls all daemons and records changes. */
 export class Timeline {
   readonly changes: Change[] = [];
   readonly deeds: Deed[] = [];

@@ -73,7 +73,7 @@ class GossipGroup implements AsyncDisposable {
     return this.members.filter((member) => member !== than);
   }
 
-  /** When the last of the others came to see it so. */
+  /** The time at which the last member observed the state. */
   async allSee(member: GossipMember, status: "alive" | "dead", generation = 0): Promise<readonly Seen[]> {
     return Promise.all(
       this.others(member).map(

@@ -51,7 +51,7 @@ async function start({ clusterId, generation, peers }: Order<"start">): Promise<
   void follow();
 }
 
-/** Whoever waits looks again after each change. */
+/** Wakes waiters after each change. */
 async function follow(): Promise<void> {
   for await (const _ of membership.changes({ signal: new AbortController().signal }))
     for (const look of [...listeners]) look();

@@ -1,6 +1,6 @@
 import type { ClusterId, DeathEvidence, MemberStatus, NodeId } from "@revoada/fabric";
 
-/** What a member's process can be told. */
+/** A command for a member process. */
 export type GossipOrder =
   | { readonly type: "open"; readonly seed: Uint8Array; readonly listen: readonly string[] }
   | {

@@ -71,7 +71,7 @@ export class Fleet implements AsyncDisposable {
     return Promise.all(this.#workers.map((_, at) => this.#ask(at, order(at))));
   }
 
-  /** Resolves once every group is led by whom it is meant for, and all have applied what is committed. */
+  /** Waits until each group has its intended leader and has caught up. */
   async whole(): Promise<void> {
     const over = this.#places.map(({ id }) => id);
     const untilMs = performance.now() + patienceMs;

@@ -9,7 +9,7 @@ import type { Usage } from "./orders.ts";
 const electionTimeoutMs = 150;
 const callers = 100;
 const payloadBytes = 256;
-/** Groups come to rest, and compilers and collectors to an end, before anything is counted. */
+/** Time for groups to quiesce, and for the JIT and garbage collector to settle. */
 const settleMs = 3000;
 
 /** What three idle processes use per second, all together. */
@@ -113,7 +113,7 @@ export async function measureGroups({ quick, say }: Pick<Scope, "quick" | "say">
   await open("1 on a host", { groups: 1 }, electionTimeoutMs);
   await open("100 on a host", { groups: 100 }, electionTimeoutMs);
   const taken = fleets.map((): Taken => ({ idle: [], load: [] }));
-  // Compilers want to have seen the code: a load before the first turn is not counted.
+  // Warm up the JIT.
   for (const fleet of fleets) await loadTurn(fleet, quick);
   for (let turn = 1; turn <= (quick ? 2 : 3); turn += 1) {
     for (const [at, fleet] of fleets.entries()) taken[at]?.load.push(await loadTurn(fleet, quick));

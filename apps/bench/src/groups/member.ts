@@ -24,7 +24,7 @@ let path = "";
 let sentFrames = 0;
 let groups: readonly Consensus<Uint8Array, Uint8Array>[] = [];
 
-/** What is one way is what idle groups send. */
+/** Counts one-way frames, which are all that idle groups send. */
 function countFrames(): void {
   const send = transport.send.bind(transport);
   transport.send = (peer: NodeId, protocol: Protocol, payload: Uint8Array): boolean => {

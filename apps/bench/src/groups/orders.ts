@@ -4,7 +4,7 @@ import type { LoadOptions } from "../load.ts";
 /** What a process runs: one replica as `raft` makes it, or so many groups on a host of `raftHost`. */
 export type FleetKind = { readonly alone: true } | { readonly groups: number };
 
-/** What a process can be told. */
+/** A command for a member process. */
 export type Order =
   | { readonly type: "open"; readonly path: string; readonly seed: Uint8Array }
   | {
@@ -14,10 +14,7 @@ export type Order =
       readonly peers: readonly (readonly [NodeId, readonly string[]])[];
       readonly electionTimeoutMs: number;
     }
-  /**
-   * Makes the groups that this process leads what they are meant to be: with all replicas as voters, and led by each node in turn. What
-   * does not come off is done when it is asked for again.
-   */
+  /** Adds all replicas as voters and distributes leadership. Repeat it until it succeeds. */
   | {
       readonly type: "arrange";
       readonly replicas: readonly (readonly ReplicaId[])[];

@@ -67,7 +67,7 @@ export class RaftGroup implements AsyncDisposable {
     await this.whole();
   }
 
-  /** On a busy host the leader may lose its place over it: whoever leads then is asked again. */
+  /** Retries on the new leader if leadership changes. */
   async #grow(replicas: readonly ReplicaId[]): Promise<void> {
     for (let attempt = 1; ; attempt += 1) {
       const leader = await this.leader();

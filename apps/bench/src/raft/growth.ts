@@ -9,7 +9,7 @@ const compactedIntervalEntries = 10_000;
 const callers = 1000;
 const partEntries = 100_000;
 
-/** What a member weighs, in bytes. */
+/** A member's memory use, in bytes. */
 export interface Weight extends Held {
   /** The most that was ever resident. */
   readonly peakBytes: number;
@@ -19,7 +19,7 @@ export interface Weight extends Held {
   readonly steadyBytes: number;
 }
 
-/** What a group weighs once so many entries are in it, and how long a member takes to come back. */
+/** Memory use and restart time at one log length. */
 export interface Growth {
   readonly entries: number;
   readonly compacted: boolean;

@@ -2,7 +2,7 @@ import type { AppliedEntry, LogIndex, MachinePosition, MachineSnapshot, StateMac
 
 const empty = new Uint8Array(0);
 
-/** Counts, and forgets what it counted: what is measured is consensus, not what is done with it. */
+/** A state machine that only counts, so that consensus alone is measured. */
 export class CountingMachine implements StateMachine<Uint8Array, Uint8Array> {
   readonly durable = false;
   #position: MachinePosition = { index: 0 as LogIndex, term: 0 as Term };

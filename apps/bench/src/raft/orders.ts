@@ -4,12 +4,12 @@ import type { LoadOptions } from "../load.ts";
 /** How a group is run. */
 export interface GroupTiming {
   readonly electionTimeoutMs: number;
-  /** The package's default unless told. */
+  /** The package's default by default. */
   readonly snapshotIntervalEntries?: number;
   readonly leaseReads?: boolean;
 }
 
-/** What a replica's process can be told. */
+/** A command for a replica process. */
 export type Order =
   | { readonly type: "open"; readonly path: string; readonly seed: Uint8Array; readonly listen: readonly string[] }
   | {

@@ -215,7 +215,7 @@ async function compact(): Promise<void> {
   while (running().status().firstIndex === firstIndex) await new Promise((resolve) => setTimeout(resolve, 20));
 }
 
-/** A few writes all the time: what goes on must go on. */
+/** A light background write load. */
 async function load(): Promise<void> {
   for (;;) {
     if (!loading) return;

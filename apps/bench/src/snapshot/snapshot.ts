@@ -10,7 +10,7 @@ import type { Order, Phase, StoreKind } from "./replica.ts";
 export interface SnapshotFigures {
   readonly store: StoreKind;
   readonly keys: number;
-  /** Nobody does anything: what the machine's own noise comes to. */
+  /** The baseline without load. */
   readonly idle: Phase;
   /** The leader makes its state durable: a file, or a flush of the store. */
   readonly saved: Phase;

@@ -1,6 +1,6 @@
 const escapes: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" };
 
-/** Text that stands in a document and means itself. */
+/** Escapes text for XML. */
 export function escapeText(text: string): string {
   return text.replaceAll(/[&<>"]/g, (each) => escapes[each] as string);
 }

@@ -15,7 +15,7 @@ export function place({ kind, domain, range }: Scale, value: number): number {
   return range[0] + share * (range[1] - range[0]);
 }
 
-/** Steps that people count in, so that about `count` of them make up `span`. */
+/** A round step that divides `span` into about `count` parts. */
 function niceStep(span: number, count: number): number {
   const rough = span / Math.max(count, 1);
   const power = 10 ** Math.floor(Math.log10(rough));

@@ -85,7 +85,7 @@ export class Clients implements Disposable {
       const up = this.#group.up;
       const member = up[Math.floor(this.#random() * up.length)];
       if (member === undefined) {
-        // Nobody runs: whoever waits for the group says when that takes too long.
+        // No member is running. The group's own timeout reports that.
         await new Promise<void>((resolve) => {
           setTimeout(resolve, thinkMs);
         });

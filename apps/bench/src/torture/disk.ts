@@ -8,11 +8,11 @@ import { judgeTwice } from "./kills.ts";
 import type { Member } from "./member.ts";
 
 export interface DiskOptions {
-  /** Must exist; what is left in there is for the caller to remove. */
+  /** Must exist. The caller cleans it up. */
   readonly directory: string;
   readonly clients: number;
   readonly seed: number;
-  /** Whom a slow host disturbs should have 1,000, which they are given unless told. */
+  /** Default: 1,000, which tolerates a slow host. */
   readonly electionTimeoutMs?: number;
   readonly signal: AbortSignal;
   readonly report: (line: string) => void;
@@ -47,7 +47,7 @@ interface Fault {
   readonly name: string;
   readonly what: string;
   readonly needs: Need;
-  /** Where the three keep their data; directories of the host unless told. */
+  /** Where the three keep their data; directories of the host by default. */
   prepare?(mounts: Mounts, directories: readonly string[]): Promise<void>;
   play(scene: Scene): Promise<{ readonly findings: readonly string[]; readonly figures: FaultFigures }>;
 }
@@ -70,7 +70,7 @@ async function onImages(mounts: Mounts, directories: readonly string[]): Promise
 interface LeaderFault {
   begin(leader: Member, scene: Scene): Promise<void>;
   end(leader: Member, scene: Scene): Promise<void>;
-  /** What proves that the fault was met; undefined where it was not. */
+  /** Evidence that the fault occurred, if it did. */
   met(leader: Member): string | undefined;
 }
 

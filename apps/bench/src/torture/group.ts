@@ -62,7 +62,7 @@ export class Group implements AsyncDisposable {
     await this.whole();
   }
 
-  /** On a busy host the leader may lose its place over it: whoever leads then is asked again, which does no harm. */
+  /** Retries on the new leader if leadership changes. The change is idempotent. */
   async #grow(replicas: readonly ReplicaId[]): Promise<void> {
     for (let attempt = 1; ; attempt += 1) {
       const leader = await this.until("a leader that forms the group", () => this.leader());
@@ -107,7 +107,7 @@ export class Group implements AsyncDisposable {
     return this.members.filter((member) => member.isUp);
   }
 
-  /** Whoever leads in the highest term and has a majority behind it. */
+  /** The leader with the highest term and a quorum. */
   leader(): Member | undefined {
     const leaders = this.up.filter(({ standing }) => standing?.role === "leader" && standing.quorum);
     return leaders.toSorted((a, b) => (b.standing?.term ?? 0) - (a.standing?.term ?? 0))[0];

@@ -37,7 +37,7 @@ async function has(program: string, ...args: readonly string[]): Promise<boolean
 /** What a fault needs of the host. */
 export type Need = "root" | "strace" | "loop";
 
-/** Why this host cannot make a fault; undefined where it can. */
+/** Why this host cannot make a fault; undefined if it can. */
 export async function missing(need: Need): Promise<string | undefined> {
   if (process.platform !== "linux") return "this is not Linux";
   if (process.getuid?.() !== 0) return "it takes root";
@@ -59,7 +59,7 @@ export class Mounts implements AsyncDisposable {
     this.#mounted.push(directory);
   }
 
-  /** Whoever looks here while nothing is mounted above can make no file, as on a host that is set up with care. */
+  /** Makes the mount point unwritable while nothing is mounted on it. */
   async barred(directory: string): Promise<void> {
     await mkdir(directory, { recursive: true });
     await must("mount", "-t", "tmpfs", "-o", "size=4k,mode=700,ro", "revoada-torture", directory);
@@ -153,7 +153,7 @@ export async function fillUp(directory: string, path: string, leaveBytes: number
   return bytes;
 }
 
-/** Files under `directory` that a process holds open although nobody can find them any more: room that does not come back. */
+/** Deleted files under `directory` that a process still holds open. */
 export function lostFiles(pid: number, directory: string): readonly string[] {
   const descriptors = join("/proc", String(pid), "fd");
   const links = readdirSync(descriptors).map((descriptor) => {

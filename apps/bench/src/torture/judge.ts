@@ -20,7 +20,6 @@ export interface Operation {
   value: number;
 }
 
-/** More than this many findings say no more. */
 const maxFindings = 20;
 
 /** The history of one replica, and whose it is. */
@@ -37,12 +36,11 @@ class Findings {
 }
 
 /**
- * What is wrong, in words; nothing where all is well. Every replica must tell the same history; it holds each acknowledged write
- * once, where its caller was told, refused ones never, unknown ones at most once; and it is a linearization: an operation that
- * had ended before another one began does not come after it, and a read saw the last write before it.
+ * Returns the violations found. All replicas must have the same history, with each acknowledged write once at its
+ * reported position, refused ones never and unknown ones at most once, in an order consistent with real time.
  *
- * The history is the witness: nothing has to be searched for, so any number of operations can be judged. It is what
- * replicas say of themselves, so each register is also judged by what its callers were told alone.
+ * Using the history as the witness needs no search. Since replicas report it themselves, each register is also checked
+ * from the clients' results alone.
  */
 export function judge(operations: readonly Operation[], histories: readonly NamedHistory[]): readonly string[] {
   const findings = new Findings();

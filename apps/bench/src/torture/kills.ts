@@ -8,7 +8,7 @@ import { judge } from "./judge.ts";
 import type { Dump, ReplicaSettings } from "./orders.ts";
 
 export interface KillOptions {
-  /** Must exist; what is left in there is for the caller to remove. */
+  /** Must exist. The caller cleans it up. */
   readonly directory: string;
   /** Times that the leader is killed, and times that all three are killed at once. */
   readonly kills: number;
@@ -39,7 +39,7 @@ export interface KillFigures {
 const maxBetweenKills = 60;
 const progressEvery = 10;
 
-/** Kills the leader again and again under load, and everybody, and judges what is left: twice, with a full stop in between. */
+/** Kills the leader repeatedly under load, and everybody, and judges what is left: twice, with a full stop in between. */
 export async function torturedByKills(options: KillOptions): Promise<KillFigures> {
   const { directory, signal, report } = options;
   const random = seededRandom(options.seed);

@@ -65,7 +65,7 @@ export class Member {
       execArgv: ["--conditions=@revoada/source", ...this.#execArgv],
       stdio: ["ignore", "inherit", "inherit", "ipc"],
       serialization: "advanced",
-      // Processes that start again and again compile the same modules: once is enough.
+      // Processes that start repeatedly compile the same modules: once is enough.
       env: { ...process.env, NODE_COMPILE_CACHE: join(dirname(this.place.logFile), "compile-cache") },
     });
     this.#child = child;
@@ -76,7 +76,7 @@ export class Member {
   }
 
   #receive(child: ChildProcess, message: Message): void {
-    // What a process has said before it was killed may still arrive: its answers count, its standing is history.
+    // Messages may arrive after a kill. Keep the answers but ignore the status.
     if (message.type === "standing") {
       if (child !== this.#child || this.#ending) return;
       this.standing = message.standing;

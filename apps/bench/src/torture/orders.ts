@@ -67,7 +67,7 @@ export interface Sample {
   readonly failed: number;
 }
 
-/** What a replica says of itself, unasked, whenever it has changed. */
+/** A replica's status, pushed on each change. */
 export interface Standing {
   readonly role: ConsensusRole;
   readonly term: number;

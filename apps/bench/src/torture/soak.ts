@@ -6,7 +6,7 @@ import type { Sample } from "./orders.ts";
 import { type Fit, fitLine, judgeSlope } from "./slope.ts";
 
 export interface SoakOptions {
-  /** Must exist; what is left in there is for the caller to remove. */
+  /** Must exist. The caller cleans it up. */
   readonly directory: string;
   readonly minutes: number;
   /** Writes per second. */

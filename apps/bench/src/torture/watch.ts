@@ -1,9 +1,9 @@
-/** Something that was waited for did not come, or what came is not what was promised. */
+/** A timeout or a violated guarantee. */
 export class TortureError extends Error {
   override readonly name = "TortureError";
 }
 
-/** Lets those who wait for a condition look again whenever something has happened. */
+/** A condition variable. */
 export class Watch {
   readonly #waiting = new Set<() => void>();
 

@@ -154,7 +154,7 @@ function offerLoad(perSecond: number): void {
 
 async function sample(): Promise<Orders["sample"]["answer"]> {
   if (globalThis.gc === undefined) throw new Error("this process was not started with --expose-gc");
-  // What the first collection finds without an owner is let go of in between, and freed by the second.
+  // The second collection frees what the first one's finalizers released.
   globalThis.gc();
   await new Promise<void>((resolve) => clock.nextTurn(resolve));
   globalThis.gc();
@@ -212,6 +212,6 @@ process.on("message", ({ id, order }: { readonly id: number; readonly order: Ord
     },
   );
 });
-// Ctrl-C at a terminal reaches every process of the group: what happens then is for the parent to say.
+// Ignore Ctrl-C; the parent handles shutdown.
 process.on("SIGINT", () => {});
 process.on("disconnect", () => process.exit(0));

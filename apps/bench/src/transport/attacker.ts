@@ -1,6 +1,4 @@
-/**
- * Whoever means no good: a client of its own over `node:tls`, as fast as one process can.
- */
+/** A hostile `node:tls` client that sends as fast as it can. */
 import { randomBytes } from "node:crypto";
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";

@@ -1,6 +1,6 @@
 /**
- * What a careful afternoon with `node:tls` gives: the same certificates, TLS 1.3, a length and a number before each payload, and all
- * frames of a turn in one write. No identities, channels, bounds, deadlines or checks.
+ * The baseline: plain `node:tls` with the same certificates, length-prefixed frames and one write per turn. No
+ * identities, channels, limits or deadlines.
  */
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";

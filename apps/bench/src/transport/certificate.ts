@@ -12,7 +12,7 @@ export interface Credentials {
   readonly cert: string;
 }
 
-/** The very certificate that a transport with this seed presents, looked at through its own door. */
+/** Obtains a transport's certificate by connecting to it. */
 export async function credentialsOf(seed: Uint8Array): Promise<Credentials> {
   await using transport = tlsTransport({
     privateKey: seed,

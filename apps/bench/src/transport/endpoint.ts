@@ -18,7 +18,7 @@ export async function timedBulk(endpoint: Endpoint, messageBytes: number, forMs:
   return { bytes, tookMs: performance.now() - beganMs };
 }
 
-/** Asks at a steady pace, whatever became of the request before: a loop that waits would ask less when answers are slow. */
+/** Sends requests at a fixed rate, which avoids coordinated omission. */
 export async function pace(
   endpoint: Endpoint,
   { everyMs, forMs, payloadBytes }: { readonly everyMs: number; readonly forMs: number; readonly payloadBytes: number },

@@ -28,7 +28,7 @@ export interface PaceResult {
 /** What a process is told to do. */
 export type Order =
   | { readonly type: "open"; readonly program: ProgramName; readonly seed: Uint8Array }
-  /** Those who may speak to it, and where they are found. */
+  /** The admitted peers and their addresses. */
   | { readonly type: "meet"; readonly peers: readonly Place[] }
   | { readonly type: "load"; readonly options: LoadOptions }
   | { readonly type: "bulk"; readonly messageBytes: number; readonly forMs: number }
@@ -42,7 +42,7 @@ export type Order =
  */
 export type Attack = "strangers" | "member";
 
-/** What an attacker has got rid of. */
+/** How much an attacker sent. */
 export interface AttackResult {
   readonly connections: number;
   readonly frames: number;

@@ -74,7 +74,7 @@ export function hostileTable(hostile: readonly HostileFigures[]): string {
   return markdownTable([...disturbedColumns, "frames sent", "good requests failed", "RSS growth"], rows);
 }
 
-/** What was aimed at in the transport, and what came of it. */
+/** The transport's targets and results. */
 export function transportAims({ requests, bulk, channels, hostile }: Figures): readonly Aim[] {
   const least = (values: readonly number[] | undefined): number | undefined =>
     values === undefined || values.length === 0 ? undefined : Math.min(...values);

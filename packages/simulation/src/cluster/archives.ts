@@ -13,10 +13,10 @@ export interface ArchivesOptions {
   readonly note: (node: string, event: string) => void;
 }
 
-/** How often somebody puts blocks away while everything breaks. */
+/** Archive attempts during the fault phase. */
 const attempts = 6;
 
-/** Puts the sealed part of the chain away from whichever node, into one place that all of them reach and nothing takes away. */
+/** Archives sealed blocks from random nodes into a shared, reliable sink. */
 export class Archives {
   readonly #options: ArchivesOptions;
   readonly #files = new Map<string, Uint8Array>();
@@ -26,7 +26,7 @@ export class Archives {
     this.#options = options;
   }
 
-  /** True where nothing is under way. */
+  /** True if nothing is under way. */
   isQuiet(): boolean {
     return this.#underWay === 0;
   }
@@ -45,7 +45,7 @@ export class Archives {
     return found ?? [];
   }
 
-  /** Whoever died between the archive and the drop left a segment that others need not have gone on from. */
+  /** A crash between archiving and dropping leaves a segment that later ones may overlap. */
   #way(from: number, to: number): readonly Uint8Array[] | undefined {
     if (from === to) return [];
     for (const file of this.#files.values()) {

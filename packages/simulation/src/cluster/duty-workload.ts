@@ -12,17 +12,17 @@ import type { SimulatedNode } from "./node.ts";
 import type { Totals } from "./totals.ts";
 import { require } from "../violation.ts";
 
-/** The singleton whose holders write with fences, as long as they hold it and longer. */
+/** A singleton duty whose holders make fenced writes, even after losing it. */
 const writingDuty = "writer";
 
 const key = resourceKey({ kind: "Duty", name: writingDuty });
 const encoder = new TextEncoder();
 const writeEveryMs = 150;
 const writeTimeoutMs = 2_000;
-/** So many writes are tried by a holder that takes no notice of its end. */
+/** Writes attempted after the duty was lost. */
 const stubbornWrites = 20;
 
-/** What one holder wrote, as it stands in the log and in the value: its token, and a number that no other write has. */
+/** A fenced write's token and unique number. */
 export interface FencedWrite {
   /** Where in the log the lease was granted. */
   readonly grantedAt: number;
@@ -36,16 +36,15 @@ export function fencedValue({ grantedAt, number }: FencedWrite): string {
   return `fenced=${grantedAt}=${number};`;
 }
 
-/** The fenced write that a text speaks of; undefined where it speaks of none. */
+/** Parses a value written by {@link fencedValue}. */
 export function parseFencedWrite(text: string): FencedWrite | undefined {
   const [, grantedAt, number] = pattern.exec(text) ?? [];
   return number === undefined ? undefined : { grantedAt: Number(grantedAt), number: Number(number) };
 }
 
 /**
- * Checks that no write of a former holder was taken: tokens never fall from one accepted write to the next, and between the grant of a
- * token and an accepted write under it no other was granted. `grants` are the places in the log at which the duty was granted, and
- * `indexOf` tells where in the log a write stands. Returns how many were accepted.
+ * Checks that accepted tokens never decrease and that no write was accepted after a later grant. `grants` and `indexOf`
+ * give log indexes. Returns the number of accepted writes.
  */
 export function checkFencedWrites(
   node: string,
@@ -72,7 +71,7 @@ export function checkFencedWrites(
   return accepted;
 }
 
-/** One singleton on all nodes: each holder writes under its token, and goes on for a while when it must not any more. */
+/** Runs the writing duty on all nodes. */
 export class DutyWorkload {
   /** Where in the log the duty was granted, in the order in which holders began. */
   readonly grants: number[] = [];
@@ -86,7 +85,7 @@ export class DutyWorkload {
     this.#onViolation = onViolation;
   }
 
-  /** Nobody writes any more, though one of them goes on holding the duty. */
+  /** Stops the writes. The duty stays held. */
   stop(): void {
     this.#stopped = true;
   }
@@ -121,7 +120,7 @@ export class DutyWorkload {
     if (token === undefined) return;
     for (let late = 0; late < stubbornWrites && !this.#stopped; late += signal.aborted ? 1 : 0) {
       await this.#writeOnce(node, context, token);
-      // Timers of a process that has died never fire: so ends what it did.
+      // A dead process's timers never fire, which ends this loop.
       await new Promise<void>((resolve) => void clock.schedule(writeEveryMs, resolve));
     }
   }
@@ -130,7 +129,7 @@ export class DutyWorkload {
     this.#numbers += 1;
     const value = encoder.encode(fencedValue({ grantedAt: token.index, number: this.#numbers }));
     const write: CatalogTransaction = { compare: [], then: [{ type: "put", key, value }], else: [] };
-    // What the clock of a former holder would forbid is tried all the same: only the fence is to stop it.
+    // Ignore the local lease expiry, so that only the fence can stop the write.
     const fence: Fence = { duty, token };
     const options = { timeoutMs: writeTimeoutMs };
     await node.whileUp(

@@ -27,7 +27,7 @@ export interface TimedFault {
   readonly fault: Fault;
 }
 
-/** The kinds that every schedule holds at least once, in an order of its own. */
+/** Fault kinds that every schedule includes. */
 const everyKind: readonly Fault["kind"][] = [
   "crash",
   "partition",
@@ -87,7 +87,7 @@ export function scheduleFaults(nodes: number, durationMs: number, random: Seeded
   return [{ atMs: 500, fault: { kind: "crash", node: 0, downMs: 9000, disk: "unsynced-lost" } }, ...faults];
 }
 
-/** One line for people. */
+/** A one-line description. */
 export function describeFault(fault: Fault, name: (node: number) => NodeId): string {
   const { kind, ...rest } = fault;
   const facts = Object.entries(rest).map(([field, value]) => {

@@ -1,7 +1,7 @@
 import type { WatchBatch } from "@revoada/fabric";
 import { require } from "../violation.ts";
 
-/** One write that a client tried: every value is written by one operation only, so that it can be told apart for ever. */
+/** An attempted write. Each value is unique. */
 export interface WriteRecord {
   readonly key: string;
   readonly value: string;
@@ -12,7 +12,7 @@ export interface WriteRecord {
 
 const decoder = new TextDecoder();
 
-/** All that a catalog's history says was written: value → revision. */
+/** Maps each value in the catalog's history to its revision. */
 export interface WrittenHistory {
   readonly revisionOf: ReadonlyMap<string, number>;
   readonly last: number;

@@ -33,7 +33,7 @@ interface NodeHistory {
   baseIndex: number;
   durableTerm: number;
   durableVote: string | undefined;
-  /** Which life of the process the above is of; commit and applied start again with it. */
+  /** The process incarnation. Commit and applied indexes reset with it. */
   life: number;
 }
 
@@ -64,7 +64,7 @@ export class Monitor {
     return this.#highest;
   }
 
-  /** A machine goes on under another key: what its disk has promised it has promised still. */
+  /** Carries a machine's durable state over to its rotated key. */
   renamed(before: NodeId, after: NodeId): void {
     const history = this.#history(before);
     this.#nodes.set(after, { ...history, durable: new Map(history.durable) });
@@ -77,7 +77,7 @@ export class Monitor {
     history.appliedIndex = 0;
   }
 
-  /** Checks one replica's own promises: what only rises, and who leads. */
+  /** Checks monotonicity and election safety. */
   observe(node: NodeId, status: ConsensusStatus): void {
     const history = this.#history(node);
     require(status.term >= history.term, "monotonic-term", () =>
@@ -190,7 +190,7 @@ export class Monitor {
     if (known === undefined) this.#observeRecords(formation);
   }
 
-  /** One machine has one seat whatever its keys, who was removed stays so, and who was let in for one role is given no other. */
+  /** Checks that a machine has one vote across its keys, that removals are permanent, and that role limits hold. */
   #observeRecords({ generation, nodes, tombstones }: Formation): void {
     const seats = new Map<string, NodeId>();
     for (const [id, { storeId, replica, role, state, limitedTo }] of nodes) {
@@ -217,10 +217,7 @@ export class Monitor {
     this.#totals.tornWrites += 1;
   }
 
-  /**
-   * Notes what a log was found to hold. What a replica knew beyond it was never durable, so nothing of it has left the node; a term
-   * or a vote that was durable must be there.
-   */
+  /** Records a recovered log and checks that its durable term and vote survived. */
   logOpened(
     node: NodeId,
     found: {
@@ -243,7 +240,7 @@ export class Monitor {
     for (const [index, entryTerm] of found.terms) history.durable.set(index, entryTerm);
   }
 
-  /** Notes a term and a vote that a log holds from now on, whatever happens. */
+  /** Records a durable term and vote. */
   hardStateDurable(node: NodeId, { term, vote }: HardState): void {
     const history = this.#history(node);
     require(term >= history.durableTerm, "monotonic-term", () =>
@@ -255,7 +252,7 @@ export class Monitor {
     history.durableVote = vote;
   }
 
-  /** Notes an entry that a log holds from now on, whatever happens. */
+  /** Records a durable entry. */
   logDurable(node: NodeId, index: number, term: number): void {
     this.#history(node).durable.set(index, term);
   }

@@ -55,7 +55,7 @@ export interface SimulatedWorld {
   readonly monitor: Monitor;
   readonly trace: Trace;
   readonly random: SeededRandom;
-  /** What masters do beside the cluster's own duties. */
+  /** Additional duties for masters. */
   readonly duties: (node: SimulatedNode) => readonly Duty[];
   readonly logger?: (node: string) => Logger;
 }
@@ -91,7 +91,7 @@ export class SimulatedNode {
   readonly #random: SeededRandom;
   #identity: NodeKey;
   #attestor: Attestor;
-  /** The key that it is about to go on under. */
+  /** The next key, during a rotation. */
   #next: NodeKey | undefined;
   #keys = 1;
   #saved: Saved | undefined;
@@ -104,7 +104,7 @@ export class SimulatedNode {
   #peers: readonly NodeId[] = [];
   #atNextSync: (() => void) | undefined;
 
-  /** `machine` tells the machines apart that stood at one place after each other. */
+  /** `machine` distinguishes successive machines in the same slot. */
   constructor(index: number, world: SimulatedWorld, machine = 0) {
     this.index = index;
     this.#world = world;
@@ -129,12 +129,12 @@ export class SimulatedNode {
     return this.#attestor;
   }
 
-  /** True once it has been let in. */
+  /** Whether the node has joined. */
   get belongs(): boolean {
     return this.#saved !== undefined;
   }
 
-  /** True from the wish to go on under another key until it does. */
+  /** Whether a key rotation is in progress. */
   get rotates(): boolean {
     return this.#next !== undefined;
   }
@@ -167,7 +167,7 @@ export class SimulatedNode {
     return this.#host;
   }
 
-  /** Runs `body`; where the process dies in the middle, `failed` is told so, as a client that lost its connection would be. */
+  /** Runs `body`, and calls `failed` if the process dies first. */
   async whileUp(body: () => Promise<void>, failed: (error: unknown) => void): Promise<void> {
     let end: (error: unknown) => void = () => undefined;
     const died = new Promise<never>((_resolve, reject) => {
@@ -222,8 +222,8 @@ export class SimulatedNode {
   }
 
   /**
-   * Has its next key committed and goes on under it in another life of the process, as `revoada key rotate` does. Where nobody could say
-   * what became of it the next key is kept, and asking again goes on with it. True where it is over, one way or the other.
+   * Rotates the key like `revoada key rotate`. If the outcome is unknown, keeps the next key for a retry. Returns true
+   * once it has succeeded or was refused.
    */
   async rotate(options: { readonly timeoutMs: number }): Promise<boolean> {
     const cluster = this.cluster();
@@ -240,7 +240,7 @@ export class SimulatedNode {
       if (isOver) this.#next = undefined;
       return isOver;
     }
-    // It may have died in the very moment in which it was told.
+    // The process may have died just as the answer arrived.
     if (this.#cluster !== cluster || this.#saved === undefined) return false;
     const running = cluster.running();
     if (!running.holdsReplica())
@@ -253,10 +253,7 @@ export class SimulatedNode {
     return true;
   }
 
-  /**
-   * Ends the process for good and goes on alone where a majority was lost, as `revoada recover --lost-majority` does: what it has
-   * to be written is worked out on a copy of its state and added to its log. The node is down afterwards.
-   */
+  /** Stops the process and recovers like `revoada recover --lost-majority`. The node stays down. */
   async recoverAlone(): Promise<void> {
     const [scratch, clusterId] = [this.store(), this.cluster().running().origin.genesis.clusterId];
     this.crash("nothing-lost");
@@ -287,7 +284,7 @@ export class SimulatedNode {
     this.#atNextSync = strike;
   }
 
-  /** A sync takes its time, and is where a power cut hurts most. */
+  /** Delays a sync, which is when power cuts tear writes. */
   #beforeSync(latency: SeededRandom): Promise<void> | undefined {
     const strike = this.#atNextSync;
     this.#atNextSync = undefined;

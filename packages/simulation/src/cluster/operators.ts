@@ -7,7 +7,7 @@ export interface OperatorsOptions {
   readonly clock: VirtualClock;
   readonly random: SeededRandom;
   readonly totals: Totals;
-  /** Who stands at which place. Where a machine is removed for ever, the one that replaces it is put here. */
+  /** Nodes by slot. A replacement takes the slot of a removed machine. */
   readonly nodes: SimulatedNode[];
   /** Another machine for a place. */
   readonly replace: (index: number) => SimulatedNode;
@@ -19,14 +19,11 @@ export interface OperatorsOptions {
 /** How long an operator waits for one command, and before the next attempt. */
 const commandTimeoutMs = 10_000;
 const retryMs = 1_000;
-/** How long a removed machine goes on as if nothing had happened, and starts once more. */
+/** How long a removed machine keeps running. */
 const ghostMs = 3_000;
 const tokenLifeMs = 3_600_000;
 
-/**
- * The people who run the cluster: they rotate keys, remove machines for ever and put new ones in their places, while everything breaks.
- * Whatever they are told did not work they do again, until it has.
- */
+/** Simulated operators. They rotate keys and replace machines during faults, retrying until they succeed. */
 export class Operators {
   readonly #options: OperatorsOptions;
   /** Places where something is under way. */
@@ -37,12 +34,12 @@ export class Operators {
     this.#options = options;
   }
 
-  /** True where nothing is under way. */
+  /** True if nothing is under way. */
   isQuiet(): boolean {
     return this.#busy.size === 0;
   }
 
-  /** Puts rotations, and removals where there is somebody to spare, down for the time of chaos. */
+  /** Schedules rotations, and removals if a node can be spared. */
   schedule(chaosMs: number, options: { readonly mayRemove: (node: SimulatedNode) => boolean }): void {
     const { clock, random, nodes } = this.#options;
     const at = (share: number, work: () => void): void => void clock.schedule(chaosMs * share, work);
@@ -60,7 +57,7 @@ export class Operators {
     for (const ghost of this.#ghosts) if (ghost.isUp()) ghost.crash("nothing-lost");
   }
 
-  /** Makes a token on any node that answers. Undefined where none could. */
+  /** Makes a token on any node that answers. Undefined if none could. */
   async token(limitedTo?: LimitedRole): Promise<JoinToken | undefined> {
     const { random, nodes } = this.#options;
     const up = nodes.filter((node) => node.isUp());
@@ -77,7 +74,7 @@ export class Operators {
     return token;
   }
 
-  /** Lets a machine in, asking until somebody does. */
+  /** Joins a machine, retrying until it succeeds. */
   async admit(node: SimulatedNode, limitedTo?: LimitedRole): Promise<void> {
     const { totals, note } = this.#options;
     while (!node.belongs) {
@@ -86,7 +83,7 @@ export class Operators {
         if (token === undefined) throw new Error("no token");
         await node.join(token);
       } catch {
-        // Nobody could decide, or the answer was lost: the same machine asks again, with another token.
+        // No quorum, or the answer was lost: retry with a new token.
         if (!node.belongs) node.crash("nothing-lost");
         await this.#pause();
       }
@@ -119,7 +116,7 @@ export class Operators {
     if (!node.isUp()) restart(node);
   }
 
-  /** True where it is over: the node has another key, or was refused one. */
+  /** True if it is over: the node has another key, or was refused one. */
   async #tryToRotate(node: SimulatedNode, before: NodeId): Promise<boolean> {
     let isOver = false;
     if (node.isUp())
@@ -149,7 +146,7 @@ export class Operators {
     await this.admit(newcomer);
   }
 
-  /** True where it is known that the node was removed. */
+  /** True if it is known that the node was removed. */
   async #tryToRemove(node: SimulatedNode): Promise<boolean> {
     const { nodes, random } = this.#options;
     const others = nodes.filter((other) => other !== node && other.isUp());

@@ -24,9 +24,9 @@ import { Workload } from "./workload.ts";
 
 export interface RunOptions {
   readonly seed: number;
-  /** 3 to 7; 5 unless told. */
+  /** 3 to 7; 5 by default. */
   readonly nodes?: number;
-  /** Virtual length of the chaos phase; 60 s unless told. */
+  /** Virtual length of the chaos phase; 60 s by default. */
   readonly chaosMs?: number;
 }
 
@@ -37,14 +37,14 @@ export interface RunResult {
   readonly virtualMs: number;
   readonly comparedStates: number;
   readonly committedEntries: number;
-  /** What broke, where something did. */
+  /** The violated invariant, if any. */
   readonly violation?: { readonly invariant: string; readonly message: string; readonly latest: readonly string[] };
 }
 
 /** How long a healed cluster may take to be whole again. */
 const healWithinMs = 60_000;
 
-/** Small bounds, so that short runs compact, install snapshots and shift more often than a long life would. */
+/** Small limits, so that short runs compact, install snapshots and change roles. */
 function strategyOf(random: SeededRandom): FabricStrategy {
   const homelab = prescribedHomelab();
   const consensus = {
@@ -91,7 +91,7 @@ class Run {
   readonly #nodes: SimulatedNode[];
   readonly #archives: Archives;
   readonly #operators: Operators;
-  /** The place whose machine may be a worker only, where there is one. */
+  /** The slot of the worker-only machine, if any. */
   readonly #limited: number | undefined;
   #machines = 0;
   readonly #workload: Workload;
@@ -129,7 +129,7 @@ class Run {
     };
     this.#nodes = Array.from({ length: nodes }, (_, index) => new SimulatedNode(index, this.#world));
     this.#introduce();
-    // Whoever may not vote must not be one of those who have to.
+    // A worker-only machine must not be needed as a voter.
     this.#limited = nodes >= 5 && this.#random.fork("limits").chance(0.5) ? nodes - 1 : undefined;
     this.#archives = new Archives({
       clock: this.#clock,
@@ -168,7 +168,7 @@ class Run {
     if (this.#random.fork("ruin").chance(0.35)) await this.#loseMajority();
   }
 
-  /** Everybody may be found, under whatever key they have by now. */
+  /** Gives all nodes each other's current keys and addresses. */
   #introduce(): void {
     for (const node of this.#nodes) node.knowPeers(this.#nodes.map(({ id }) => id));
   }
@@ -222,7 +222,7 @@ class Run {
     );
     switch (fault.kind) {
       case "crash":
-        // The first crash is meant for whoever leads: its death moves a seat.
+        // The first crash targets the leader, to force a change of voters.
         return this.#crash(fault.downMs === 9000 ? this.#leader() : this.#node(fault.node), fault.downMs, fault.disk);
       case "partition":
         return this.#partition(fault.minority, fault.forMs);
@@ -266,7 +266,7 @@ class Run {
 
   #crash(node: SimulatedNode, downMs: number, disk: "nothing-lost" | "unsynced-lost" | "random"): void {
     if (!node.isUp()) return;
-    // What tears is a write that is under way: such a power cut waits for one, though not for ever.
+    // To tear a write, wait a bounded time for one to be in flight.
     if (disk === "random") {
       const strike = (): void => this.#crashNow(node, downMs, disk);
       const cancel = this.#clock.schedule(1000, strike);
@@ -362,7 +362,7 @@ class Run {
     this.#note("world", `judged at revision ${revision}`);
   }
 
-  /** A seed that tried little proves little. */
+  /** Fails a run with too few operations. */
   #requireSubstance(): void {
     const {
       operations,
@@ -384,8 +384,8 @@ class Run {
   }
 
   /**
-   * All but one of those who vote are lost for ever, with everybody else; the last one goes on alone, and others come in. Everything was
-   * applied everywhere, so nothing may be missing afterwards, and nobody who was given up may come back.
+   * Loses all nodes but one voter, recovers it and joins new nodes. No write may be missing, and no lost node may
+   * return.
    */
   async #loseMajority(): Promise<void> {
     await this.#clock.runUntil(() => this.#isLevel(), { withinMs: healWithinMs });
@@ -404,7 +404,7 @@ class Run {
       await this.#clock.run(this.#operators.admit(node), { withinMs: healWithinMs });
       this.#nodes.push(node);
     }
-    // One of the lost is found again, with its disk: it is nobody any more.
+    // A lost node comes back with its disk and must be refused.
     const [back] = lost as [SimulatedNode];
     this.#introduce();
     this.#revive(back);
@@ -490,7 +490,7 @@ class Run {
     );
   }
 
-  /** Every master does what all masters do, and each singleton runs on the one that holds it and on no other. */
+  /** Whether every master runs the common duties, and each singleton runs only on its holder. */
   #dutiesStand(): boolean {
     const leader = this.#leader();
     const { nodes } = leader.cluster().formation();
@@ -505,7 +505,7 @@ class Run {
     });
   }
 
-  /** Every replica of the formation has applied all that there is. */
+  /** Whether all replicas have caught up. */
   #isLevel(): boolean {
     const formation = this.#leader().cluster().formation();
     const replicas = this.#nodes.filter((node) => formation.nodes.get(node.id)?.replica !== "none");

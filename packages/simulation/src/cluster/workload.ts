@@ -5,7 +5,7 @@ import type { SimulatedNode } from "./node.ts";
 import type { Totals } from "./totals.ts";
 import { require } from "../violation.ts";
 
-/** Refusals after which nothing was appended and nothing ever will be. */
+/** Errors that guarantee the write was not appended. */
 const definite = [
   "RAFT_NOT_LEADER",
   "RAFT_NO_QUORUM",
@@ -26,7 +26,7 @@ export interface WorkloadOptions {
   readonly onViolation: (error: unknown) => void;
 }
 
-/** Clients in closed loops, each on whichever node it likes, writing values that no other operation writes. */
+/** Closed-loop clients that write unique values through random nodes. */
 export class Workload {
   readonly writes: WriteRecord[] = [];
   readonly #clock: VirtualClock;
@@ -59,7 +59,7 @@ export class Workload {
     this.#stopped = true;
   }
 
-  /** True where no operation waits for its end on a process that lives. */
+  /** True if no operation waits for its end on a process that lives. */
   isQuiet(): boolean {
     return this.writes.every((write) => write.outcome !== "pending");
   }

@@ -26,7 +26,7 @@ const leadersOnly: readonly Fault["kind"][] = ["freeze-leader", "last-word", "sh
 const noRoom = 0;
 const plentyOfRoom = 2 ** 40;
 
-/** Carries faults out, and takes back at the end what still lasts. */
+/** Injects faults and reverts those still active at the end. */
 export class Chaos {
   readonly #dependencies: ChaosDependencies;
   readonly #lasting = new Set<() => void>();
@@ -42,7 +42,7 @@ export class Chaos {
     const random = this.#dependencies.random.fork(fault.label);
     const target = this.#target(fault);
     if (this.#over) return;
-    // Nobody runs: it happens once somebody does.
+    // No replica is running; retry later.
     if (target === undefined) return void this.#dependencies.clock.schedule(postponedMs, () => this.strike(fault));
     switch (fault.kind) {
       case "kill":
@@ -68,7 +68,7 @@ export class Chaos {
       case "last-word":
         return this.#lastWord(target, fault.forMs, random);
       case "short-reigns":
-        // Somebody must be elected, so it begins with the end of a reign.
+        // Depose the leader to force an election.
         this.#last(fault.forMs, this.shortenReigns(0.8, this.#dependencies.setup.electionTimeoutMs / 2));
         return this.#crash(target, "nothing-lost", random.float() * fault.forMs);
       case "reconfigure":
@@ -99,8 +99,6 @@ export class Chaos {
     this.#lasting.add(once);
     this.#dependencies.clock.schedule(forMs, once);
   }
-
-  // Processes.
 
   #strikeProcess(fault: Fault, target: SimulatedReplica, random: SeededRandom): void {
     const { totals, operator, clock } = this.#dependencies;
@@ -140,7 +138,7 @@ export class Chaos {
     this.#dependencies.clock.schedule(downMs, () => this.#revive(target));
   }
 
-  /** A second process of a voter, and elections meanwhile, in which it is asked for its vote as the first one is. */
+  /** Starts a clone of a voter and forces elections while both run. */
   #copy(target: SimulatedReplica, forMs: number, random: SeededRandom): void {
     const { operator, setup, clock } = this.#dependencies;
     if (!operator.mayDamage(target)) return;
@@ -152,7 +150,7 @@ export class Chaos {
     });
   }
 
-  /** What tears is a write that is under way: such a power cut waits for one, though not for ever. */
+  /** To tear a write, waits a bounded time for one to be in flight. */
   #cutPower(target: SimulatedReplica, downMs: number, random: SeededRandom): void {
     const { clock, totals } = this.#dependencies;
     const outcome = random.chance(0.7) ? "random" : "unsynced-lost";
@@ -180,14 +178,14 @@ export class Chaos {
     if (names.length === 0) return;
     const flips = 1 + random.below(3);
     for (let flip = 0; flip < flips; flip += 1) {
-      // The newest segment is where most of what counts lies.
+      // Most live entries are in the newest segment.
       const path = `wal/${random.chance(0.7) ? names.at(-1) : random.pick(names)}`;
       const file = await disk.open(path);
       const bytes = await file.read(0, await file.size());
       await file.close();
       let end = bytes.length;
       while (end > 0 && bytes[end - 1] === 0) end -= 1;
-      // The last batch is where a damaged log and one that was being written look alike.
+      // In the last batch, corruption looks like a torn write.
       const reach = random.chance(0.4) ? Math.min(end, 200) : end;
       let offset = end - random.below(Math.max(1, reach));
       while (offset > 0 && bytes[offset] === 0) offset -= 1;
@@ -196,8 +194,6 @@ export class Chaos {
     this.#dependencies.totals.bitFlips += flips;
     this.#dependencies.monitor.flipped(target.id);
   }
-
-  // The network.
 
   #strikeNetwork(fault: Fault, target: SimulatedReplica, random: SeededRandom): void {
     const { network, totals, replicas } = this.#dependencies;
@@ -254,8 +250,8 @@ export class Chaos {
   }
 
   /**
-   * The leader is cut off, and stands still, or its disk does. Clients write elsewhere meanwhile; when it goes on, it hears nobody
-   * at first, and clients ask it at once.
+   * Isolates and pauses the leader or its disk while clients write elsewhere. Clients query it as soon as it resumes,
+   * before it hears from peers.
    */
   #freeze(target: SimulatedReplica, forMs: number, random: SeededRandom): void {
     const { network, totals, clock, clients, setup } = this.#dependencies;
@@ -281,7 +277,7 @@ export class Chaos {
         break;
       case "hang":
         totals.hungLeaders += 1;
-        // What it takes until it notices is on its way to a disk that ends that write only when others have overwritten it.
+        // Its last entries become durable only after other replicas have overwritten them.
         for (const share of [0.01, 0.1, 0.3]) this.#press(target, share * T, random);
         this.#last(silentMs + (0.5 + random.float()) * T, target.hang());
     }
@@ -302,9 +298,7 @@ export class Chaos {
     });
   }
 
-  // Elections.
-
-  /** The leader dies in the moment in which it acknowledges a write, so that nobody but its client knows that it has committed. */
+  /** Kills the leader as it acknowledges a write, so that only the client knows of the commit. */
   #lastWord(target: SimulatedReplica, downMs: number, random: SeededRandom): void {
     const { life } = target;
     this.#dependencies.clients.write(target, random, () => {
@@ -314,7 +308,7 @@ export class Chaos {
     });
   }
 
-  /** Whoever is elected from now on dies at once, and comes back soon; until the returned function is called. */
+  /** Kills and restarts each new leader until the returned function is called. */
   shortenReigns(share: number, downMs: number): () => void {
     const reigns = { share, downMs };
     this.#reigns = reigns;
@@ -343,8 +337,6 @@ export class Chaos {
     if (setup.hastyOperator && random.chance(0.5)) soon(() => operator.reconfigure(random));
   }
 
-  // Disks.
-
   #strikeDisk(fault: Fault, target: SimulatedReplica, random: SeededRandom): void {
     const { totals, setup } = this.#dependencies;
     const { disk } = target;
@@ -367,7 +359,7 @@ export class Chaos {
     }
   }
 
-  /** A write that fails has written a part: for the log, that is damage. */
+  /** A failed write leaves partial data, which counts as damage. */
   #failWrite(target: SimulatedReplica, forMs: number): void {
     const { operator, monitor, totals } = this.#dependencies;
     if (!operator.mayDamage(target)) return;
@@ -384,7 +376,7 @@ export class Chaos {
     });
   }
 
-  /** Ends all that lasts and lets nothing new begin. */
+  /** Reverts all faults and stops injecting new ones. */
   end(): void {
     this.#over = true;
     for (const once of this.#lasting) once();

@@ -8,7 +8,7 @@ import type { Setup } from "./setup.ts";
 import { NeverProposedError, SessionClients } from "./session-clients.ts";
 import type { ConsensusTotals } from "./totals.ts";
 
-/** Refusals after which nothing was appended and nothing ever will be. */
+/** Errors that guarantee the write was not appended. */
 const definite: readonly string[] = [
   "RAFT_NOT_LEADER",
   "RAFT_NO_QUORUM",
@@ -56,7 +56,7 @@ export interface CallRecord {
   respondedAt: number;
   answer: string | undefined;
   outcome: Outcome;
-  /** Where it was said to stand in the log. */
+  /** The reported log index. */
   index: number | undefined;
 }
 
@@ -71,11 +71,11 @@ export interface ClientDependencies {
   leader(): SimulatedReplica | undefined;
 }
 
-/** Clients that write, compare, append and read, each through whichever replica it likes, and note what they were told. */
+/** Clients that put, compare-and-swap, append and read through random replicas, and record the results. */
 export class Clients {
   readonly records: CallRecord[] = [];
   readonly #dependencies: ClientDependencies;
-  /** The newest value of each key that somebody was told: what compare-and-swap expects. */
+  /** The last value observed for each key, used as the expected value of a compare-and-swap. */
   readonly #told = new Map<string, string>();
   /** Keys that were changed last, the newest one last. */
   #changed: readonly string[] = [];
@@ -103,11 +103,11 @@ export class Clients {
     }
   }
 
-  /** Reads and writes at this very replica, right away: as the clients do that are connected to it. */
+  /** Immediately sends reads and writes to one replica. */
   rush(replica: SimulatedReplica, random: SeededRandom, count: number): void {
     for (let number = 0; number < count; number += 1) {
       const id = this.#take();
-      // What was changed last is what somebody who missed it would tell wrong.
+      // Recently changed keys are the most likely to expose a stale read.
       const key = this.#changed.at(-1 - number) ?? this.#key(random);
       this.#call(id, replica, key, random.chance(0.8) ? { kind: "get" } : this.#write(id, random, key), true);
     }
@@ -212,7 +212,7 @@ export class Clients {
     record.index = index;
   }
 
-  /** A part of what is planned goes through sessions. What proves that a healed group serves does not: its session might expire. */
+  /** Some planned operations use sessions. Liveness probes do not, because a session might expire. */
   #committed(replica: SimulatedReplica, command: RegisterCommand): Promise<Committed<string>> {
     const inSession = command.id < firstUnplanned ? this.#sessions.propose(replica, command) : undefined;
     return inSession ?? replica.whileUp(replica.life.consensus.propose(command));

@@ -1,9 +1,9 @@
 import type { SeededRandom } from "@revoada/fabric/memory";
 
-/** What may go wrong, or be asked for, beside the clients' operations. */
+/** A fault or an operator action. */
 export type FaultKind = (typeof everyFaultKind)[number] | "copy";
 
-/** Those of which each seed tries a subset; `copy` is drawn apart from them. */
+/** Each seed uses a subset of these. `copy` is drawn separately. */
 export const everyFaultKind = [
   "kill",
   "power-cut",
@@ -28,7 +28,7 @@ export const everyFaultKind = [
   "transfer",
 ] as const;
 
-/** These need others to talk to, and these need others that hold what one loses. */
+/** Faults that need more than one node. */
 const needOthers: readonly FaultKind[] = [
   "partition",
   "one-way",
@@ -48,7 +48,7 @@ export function faultKindsFor(nodes: number): readonly FaultKind[] {
   );
 }
 
-/** Whatever these meet, they happen: who was not there in their moment meets them later. */
+/** Faults that always occur: they are deferred if their target is down. */
 const certain: readonly FaultKind[] = [
   "kill",
   "blackout",
@@ -63,21 +63,21 @@ const certain: readonly FaultKind[] = [
   "slow-disk",
 ];
 
-/** The first `count` of `shuffled`, and before them as many more as it takes that `least` of them are certain to happen. */
+/** Takes the first `count` of `shuffled`, plus enough to guarantee that `least` kinds occur. */
 export function chooseKinds(shuffled: readonly FaultKind[], count: number, least: number): readonly FaultKind[] {
   const sure = shuffled.filter((kind) => certain.includes(kind)).slice(0, least);
   return [...sure, ...shuffled.slice(0, count).filter((kind) => !sure.includes(kind))];
 }
 
-/** Something that is planned for a moment of the chaos phase. What it meets when its moment comes decides what it does. */
+/** A scheduled fault. Its effect depends on the state at that time. */
 export interface Fault {
   readonly kind: FaultKind;
-  /** Which node it means, as a fraction of those that are there. */
+  /** The target node, as a fraction of the node count. */
   readonly at: number;
-  /** It means whoever leads, where somebody does. */
+  /** Target the leader, if there is one. */
   readonly leader: boolean;
   readonly forMs: number;
-  /** Decides whatever else is to be drawn. */
+  /** Seeds the fault's other random choices. */
   readonly label: string;
 }
 
@@ -163,7 +163,7 @@ export function planFaults(
   return planned.toSorted((left, right) => left.atMs - right.atMs);
 }
 
-/** One line for people. */
+/** A one-line description. */
 export function describeFault({ atMs, fault }: TimedFault): string {
   const whom = fault.leader ? "the leader" : `node at ${fault.at.toFixed(2)}`;
   return `${atMs.toFixed(0)} ms: ${fault.kind}, ${whom}, ${fault.forMs.toFixed(0)} ms`;

@@ -30,11 +30,11 @@ export interface HealingDependencies {
 const serveWithin = 40;
 const convergeWithin = 80;
 
-/** How one replica is lost to the others. "Half heard" is who can talk to one of them only. */
+/** How a replica is isolated. "Half heard" means that it reaches only one peer. */
 type Silence = "deaf" | "mute" | "gone" | "cut off" | "half heard";
 const silences: readonly Silence[] = ["deaf", "mute", "gone", "cut off", "half heard"];
 
-/** Brings a group back: at first a majority is whole while one replica is not, then everything is. */
+/** Heals a group in two steps: first a majority, then all replicas. */
 export class Healing {
   readonly #dependencies: HealingDependencies;
 
@@ -62,8 +62,8 @@ export class Healing {
   }
 
   /**
-   * A leader that is cut off has entries that nobody else has; meanwhile terms rise, because whoever is elected dies before anybody
-   * hears from it. Then the cut is healed, and one that was elected is gone.
+   * Isolates a leader with unreplicated entries while terms rise through short-lived leaders, then heals the cut with
+   * one of them down.
    */
   async #healFromUnsettledLeaders(): Promise<void> {
     const { clients, network, replicas, random, setup, until, chaos, totals } = this.#dependencies;
@@ -121,8 +121,7 @@ export class Healing {
   }
 
   /**
-   * A log whose limits allow one small message at a time may have got more than it could commit, and what is new waits behind that.
-   * So the time counts anew for as long as what was there at first gets to more replicas, or is committed.
+   * Waits with a deadline that restarts while the initial backlog makes progress, since tiny limits drain it slowly.
    */
   async #within(timeouts: number, condition: () => boolean): Promise<boolean> {
     const { replicas, until } = this.#dependencies;
@@ -146,7 +145,7 @@ export class Healing {
     this.#dependencies.trace.record(this.#dependencies.clock.monotonicMs(), "world", what);
   }
 
-  /** A replica that the others can do without, the leader first: all halves of all configurations that anybody has keep a majority. */
+  /** A replica, preferably the leader, without which every known configuration keeps a quorum. */
   #excludable(needed?: SimulatedReplica): SimulatedReplica | undefined {
     const { replicas, random } = this.#dependencies;
     if (replicas.some(({ damage, life }) => damage !== undefined || life.consensus.status().storage !== "ok"))
@@ -167,7 +166,7 @@ export class Healing {
     );
   }
 
-  /** Others that may be gone as well, so that the rest is a bare majority: then everybody's vote counts. */
+  /** Further replicas to exclude so that a bare majority remains. */
   #superfluous(excluded: SimulatedReplica, needed: SimulatedReplica | undefined): readonly SimulatedReplica[] {
     const gone: SimulatedReplica[] = [];
     for (const replica of this.#dependencies.random.shuffle(this.#dependencies.replicas)) {
@@ -177,7 +176,7 @@ export class Healing {
     return gone;
   }
 
-  /** A majority that can talk to each other must serve, whatever the last one says or does not hear. */
+  /** Checks that a connected majority serves despite one isolated replica. */
   async #serveWithout(excluded: SimulatedReplica, way: Silence, needed: SimulatedReplica | undefined): Promise<void> {
     const { random, replicas, network, totals } = this.#dependencies;
     const gone =

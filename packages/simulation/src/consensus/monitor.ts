@@ -27,7 +27,7 @@ interface StoreRecord {
   vote: string | undefined;
   /** Bits of it were flipped, so that what it holds may be gone. */
   damaged: boolean;
-  /** What is being written may cut the log from here on, at any moment. */
+  /** An in-flight write may truncate the log from this index. */
   cutUnderWay: number;
   resetUnderWay: boolean;
 }
@@ -71,8 +71,8 @@ function digestOf(entry: LogEntry): number {
 }
 
 /**
- * Watches every step of every core, every durable write and every applied entry of a run. The first broken promise is kept; nothing
- * is thrown, because whoever is being watched would take that for its own failure.
+ * Checks invariants at every core step, durable write and applied entry. It records the first violation instead of
+ * throwing, which the code under test would handle as its own failure.
  */
 export class ConsensusMonitor {
   readonly #totals: ConsensusTotals;
@@ -81,7 +81,7 @@ export class ConsensusMonitor {
   readonly #nodes = new Map<NodeId, NodeRecord>();
   readonly #stores = new Map<string, StoreRecord>();
   readonly #leaders = new Map<number, NodeId>();
-  /** (index, term) → what it says and the term of the entry before it: two logs that share it share all before it. */
+  /** (index, term) → content and previous term, for the log matching property. */
   readonly #entries = new Map<number, { readonly digest: number; readonly previousTerm: number | undefined }>();
   /** Terms of committed entries, by index. */
   readonly #committed: number[] = [0];
@@ -98,7 +98,7 @@ export class ConsensusMonitor {
     this.#nowMs = nowMs;
   }
 
-  /** The first broken promise. */
+  /** The first violation. */
   get violation(): InvariantViolation | undefined {
     return this.#violation;
   }
@@ -108,7 +108,7 @@ export class ConsensusMonitor {
     return this.#committed.length - 1;
   }
 
-  /** True where every configuration that has committed was applied by somebody. */
+  /** True if every configuration that has committed was applied by somebody. */
   get knowsConfiguration(): boolean {
     return this.#configurationIndex <= (this.#configurations.at(-1)?.index ?? 0);
   }
@@ -122,13 +122,13 @@ export class ConsensusMonitor {
     return this.#committed[index];
   }
 
-  /** Notes a broken promise. */
+  /** Records a violation unless the condition holds. */
   check(holds: boolean, invariant: string, message: () => string): void {
     if (holds || this.#violation !== undefined) return;
     this.#violation = new InvariantViolation(invariant, `${message()}, at ${this.#nowMs().toFixed(1)} ms`);
   }
 
-  /** Tells of the configuration that the group was founded with, and of every change that is asked for. */
+  /** Records the initial configuration and each proposed change. */
   proposed(configuration: Configuration): void {
     const known = { ...configuration, outgoing: undefined } as unknown as Configuration;
     this.#proposed.set(configuration.generation, describeConfiguration(known));
@@ -161,14 +161,12 @@ export class ConsensusMonitor {
     if (store !== undefined) store.damaged = false;
   }
 
-  /** True where the node's disk was found to be damaged, and it has not been refilled yet. */
+  /** True if the node's disk was found to be damaged, and it has not been refilled yet. */
   isCorrupt(node: NodeId): boolean {
     return this.#node(node).core?.storage === "corrupt";
   }
 
-  // What disks hold.
-
-  /** Notes what a log was found to hold: all that was durable, unless its bytes were changed. */
+  /** Checks that a recovered log holds all durable entries, unless it was corrupted. */
   logOpened(node: NodeId, found: RecoveredLog, termOf: (index: number) => number | undefined): void {
     const record = this.#node(node);
     const key = `${node}:${found.storeId}`;
@@ -268,7 +266,7 @@ export class ConsensusMonitor {
       () => `${node.slice(0, 4)} stores term ${term} after ${store.term}`,
     );
     const voted = term > store.term ? undefined : store.vote;
-    // A log that was refilled stands by the leader of its term, whatever its candidate of that term had been.
+    // A refilled log records a vote for its term's leader, whatever it voted before.
     const follows = this.#leaders.get(term) === vote;
     this.check(
       voted === undefined || vote === voted || follows,
@@ -344,7 +342,7 @@ export class ConsensusMonitor {
     store.lastDurable = Math.max(store.lastDurable, base.index);
   }
 
-  /** What stands for everything before it must say what is committed there, voters included. */
+  /** Checks that a log base matches the committed entry and configuration. */
   checkBase(node: NodeId, base: LogBase): void {
     this.check(
       this.#committed[base.index] === base.term,
@@ -354,7 +352,7 @@ export class ConsensusMonitor {
     );
     const inForce = this.#configurations.findLast(({ index }) => index <= base.index);
     const expected = describeConfiguration(inForce?.configuration);
-    // Who joined later and has the log from its first entry on was never told who founded the group, and needs not know.
+    // A node that joined later does not know the initial configuration.
     if (base.configuration === undefined && inForce?.index === 0) return;
     const found = describeConfiguration(base.configuration);
     this.check(
@@ -364,9 +362,7 @@ export class ConsensusMonitor {
     );
   }
 
-  // What cores do.
-
-  /** Called after each step of a core, before its effects are carried out. True where it won an election in it. */
+  /** Called after each step of a core, before its effects are carried out. True if it won an election in it. */
   stepped(node: NodeId, core: WatchedCore, event: WatchedEvent, effects: readonly WatchedEffect[]): boolean {
     const record = this.#node(node);
     let known = record.core;
@@ -394,10 +390,10 @@ export class ConsensusMonitor {
     return core.isLeader && (!leads || core.term !== term);
   }
 
-  /** What a core counts as durable is on its disk, and is what it has there. */
+  /** Checks the core's durable index against its disk. */
   #checkDurable({ store }: NodeRecord, core: WatchedCore): void {
     const index = core.durableIndex;
-    // A base that has just moved is something that the core still has to hear of.
+    // The core may not have seen the new base yet.
     if (store === undefined || core.storage === "failed" || core.firstIndex <= store.baseIndex) return;
     if (index <= store.baseIndex) return;
     this.check(
@@ -408,7 +404,7 @@ export class ConsensusMonitor {
     );
   }
 
-  /** A read that is answered in the very step that it came in has waited for nobody. */
+  /** A read answered within one step was served from the lease. */
   #countLeaseRead({ configuration }: WatchedCore, effects: readonly WatchedEffect[]): void {
     if ((configuration?.voters.length ?? 0) > 1 && effects.some(({ type }) => type === "read-ready"))
       this.#totals.leaseReads += 1;
@@ -488,7 +484,7 @@ export class ConsensusMonitor {
     );
   }
 
-  /** In the same term a place is given up for silence, for a disk, or once the entry that took the seat away has committed. */
+  /** Classifies a step-down within a term: lost quorum, disk failure or committed removal. */
   #steppedDown(node: NodeId, core: WatchedCore, event: WatchedEvent): void {
     if (event.type === "tick" || event.type === "stalled" || event.type === "storage-failed") return;
     this.#totals.leadersVotedOut += 1;
@@ -601,8 +597,6 @@ export class ConsensusMonitor {
       );
     }
   }
-
-  // What machines hold.
 
   /** A machine has applied an entry and hashes to this. */
   applied(node: NodeId, index: number, term: number, hash: number): void {

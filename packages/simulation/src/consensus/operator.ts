@@ -16,7 +16,7 @@ function same(left: ReplicaId, right: ReplicaId): boolean {
   return left.id === right.id && left.storeId === right.storeId;
 }
 
-/** Changes voters and moves leadership, as an operator of a cluster does, and mends what lost its disk. */
+/** Changes voters, transfers leadership and replaces lost disks. */
 export class Operator {
   readonly #dependencies: OperatorDependencies;
   #generation = 0;
@@ -26,7 +26,7 @@ export class Operator {
     this.#dependencies = dependencies;
   }
 
-  /** The configuration in force, where nothing of it is under way as far as anybody knows. */
+  /** The current configuration, if no change is in progress. */
   settled(): Configuration | undefined {
     const { monitor, replicas } = this.#dependencies;
     const configuration = monitor.committedConfiguration;
@@ -40,7 +40,7 @@ export class Operator {
     return isUnderWay ? undefined : configuration;
   }
 
-  /** True where this replica's disk may be lost: enough others hold everything, and nothing else is broken. */
+  /** True if this replica's disk may be lost: enough others hold everything, and nothing else is broken. */
   mayDamage(replica: SimulatedReplica): boolean {
     if (this.#dependencies.replicas.some((each) => each.damage !== undefined)) return false;
     const configuration = this.settled();

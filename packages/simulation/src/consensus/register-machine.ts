@@ -84,7 +84,7 @@ export class Registers {
     return this.#values.get(key) ?? emptyValue;
   }
 
-  /** Applies a command; undefined where this very operation was applied before. */
+  /** Applies a command; undefined if this very operation was applied before. */
   apply({ id, key, call }: RegisterCommand, index: number): string | undefined {
     if (this.applied.has(id)) return undefined;
     this.#note(id, index);
@@ -160,7 +160,7 @@ export class Registers {
   }
 }
 
-/** What survives the end of a process: registers and position change together, or not at all. */
+/** The durable state. Registers and position are saved atomically. */
 interface Saved {
   readonly registers: Registers;
   readonly position: MachinePosition;
@@ -168,7 +168,7 @@ interface Saved {
 
 const nothing: MachinePosition = { index: 0 as LogIndex, term: 0 as Term };
 
-/** What of a durable machine outlives its process. One belongs to each disk. */
+/** The durable storage of a state machine, one per disk. */
 export class MachineDisk {
   #flushed: Saved = { registers: new Registers(), position: nothing };
   #latest: Saved = this.#flushed;
@@ -199,7 +199,7 @@ export class MachineDisk {
   }
 }
 
-/** What the world around a machine decides, and is told. */
+/** Hooks between a state machine and the simulation. */
 export interface MachineDependencies {
   /** Where its state survives restarts; undefined for a machine that does not. */
   readonly disk: MachineDisk | undefined;

@@ -46,17 +46,17 @@ export interface ReplicaWorld {
   readonly totals: ConsensusTotals;
   readonly setup: Setup;
   readonly random: SeededRandom;
-  /** Called before anything of `replica`, or of a copy of one, runs: whatever happens until the next call is its doing. */
+  /** Called before a replica or its clone runs, to attribute the following steps to it. */
   entered(replica: SimulatedReplica | "copy"): void;
   /** The replica that leads in the latest term. */
   leader(): SimulatedReplica | undefined;
   applied(replica: SimulatedReplica, index: number, command: RegisterCommand): void;
 }
 
-/** Whoever waits for an answer of a process hears of its end. */
+/** Rejects pending calls when a process dies. */
 export class ProcessDiedError extends Error {}
 
-/** Opening a log meets these where its disk misbehaves: a supervisor starts the process again. */
+/** Errors on opening a log after which the process is restarted. */
 const supervised: readonly string[] = [
   "DISK_IO",
   "DISK_FULL",
@@ -73,7 +73,7 @@ const beyondRepair: readonly string[] = ["RAFT_LOG_CORRUPT", "LOG_CORRUPT", "RAF
 const retryMs = 300;
 const copyPort = 7401;
 
-/** The machine of a copy: nobody asks what it holds. */
+/** A clone's state machine, which is not monitored. */
 const unwatchedMachine: MachineDependencies = {
   disk: undefined,
   applyDelayMs: () => undefined,
@@ -114,7 +114,7 @@ export class SimulatedReplica {
   #life: Life | undefined;
   #running = false;
   #lastConfigurationIndex = 0;
-  /** It ends because it was told to. */
+  /** Set during a graceful stop. */
   #stopping: Life | undefined;
   #storeId: StoreId | undefined;
   #founding: Configuration | undefined;
@@ -122,10 +122,7 @@ export class SimulatedReplica {
   #atNextWrite: (() => void) | undefined;
   #hanging: (() => void)[] | undefined;
   #slowMs = 0;
-  /**
-   * Its disk was replaced, bits of it were flipped, or a second process runs on a copy of it: until that is mended it does not count among
-   * those that hold everything.
-   */
+  /** Set while the replica is wiped, corrupted or cloned, and so cannot be relied on. */
   damage: "wiped" | "flipped" | "copied" | undefined;
 
   constructor(index: number, world: ReplicaWorld) {
@@ -184,8 +181,6 @@ export class SimulatedReplica {
     this.#machineDisk = this.#world.setup.durableMachines ? new MachineDisk() : undefined;
   }
 
-  // The disk.
-
   #beforeOperation({ kind }: DiskOperation): void | Promise<void> {
     if (kind === "write" || kind === "datasync") {
       const strike = this.#atNextWrite;
@@ -216,7 +211,7 @@ export class SimulatedReplica {
     this.#atNextWrite = strike;
   }
 
-  /** Nothing that is asked of the disk from now on ends, until the returned function is called. */
+  /** Blocks all disk operations until the returned function is called. */
   hang(): () => void {
     const waiting: (() => void)[] = [];
     this.#hanging = waiting;
@@ -234,8 +229,6 @@ export class SimulatedReplica {
   slowDown(slowMs: number): void {
     this.#slowMs = slowMs;
   }
-
-  // The process.
 
   /** Makes the log, so that its store id is known before anybody is founded with it. */
   async prepare(): Promise<StoreId> {
@@ -265,7 +258,7 @@ export class SimulatedReplica {
       await transport.start();
       await consensus.start(machine);
     };
-    // In a turn of its own: what follows is this replica's doing.
+    // Use a new turn, so that what follows is attributed to this replica.
     host.nextTurn(() => {
       opening().then(
         () => this.#started(life),
@@ -294,7 +287,7 @@ export class SimulatedReplica {
     });
   }
 
-  /** A write of its disk is going to fail: until that has happened, or cannot any more, nothing is settled. */
+  /** Whether an injected write failure is still pending. */
   isAwaitingFailure = false;
 
   /** Forgets damage that did no harm, or was mended. */
@@ -527,11 +520,9 @@ export class SimulatedReplica {
     });
   }
 
-  // A second process.
-
   /**
-   * Starts a process under this identity over a copy of the disk, as a cloned machine does. It must stand down while the original is heard.
-   * Where the others let it in, because the original was not, it ends before it does anything. The returned function ends it.
+   * Starts a clone with this identity on a copy of the disk. It must stand down while the original is reachable; if it
+   * is admitted instead, it is stopped at once. Returns a function that stops it.
    */
   startCopy(): () => void {
     const { clock, network, totals, monitor } = this.#world;
@@ -575,7 +566,7 @@ export class SimulatedReplica {
     return end;
   }
 
-  /** True while the leader has answers of this process, of its term and from a moment ago. */
+  /** Whether the leader has recently heard from this process in its term. */
   #isHeardByLeader(): boolean {
     const leader = this.#world.leader();
     if (!this.#running || leader === undefined || leader === this) return false;
@@ -585,7 +576,7 @@ export class SimulatedReplica {
     return quorum && isFollowing && matchIndex > 0 && silentMs < this.#world.setup.electionTimeoutMs;
   }
 
-  /** The others have let the copy in, and this process stood down: its supervisor starts it again. */
+  /** Restarts a process that stood down in favour of its clone. */
   #restartAfterCopy(life: Life): void {
     this.damage = "flipped";
     this.#world.clock.schedule(retryMs, () => {

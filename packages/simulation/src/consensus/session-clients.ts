@@ -19,7 +19,7 @@ type OpenSession = Promise<Session<RegisterCommand, string>>;
 
 /** Clients at each replica, with a session each. */
 const clientsEach = 3;
-/** How long a command is tried, in election timeouts: through more than one attempt of which nobody knows what became of it. */
+/** How long a command is retried, in election timeouts. Long enough for several unknown outcomes. */
 const patience = 35;
 
 function processDied(): ProcessDiedError {
@@ -36,7 +36,7 @@ export class SessionClients {
     this.#dependencies = dependencies;
   }
 
-  /** Undefined where this command goes without a session. */
+  /** Undefined if this command goes without a session. */
   propose(replica: SimulatedReplica, command: RegisterCommand): Promise<Committed<string>> | undefined {
     const { setup, random } = this.#dependencies;
     if (setup.sessions === undefined) return undefined;

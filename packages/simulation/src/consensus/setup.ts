@@ -2,7 +2,7 @@ import type { SessionLimits } from "@revoada/consensus-raft";
 import type { SeededRandom } from "@revoada/fabric/memory";
 import { chooseKinds, faultKindsFor, type FaultKind } from "./faults.ts";
 
-/** What one seed decides before anything happens. */
+/** The parameters drawn from a seed. */
 export interface Setup {
   readonly nodes: number;
   /** How many of them found the group; the others wait to be let in. */
@@ -27,9 +27,9 @@ export interface Setup {
   readonly readShare: number;
   /** Clients prefer a node that believes to lead. */
   readonly leaderBias: number;
-  /** Clients read at whoever was elected just now. */
+  /** Clients read from each new leader immediately. */
   readonly eagerReaders: boolean;
-  /** The operator asks whoever was elected just now for other voters. */
+  /** The operator reconfigures through each new leader immediately. */
   readonly hastyOperator: boolean;
   /** What the group is healed from. */
   readonly healsFrom: "anything" | "half-heard-leader" | "unsettled-leaders";
@@ -95,8 +95,7 @@ export function drawSetup(random: SeededRandom, options: SetupOptions = {}): Set
 const entryBytes = 64;
 
 /**
- * Links and disks that are fast enough, under these limits, for twice what is asked: where one entry is under way at a time and takes
- * 50 ms, most of what is asked never happens, and little is learned.
+ * Picks link and disk speeds that sustain twice the load under these limits. Otherwise most operations would time out.
  */
 function bearable({ limits, latencyMs, syncMs, chaosMs, operations }: Setup): Pick<Setup, "latencyMs" | "syncMs"> {
   const { maxMessageBytes = Infinity, maxInFlightMessages = Infinity, maxInFlightBytes = Infinity } = limits;

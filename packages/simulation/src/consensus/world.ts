@@ -17,11 +17,11 @@ import { faultKindsSeen, noTotals, type ConsensusTotals } from "./totals.ts";
 
 export interface ConsensusRunOptions {
   readonly seed: number;
-  /** 1 to 7; the seed decides unless told. */
+  /** 1 to 7; the seed decides by default. */
   readonly nodes?: number;
-  /** Virtual minutes; 1 unless told. */
+  /** Virtual minutes; 1 by default. */
   readonly minutes?: number;
-  /** Only these of the planned events happen; all of them unless told. */
+  /** Run only these planned events. Default: all. */
   readonly only?: readonly number[];
 }
 
@@ -33,7 +33,7 @@ export interface ConsensusRunResult {
   readonly faultKinds: number;
   /** What was planned, a line for each event; its place is its number. */
   readonly plan: readonly string[];
-  /** What broke, where something did. */
+  /** The violated invariant, if any. */
   readonly violation?: { readonly invariant: string; readonly message: string; readonly latest: readonly string[] };
 }
 
@@ -45,7 +45,7 @@ export async function runConsensusSeed(options: ConsensusRunOptions): Promise<Co
 
 /** How many operations a run must have seen. */
 const leastOperations = 1000;
-/** One in so many operations must succeed in every run; one in two over all runs. */
+/** Each run needs at least one success per this many operations. */
 const leastShare = 10;
 
 interface CoreOwner {
@@ -129,7 +129,7 @@ class ConsensusWorld {
         const { isLeader, term } = core;
         return this.#monitor.check(!isLeader, "one-vote-per-identity", () => `the copy of a voter leads term ${term}`);
       }
-      // What is left of a process that was killed may still run to its next wait; it reaches nothing any more.
+      // A killed process may run until its next await, without effect.
       const isAlive = owner.replica.isUp && owner.replica.life === owner.life;
       if (isAlive && this.#monitor.stepped(owner.replica.id, core, event, effects)) this.#chaos.elected(owner.replica);
     });
@@ -143,7 +143,7 @@ class ConsensusWorld {
     }
   }
 
-  /** A core belongs to whoever ran when it took its first step. */
+  /** The replica that was running at the core's first step. */
   #ownerOf(core: WatchedCore): CoreOwner | "copy" {
     const known = this.#owners.get(core);
     if (known !== undefined) return known;
@@ -226,7 +226,7 @@ class ConsensusWorld {
     this.#clock.schedule(this.#setup.electionTimeoutMs, mend);
   }
 
-  /** Goes on until `condition` holds, for at most `withinMs`; false where it did not come to hold. Throws what was broken. */
+  /** Runs until `condition` holds, or returns false after `withinMs`. Throws any violation. */
   async #until(condition: () => boolean, withinMs: number): Promise<boolean> {
     let holds = false;
     const endMs = this.#clock.monotonicMs() + Math.max(0, withinMs);
@@ -244,7 +244,7 @@ class ConsensusWorld {
     return holds;
   }
 
-  /** Whoever believes to lead in the latest term. */
+  /** The leader with the highest term. */
   #leader(): SimulatedReplica | undefined {
     let best: SimulatedReplica | undefined;
     let bestTerm = -1;
@@ -314,7 +314,7 @@ class ConsensusWorld {
     throw new InvariantViolation("linearizable", `${verdict.key} is ${verdict.verdict}, around ${stuck.join("; ")}`);
   }
 
-  /** A run in which little happened proves little. */
+  /** Fails a run with too few operations or faults. */
   #judgeWorth(): void {
     if (this.#options.only !== undefined) return;
     const kinds = faultKindsSeen(this.#totals);

@@ -4,7 +4,7 @@ import type { Patch } from "../consensus/mutations.ts";
 export interface FormationBug {
   readonly number: number;
   readonly title: string;
-  /** The promises that it breaks: a run that fails for anything else has not found it. */
+  /** The invariants it violates. A run that fails another one has not found it. */
   readonly breaks: readonly string[];
   /** Files are below `packages`. */
   readonly patches: readonly Patch[];

@@ -31,7 +31,7 @@ interface Planned {
   readonly happens: () => void;
 }
 
-/** Breaks machines, the network between them and the peace of operators, and mends again what it broke. */
+/** Injects machine faults, network faults and operator actions, and reverts them. */
 export class Chaos {
   readonly #world: FormationWorld;
   readonly #random: SeededRandom;
@@ -55,7 +55,7 @@ export class Chaos {
     this.#deal(this.#random.pick(blows), this.#random.pick(this.#members()));
   }
 
-  /** All that can be mended is, and operators take their words back. */
+  /** Reverts all faults and operator orders. */
   end(): void {
     this.#planned = [];
     this.#world.strikeLeader(0, () => undefined);
@@ -189,7 +189,7 @@ export class Chaos {
     machine.version = `${Number(machine.version.split(".")[0]) + 1}.0`;
     this.#world.note(machine.id, `is upgraded to ${machine.version}`);
     this.#later(500, () => this.#revive(machine));
-    // Others follow: an upgrade that stays alone moves nobody.
+    // Upgrade further nodes: a single upgraded node triggers no migration.
     for (const other of this.#members())
       if (this.#random.chance(0.5))
         this.#later(1000 + this.#random.below(8000), () => this.#follow(other, machine.version));
@@ -220,7 +220,7 @@ export class Chaos {
     }
   }
 
-  /** Sometimes those die who could have taken the vote over. */
+  /** Sometimes kills the nodes that could take over the vote. */
   #demote(id: NodeId): void {
     const { log, totals } = this.#world;
     const cordon = this.#random.chance(0.7) ? [{ verb: "cordon" as const, node: id }] : [];
@@ -231,7 +231,7 @@ export class Chaos {
     for (const machine of this.#members()) if (!voters.has(machine.id)) this.#kill(machine, 9000);
   }
 
-  /** Whoever leaves goes for good, and a part of the seeds has nobody leave: they end with all their nodes. */
+  /** Departures are permanent, so some seeds have none. */
   #depart(id: NodeId): void {
     const { machines, totals, log } = this.#world;
     if (machines.length < 6 || this.#members().length <= machines.length - 2) return;

@@ -3,7 +3,7 @@ import { isFormed, memberKeys, compareVersions, reactorLimits, type Observation 
 import type { TopologyStrategy } from "@revoada/fabric";
 import { require } from "../violation.ts";
 
-/** The promises of the reactor, held against what it decides and what becomes of it. */
+/** Checks the reactor's invariants. */
 export class Judge {
   readonly #inForce: () => TopologyStrategy;
 
@@ -31,11 +31,11 @@ export class Judge {
       `one region holds ${largest} of ${voters.length} votes`);
   }
 
-  /** What holds once everybody lives and nothing is left to decide; `switched` where another shape was declared on the way. */
+  /** Checks the converged formation. `switched` is set if the declaration changed during the run. */
   settled(observation: Observation, switched: boolean): void {
     const { formation, strategy } = observation;
     for (const [id, { state, flags, replica }] of formation.nodes) {
-      // A topology may leave a vote with whoever leaves, until somebody comes who may have it.
+      // A departing node may keep its vote until an eligible replacement exists.
       const waits = state === "departing" && replica === "voter" && this.#topology.mayVote !== undefined;
       const isWhole = (state === "active" || state === "standby") && flags.length === 0;
       require(waits || isWhole, "whole-again", () => `${id} is ${state}`);

@@ -29,7 +29,7 @@ import type { FormationEvent, FormationTotals } from "./totals.ts";
 
 const maxActionsPerTick = 12;
 
-/** What each kind of decision counts as. */
+/** Maps decisions to counted events. */
 const counted: Readonly<Record<string, FormationEvent>> = {
   evict: "evictions",
   readmit: "readmissions",
@@ -47,12 +47,12 @@ const counted: Readonly<Record<string, FormationEvent>> = {
 export interface LoopParts {
   readonly log: SharedLog;
   readonly machines: readonly SimulatedMachine[];
-  /** What the formation is held to now. */
+  /** The active declaration. */
   readonly declaration: () => ClusterDeclaration;
   /** What is declared has changed. */
   readonly switched: (verb: Transition["verb"] | undefined, before: Formation, after: Formation) => void;
   readonly totals: FormationTotals;
-  /** Called after each entry of a leader that others depend on: it may be the last thing that this leader does. */
+  /** Called after each significant entry. It may kill the leader. */
   readonly afterEntry: (leader: SimulatedMachine) => void;
   readonly handOver: (heir: SimulatedMachine) => void;
   readonly note: (node: string, event: string) => void;
@@ -96,7 +96,7 @@ export class LeaderLoop {
     for (let round = 0; round < maxActionsPerTick; round += 1) if (!this.#round(leader, nowMs)) return;
   }
 
-  /** Commits an order, or what an operator's command comes to. False where it was refused or not taken in. */
+  /** Commits an order, or what an operator's command comes to. False if it was refused or not taken in. */
   order(leader: SimulatedMachine, nowMs: number, transitions: readonly Transition[]): boolean {
     return this.#commit(leader, nowMs, { kind: "order", transitions, reason: "an operator", inputs: {} });
   }
@@ -117,7 +117,7 @@ export class LeaderLoop {
     };
   }
 
-  /** True where the log and the seals have followed the formation. */
+  /** True if the log and the seals have followed the formation. */
   isLevel(): boolean {
     const { log } = this.#parts;
     return log.state.sealing.pending === undefined && hasFollowed(log.configuration, log.state.formation);
@@ -173,7 +173,7 @@ export class LeaderLoop {
     const { voters, outgoing } = log.configuration;
     const isChange = !sameReplicas(voters, target.voters);
     if (outgoing !== undefined) {
-      // Somebody before this leader began a joint change: that one is finished as it is.
+      // Finish the joint change that a previous leader began.
       const { outgoing: _old, ...begun } = log.configuration;
       if (!log.configure(leader, nowMs, begun)) return false;
       if (this.#jointTerm !== log.term) totals.inheritedJointChanges += 1;

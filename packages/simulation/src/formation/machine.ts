@@ -3,7 +3,7 @@ import type { Attestor, Member, MemberStatus, NodeId, StoreId } from "@revoada/f
 import type { SeededRandom } from "@revoada/fabric/memory";
 import { memberKeys } from "@revoada/topology";
 
-/** What one machine has heard of another. */
+/** One machine's view of another. */
 interface Sight {
   status: MemberStatus;
   evidence: "closed" | "silent";
@@ -22,7 +22,7 @@ export interface Detection {
   readonly closedAfterMs: number;
 }
 
-/** One machine of the world: a process that lives, a disk, a place in the network, and what it has heard of the others. */
+/** A simulated machine: process, disk, network position and view of its peers. */
 export class SimulatedMachine {
   readonly id: NodeId;
   readonly attestor: Attestor;
@@ -62,7 +62,7 @@ export class SimulatedMachine {
     this.generation += 1;
     this.incarnation = 0;
     this.stalledUntilMs = 0;
-    // Whom it knew before may be anywhere by now: it waits for a word of each as long as for any other.
+    // After a restart, every peer gets a fresh detection timeout.
     for (const sight of this.#seen.values())
       Object.assign(sight, { status: "suspect", sinceMs: nowMs, heardMs: nowMs });
   }
@@ -78,7 +78,7 @@ export class SimulatedMachine {
     this.match = 0;
   }
 
-  /** True where it does anything at this moment. */
+  /** True if it does anything at this moment. */
   acts(nowMs: number): boolean {
     return this.isUp && nowMs >= this.stalledUntilMs;
   }
@@ -87,7 +87,7 @@ export class SimulatedMachine {
     return this.acts(nowMs) && other.acts(nowMs) && this.island === other.island;
   }
 
-  /** Stands still for a while; who does doubts itself afterwards, not the others. */
+  /** Pauses the machine. It accuses no peer right afterwards. */
   stall(nowMs: number, forMs: number): void {
     this.stalledUntilMs = nowMs + forMs;
     for (const sight of this.#seen.values()) sight.heardMs = this.stalledUntilMs;
@@ -113,7 +113,7 @@ export class SimulatedMachine {
       this.#judge(sight, "suspect", "silent", nowMs);
   }
 
-  /** A moment of silence that nobody can explain. */
+  /** Simulates a brief loss of heartbeats. */
   blink(id: NodeId, nowMs: number): void {
     const sight = this.#seen.get(id);
     if (sight?.status === "alive") this.#judge(sight, "suspect", "silent", nowMs);

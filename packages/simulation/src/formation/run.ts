@@ -7,7 +7,7 @@ import { InvariantViolation, require } from "../violation.ts";
 
 export interface FormationRunOptions {
   readonly seed: number;
-  /** Virtual length of the chaos phase; 60 s unless told. */
+  /** Virtual length of the chaos phase; 60 s by default. */
   readonly chaosMs?: number;
 }
 
@@ -18,7 +18,7 @@ export interface FormationRunResult {
   readonly traceHash: string;
   readonly totals: FormationTotals;
   readonly virtualMs: number;
-  /** What broke, where something did. */
+  /** The violated invariant, if any. */
   readonly violation?: { readonly invariant: string; readonly message: string; readonly latest: readonly string[] };
 }
 

@@ -46,7 +46,7 @@ export function scenarioOf(seed: number, random: SeededRandom): Scenario {
   return { declaration: ClusterDeclaration.create(strategyOf(voters, random), face, topology), zones };
 }
 
-/** Patience is short, so that a minute of chaos sees it end. */
+/** Short timeouts, so that they expire within a run. */
 function strategyOf(voters: number, random: SeededRandom): FabricStrategy {
   const autopilot: AutopilotStrategy = {
     maxTrailingEntries: 200,

@@ -30,10 +30,10 @@ import type { SimulatedMachine } from "./machine.ts";
 export class SharedLog {
   readonly machine: ClusterMachine;
   readonly store: MachineStore = memoryStore();
-  /** The same entries, but for drops: what the whole chain is, and what a drop must not change. */
+  /** A second machine that never drops blocks, for comparison. */
   readonly whole: ClusterMachine;
   readonly wholeStore: MachineStore = memoryStore();
-  /** What was put away, in order. */
+  /** The archived segments, in order. */
   readonly archives: Uint8Array[] = [];
   readonly #archiver: ChainArchiver;
   /** The token that lets everybody in. */
@@ -89,7 +89,7 @@ export class SharedLog {
     return this.#genesis.clusterId;
   }
 
-  /** True where every majority that counts would take an entry of this leader in at this moment. */
+  /** Whether this leader can currently reach every required quorum. */
   canCommit(leader: SimulatedMachine, nowMs: number): boolean {
     return this.#majorities().every((voters) => {
       const takers = this.#takers(voters, leader, nowMs);
@@ -97,7 +97,7 @@ export class SharedLog {
     });
   }
 
-  /** True where a leader hears majorities, whether or not they keep up. */
+  /** True if a leader hears majorities, whether or not they keep up. */
   hears(leader: SimulatedMachine, nowMs: number): boolean {
     return this.#majorities().every((voters) => {
       const heard = this.#present(voters).filter((voter) => voter === leader || leader.reaches(voter, nowMs));
@@ -176,8 +176,8 @@ export class SharedLog {
   }
 
   /**
-   * Puts sealed blocks away and drops them. It happens beside whatever else is committed, and takes no time: what it must not do is to change anything.
-   * False where too few may go, or where nobody who votes could say so: the archiver speaks for the founder.
+   * Archives and drops sealed blocks in zero time, as the founder. Returns false if there are too few or the founder
+   * does not vote.
    */
   archive(keepBlocks: number): boolean {
     const founder = this.state.formation.nodes.get(this.#genesis.founder);

@@ -20,12 +20,12 @@ function sameBytes(left: Uint8Array, right: Uint8Array): boolean {
   return Buffer.compare(left, right) === 0;
 }
 
-/** Has other shapes declared in the middle of everything, and holds what becomes of them against what was promised. */
+/** Switches the declaration during faults and checks the outcome. */
 export class Switches {
   readonly #random: SeededRandom;
   readonly #totals: FormationTotals;
   readonly #known: ClusterDeclaration[];
-  /** Voters beyond the declared ones that a shape which was taken back left behind. */
+  /** Surplus voters left by a reverted switch. */
   #leftOver = 0;
 
   constructor(declaration: ClusterDeclaration, random: SeededRandom, totals: FormationTotals) {
@@ -34,13 +34,13 @@ export class Switches {
     this.#totals = totals;
   }
 
-  /** What a formation is held to. */
+  /** The active declaration. */
   inForce({ declared }: Formation): ClusterDeclaration {
     const [first] = this.#known;
     return declared === undefined ? (first as ClusterDeclaration) : this.#understand(declared.declaration);
   }
 
-  /** Another shape, which may be one that the nodes are too few for; undefined where there is nothing else to be. */
+  /** Picks another declaration, which may need more nodes than exist. */
   next(formation: Formation): Extract<Transition, { verb: "declare" }> | undefined {
     const before = this.inForce(formation);
     if (before.topology.mayVote !== undefined || formation.declared?.pending !== undefined) return undefined;
@@ -86,7 +86,7 @@ export class Switches {
     this.#leftOver = Math.max(0, replicasOf(after, "voter").length - quorumSizeOf(this.inForce(after).strategy));
   }
 
-  /** As many as may vote now: those of either shape while one goes over into the other, and what a shape left behind until it is taken away. */
+  /** The most voters currently allowed, accounting for a switch in progress or just reverted. */
   mostVoters(formation: Formation): number {
     const { pending } = formation.declared ?? {};
     const size = quorumSizeOf(this.inForce(formation).strategy);

@@ -36,7 +36,7 @@ const healWithinMs = 180_000;
 /** Rest: nothing was decided for this long. */
 const quietMs = 30_000;
 
-/** Machines, what they hear of each other, a log among them, and whoever leads. */
+/** The machines, their log and the current leader. */
 export class FormationWorld {
   readonly trace: Trace = new Trace();
   readonly scenario: string;
@@ -45,9 +45,9 @@ export class FormationWorld {
   readonly totals: FormationTotals;
   readonly #declared: Scenario;
   readonly #random: SeededRandom;
-  /** When blocks are put away; of its own, so that nothing else depends on it. */
+  /** A separate random stream, so that archiving does not affect other choices. */
   readonly #archiving: SeededRandom;
-  /** When other shapes are declared; of its own, too, and not in every seed. */
+  /** A separate random stream for switches, which only some seeds have. */
   readonly #switching: SeededRandom | undefined;
   readonly #switches: Switches;
   readonly #judge: Judge;
@@ -145,7 +145,7 @@ export class FormationWorld {
     if (leader !== undefined) this.#judge.settled(this.#loop.observation(leader, this.nowMs), this.totals.switches > 0);
   }
 
-  /** Judges the chain of the production machine by its bytes alone: what is kept, and together with what was put away. */
+  /** Verifies the chain offline, with and without the archived segments. */
   verifyChain(): ChainVerdict {
     const { store, wholeStore, archives, state, clusterId } = this.log;
     const { attestor } = this.machines[0] as SimulatedMachine;
@@ -178,7 +178,7 @@ export class FormationWorld {
     }
   }
 
-  /** Has something happen to whoever leads, right after so many further entries. 0: nothing any more. */
+  /** Schedules a fault for the leader after a number of entries. 0 cancels it. */
   strikeLeader(entries: number, happens: () => void): void {
     this.#strike = entries === 0 ? undefined : { happens, entries };
   }
@@ -197,7 +197,7 @@ export class FormationWorld {
     return this.#loop.order(leader, this.nowMs, transitions);
   }
 
-  /** True where a majority of seats would still be held by living nodes that may go on, if this one gave its own up. */
+  /** True if a majority of seats would still be held by living nodes that may go on, if this one gave its own up. */
   hasHeir(id: NodeId): boolean {
     const nodes = [...this.log.state.formation.nodes];
     const seats = nodes.filter(([, { replica }]) => replica === "voter").length;
@@ -285,7 +285,7 @@ export class FormationWorld {
     this.note(machine.id, `${how} in term ${this.log.term}`);
   }
 
-  /** A node that lives and hears that it was taken for dead says that it is not. */
+  /** Live nodes refute their evictions. */
   #answerEvictions(leader: SimulatedMachine): void {
     const { formation } = this.log.state;
     for (const machine of this.machines) {

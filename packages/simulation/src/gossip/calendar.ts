@@ -1,10 +1,10 @@
-/** How far ahead something may be put down, in whole milliseconds. */
+/** The maximum scheduling delay. */
 const horizonMs = 131_072;
 
 /**
- * What is to happen when, in whole milliseconds. Whatever falls on one moment happens in the order in which it was put down.
+ * A timing wheel with millisecond slots, first in, first out.
  *
- * Much cheaper than a heap where a hundred thousand things happen within a hundred milliseconds.
+ * Much cheaper than a heap at a million events per second.
  */
 export class Calendar {
   readonly #days: ((() => void)[] | undefined)[] = Array.from({ length: horizonMs });
@@ -14,7 +14,7 @@ export class Calendar {
     return this.#nowMs;
   }
 
-  /** Puts something down for `delayMs` from now, at least the next millisecond. */
+  /** Schedules a callback, at least one millisecond ahead. */
   after(delayMs: number, happen: () => void): void {
     const whole = Math.max(1, Math.round(delayMs));
     if (whole >= horizonMs) throw new RangeError(`${whole} ms ahead is beyond the calendar`);

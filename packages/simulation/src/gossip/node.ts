@@ -9,7 +9,7 @@ import {
 } from "@revoada/membership-gossip/unstable/core";
 import type { GossipWorld } from "./world.ts";
 
-/** Between the first refusal and the second knock, and the time that both take. */
+/** The duration of the two port probes. */
 const knocksMs = 60;
 
 /** One node of a world: the production core, and around it what the production driver does, on the world's time. */
@@ -18,7 +18,7 @@ export class GossipNode {
   readonly id: NodeId;
   readonly core: GossipCore;
   readonly #world: GossipWorld;
-  /** Whom it is asking, and until when it waits for the answer. */
+  /** Outstanding requests and their deadlines. */
   readonly #asking = new Map<NodeId, number>();
   readonly #seeds: readonly NodeId[];
   #inbox: (() => void)[] | undefined;
@@ -55,7 +55,7 @@ export class GossipNode {
     this.#wallOffsetMs += byMs;
   }
 
-  /** Those who hear from it directly, and therefore have a connection to it. */
+  /** The receivers of its heartbeats, which are connected to it. */
   get listeners(): ReadonlySet<NodeId> {
     return this.#listening;
   }
@@ -168,7 +168,7 @@ export class GossipNode {
     });
   }
 
-  /** Its connections to a process were closed by that process's kernel; the door is knocked at, twice. */
+  /** Handles a closed connection by probing the peer twice. */
   connectionClosed(id: NodeId): void {
     const life = this.core.probeTarget(id);
     if (life === undefined) return;

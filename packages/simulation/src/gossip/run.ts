@@ -5,11 +5,11 @@ import type { GossipTotals } from "./totals.ts";
 import { fairWeather, GossipWorld, type GossipWorldOptions } from "./world.ts";
 
 export interface GossipRunOptions extends GossipWorldOptions {
-  /** Shares of frames that are lost while it is measured how news spreads; 0, 0.1 and 0.3 unless told. */
+  /** Shares of frames that are lost while it is measured how news spreads; 0, 0.1 and 0.3 by default. */
   readonly losses?: readonly number[];
-  /** How many keys are set at each of them; 5 unless told. */
+  /** How many keys are set at each of them; 5 by default. */
   readonly keys?: number;
-  /** Measures what is sent at rest and how news spreads, and leaves it at that. */
+  /** Measure only idle traffic and dissemination. */
   readonly spreadOnly?: boolean;
 }
 
@@ -46,7 +46,7 @@ export interface GossipRunResult {
   readonly violation: { readonly message: string; readonly latest: readonly string[] } | undefined;
 }
 
-/** How many times the ideal the mean of a spread may take. */
+/** The allowed ratio of mean rounds to the ideal. */
 const idealFactor = 1.5;
 /** How many are cut off at most: as many as share a rack. */
 const cutOffMax = 20;
@@ -98,10 +98,10 @@ function settle(world: GossipWorld, settleMs: number): void {
   require(world.sightings.length === 0, "nobody is accused at rest", () => JSON.stringify(world.sightings[0]));
 }
 
-/** Watches how so many keys spread while a share of the frames is lost. Throws where that takes too long or kills. */
+/** Measures dissemination under packet loss. Throws if it is too slow or a node is declared dead. */
 export function measureSpread(world: GossipWorld, loss: number, keys: number): Spread {
   world.weather = { ...fairWeather, loss };
-  // Until detectors have seen some intervals of this weather.
+  // Let the detectors adapt to the loss rate.
   if (loss > 0) world.advance(500);
   const rounds: number[] = [];
   const curves: (readonly number[])[] = [];
@@ -138,8 +138,8 @@ export function measureIdle(world: GossipWorld): GossipIdle {
 const stallMs = 1_000;
 
 /**
- * A tenth of the nodes stand still for less than a suspicion takes, in heavy weather. Nobody may be dead for that, and they hold nothing
- * against anybody for about as long again. What they suspect later is due to the weather, as with everybody else.
+ * Stalls a tenth of the nodes briefly, under packet loss. None may be declared dead, and they must accuse no peer right
+ * after the stall.
  */
 function stallSome(world: GossipWorld): void {
   world.weather = heavyWeather;
@@ -195,7 +195,10 @@ function silenceOne(world: GossipWorld): number {
   return tookMs ?? Number.NaN;
 }
 
-/** A few are cut off for longer than a suspicion takes: the many see them dead and nobody of their own, and all is whole once healed. */
+/**
+ * Partitions a few nodes for longer than the suspicion timeout. The majority must declare only those dead, and all must
+ * recover.
+ */
 function cutSomeOff(world: GossipWorld): void {
   const count = Math.max(1, Math.min(cutOffMax, Math.floor(world.nodes.length / 10)));
   const numbers = world.random.shuffle(world.nodes.map(({ number }) => number));
@@ -217,7 +220,7 @@ function cutSomeOff(world: GossipWorld): void {
     "somebody is not alive");
 }
 
-/** Some say good-bye: they are gone for everybody and dead for nobody; then they are back, in a newer generation. */
+/** Some nodes leave without being declared dead, then rejoin with a new generation. */
 function letSomeLeave(world: GossipWorld): void {
   const leavers = world.random
     .shuffle(world.nodes)

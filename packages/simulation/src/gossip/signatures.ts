@@ -12,10 +12,7 @@ import {
 const goodSignature: unique symbol = Symbol("the signature that was found to be good");
 const asFrame: unique symbol = Symbol("what the bytes say");
 
-/**
- * Bytes with a note of what they were found to be. The note stands on the bytes themselves: hundreds of thousands of weak references
- * would cost the collector more than all that the nodes hold.
- */
+/** Bytes with their decoded value attached. A WeakMap of this size would dominate garbage collection. */
 interface NotedBytes extends Uint8Array {
   [goodSignature]?: Uint8Array;
   [asFrame]?: Frame;
@@ -57,7 +54,7 @@ function paperSignature(signer: NodeId, message: Uint8Array): Uint8Array {
   return signature;
 }
 
-/** Signatures that cost nothing: forgers would have an easy life, but who simulates thousands of nodes has none among them. */
+/** Cheap, insecure signatures for large simulations. */
 export function paperSignatures(): Signatures {
   return {
     verifier: {
@@ -78,10 +75,10 @@ export function paperSignatures(): Signatures {
 const rememberedMax = 60_000;
 
 /**
- * Reads each frame and each item once for all the cores of a world: they hold the same anyway, so they may as well hold the same objects.
+ * Decodes each frame and item once for all cores.
  *
- * Of what was written only every so many are read from their bytes; the others are what their sender says they are. That bytes say the same
- * is what the trace of a world shows, which is the same however many are read.
+ * Only a sample of the frames is decoded from bytes; the rest reuse the sender's object. The trace is the same either
+ * way.
  */
 export class SharedReader implements Reader {
   readonly #reader = new RememberingReader(rememberedMax);

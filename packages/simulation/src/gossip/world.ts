@@ -11,7 +11,7 @@ const baseWallMs = 1_767_225_600_000;
 const generation = Math.floor(baseWallMs / 1_000);
 const clusterId = "c1".repeat(32) as ClusterId;
 
-/** The frames of a world's links. */
+/** Link conditions. */
 export interface Weather {
   /** Probability that a frame is lost. */
   readonly loss: number;
@@ -28,9 +28,9 @@ export interface GossipWorldOptions {
   readonly nodes: number;
   readonly strategy?: MembershipStrategy;
   readonly zones?: number;
-  /** Signatures that cost nothing unless told. */
+  /** Default: cheap signatures. */
   readonly signatures?: Signatures;
-  /** One frame in so many is read from its bytes: each in a world of up to 200 nodes, else one in 64, unless told. */
+  /** Decode one frame in this many from its bytes. Default: 1 up to 200 nodes, else 64. */
   readonly readsEvery?: number;
 }
 
@@ -62,7 +62,7 @@ export class GossipWorld {
   readonly #signatures: Signatures;
   readonly #byId = new Map<NodeId, GossipNode>();
   readonly #cut = new Set<string>();
-  /** Whom a node does not see alive, so that nobody has to look at a million of pairs. */
+  /** Members that each node does not consider alive, to avoid scanning all pairs. */
   readonly #doubted = new Map<GossipNode, Set<NodeId>>();
   readonly #network: SeededRandom;
   #starts = 0;
@@ -114,7 +114,7 @@ export class GossipWorld {
     return this.#byId.get(id)?.isUp === true;
   }
 
-  /** True where its process has gone, so that its host answers dials with a refusal. */
+  /** True if its process has gone, so that its host answers dials with a refusal. */
   refuses(id: NodeId): boolean {
     return this.#byId.get(id)?.isUp === false;
   }
@@ -123,13 +123,11 @@ export class GossipWorld {
     return this.nodes.filter((node) => node.isUp);
   }
 
-  // --- time -------------------------------------------------------------------------------------------------------------
-
   advance(byMs: number): void {
     for (const endMs = this.calendar.nowMs + byMs; this.calendar.nowMs < endMs;) this.calendar.step();
   }
 
-  /** Lets time pass until it is so, looking every `everyMs`. How long that took, or undefined where it was not so in time. */
+  /** Lets time pass until it is so, looking every `everyMs`. How long that took, or undefined if it was not so in time. */
   until(isSo: () => boolean, withinMs: number, everyMs = 10): number | undefined {
     const beganMs = this.calendar.nowMs;
     while (!isSo()) {
@@ -139,14 +137,12 @@ export class GossipWorld {
     return this.calendar.nowMs - beganMs;
   }
 
-  // --- nodes ------------------------------------------------------------------------------------------------------------
-
   /** Starts everybody at their own moment of the first cadence. */
   startAll(): void {
     for (const node of this.nodes) node.start(1 + this.random.below(this.strategy.gossipCadenceMs));
   }
 
-  /** Lets everybody know everybody from the start, as if they had met long ago. */
+  /** Seeds every node with all members' records. */
   introduceAll(): void {
     const items = this.nodes.flatMap((node) => {
       const frame = decodeFrame(node.core.openRound(), clusterId);
@@ -158,10 +154,10 @@ export class GossipWorld {
     const introducer = this.node(0);
     for (const node of this.nodes) {
       for (const frame of frames) node.core.received(introducer.id, frame, node.now());
-      // They met long ago: none of this is news any more.
+      // These records are not recent updates.
       for (let round = 0; round < newsRounds(this.nodes.length); round++) node.core.round(node.now());
       node.core.takeEffects();
-      // What the first has read comes out of the same bytes for the others as what it has made of them.
+      // The other nodes reuse the first one's decoded items.
       if (node === introducer) frames = frames.map((frame) => frame.slice());
     }
   }
@@ -184,7 +180,7 @@ export class GossipWorld {
     return node;
   }
 
-  /** It says good-bye, waits a moment for those who hear it, and ends; its kernel closes the connections. */
+  /** Announces the departure, waits briefly and exits. */
   leave(number: number): void {
     const node = this.node(number);
     this.totals.leaves += 1;
@@ -200,8 +196,6 @@ export class GossipWorld {
     this.totals.stalls += 1;
     this.node(number).stall(durationMs);
   }
-
-  // --- links ------------------------------------------------------------------------------------------------------------
 
   /** Nothing gets from one to the other any more. */
   cut(from: number, to: number): void {
@@ -269,8 +263,6 @@ export class GossipWorld {
     });
   }
 
-  // --- what is seen -----------------------------------------------------------------------------------------------------
-
   statusSeen(observer: GossipNode, id: NodeId, status: MemberStatus): void {
     if (status === "alive") this.#doubted.get(observer)?.delete(id);
     else this.#doubted.get(observer)?.add(id);
@@ -296,20 +288,20 @@ export class GossipWorld {
     return this.node(observer).core.statusOf(this.node(member).id) ?? "unknown";
   }
 
-  /** True where every living node sees `status` of each of `members`, itself left out. */
+  /** True if every living node sees `status` of each of `members`, itself left out. */
   allSee(members: readonly number[], status: MemberStatus | "unknown"): boolean {
     return this.living.every((node) =>
       members.every((member) => member === node.number || this.sees(node.number, member) === status),
     );
   }
 
-  /** True where every living node sees every node alive. */
+  /** True if every living node sees every node alive. */
   get isWhole(): boolean {
     return this.living.every((node) => node.core.size >= this.nodes.length && this.#doubted.get(node)?.size === 0);
   }
 }
 
-/** How long those whom a leaving node tells have for their answers. */
+/** How long a leaving node waits for acknowledgements. */
 const farewellMs = 30;
 /** A beat and a request for beats are the only frames that are this small. */
 const livenessMaxBytes = 80;

@@ -10,7 +10,7 @@ export type Verdict =
     };
 
 export interface CheckOptions {
-  /** How many (operations taken, state) pairs may be visited for one key; 2,000,000 unless told. */
+  /** How many (operations taken, state) pairs may be visited for one key; 2,000,000 by default. */
   readonly budget?: number;
 }
 
@@ -40,8 +40,8 @@ export function checkLinearizable(history: readonly Operation[], options: CheckO
 }
 
 /**
- * Leaves out what cannot matter: a write of unknown fate whose value nobody can have met. Every answer of a register but that of a put
- * tells its whole state, so a value that stands in no answer and is expected by nobody was never there when somebody looked.
+ * Drops writes of unknown outcome whose value no operation observed or expected. Every answer except a put's reveals
+ * the whole state, so they cannot matter.
  */
 function withoutUnseen(operations: readonly Operation[]): readonly Operation[] {
   const unknown = operations.filter((operation) => operation.respondedAt === Infinity);
@@ -69,7 +69,7 @@ interface Mark {
 
 interface Taken {
   readonly call: Mark;
-  /** It only read, and what it read is there now: moved here, it stands in nobody's way. So nothing else is tried in its place. */
+  /** A read that matches the current state can always be linearized here, so no alternative is tried. */
   readonly isForced: boolean;
   readonly stateBefore: string;
 }
@@ -97,7 +97,7 @@ class KeySearch {
     this.#head = this.#link();
   }
 
-  /** Links invocations and responses in the order of time. Unknown ones have no response: they stay open for ever. */
+  /** Links invocations and responses in the order of time. Unknown ones have no response: they stay open forever. */
   #link(): Mark {
     const moments: { readonly at: number; readonly operation: number; readonly isCall: boolean }[] = [];
     this.#operations.forEach(({ invokedAt, respondedAt }, operation) => {
@@ -117,7 +117,7 @@ class KeySearch {
     return head;
   }
 
-  /** Undefined where an order was found. */
+  /** Undefined if an order was found. */
   run(): { readonly verdict: "not-linearizable" | "undecided"; readonly stuckAt: readonly Operation[] } | undefined {
     let mark = this.#advance();
     while (this.#definiteTaken < this.#definite) {
@@ -139,7 +139,7 @@ class KeySearch {
   #advance(): Mark | undefined {
     for (let mark = this.#head.next; mark?.isCall === true;) {
       const { call, answer } = this.#operations[mark.operation] as Operation;
-      // A write that happens to write what is there must stay free: it may be what brings that back later.
+      // A write of the current value stays a choice: it may be needed later to restore that value.
       const onlyReads = call.kind === "get" || answer?.startsWith("false:") === true;
       if (!onlyReads || applyCall(this.#state, call).answer !== answer) mark = mark.next;
       else if (this.#take(mark, true)) mark = this.#head.next;
@@ -149,7 +149,7 @@ class KeySearch {
     return this.#head.next;
   }
 
-  /** Undoes steps up to the last one that was a choice, and returns its call; undefined where there was none. */
+  /** Undoes steps up to the last one that was a choice, and returns its call; undefined if there was none. */
   #backtrack(): Mark | undefined {
     for (;;) {
       const back = this.#taken.pop();
