@@ -2,12 +2,13 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Daemon, Fleet, until } from "@revoada/node/unstable/fleet";
-import { isPodReady, type Pod, reachedPort, refOf } from "@revoada/workload";
+import { isConditionTrue, isPodReady, type Node, type Pod, reachedPort, refOf } from "@revoada/workload";
 import { makeNetwork, type Network } from "../chaos/network.ts";
 import { noteEnding, TemporaryDirectory } from "../leftovers.ts";
 import { type FaultName, faults } from "./faults.ts";
 import { roundManifests } from "./manifests.ts";
 
+const compiledDaemon = join(import.meta.dirname, "../../../node/dist/main.js");
 const nodes = 5;
 const withinMs = 90_000;
 
@@ -41,7 +42,7 @@ export async function measureFailover(
   await using fleet = new Fleet({
     directory: directory.path,
     size: nodes,
-    hostOf: (index) => network.hostOf(index),
+    hostOf: (index) => ({ ...network.hostOf(index), program: [process.execPath, compiledDaemon] }),
     extraArguments: ["--processes", "own-user"],
   });
   using notes = new DisposableStack();
@@ -64,6 +65,7 @@ async function runRound(
   const victim = fleet.daemons[round % nodes] as Daemon;
   const observer = fleet.daemons[(round + 1) % nodes] as Daemon;
   const { daemon: leader } = await fleet.whole({ alive: nodes, withinMs });
+  await until("ready nodes", withinMs, async () => (await list<Node>(observer, "Node")).filter(isSchedulable).length === nodes || undefined);
   const manifests = roundManifests(round, victim.name, file);
   const body = Buffer.from(manifests.map((manifest) => JSON.stringify(manifest)).join("\n---\n"));
   const appliedMs = performance.now();
@@ -82,7 +84,7 @@ async function runRound(
   await fleet.whole({ alive: nodes, withinMs });
   for (const manifest of manifests)
     await until("the deletion", withinMs, () => observer.ask(({ face }) => face.delete(refOf(manifest))));
-  await until("the pods to go", withinMs, async () => (await listPods(observer)).length === 0 || undefined);
+  await until("the pods to go", withinMs, async () => (await list<Pod>(observer, "Pod")).length === 0 || undefined);
   const old = (await readWrites(file)).filter(({ token }) => token < takeover.token);
   return {
     ...{ wasLeader: leader === victim, startMs, replacedMs },
@@ -92,18 +94,21 @@ async function runRound(
   };
 }
 
-async function listPods(observer: Daemon): Promise<readonly Pod[]> {
+/** Throttled, because it is polled. */
+async function list<Type>(observer: Daemon, kind: string): Promise<readonly Type[]> {
   await sleep(35);
-  const { items } = await observer.ask(({ face }) =>
-    face.list({ kind: "Pod" }, { format: "json", consistency: "stale" }),
-  );
-  return items.map(({ body }) => JSON.parse(Buffer.from(body).toString()) as Pod);
+  const { items } = await observer.ask(({ face }) => face.list({ group: "", kind }, { format: "json", consistency: "stale" }));
+  return items.map(({ body }) => JSON.parse(Buffer.from(body).toString()) as Type);
+}
+
+function isSchedulable({ status }: Node): boolean {
+  return isConditionTrue(status?.conditions, "Ready") && (status?.runtimeHandlers ?? []).length > 0;
 }
 
 /** The first answer of a ready web server on a node that `accepts`. */
 function untilAnswer(observer: Daemon, accepts: (node: string | undefined) => boolean): Promise<string> {
   return until("an answer of the web server", withinMs, async () => {
-    const pods = (await listPods(observer)).filter(isPodReady);
+    const pods = (await list<Pod>(observer, "Pod")).filter(isPodReady);
     const pod = pods.find(({ metadata, spec }) => metadata.name.startsWith("web-") && accepts(spec.nodeName));
     if (pod === undefined) return undefined;
     const url = `http://${pod.status?.podIP}:${reachedPort(pod, 8080)}`;

@@ -30,6 +30,7 @@ export async function writeFilesAtomically(
     await chmod(file, group === undefined ? mode : mode | ((mode & 0o400) >> 3));
     if (group !== undefined) await chown(file, -1, group).catch(() => undefined);
   }
+  await rm(join(directory, `${current}.new`), { force: true });
   await symlink(name, join(directory, `${current}.new`));
   await rename(join(directory, `${current}.new`), join(directory, current));
   await updateLinks(directory, new Set(files.map(({ path }) => path.split("/")[0] as string)));

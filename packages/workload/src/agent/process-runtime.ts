@@ -3,6 +3,7 @@ import { existsSync, lstatSync, mkdirSync, realpathSync } from "node:fs";
 import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   type AgentFrame,
   type AgentStream,
@@ -368,7 +369,7 @@ class SupervisedProcesses implements ProcessRuntime {
   }
 
   async kill(): Promise<void> {
-    const { pid } = await this.#client.hello();
+    const { pid, groups = [] } = await this.#client.hello();
     const records = await this.#client.request<readonly RunRecord[]>({ verb: "list" });
     await this[Symbol.asyncDispose]();
     // The supervisor first: it would write down how the programs ended.
@@ -377,6 +378,9 @@ class SupervisedProcesses implements ProcessRuntime {
       const group = record.groups.length === 0 ? undefined : new ControlGroup(record.groups);
       new ProcessFamily(group, markOf(this.#instance, record), record.pid).kill();
     }
+    // A power loss leaves no cgroups either. The kernel keeps one until its processes have exited.
+    const root = new ControlGroup(groups);
+    for (let tries = 0; tries < 100 && !root.remove(); tries += 1) await sleep(10);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

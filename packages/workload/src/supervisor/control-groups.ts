@@ -220,6 +220,10 @@ export class ControlGroups {
     return roots.length === 0 ? undefined : new ControlGroups(roots);
   }
 
+  get directories(): readonly string[] {
+ return this.#roots.map(({ directory }) => directory);
+ }
+
   /** Takes the supervisor out of the group of the node. Its share of processors and memory stays that of the node where version 1 counts them. */
   enter(pid: number): void {
     new ControlGroup(this.group(ownName).directories.slice(0, 1)).add(pid);

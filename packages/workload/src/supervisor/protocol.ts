@@ -86,6 +86,8 @@ export interface SupervisorHello {
   readonly tracking: "control-group" | "session";
   /** Limits that are enforced: `memory`, `cpu`, `processes`. */
   readonly limits: readonly string[];
+  /** The root directories of its cgroups. */
+  readonly groups?: readonly string[];
 }
 
 export type SupervisorMessage =

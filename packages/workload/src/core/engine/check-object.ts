@@ -21,7 +21,7 @@ const labels = mapOf(text);
 const requirements = listOf(record({ key: text, operator: text }, { values: texts }));
 const selector = record({}, { matchLabels: labels, matchExpressions: requirements }, "");
 const ownerReferences = listOf(record({ apiVersion: text, kind: text, name: text, uid: text }));
-const metadata = record({}, { uid: text, labels, annotations: labels, finalizers: texts, ownerReferences });
+const metadata = record({}, { uid, labels, annotations: labels, finalizers: texts, ownerReferences });
 
 const probe = record(
   {},

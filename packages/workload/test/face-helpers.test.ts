@@ -1,0 +1,85 @@
+import { FabricError, objectCatalog, type ObjectCatalog, silentLogger } from "@revoada/fabric";
+import { jsonObjectCodec, memoryCatalog, virtualClock } from "@revoada/fabric/memory";
+import { changedRef, Informer, WorkQueue } from "@revoada/workload";
+import { describe, expect, onTestFinished, test } from "vitest";
+
+function setUp() {
+  const stop = new AbortController();
+  onTestFinished(() => stop.abort());
+  const objects = objectCatalog(memoryCatalog(), jsonObjectCodec());
+  const put = async (kind: string, name: string) => (await objects.write({ writes: [{ type: "put", ref: { kind, name }, value: {} }] })).revision;
+  return { objects, clock: virtualClock(), logger: silentLogger, signal: stop.signal, stop, put };
+}
+
+describe("Informer", () => {
+  test("caches the selected objects up to the awaited revision", async () => {
+    const context = setUp();
+    await context.put("Pod", "listed");
+    const informer = new Informer(context, [{ kind: "Pod" }, { kind: "Node" }]);
+    await informer.synced();
+    await context.put("Node", "watched");
+    await informer.synced(await context.put("Secret", "unselected"));
+    expect(informer.list().map(({ ref }) => ref.name)).toEqual(["listed", "watched"]);
+  });
+
+  test("reports only the differences after an expired watch", async () => {
+    const context = setUp();
+    await context.put("Pod", "kept");
+    await context.put("Pod", "deleted");
+    const objects: Pick<ObjectCatalog, "list" | "watch"> = {
+      list: (...args) => context.objects.list(...args),
+      watch() {
+        throw new FabricError("CATALOG_COMPACTED", "expired");
+      },
+    };
+    const informer = new Informer({ ...context, objects }, [{ kind: "Pod" }]);
+    await informer.synced();
+    const seen: string[] = [];
+    informer.onChange((changes) => seen.push(...changes.map((change) => `${change.type} ${changedRef(change).name}`)));
+    await context.objects.write({ writes: [{ type: "delete", ref: { kind: "Pod", name: "deleted" } }] });
+    await context.put("Pod", "added");
+    await context.clock.advanceAsync(1_000);
+    expect(seen).toEqual(["delete deleted", "put added"]);
+  });
+
+  test("rejects waiters when it stops", async () => {
+    const context = setUp();
+    const waiting = new Informer(context, []).synced(99);
+    context.stop.abort();
+    await expect(waiting).rejects.toThrow("aborted");
+  });
+});
+
+describe("WorkQueue", () => {
+  test("runs a key once more if it is added while it runs", async () => {
+    const context = setUp();
+    const gate = Promise.withResolvers<void>();
+    let calls = 0;
+    const queue = new WorkQueue(context, () => {
+      calls += 1;
+      return gate.promise;
+    });
+    for (let count = 0; count < 3; count += 1) {
+      queue.add("key");
+      await context.clock.advanceAsync(1);
+    }
+    expect(calls).toBe(1);
+    gate.resolve();
+    await context.clock.advanceAsync(1);
+    expect(calls).toBe(2);
+  });
+
+  test("backs off after failures, requeues after the returned delay, and stops with its signal", async () => {
+    const context = setUp();
+    const startMs = context.clock.monotonicMs();
+    const times: number[] = [];
+    new WorkQueue(context, async () => {
+      if (times.push(context.clock.monotonicMs() - startMs) < 3) throw new Error("failed");
+      return 1_000;
+    }).add("key");
+    await context.clock.advanceAsync(1_500);
+    context.stop.abort();
+    await context.clock.advanceAsync(5_000);
+    expect(times).toEqual([0, 100, 300, 1_300]);
+  });
+});

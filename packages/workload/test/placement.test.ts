@@ -1,0 +1,136 @@
+import { claimRange, controllerReference, type Deployment, type Event, isPodReady, type KubernetesObject, type Node, type Pod, type PodSpec, refOf } from "@revoada/workload";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { deployment, refOfDeployment, TestCluster } from "./support.ts";
+
+let cluster: TestCluster;
+
+beforeEach(async () => {
+  cluster = new TestCluster([{ name: "one", zone: "a" }, { name: "two", zone: "b" }]);
+  await cluster.takeDuty();
+  await cluster.clock.advanceAsync(50);
+  await cluster.register();
+  cluster.runAgents();
+});
+afterEach(async () => {
+  await cluster[Symbol.asyncDispose]();
+  expect(cluster.errors).toEqual([]);
+});
+
+function object(kind: string, name: string, spec?: object, metadata: object = {}): KubernetesObject {
+  return { apiVersion: "v1", kind, metadata: { name, namespace: "default", ...metadata }, ...(spec && { spec }) };
+}
+
+const containers = [{ name: "main", command: ["serve"] }];
+const pod = (name: string, spec: Partial<PodSpec>, metadata?: object) => object("Pod", name, { containers, ...spec }, metadata);
+const podNames = async () => (await cluster.list("Pod")).map(({ metadata }) => metadata.name).toSorted();
+const readyNodes = async () => (await cluster.list<Pod>("Pod")).filter(isPodReady).map(({ spec }) => spec.nodeName ?? "").toSorted();
+const messages = async (reason: string) => (await cluster.list<Event>("Event")).filter((event) => event.reason === reason).map(({ message }) => message);
+
+async function apply(...objects: KubernetesObject[]): Promise<void> {
+  for (const next of objects) await cluster.apply(next);
+  await cluster.clock.advanceAsync(3_000);
+}
+
+async function taint(effect: "NoSchedule" | "NoExecute"): Promise<void> {
+  await cluster.change<Node>({ kind: "Node", name: "one" }, (node) => ({ ...node, spec: { ...node.spec, taints: [{ key: "repair", effect }] } }));
+  await apply();
+}
+
+describe("placement", () => {
+  test("a NoExecute taint evicts each pod when its toleration ends", async () => {
+    await apply(
+      pod("none", { nodeName: "one" }),
+      pod("brief", { nodeName: "one", tolerations: [{ key: "repair", tolerationSeconds: 60 }] }),
+      pod("forever", { nodeName: "one", tolerations: [{ key: "repair" }] }),
+    );
+    await taint("NoExecute");
+    expect(await podNames()).toEqual(["brief", "forever"]);
+    await cluster.clock.advanceAsync(60_000);
+    expect(await podNames()).toEqual(["forever"]);
+  });
+
+  test("a NoSchedule taint leaves a DaemonSet's pod running", async () => {
+    await apply({ ...deployment("agent", 1), kind: "DaemonSet" });
+    await taint("NoSchedule");
+    expect(await readyNodes()).toEqual(["one", "two"]);
+  });
+
+  test("a dead zone does not block replacements under a hard spread constraint", async () => {
+    const constraint = { maxSkew: 1, topologyKey: "topology.kubernetes.io/zone", whenUnsatisfiable: "DoNotSchedule", labelSelector: {} } as const;
+    await apply(deployment("web", 2, { pod: { topologySpreadConstraints: [constraint] } }));
+    cluster.nodes.set("one", { isAlive: false });
+    await apply();
+    expect(await readyNodes()).toEqual(["two", "two"]);
+  });
+
+  test("a singleton created with a nodeName gets a claim", async () => {
+    await apply(pod("pinned", { nodeName: "two" }, { annotations: { "revoada.dev/singleton": "true" } }));
+    const { entries } = await cluster.keys.range(claimRange);
+    expect(entries.map(({ value }) => JSON.parse(Buffer.from(value).toString()) as unknown)).toMatchObject([{ node: "two" }]);
+  });
+
+  test("a pod bound to an unknown node is deleted after 40 s, unless a Node object exists", async () => {
+    await apply({ apiVersion: "v1", kind: "Node", metadata: { name: "virtual" } });
+    await apply(pod("kept", { nodeName: "virtual" }), pod("lost", { nodeName: "nowhere" }));
+    expect(await podNames()).toEqual(["kept", "lost"]);
+    await cluster.clock.advanceAsync(40_000);
+    expect(await podNames()).toEqual(["kept"]);
+  });
+
+  test("a ReplicationController keeps its replicas", async () => {
+    await apply(object("ReplicationController", "old", { replicas: 2, template: deployment("old", 2).spec.template }));
+    expect(await readyNodes()).toEqual(["one", "two"]);
+  });
+
+  test("a quota limits a Deployment until it is deleted", async () => {
+    const hard = { pods: "1" };
+    const quota = { ...object("ResourceQuota", "small", { hard }), status: { hard, used: { pods: "0" } } };
+    await apply(quota, deployment("web", 3));
+    expect(await podNames()).toHaveLength(1);
+    const { status } = (await cluster.get<Deployment>(refOfDeployment("web"))) ?? {};
+    expect(status?.conditions?.find(({ type }) => type === "ReplicaFailure")?.message).toContain("exceeded quota");
+    await cluster.change(refOf(quota), () => undefined);
+    await apply();
+    expect(await podNames()).toHaveLength(3);
+  });
+});
+
+describe("an object stored without validation", () => {
+  test.for([
+    ["spec.containers[0].command is \"serve\", expected a list", object("Pod", "bad", { containers: [{ name: "main", command: "serve" }] })],
+    ["spec.topologySpreadConstraints is {}, expected a list", object("Pod", "bad", { containers, topologySpreadConstraints: {} })],
+    ["spec.selector does not match spec.template.metadata.labels", deployment("bad", 1, { selector: { matchLabels: { app: "other" } } })],
+    ['metadata.uid is "../x", expected letters, digits and hyphens', pod("bad", {}, { uid: "../x" })],
+  ] as const)("is reported without blocking others: %s", async ([message, bad]) => {
+    await apply(bad, pod("good", {}));
+    expect(await messages("InvalidObject")).toEqual([message]);
+    expect(await readyNodes()).toHaveLength(1);
+  });
+
+  test("runs despite empty keys, and unknown fields are reported", async () => {
+    await apply(object("Pod", "typo", { containers: [{ ...containers[0], resources: null, arg: [] }], nodeSelector: null }));
+    expect(await messages("UnknownField")).toEqual(['unknown field "spec.containers[0].arg" is ignored']);
+    expect(await readyNodes()).toHaveLength(1);
+  });
+});
+
+describe("garbage collection", () => {
+  const [first, second] = ["first", "second"].map((name) => object("Widget", name, {}, { uid: name })) as [KubernetesObject, KubernetesObject];
+
+  test("a dependent lives as long as an owner that no controller reads", async () => {
+    await apply(first);
+    await apply(pod("owned", {}, { ownerReferences: [controllerReference(first)] }));
+    expect(await podNames()).toEqual(["owned"]);
+    await cluster.change(refOf(first), () => undefined);
+    await apply();
+    expect(await podNames()).toEqual([]);
+  });
+
+  test("a foreground deletion spares a dependent with another owner", async () => {
+    await apply(first, second, pod("shared", {}, { ownerReferences: [first, second].map(controllerReference) }));
+    const deletion = { deletionTimestamp: "2026-01-01T00:00:00Z", finalizers: ["foregroundDeletion"] };
+    await apply({ ...first, metadata: { ...first.metadata, ...deletion } });
+    expect(await podNames()).toEqual(["shared"]);
+    expect(await cluster.get(refOf(first))).toBeUndefined();
+  });
+});
