@@ -52,3 +52,6 @@ export * from "./faces/worker.ts";
 export { referencedSources } from "./core/agent/volume-files.ts";
 export { faultOf, unknownFields } from "./core/engine/check-object.ts";
 export { demandOf } from "./core/scheduler/demand.ts";
+export * from "./contract/local-volume.ts";
+export * from "./core/admission/index.ts";
+export { withJobSelector } from "./core/controllers/job/job-pod.ts";

@@ -12,6 +12,7 @@ import {
   record,
   type Shape,
   text,
+  uid,
   withoutNulls,
 } from "./shape.ts";
 

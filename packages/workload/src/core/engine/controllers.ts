@@ -14,6 +14,8 @@ import { reconcileTaints } from "../controllers/nodes/taint-eviction.ts";
 import { reconcileReplicaSet } from "../controllers/replica-set.ts";
 import { reconcileDisruptionBudget } from "../controllers/disruption-budget.ts";
 import { reconcileVolumeClaim } from "../controllers/volume-claim.ts";
+import { volumeBinder } from "../controllers/persistent-volume.ts";
+import { serviceAddresses } from "../controllers/service-addresses.ts";
 import { Plan, type Moment } from "../controllers/plan.ts";
 import { isMemberNode } from "../../contract/registered-node.ts";
 import { awakened } from "../../contract/dormant.ts";
@@ -266,6 +268,8 @@ export const controllers: ReadonlyMap<string, Controller> = new Map(
     job,
     cronJob,
     volumeClaim,
+    volumeBinder,
+    serviceAddresses,
     disruptionBudget,
     scheduler,
     endpoints,

@@ -1,5 +1,6 @@
 import type { ResourceRef, Revision } from "@revoada/fabric";
 import type { PodClaim } from "../../contract/session.ts";
+import { admitPod } from "../admission/index.ts";
 import type { Moment, Plan } from "../controllers/plan.ts";
 import { countedEvent, eventName, eventNamespace, type EventRecord } from "../../events/event-record.ts";
 import { refOf, refText } from "../../helpers/objects.ts";
@@ -71,6 +72,8 @@ export class Engine {
   #eventsUnderWay: EventRecord[] = [];
   #stagedEvents: EventRecord[] = [];
   readonly failures: TaskFailure[] = [];
+  readonly #admit: NonNullable<Moment["admit"]> = (pod, planned) =>
+    admitPod(pod, (...query) => [...this.#view.index.ofKind(...query)].map(({ object }) => planned(object)));
 
   constructor(view: ClusterState) {
     this.#view = view;
@@ -201,7 +204,7 @@ export class Engine {
     this.#alarms.delete(key);
     const controller = controllers.get(task.controller);
     try {
-      const result = controller?.reconcile(this.#view, task.ref, moment);
+      const result = controller?.reconcile(this.#view, task.ref, { ...moment, admit: this.#admit });
       if (result === undefined) return;
       const { plan, isDone } = "plan" in result ? result : { plan: result, isDone: true };
       this.#stage(plan);

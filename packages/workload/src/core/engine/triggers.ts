@@ -1,5 +1,7 @@
 import type { ResourceRef } from "@revoada/fabric";
 import { rootCertificates } from "../controllers/namespace.ts";
+import { volumeTasks } from "../controllers/persistent-volume.ts";
+import { serviceTasks } from "../controllers/service-addresses.ts";
 import { needsClaims } from "../scheduler/schedule.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
 import type { Indexed } from "./object-index.ts";
@@ -185,7 +187,9 @@ export function tasksAfter(change: IndexChange, view: ClusterView): readonly Tas
   for (const one of [before, after])
     if (one !== undefined && one.ignored === undefined) tasks.push(...ownerTasks(one, view));
   tasks.push(...garbageTasks(change, view), ...budgetTasks(change, view));
+  tasks.push(...serviceTasks(item.ref, view), ...volumeTasks(item.ref, view));
   const kind = kindOf(item);
+  if (kind === "/PersistentVolume" || kind === "storage.k8s.io/StorageClass") tasks.push(scheduling);
   if (kind === "/Service" && after === undefined) tasks.push(...taskOf(item));
   if (kind === "/Pod") tasks.push(...podTasks(change, view));
   if (kind === "/PersistentVolumeClaim") tasks.push(scheduling, ...setsWaitingFor(change, view));
