@@ -2,7 +2,7 @@ import { statSync } from "node:fs";
 import { dirname } from "node:path";
 import type { RunUser } from "@revoada/fabric";
 
-/** Whether the permissions of a directory let a user enter it. Root may enter all; access control lists are not looked at. */
+/** Checks the directory's search permission for a user. Ignores access control lists. */
 function mayEnter(path: string, user: RunUser): boolean {
   const { uid, gid, mode } = statSync(path);
   if (user.uid === 0) return true;
@@ -11,7 +11,7 @@ function mayEnter(path: string, user: RunUser): boolean {
   return ((mode >> shift) & 1) !== 0;
 }
 
-/** True where a user can get to a path by itself: a mount must not open directories that were closed to it. */
+/** True if the user can traverse to `path`. A mount must not expose a directory that its user could not reach. */
 export function isReachable(path: string, user: RunUser): boolean {
   for (let directory = dirname(path); ; directory = dirname(directory)) {
     if (!mayEnter(directory, user)) return false;

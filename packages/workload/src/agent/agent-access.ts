@@ -15,10 +15,10 @@ import { encodeMessage, encodeOpening, parseMessage } from "../core/agent/call-m
 import { AgentError } from "./call-errors.ts";
 import { agentProtocol, type ServedAgentCalls } from "./serve-calls.ts";
 
-/** An agent has to accept or refuse a call within this time. */
+/** The time an agent has to accept or refuse a call. */
 const answerTimeoutMs = 15_000;
 
-/** What the calling side of agent calls is made of. */
+/** Options of {@link agentAccess}. */
 export interface AgentAccessOptions {
   readonly transport: Transport;
   /** This node's own agent; undefined while it has none. */
@@ -46,7 +46,7 @@ function openLocal(local: ServedAgentCalls | undefined, call: AgentCall, user: F
   return local.open(call, user);
 }
 
-/** A call that ends when `signal` aborts. */
+/** Closes the stream when `signal` aborts. */
 function endingWith(signal: AbortSignal, stream: AgentStream): AgentStream {
   const end = async (): Promise<void> => {
     signal.removeEventListener("abort", onAbort);

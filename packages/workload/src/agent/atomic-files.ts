@@ -2,13 +2,12 @@ import { chmod, chown, lstat, mkdir, readdir, readlink, rename, rm, symlink, wri
 import { dirname, join } from "node:path";
 import type { VolumeFile } from "../core/agent/volume-files.ts";
 
-/** The link that decides which files are in force. Kubernetes' volumes have the same name. */
+/** The symlink to the current version of the files, named as in Kubernetes. */
 const current = "..data";
 
 /**
- * Puts files into a directory so that programs see all of the old ones or all of the new ones.
- *
- * Each name of the directory is a link through `..data`, which is exchanged in one step. Readers that keep a file open keep the old one.
+ * Replaces the files of a directory atomically: each entry is a symlink through `..data`, which is swapped with one
+ * rename.
  */
 export async function writeFilesAtomically(
   directory: string,
@@ -26,7 +25,7 @@ export async function writeFilesAtomically(
     const file = join(next, path);
     await mkdir(dirname(file), { recursive: true });
     await writeFile(file, bytes);
-    // As Kubernetes does: the group may read what the owner may.
+    // As in Kubernetes, `fsGroup` may read files that the owner may read.
     await chmod(file, group === undefined ? mode : mode | ((mode & 0o400) >> 3));
     if (group !== undefined) await chown(file, -1, group).catch(() => undefined);
   }

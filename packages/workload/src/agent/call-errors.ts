@@ -10,7 +10,7 @@ export type AgentErrorCode =
 
 const retryableCodes: readonly AgentErrorCode[] = ["AGENT_BUSY", "AGENT_UNREACHABLE"];
 
-/** A node's agent could not do what it was asked for. */
+/** A call to a node's agent failed. */
 export class AgentError extends FabricError {
   constructor(code: AgentErrorCode, message: string, options: { readonly cause?: unknown } = {}) {
     super(code, message, { ...options, retryable: retryableCodes.includes(code) });

@@ -8,14 +8,13 @@ import type { IntOrString } from "../types/meta.ts";
 /** A probe or a lifecycle hook. */
 export type Action = LifecycleHandler & Pick<Probe, "grpc">;
 
-/** What an action came to. */
 export interface ActionResult {
   readonly isSuccess: boolean;
-  /** Why it failed, or what a command wrote. */
+  /** The cause of the failure, or the command's output. */
   readonly message: string;
 }
 
-/** Where the container runs whose actions these are. */
+/** The container that an action applies to. */
 export interface ActionTarget {
   readonly runtime: PodRuntime;
   readonly pod: string;
@@ -64,7 +63,7 @@ function getHttp(action: HttpGetAction, target: ActionTarget, signal: AbortSigna
   const headers: Record<string, string> = { "user-agent": "kube-probe/1.32", accept: "*/*" };
   for (const { name, value } of httpHeaders) headers[name.toLowerCase()] = value;
   const request = scheme === "HTTPS" ? requestHttps : requestHttp;
-  // Certificates of pods are their own affair, as for kubelet.
+  // Like kubelet, probes do not verify certificates.
   const options = { host, port, path, headers, signal, agent: false, rejectUnauthorized: false };
   return new Promise((resolve, reject) => {
     const call = request(options, (response) => {
@@ -89,7 +88,7 @@ function openTcp(port: number | undefined, host: string, signal: AbortSignal): P
   });
 }
 
-/** Does what a probe or a hook says, within `timeoutMs`. Never rejects. */
+/** Runs a probe or a hook within `timeoutMs`. Never rejects. */
 export async function runAction(action: Action, target: ActionTarget, timeoutMs: number): Promise<ActionResult> {
   const stop = new AbortController();
   const cancel = target.clock.schedule(timeoutMs, () => stop.abort());

@@ -10,20 +10,19 @@ import {
 import type { Container, Probe } from "../types/container.ts";
 import type { ActionResult } from "./container-actions.ts";
 
-/** What probes say of a container that runs. */
+/** The probe results of a running container. */
 export interface ContainerHealth {
   readonly isStarted: boolean;
   readonly isReady: boolean;
 }
 
-/** Who wants to know. */
 export interface ProbeListener {
   onHealth(health: ContainerHealth): void;
   /** `isFatal`: the container has to be restarted. */
   onFailure(kind: ProbeKind, message: string, isFatal: boolean): void;
 }
 
-/** A container that is not well yet is looked at again so soon; the pause doubles up to the probe's period. */
+/** A container that is not ready yet is probed again after this delay, which doubles up to the probe's period. */
 const firstEagerMs = 100;
 
 /** Runs the probes of one run of a container. */
@@ -36,7 +35,7 @@ export class ContainerProbes implements Disposable {
   #health: ContainerHealth;
   #isOver = false;
 
-  /** `before`: what was known when the node ended, where the container runs on. */
+  /** `before`: the stored health of a container that kept running while the daemon restarted. */
   constructor(
     container: Container,
     dependencies: {
@@ -78,7 +77,10 @@ export class ContainerProbes implements Disposable {
     this.#wait(kind, probe, state, probeTimes(probe).delayMs, firstEagerMs, Number.NEGATIVE_INFINITY);
   }
 
-  /** `countedMs`: when a failure was last counted. Failures of the looks in between say nothing: the container may still be starting. */
+  /**
+   * `countedMs`: when a result was last counted. The extra probes during startup do not count towards
+   * `failureThreshold`.
+   */
   #wait(kind: ProbeKind, probe: Probe, state: ProbeState, delayMs: number, eagerMs: number, countedMs: number): void {
     const { periodMs, timeoutMs } = probeTimes(probe);
     const look = async (): Promise<void> => {

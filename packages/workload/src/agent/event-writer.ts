@@ -3,16 +3,15 @@ import { countedEvent, eventName, eventNamespace, type EventRecord } from "../ev
 import { objectOf, valueOf } from "../helpers/objects.ts";
 import type { Event } from "../types/core.ts";
 
-/** Events beyond these are dropped: they are for people. */
+/** The queue limit. Further events are dropped. */
 const maxWaiting = 500;
 
-/** The same event is written at most so often; those in between are not counted. */
+/** Repeats of an event within this time are dropped. */
 const repeatMs = 10_000;
 
-/** Pause before an event is written again, as without a quorum. */
 const retryMs = 1_000;
 
-/** Writes events one after the other, beside the work that they tell of. */
+/** Writes events sequentially in the background. */
 export class EventWriter {
   readonly #objects: Pick<ObjectCatalog, "get" | "write">;
   readonly #clock: Clock;

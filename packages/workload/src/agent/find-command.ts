@@ -2,10 +2,10 @@ import { accessSync, constants, statSync } from "node:fs";
 import { join, normalize } from "node:path";
 import { PodRuntimeError, type RunMount } from "@revoada/fabric";
 
-/** What programs find commands with where they set no `PATH`. */
+/** The `PATH` of programs that set none. */
 export const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-/** Where a path that a program sees lies on the node: mounts may stand before it. */
+/** Translates a path as the program sees it to the host path, following its mounts. */
 export function hostPathOf(path: string, mounts: readonly Pick<RunMount, "source" | "path">[]): string {
   const clean = normalize(path);
   const mount = mounts

@@ -2,13 +2,13 @@ import { createSocket } from "node:dgram";
 import { createServer } from "node:net";
 import { type PodNetwork, PodRuntimeError, type Random, type RunPod, type RunPort } from "@revoada/fabric";
 
-/** Ports that pods may get, both ends included. */
+/** An inclusive range of node ports. */
 export interface PortRange {
   readonly from: number;
   readonly to: number;
 }
 
-/** Below the ports that kernels give to outgoing connections and those that Kubernetes gives to Services. */
+/** Below Linux's ephemeral ports and Kubernetes' NodePorts. */
 export const defaultPortRange: PortRange = { from: 20_000, to: 29_999 };
 
 type Protocol = RunPort["protocol"];
@@ -28,7 +28,7 @@ export function isPortFree(port: number, protocol: Protocol): Promise<boolean> {
   });
 }
 
-/** Gives the ports of a pod ports of the node. Rejects with `RUNTIME_PORT_IN_USE`. */
+/** Assigns a node port to each port of a pod. Rejects with `RUNTIME_PORT_IN_USE`. */
 export async function assignPorts(
   pod: RunPod,
   options: {
@@ -51,7 +51,6 @@ export async function assignPorts(
   return assigned;
 }
 
-/** How a set of taken ports names one. */
 export function portKey(protocol: Protocol, port: number): string {
   return `${protocol}:${port}`;
 }
@@ -61,7 +60,7 @@ async function findFree(
   { range, random, taken }: Parameters<typeof assignPorts>[1],
 ): Promise<number> {
   const size = range.to - range.from + 1;
-  // Each search begins elsewhere, so that several nodes on one machine seldom try the same port.
+  // A random start keeps several nodes on one machine from trying the same ports.
   const start = Math.floor(random.float() * size);
   for (let offset = 0; offset < size; offset += 1) {
     const port = range.from + ((start + offset) % size);

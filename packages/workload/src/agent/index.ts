@@ -1,5 +1,5 @@
 /**
- * The node agent, which runs the pods that are bound to its node, and the runtime that needs nothing installed.
+ * The node agent and the process runtime.
  *
  * @packageDocumentation
  */

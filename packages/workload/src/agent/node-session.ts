@@ -30,7 +30,9 @@ import { objectOf } from "../helpers/objects.ts";
 import type { Pod } from "../types/pod.ts";
 import type { Admission, SingletonGuard, SingletonVerdict } from "./pod-dependencies.ts";
 
-/** What a session is made of. */
+/** Leaves time for another attempt before singletons are stopped, if a renewal went to a leader that has just died. */
+const renewalTimeoutMs = 2_000;
+
 export interface NodeSessionOptions {
   readonly node: { readonly id: NodeId; readonly name: string };
   /** The private keys of `workloadKeys`. */
@@ -42,21 +44,23 @@ export interface NodeSessionOptions {
   readonly logger: Logger;
   /** `process.hrtime.bigint()`: all processes of the machine share it. */
   readonly hrtime: () => bigint;
-  /** Uids of pods of this node that must not run twice. */
+  /** The uids of this node's singleton pods. */
   readonly singletons: () => readonly string[];
-  /** The claim of this pod has gone: if it runs here, it has to stop at once. */
+  /** Called when a pod's claim is deleted. The pod must stop at once. */
   readonly onClaimGone: (uid: string) => void;
 }
 
 /**
- * Keeps the session of a node, while which it may run programs that must not run twice.
+ * Renews the lease under which this node may run singleton pods.
  *
- * The node counts from before each renewal, and the leader from after it: the supervisor has killed these programs before anybody may take the session for ended.
+ * The node measures the lease from before each renewal and the leader from after it, so the supervisor kills the pods
+ * before the lease expires.
  */
 export class NodeSession implements SingletonGuard, AsyncDisposable {
   readonly #options: NodeSessionOptions;
   #lease: LeaseId | undefined;
   #untilNs = 0n;
+  #hasInheritedDeadline = true;
   #sessions = 0;
   #isClosed = false;
   #cancel: () => void = () => undefined;
@@ -70,7 +74,7 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
     this.#next(0);
   }
 
-  /** Tells of claims that go, until `signal` aborts. */
+  /** Reports deleted claims until `signal` aborts. */
   async followClaims(signal: AbortSignal): Promise<void> {
     const { keys, onClaimGone } = this.#options;
     const { revision } = await keys.range({ ...claimRange, limit: 1 });
@@ -82,7 +86,7 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
     }
   }
 
-  /** Claims may have gone while nobody watched, as when a backup was restored. */
+  /** Finds deletions that the watch missed, as after a restore. */
   async #checkClaims(): Promise<void> {
     const { keys, singletons, onClaimGone } = this.#options;
     for (const uid of singletons()) {
@@ -124,11 +128,10 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
     return entries.filter(({ value }) => parseClaim(value).node === node.name).map(({ key }) => subjectOfKey(key));
   }
 
-  /** Gives up the claim of a pod: nothing of it runs here, and nothing will. */
   async release(uid: string): Promise<void> {
     const { keys, node } = this.#options;
     const key = claimKey(uid);
-    // After a restored backup claims are written anew, perhaps just now.
+    // Retries on conflict: claims are rewritten after a restore.
     for (let isGone = false; !isGone;) {
       const claim = await keys.get(key);
       if (claim === undefined || parseClaim(claim.value).node !== node.name) return;
@@ -142,7 +145,7 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
     }
   }
 
-  /** Call it before a planned restart: the session, and the programs with it, last two minutes without this process. */
+  /** Extends the session to two minutes and stops renewing it. */
   async prepareRestart(): Promise<void> {
     this.#isClosed = true;
     this.#cancel();
@@ -174,12 +177,12 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
     const session = held === undefined ? undefined : parseSession(held.value);
     if (session !== undefined && session.node !== node.id)
       throw new Error(`the session of ${node.name} belongs to the node ${session.node}`);
-    // Another lease than ours is that of the process before this one, or of a planned restart.
+    // A different lease belongs to the previous daemon process.
     if (this.#lease === undefined || held?.lease !== this.#lease || session?.backByMs !== undefined)
       return this.#grant(sessionTtlMs, { node: node.id });
     const beforeNs = hrtime();
     try {
-      const { ttlMs } = await leases.keepAlive(this.#lease, { timeoutMs: sessionStopMs });
+      const { ttlMs } = await leases.keepAlive(this.#lease, { timeoutMs: renewalTimeoutMs });
       await this.#extend(beforeNs, ttlMs);
     } catch (error) {
       if (!isFabricError(error, "CATALOG_LEASE_NOT_FOUND")) throw error;
@@ -195,8 +198,10 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
     const held = await keys.get(key, { consistency: "linearizable" });
     if (held !== undefined && parseSession(held.value).node !== node.id)
       throw new Error(`another node has a session under the name ${node.name}`);
-    // The one before has ended, and claims with it.
+    // The previous session expired, which invalidates its admissions.
     if (held === undefined) this.#sessions += 1;
+    if (this.#hasInheritedDeadline) await this.#shortenInheritedDeadline(held?.lease);
+    this.#hasInheritedDeadline = false;
     const { id } = await leases.grant({ ttlMs, holder: node.name }, { timeoutMs: sessionStopMs });
     const { succeeded } = await keys.txn({
       compare: [{ key, target: "modRevision", is: "=", value: held?.modRevision ?? 0 }],
@@ -208,11 +213,24 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
       await leases.revoke(id);
       throw new Error(`the session of ${node.name} changed while it was renewed`);
     }
-    // Counts from a renewal of its own: the lease began before the key was there.
+    // Renews at once, because the write has used up part of the lease.
     const beforeNs = hrtime();
     await leases.keepAlive(id, { timeoutMs: sessionStopMs });
     this.#lease = id;
     await this.#extend(beforeNs, ttlMs);
+  }
+
+  /**
+   * After a planned restart the runtimes hold a deadline of two minutes. It must be shortened before the session moves to a short lease: the node
+   * could be cut off right after that write.
+   */
+  async #shortenInheritedDeadline(inherited: LeaseId | undefined): Promise<void> {
+    const { leases, hrtime } = this.#options;
+    const beforeNs = hrtime();
+    // Without a lease, this deadline stops the singletons now.
+    if (inherited === undefined) return this.#extend(beforeNs, sessionTtlMs - sessionStopMs);
+    await leases.keepAlive(inherited, { timeoutMs: sessionStopMs });
+    await this.#extend(beforeNs, sessionTtlMs);
   }
 
   async #extend(beforeNs: bigint, ttlMs: number): Promise<void> {

@@ -8,7 +8,6 @@ import type { PodWorker } from "./pod-worker.ts";
 
 type PodCall = Exclude<AgentCall, { readonly verb: "statistics" }>;
 
-/** A call that only the agent sends on. */
 function readOnlyStream(frames: AsyncGenerator<AgentFrame>, stop: () => void): AgentStream {
   return {
     receive: () => frames,
@@ -63,7 +62,7 @@ function runtimeOf(container: string, { pod, runs, runtime }: PodWorker): PodRun
   throw new AgentError("AGENT_CONTAINER_NOT_FOUND", `pod ${pod.metadata.name} has no container "${container}"`);
 }
 
-/** What the caller hears of a runtime that refused. */
+/** Maps runtime errors to agent errors. */
 function callError(error: unknown): Error {
   if (!isFabricError(error, "RUNTIME_NOT_RUNNING", "RUNTIME_POD_NOT_FOUND")) return error as Error;
   return new AgentError("AGENT_NOT_RUNNING", error.message, { cause: error });
@@ -88,13 +87,13 @@ export async function callPod(call: PodCall, worker: PodWorker): Promise<AgentSt
         return await runtime.forward(uid, call.port);
     }
   } catch (error) {
-    // A command that is not there is an end of the call, as with any other runtime, and no fault of the agent.
+    // A missing command is reported in the exit frame, as by container runtimes.
     if (isFabricError(error, "RUNTIME_COMMAND_NOT_FOUND")) return oneFrame(exitFrame({ error: error.message }));
     throw callError(error);
   }
 }
 
-/** What the programs of these pods have used. */
+/** The resource usage of these pods, as one JSON frame. */
 export async function podStatistics(
   workers: readonly PodWorker[],
   runtimes: readonly PodRuntime[],

@@ -11,10 +11,9 @@ import type { Pod } from "../types/pod.ts";
 import type { Volume } from "../types/volume.ts";
 import { writeFilesAtomically } from "./atomic-files.ts";
 
-/** Where volumes are kept, and what they need of the node. */
 export interface VolumeDependencies {
   readonly directory: string;
-  /** The directory of a claim, which outlives pods; undefined where there is no such claim. */
+  /** Resolves with the directory of a PersistentVolumeClaim, or undefined if the claim does not exist. */
   readonly claimDirectory: (namespace: string, name: string) => Promise<string | Unresolved | undefined>;
   readonly issueToken:
     | ((pod: Pod, request: { readonly audience?: string; readonly expirationSeconds?: number }) => Promise<string>)
@@ -29,7 +28,7 @@ function statOrUndefined(path: string): Stats | undefined {
   }
 }
 
-/** What each `type` of a `hostPath` demands of the path, and what is made where it is missing. */
+/** The check for each `hostPath` type, and how to create a missing path. */
 const hostPathKinds: Readonly<
   Record<
     string,
@@ -49,7 +48,7 @@ const hostPathKinds: Readonly<
   BlockDevice: { what: "a block device", is: (stats) => stats.isBlockDevice() },
 };
 
-/** Checks a path of the host, and makes it where its type says so. */
+/** Validates a host path, creating it if its type allows. */
 function hostPathSource({ path, type = "" }: NonNullable<Volume["hostPath"]>, mayCreate: boolean): string | Unresolved {
   const isMissing = statOrUndefined(path) === undefined;
   const kind = hostPathKinds[type === "" && isMissing && mayCreate ? "DirectoryOrCreate" : type];
@@ -178,7 +177,7 @@ async function openDirectory(directory: string, group: number | undefined): Prom
   return directory;
 }
 
-/** The real path of a part of a volume, made where it is missing; undefined where it lies outside. */
+/** Resolves a `subPath`, creating missing directories. Returns undefined if it escapes the volume. */
 function insideOf(volume: string, subPath: string): string | undefined {
   if (subPath.startsWith("/") || subPath.split("/").includes("..")) return undefined;
   const root = realpathSync(volume);

@@ -9,7 +9,7 @@ import { ProcessFamily, runMark } from "../supervisor/process-table.ts";
 import type { RunRecord } from "../supervisor/protocol.ts";
 import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";
 
-/** Gives a command a terminal: `script` of util-linux makes one and copies between it and its own input and output. */
+/** Wraps a command in util-linux's `script`, which allocates a pseudoterminal. */
 function withTerminal(command: LaunchCommand): LaunchCommand {
   const { file, args, environment } = command;
   return {
@@ -23,18 +23,18 @@ function withTerminal(command: LaunchCommand): LaunchCommand {
 /** Major numbers of pseudoterminals (Linux, admin-guide/devices). */
 const isTerminal = (device: number): boolean => device >> 8 >= 136 && device >> 8 <= 143;
 
-/** The terminal that one of the processes has as its input. Its name in `/dev` may mean another one in this process. */
+/** Finds the terminal through `/proc`, because `/dev/pts` may differ between mount namespaces. */
 function terminalOf(pids: readonly number[]): string | undefined {
   return pids
     .map((pid) => `/proc/${pid}/fd/0`)
     .find((input) => isTerminal(statSync(input, { throwIfNoEntry: false })?.rdev ?? 0));
 }
 
-/** The first size arrives before the terminal is there. */
+/** The first resize can arrive before the terminal exists. */
 const resizeTries = 50;
 const resizeRetryMs = 10;
 
-/** Sets the size of the terminal; the kernel tells the programs in it. */
+/** Sets the terminal size, which sends SIGWINCH to its programs. */
 function resize(family: ProcessFamily, bytes: Uint8Array, tries: number = resizeTries): void {
   const { width, height } = JSON.parse(new TextDecoder().decode(bytes)) as Readonly<Record<string, unknown>>;
   if (!Number.isInteger(width) || !Number.isInteger(height)) return;
@@ -44,7 +44,7 @@ function resize(family: ProcessFamily, bytes: Uint8Array, tries: number = resize
   else if (tries > 0) setTimeout(() => resize(family, bytes, tries - 1), resizeRetryMs).unref();
 }
 
-/** Runs a command beside a program, in a control group inside that of the program. */
+/** Runs a command in a child cgroup of a running program. */
 export function execBeside(
   command: LaunchCommand,
   options: RunExecOptions & { readonly record: RunRecord; readonly mark: string },
@@ -88,7 +88,7 @@ async function copy(source: Readable | null, channel: "stdout" | "stderr", queue
   try {
     for await (const bytes of source ?? []) await queue.push({ channel, bytes: bytes as Buffer });
   } catch {
-    // The process was killed and its pipe broken off; its end is told by the exit frame.
+    // The pipe broke because the process was killed. The exit frame reports that.
   }
 }
 

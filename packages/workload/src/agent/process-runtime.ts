@@ -39,22 +39,22 @@ import { SupervisorClient } from "./supervisor-client.ts";
 
 /** Settings of the process runtime. */
 export interface ProcessRuntimeOptions {
-  /** Belongs to the runtime: sockets, logs and what it holds. Kept between starts. */
+  /** Holds the supervisor's socket, logs and pod records. Must survive restarts. */
   readonly directory: string;
-  /** Where the ports of this node answer. */
+  /** The address at which pods of this node are reached. */
   readonly address: string;
   readonly users?: Partial<UserPolicy>;
-  /** The `PATH` of programs that set none; the usual directories of the system unless told. */
+  /** The `PATH` of programs that set none. Default: the standard system directories. */
   readonly searchPath?: string;
   readonly ports?: PortRange;
   readonly logs?: Partial<LogLimits>;
-  /** False leaves the control groups of the machine alone: limits are not enforced then, and a process can leave its pod. True unless told. */
+  /** Default: true. Without cgroups, limits are not enforced and a process can escape its pod. */
   readonly controlGroups?: boolean;
   readonly clock?: Clock;
   readonly random?: Random;
 }
 
-/** What fits into `sun_path` (unix(7)), with room to spare. */
+/** Safely below the size of `sun_path` (unix(7)). */
 const maxSocketPathBytes = 100;
 
 const idPattern = /^[a-z0-9][a-z0-9-]{0,62}$/;
@@ -62,9 +62,10 @@ const idPattern = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const programPattern = /^[^./\0][^/\0]*$/;
 
 /**
- * Runs commands that are installed on the node, each pod in control groups of its own.
+ * Runs commands installed on the node, each pod in its own cgroup. Anyone who may create pods can then start programs
+ * here.
  *
- * Whoever may create pods can start programs on this node. Resolves once the supervisor answers; rejects with `RUNTIME_UNAVAILABLE`.
+ * Resolves once the supervisor answers; rejects with `RUNTIME_UNAVAILABLE`.
  */
 export async function processRuntime(options: ProcessRuntimeOptions): Promise<ProcessRuntime> {
   mkdirSync(join(options.directory, "pods"), { recursive: true, mode: 0o700 });
@@ -79,7 +80,7 @@ export async function processRuntime(options: ProcessRuntimeOptions): Promise<Pr
   return runtime;
 }
 
-/** The name of this runtime's control groups: no other directory of the machine has it. */
+/** A cgroup name that is unique to this directory. */
 function instanceOf(directory: string): string {
   return createHash("sha256").update(directory).digest("hex").slice(0, 12);
 }
@@ -90,17 +91,17 @@ function socketPath(directory: string): string {
   const short = join(tmpdir(), `revoada-${instanceOf(directory)}`);
   mkdirSync(short, { recursive: true, mode: 0o700 });
   const { uid, mode } = lstatSync(short);
-  // Whoever can open the socket can start programs.
+  // Access to the socket allows starting programs.
   if (uid !== process.getuid?.() || (mode & 0o777) !== 0o700)
     throw new PodRuntimeError("RUNTIME_UNAVAILABLE", `${short} is open to others`);
   return join(short, "supervisor.sock");
 }
 
-/** A runtime whose programs can all be ended with it. */
+/** The process runtime, with ways to stop its supervisor. */
 export interface ProcessRuntime extends PodRuntime {
-  /** Stops every program, each with SIGTERM and after `graceMs` with SIGKILL, and ends the supervisor. The runtime is of no use afterwards. */
+  /** Sends SIGTERM to every program and SIGKILL after `graceMs`, then stops the supervisor and closes the runtime. */
   shutdown(options: { readonly graceMs: number }): Promise<void>;
-  /** Kills every program and the supervisor at once, as a loss of power does to them. */
+  /** Kills every program and the supervisor, to simulate a power loss. */
   kill(): Promise<void>;
 }
 
@@ -113,7 +114,7 @@ class SupervisedProcesses implements ProcessRuntime {
   readonly #listeners = new Set<(status: RunStatus | undefined) => void>();
   readonly #noticeListeners = new Set<(status: RunStatus) => void>();
   readonly #pods = new Map<string, { readonly pod: RunPod; readonly network: PodNetwork }>();
-  /** One at a time: two pods must not be given one port. */
+  /** Serializes port assignment, so that no two pods get the same port. */
   #assigning: Promise<unknown> = Promise.resolve();
   /** Ports of pods that are still being prepared. */
   readonly #assigned = new Map<string, PodNetwork["ports"]>();
@@ -372,7 +373,7 @@ class SupervisedProcesses implements ProcessRuntime {
     const { pid, groups = [] } = await this.#client.hello();
     const records = await this.#client.request<readonly RunRecord[]>({ verb: "list" });
     await this[Symbol.asyncDispose]();
-    // The supervisor first: it would write down how the programs ended.
+    // The supervisor goes first, so that it cannot record the exits.
     sendSignal(pid, "SIGKILL");
     for (const record of records.filter(({ state }) => state === "running")) {
       const group = record.groups.length === 0 ? undefined : new ControlGroup(record.groups);

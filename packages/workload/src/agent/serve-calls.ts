@@ -17,34 +17,34 @@ import { encodeMessage, parseMessage, parseOpening } from "../core/agent/call-me
 import { AgentError } from "./call-errors.ts";
 import type { NodeAgent } from "./node-agent.ts";
 
-/** Calls of one node to the agent of another one. */
+/** The protocol of calls between nodes. */
 export const agentProtocol: Protocol = { name: "/revoada/agent/1", channel: "bulk" };
 
-/** Calls of other nodes that are served at once. */
+/** The limit of concurrent calls from other nodes. */
 const maxCalls = 1_000;
 
-/** The caller has to say within this time what it wants. */
+/** The time a caller has to send its opening message. */
 const openingTimeoutMs = 10_000;
 
-/** Somebody asks this node's agent for something. */
+/** A call to be authorized. */
 export interface AgentRequest {
   readonly call: AgentCall;
   readonly user: FaceUser;
-  /** The node whose face has authenticated the user: this one's id for its own faces. */
+  /** The node whose face authenticated the user. */
   readonly from: NodeId;
 }
 
-/** What the serving side of agent calls is made of. */
+/** Options of {@link serveAgentCalls}. */
 export interface ServeAgentCallsOptions {
   readonly agent: Pick<NodeAgent, "open">;
   readonly transport: Transport;
-  /** Whether the user may do this on this node. Asked for every call, those of the node's own faces too. */
+  /** Called for every call, including those of this node's own faces. */
   readonly authorize: (request: AgentRequest) => Promise<boolean>;
   readonly clock?: Clock;
   readonly logger?: Logger;
 }
 
-/** The agent of this node as its own faces call it. Disposing of it ends all calls and takes no more. */
+/** The entry point for this node's own faces. Disposing of it closes all calls. */
 export interface ServedAgentCalls extends AsyncDisposable {
   /** Rejects with `AGENT_FORBIDDEN`, or as the agent does. */
   open(call: AgentCall, user: FaceUser): Promise<AgentStream>;
@@ -116,7 +116,7 @@ class CallServer implements ServedAgentCalls {
       if (opening.done === true) return;
       await this.#answer(remote, messages, opening.value);
     } catch (error) {
-      // The caller has gone, or says what no node says.
+      // The caller disconnected or violated the protocol.
       this.#logger.debug("a call of another node's face broke off", { peer: remote.peer, error });
       remote.abort(error);
     } finally {
@@ -151,7 +151,7 @@ class CallServer implements ServedAgentCalls {
   }
 }
 
-/** Hands on what the caller sends, and ends the call when the caller leaves, also while the program says nothing. */
+/** Forwards the caller's frames, and closes the call when the caller disconnects. */
 async function forwardInput(messages: AsyncIterator<Uint8Array>, local: AgentStream): Promise<void> {
   try {
     for (let next = await messages.next(); next.done !== true; next = await messages.next()) {

@@ -8,22 +8,21 @@ import {
   updateObject,
 } from "@revoada/fabric";
 
-/** How many statuses go into one transaction. */
+/** The most statuses in one transaction. */
 const maxBatch = 100;
 
-/** Pause after a write that failed, as without a quorum. */
 const retryMs = 500;
 
-/** Where the writer finds an object and what it is to become. */
+/** Provides the stored and the desired version of each pod. */
 export interface StatusSource {
-  /** The object as it was seen last; undefined where it has gone. */
+  /** The latest stored version; undefined after deletion. */
   current(uid: string): CatalogObject | undefined;
   next(uid: string, current: CatalogObject): ObjectValue;
-  /** What was written: newer than what a watch has shown. */
+  /** Called with a written version, before the watch delivers it. */
   onWritten(uid: string, object: CatalogObject): void;
 }
 
-/** Writes the statuses of pods in batches: while one write is under way, the next batch gathers. */
+/** Writes pod statuses in batches. The next batch accumulates while one is being written. */
 export class StatusWriter {
   readonly #objects: Pick<ObjectCatalog, "get" | "write">;
   readonly #source: StatusSource;
@@ -55,7 +54,7 @@ export class StatusWriter {
 
   async #flush(): Promise<void> {
     this.#isBusy = true;
-    // What changes in this turn goes into the same batch.
+    // Lets the other changes of this turn join the batch.
     await Promise.resolve();
     while (this.#dirty.size > 0 && !this.#isClosed) {
       const batch = [...this.#dirty].slice(0, maxBatch);
@@ -89,7 +88,7 @@ export class StatusWriter {
     else for (const { uid, current } of changes) await this.#writeOne(uid, current);
   }
 
-  /** Somebody else changed one of them meanwhile. */
+  /** The fallback after a conflict in the batch. */
   async #writeOne(uid: string, { ref }: CatalogObject): Promise<void> {
     await updateObject(this.#objects, ref, (current) => {
       const isSame = (current?.value["metadata"] as { readonly uid?: string } | undefined)?.uid === uid;
@@ -100,7 +99,7 @@ export class StatusWriter {
   }
 }
 
-/** The fields of an object that may have getters. */
+/** Copies fields that may be getters, which a spread would skip. */
 function objectLike({
   ref,
   createRevision,

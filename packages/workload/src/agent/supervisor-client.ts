@@ -12,14 +12,14 @@ import {
   type SupervisorRequest,
 } from "../supervisor/protocol.ts";
 
-/** How long a supervisor may take to start: it first ends what an earlier one has left. */
+/** Includes the time to kill the processes left by a previous supervisor. */
 const startTimeoutMs = 15_000;
 
-/** Pause before a supervisor that was lost is looked for again, doubled after each failure. */
+/** The back-off of reconnects. */
 const firstRetryMs = 20;
 const lastRetryMs = 5_000;
 
-/** Little memory and few threads: it only moves output into files. */
+/** A small heap suffices: the supervisor mostly copies output to files. */
 const nodeFlags = ["--max-semi-space-size=1", "--max-old-space-size=64", "--disable-warning=ExperimentalWarning"];
 
 interface Waiting {
@@ -33,15 +33,14 @@ class ConnectionLost extends PodRuntimeError {
   }
 }
 
-/** Who hears what becomes of the programs. */
 export interface SupervisorListener {
-  /** A run has ended; undefined after ends may have been missed. */
+  /** Called when a run exits, and with undefined after a reconnect, when exits may have been missed. */
   onExit(record: RunRecord | undefined): void;
-  /** There is something new to tell of a run that goes on. */
+  /** Called when the record of a running program changes. */
   onNotice(record: RunRecord): void;
 }
 
-/** Speaks to the supervisor of a node, and starts one where none runs. */
+/** The connection to a node's supervisor. Starts the supervisor if none is running. */
 export class SupervisorClient implements AsyncDisposable {
   readonly #options: SupervisorOptions & { readonly errorLog: string };
   readonly #clock: Clock;
@@ -62,7 +61,7 @@ export class SupervisorClient implements AsyncDisposable {
     return this.request<SupervisorHello>({ verb: "hello" });
   }
 
-  /** Asks once more where the connection was lost: every request may arrive twice. */
+  /** Retries once after a lost connection, so a request may arrive twice. */
   async request<Result = void>(request: SupervisorRequest): Promise<Result> {
     try {
       return await this.#ask<Result>(request);
@@ -131,7 +130,7 @@ export class SupervisorClient implements AsyncDisposable {
     this.#reconnect(firstRetryMs);
   }
 
-  /** Programs may run without this process, but their ends must be heard: the connection is made again at once. */
+  /** Reconnects eagerly, so that exits are noticed without a request. */
   #reconnect(delayMs: number): void {
     if (this.#isClosed) return;
     this.#cancelRetry = this.#clock.schedule(delayMs, () => {
