@@ -50,6 +50,8 @@ export interface CommandSpec {
   readonly details?: readonly string[];
   readonly arguments: readonly ArgumentSpec[];
   readonly flags: readonly FlagSpec[];
+  /** Everything but the long forms of `flags` is an argument, for commands that wrap another program. */
+  readonly passesUnknownFlags?: boolean;
   readonly examples: readonly ExampleSpec[];
   /** Resolves with the exit code. */
   readonly run: (invocation: Invocation) => Promise<number>;

@@ -77,10 +77,20 @@ function explainGroup(words: readonly string[], commands: readonly CommandSpec[]
   );
 }
 
+/** Moves every word that does not belong to one of these flags behind `--`. */
+function ownFlagsFirst(specs: readonly FlagSpec[], words: readonly string[]): string[] {
+  const isOwn = (word: string, index: number): boolean =>
+    specs.some(
+      ({ name, value }) =>
+        word.split("=", 1)[0] === `--${name}` || (value !== undefined && words[index - 1] === `--${name}`),
+    );
+  return [...words.filter(isOwn), "--", ...words.filter((word, index) => !isOwn(word, index))];
+}
+
 function parseFor(command: CommandSpec, words: readonly string[]): ParsedLine {
   const specs = [...command.flags, ...commonFlags];
   const { tokens } = parseArgs({
-    args: [...words],
+    args: command.passesUnknownFlags === true ? ownFlagsFirst(specs, words) : [...words],
     options: Object.fromEntries(
       specs.map((spec) => [
         spec.name,
