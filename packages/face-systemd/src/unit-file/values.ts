@@ -97,3 +97,8 @@ export function isAssignment(text: string): boolean {
 export function mergeEnvironment(assignments: readonly string[]): string[] {
   return [...new Map(assignments.map((text) => [text.split("=", 1)[0], text])).values()];
 }
+
+/** Removes variables by name, or by exact assignment. */
+export function withoutVariables(assignments: readonly string[], unset: readonly string[]): string[] {
+  return assignments.filter((text) => !unset.includes(text) && !unset.includes(text.slice(0, text.indexOf("="))));
+}

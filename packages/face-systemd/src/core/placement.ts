@@ -1,0 +1,46 @@
+import type { Relation, Settings } from "../unit-file/settings.ts";
+import { isTemplate, withInstance } from "../unit-file/unit-name.ts";
+import type { UnitTable } from "./unit-table.ts";
+import type { Unit } from "./unit.ts";
+
+const colocating: readonly Relation[] = [
+  "Requires", "RequiredBy", "Requisite", "RequisiteOf", "Wants", "WantedBy", "BindsTo", "BoundBy", "PartOf", "ConsistsOf", "Upholds", "UpheldBy", "Before", "After",
+];
+
+/** Targets and timers live in the manager. They need a machine only to check their conditions. */
+export function runsOnMachine({ type }: Unit): boolean {
+  return type === "service" || type === "socket" || type === "path";
+}
+
+/** A copy of the table with every unit file loaded, so that a unit that has not started yet still ties its dependencies together. */
+export function withAllFiles(table: UnitTable): UnitTable {
+  const all = table.copy();
+  for (const name of all.files.names()) if (!isTemplate(name) && all.get(name) === undefined) all.load(name);
+  return all;
+}
+
+/** The units that must share a machine with this one, and the unit itself. Targets and timers do not tie units together. */
+export function companionsOf(table: UnitTable, unit: Unit): Unit[] {
+  const found = new Set([unit, table.get(unit.state.connection?.socket ?? "") ?? unit]);
+  for (const next of found) {
+    for (const other of table.related(next, ...colocating)) {
+      const isSameReplica = other.source.replica?.index === unit.source.replica?.index;
+      if (isSameReplica && runsOnMachine(other) && other.definition.loadState === "loaded") found.add(other);
+    }
+  }
+  return [...found];
+}
+
+/** A socket or path unit runs as the user of its service, because shims trust only their own user. */
+export function ownerOf(table: UnitTable, unit: Unit): Pick<Settings, "User" | "Group"> {
+  const { Unit: triggered } = unit.settings;
+  if (unit.type === "service" || triggered === "") return unit.settings;
+  return (table.get(triggered) ?? table.copy().load(isTemplate(triggered) ? withInstance(triggered, "0") : triggered)).settings;
+}
+
+/** Changes when the unit needs a new pod. */
+export function podFingerprint(table: UnitTable, unit: Unit): string {
+  const { User, Group } = ownerOf(table, unit);
+  const { MemoryMax, CPUQuota, CPUWeight, TasksMax, Nodes, Zones, Singleton, Manager } = unit.settings;
+  return [User, Group, MemoryMax, CPUQuota, CPUWeight, TasksMax, Nodes, Zones, Singleton, Manager].join("/");
+}

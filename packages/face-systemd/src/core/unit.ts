@@ -1,0 +1,194 @@
+import { type Definition, readDefinition } from "../unit-file/definition.ts";
+import { standardTargets, type UnitSource } from "../unit-file/file-set.ts";
+import type { CommandKey, Settings } from "../unit-file/settings.ts";
+import type { MachineFacts } from "../unit-file/specifiers.ts";
+import { splitName } from "../unit-file/unit-name.ts";
+import { busError, type CallError, systemdError } from "./errors.ts";
+import type { ShimCommand, ShimLink } from "./shim-link.ts";
+
+export type ActiveState = "inactive" | "failed" | "activating" | "active" | "reloading" | "deactivating";
+export type JobType = "start" | "stop" | "restart" | "reload" | "verify-active";
+
+export interface Job {
+  readonly id: number;
+  readonly queuedMs: number;
+  type: JobType;
+  runningSinceMs?: number;
+  ignoresOrder: boolean;
+  isIrreversible: boolean;
+  /** The unit lost its machine, and waits for another however long that takes. */
+  isRecovery?: boolean;
+  isChecked?: boolean;
+}
+
+/** One run of a command. `code` is 0 while it runs, then 1 (exited), 2 (killed) or 3 (dumped core). */
+export interface Run {
+  readonly key: CommandKey;
+  readonly index: number;
+  readonly startMs: number;
+  pid: number;
+  exitMs: number;
+  code: number;
+  status: number;
+}
+
+export interface RateLimit {
+  sinceMs: number;
+  count: number;
+}
+
+export type Timestamp = "StateChange" | "InactiveExit" | "ActiveEnter" | "ActiveExit" | "InactiveEnter" | "Condition" | "Assert";
+
+/** The mutable state of a unit. It is plain JSON, and times are in milliseconds since the Unix epoch. */
+export interface UnitState {
+  sub: string;
+  result: string;
+  readonly times: Partial<Record<Timestamp, number>>;
+  /** The bus clients that keep the unit loaded. */
+  refs: string[];
+  invocationId?: string;
+  job?: Job;
+  pod?: ShimLink;
+  facts?: MachineFacts;
+  /** When the current sub-state times out, or a timer elapses. */
+  deadlineMs?: number;
+  startLimit?: RateLimit;
+  triggerLimit?: RateLimit;
+  conditionResults?: readonly boolean[];
+  statusText?: string;
+
+  // Services
+  main?: Run;
+  control?: Run;
+  /** The finished commands of this invocation. */
+  runs?: Run[];
+  restarts?: number;
+  isAutoRestarting?: boolean;
+  isStopRequested?: boolean;
+  reloadResult?: string;
+  statusErrno?: number;
+  /** Variables that describe what started the service. */
+  activation?: readonly string[];
+  connection?: { readonly socket: string; readonly pod: string; readonly id: number };
+
+  // Timers and sockets
+  lastTriggerMs?: number;
+  accepted?: number;
+  refused?: number;
+}
+
+const activeStates: readonly (readonly [RegExp, ActiveState])[] = [
+  [/^dead$/, "inactive"],
+  [/^failed$/, "failed"],
+  [/^(condition|start|auto-restart)/, "activating"],
+  [/^(stop|final)/, "deactivating"],
+  [/^reload$/, "reloading"],
+];
+
+export function activeStateOf(sub: string): ActiveState {
+  return activeStates.find(([pattern]) => pattern.test(sub))?.[1] ?? "active";
+}
+
+export function isUp(state: ActiveState): boolean {
+  return state === "active" || state === "reloading";
+}
+
+export function isDown(state: ActiveState): boolean {
+  return state === "inactive" || state === "failed";
+}
+
+/** A loaded unit. Its name, source and state are all that is stored. */
+export class Unit {
+  readonly name: string;
+  readonly type: string;
+  readonly state: UnitState;
+  #source: UnitSource;
+  #definition: Definition | undefined;
+
+  constructor(name: string, source: UnitSource, state?: UnitState) {
+    this.name = name;
+    this.type = splitName(name).type;
+    this.#source = source;
+    this.state = state ?? { sub: standardTargets.includes(name) ? "active" : "dead", result: "success", times: {}, refs: [] };
+  }
+
+  get source(): UnitSource {
+    return this.#source;
+  }
+
+  get definition(): Definition {
+    this.#definition ??= readDefinition(this.#source.replica?.of ?? this.name, this.#source.files, this.state.facts);
+    return this.#definition;
+  }
+
+  get settings(): Readonly<Settings> {
+    return this.definition.settings;
+  }
+
+  get active(): ActiveState {
+    return activeStateOf(this.state.sub);
+  }
+
+  get isTransient(): boolean {
+    return this.#source.files[0]?.path.startsWith("transient/") ?? false;
+  }
+
+  /** True while the shim has not executed every command. */
+  get isBusy(): boolean {
+    return (this.state.pod?.outbox.length ?? 0) > 0;
+  }
+
+  get mainPid(): number {
+    return this.state.main?.exitMs === 0 ? this.state.main.pid : 0;
+  }
+
+  get loadError(): CallError | undefined {
+    switch (this.definition.loadState) {
+      case "loaded":
+        return undefined;
+      case "not-found":
+        return systemdError("NoSuchUnit", `Unit ${this.name} not found.`);
+      case "masked":
+        return systemdError("UnitMasked", `Unit ${this.name} is masked.`);
+      case "bad-setting":
+        return systemdError("BadUnitSetting", `Unit ${this.name} has a bad unit file setting.`);
+      case "error": {
+        const [name, cause] = this.definition.error?.endsWith("UTF-8.") ? ["InvalidArgs", "Invalid argument"] : ["InconsistentMessage", "Bad message"];
+        return busError(name, `Unit ${this.name} failed to load properly, please adjust/correct and reload service manager: ${cause}`);
+      }
+    }
+  }
+
+  /** Reads the definition again, after the files or the machine changed. */
+  redefine(source: UnitSource = this.#source): void {
+    this.#source = source;
+    this.#definition = undefined;
+  }
+
+  /** Records a result. The first failure of an invocation wins. */
+  recordResult(result: string): void {
+    if (this.state.result === "success") this.state.result = result;
+  }
+
+  send(command: ShimCommand): void {
+    this.state.pod?.outbox.push(command);
+  }
+
+  /** Counts an attempt to start or trigger, and returns false when there were too many. */
+  admit(kind: "Start" | "Trigger", nowMs: number): boolean {
+    const [intervalMs, burst] = [this.settings[`${kind}LimitIntervalSec`], this.settings[`${kind}LimitBurst`]];
+    const limit = (this.state[kind === "Start" ? "startLimit" : "triggerLimit"] ??= { sinceMs: nowMs, count: 0 });
+    if (nowMs - limit.sinceMs > intervalMs) Object.assign(limit, { sinceMs: nowMs, count: 0 });
+    limit.count += 1;
+    return intervalMs === 0 || burst === 0 || limit.count <= burst;
+  }
+
+  /** The outcome of the last check of conditions or assertions. */
+  passed(kind: "Condition" | "Assert"): boolean {
+    const results = this.settings.conditions
+      .map((condition, index) => ({ ...condition, holds: this.state.conditionResults?.[index] ?? false }))
+      .filter(({ isAssert }) => isAssert === (kind === "Assert"));
+    const triggers = results.filter(({ isTrigger }) => isTrigger);
+    return results.every(({ isTrigger, holds }) => isTrigger || holds) && (triggers.length === 0 || triggers.some(({ holds }) => holds));
+  }
+}
