@@ -104,7 +104,7 @@ sub open_listener {
     my ($options, $kind, $address) = @_;
     my ($socket, $is_path) = (undef, scalar $address =~ m{^/});
     make_directory($address =~ s{/[^/]*$}{}r, $options->{directoryMode}) if $is_path;
-    umask 0777 & ~$options->{mode};
+    umask(0777 & ~($options->{mode} + 0));
     if ($kind eq 'FIFO') {
         POSIX::mkfifo($address, 0777);
         return -p $address && sysopen($socket, $address, O_RDWR | O_NONBLOCK) && $socket;

@@ -5,11 +5,10 @@
  */
 import { InvalidValueError } from "@revoada/fabric";
 import type { KubernetesObject } from "@revoada/workload";
-import { fileObject, group } from "./names.ts";
+import { fileObject, group, maxFileBytes } from "./names.ts";
 import { readDefinition } from "./unit-file/definition.ts";
 import { isTemplate, isUnitName, withInstance } from "./unit-file/unit-name.ts";
 
-const maxFileBytes = 64 * 1024;
 const pathPattern =
   /(?:^|\/)([^/]+\.(?:service|timer|target|socket|path)|(?:[^/]+\.)?(?:service|timer|target|socket|path)\.d\/[^/]+\.conf)$/;
 

@@ -5,6 +5,7 @@ import type { FileEntry } from "./unit-file/file-set.ts";
 
 export const group = "systemd.revoada.dev";
 export const apiVersion = "systemd.revoada.dev/v1";
+export const maxFileBytes = 65_536;
 
 /** A unit file, drop-in or link. Its path begins with `lib/` when it was applied, and with `etc/` or `run/` when `systemctl` made it. */
 export interface UnitFile extends KubernetesObject {
@@ -38,4 +39,18 @@ export function fileRef(path: string): ResourceRef {
 
 export function fileObject(path: string, entry: FileEntry): UnitFile {
   return { apiVersion, kind: "UnitFile", metadata: { name: fileRef(path).name }, spec: { path, ...entry } };
+}
+
+/** On a static pod: the JSON of its {@link BootPlan}. */
+export const bootAnnotation = "systemd.revoada.dev/units";
+
+export interface BootPlan {
+  readonly files: Readonly<Record<string, FileEntry>>;
+  /** The units that start with the machine. */
+  readonly start: readonly string[];
+}
+
+/** A DNS label for a unit in a static pod. Different units get different labels. */
+export function programName(unit: string): string {
+  return labelOf(unit) === unit.replace(".", "-") ? labelOf(unit) : `${labelOf(unit)}-${digest(unit).slice(0, 6)}`;
 }

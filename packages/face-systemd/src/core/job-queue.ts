@@ -15,7 +15,10 @@ export interface JobOwner {
 
 export function jobDeadlineMs({ state: { job }, settings }: Unit): number {
   if (job === undefined) return Infinity;
-  return Math.min(job.queuedMs + settings.JobTimeoutSec, (job.runningSinceMs ?? Infinity) + settings.JobRunningTimeoutSec);
+  return Math.min(
+    job.queuedMs + settings.JobTimeoutSec,
+    (job.runningSinceMs ?? Infinity) + settings.JobRunningTimeoutSec,
+  );
 }
 
 /** Queues and completes jobs. A unit has at most one, which is part of its state. */
@@ -31,7 +34,8 @@ export class JobQueue {
     const { table } = this.#owner;
     const types = new Transaction(table, unit, type, mode).resolve();
     if (mode === "isolate" || mode === "flush")
-      for (const other of table.all()) if (!types.has(other) && !other.settings.IgnoreOnIsolate) this.#remove(other, "canceled");
+      for (const other of table.all())
+        if (!types.has(other) && !other.settings.IgnoreOnIsolate) this.#remove(other, "canceled");
     return new Map([...types].map(([one, oneType]) => [one, this.#install(one, oneType, mode)]));
   }
 
@@ -53,11 +57,15 @@ export class JobQueue {
     this.#remove(unit, result);
     if (result === "done" || job.type === "reload" || job.type === "restart") return;
     const { table } = this.#owner;
-    const dependents = job.type === "stop" ? table.related(unit, "ConflictedBy") : table.related(unit, "RequiredBy", "RequisiteOf", "BoundBy");
+    const dependents =
+      job.type === "stop"
+        ? table.related(unit, "ConflictedBy")
+        : table.related(unit, "RequiredBy", "RequisiteOf", "BoundBy");
     for (const other of dependents) {
       const type = other.state.job?.type;
       // Without an order both start at once, so a simple service is up before the other can fail. Its pod may just be slower.
-      const isUnderWay = other.isBusy && other.settings.Type === "simple" && !table.related(other, "After").includes(unit);
+      const isUnderWay =
+        other.isBusy && other.settings.Type === "simple" && !table.related(other, "After").includes(unit);
       if ((type === "start" || type === "verify-active") && !isUnderWay) this.finish(other, "dependency");
     }
   }
@@ -71,13 +79,20 @@ export class JobQueue {
     if (job.type === "stop" || job.type === "restart") {
       if (isDown(active)) this.finish(unit, "done");
     } else if (isDown(active)) this.finish(unit, active === "failed" ? "failed" : "done");
-    else if (job.type === "reload" && active === "active") this.finish(unit, state.reloadResult === "success" ? "done" : "failed");
+    else if (job.type === "reload" && active === "active")
+      this.finish(unit, state.reloadResult === "success" ? "done" : "failed");
   }
 
   #install(unit: Unit, type: JobType, mode: string): Job {
     if (unit.state.job !== undefined && areConflicting(unit.state.job.type, type)) this.#remove(unit, "canceled");
     const isNew = unit.state.job === undefined;
-    const job = (unit.state.job ??= { id: (this.#owner.state.lastJobId += 1), type, queuedMs: this.#owner.nowMs, ignoresOrder: false, isIrreversible: false });
+    const job = (unit.state.job ??= {
+      id: (this.#owner.state.lastJobId += 1),
+      type,
+      queuedMs: this.#owner.nowMs,
+      ignoresOrder: false,
+      isIrreversible: false,
+    });
     const merged = mergeTypes(unit, job.type, type);
     // A reload that is under way may have missed the change for which another is requested.
     if (merged !== job.type || (type === "reload" && merged === "reload")) delete job.runningSinceMs;

@@ -15,7 +15,13 @@ import { type ActiveState, isDown, isUp, type Job, type JobType, type Unit } fro
 export type Notice =
   | { readonly type: "JobNew"; readonly unit: string; readonly job: number }
   | { readonly type: "JobRemoved"; readonly unit: string; readonly job: number; readonly result: JobResult }
-  | { readonly type: "state"; readonly unit: string; readonly sub: string; readonly result: string; readonly job: number }
+  | {
+      readonly type: "state";
+      readonly unit: string;
+      readonly sub: string;
+      readonly result: string;
+      readonly job: number;
+    }
   | { readonly type: "reloaded" };
 
 export interface ManagerOptions {
@@ -116,7 +122,8 @@ export class Manager implements MachineContext, JobOwner {
   }
 
   notifyTriggers(unit: Unit): void {
-    for (const trigger of this.table.related(unit, "TriggeredBy")) if (isUp(trigger.active)) this.machine(trigger).onTriggeredChange?.(unit);
+    for (const trigger of this.table.related(unit, "TriggeredBy"))
+      if (isUp(trigger.active)) this.machine(trigger).onTriggeredChange?.(unit);
   }
 
   #noticeState({ name, state: { sub, result, job } }: Unit): void {
@@ -156,9 +163,14 @@ export class Manager implements MachineContext, JobOwner {
     const related = (...relations: Relation[]): Unit[] => this.table.related(unit, ...relations);
     const isIdle = ({ active, state }: Unit): boolean => isDown(active) && state.job === undefined;
     if (isUp(unit.active)) {
-      const isUnneeded = unit.settings.StopWhenUnneeded && related("RequiredBy", "RequisiteOf", "WantedBy", "BoundBy", "UpheldBy").every(isIdle);
+      const isUnneeded =
+        unit.settings.StopWhenUnneeded &&
+        related("RequiredBy", "RequisiteOf", "WantedBy", "BoundBy", "UpheldBy").every(isIdle);
       if (isUnneeded || related("BindsTo").some(isIdle)) this.tryEnqueue(unit, "stop");
-    } else if (isDown(unit.active) && related("UpheldBy").some(({ active, state }) => isUp(active) && state.job === undefined)) {
+    } else if (
+      isDown(unit.active) &&
+      related("UpheldBy").some(({ active, state }) => isUp(active) && state.job === undefined)
+    ) {
       // Retries at most once a second.
       if (unit.state.deadlineMs !== undefined || unit.definition.loadState !== "loaded") return;
       this.tryEnqueue(unit, "start", "fail");
@@ -211,7 +223,9 @@ export class Manager implements MachineContext, JobOwner {
     // A running service cannot be handed new sockets.
     if (unit.type === "socket" && triggered.some(({ active }) => isUp(active))) return "failed";
     const after = this.table.related(unit, "After");
-    return this.table.related(unit, "BindsTo").some((other) => after.includes(other) && !isUp(other.active)) ? "dependency" : undefined;
+    return this.table.related(unit, "BindsTo").some((other) => after.includes(other) && !isUp(other.active))
+      ? "dependency"
+      : undefined;
   }
 
   /** Returns true once the unit has a pod in which it can start. */
@@ -224,7 +238,16 @@ export class Manager implements MachineContext, JobOwner {
     const id = this.#newId();
     const placed = companionsOf(withAllFiles(this.table), unit).find(({ state }) => state.pod !== undefined);
     const group = placed?.state.pod?.group ?? id;
-    unit.state.pod = { id, group, fingerprint, phase: "pending", hasProcesses: false, lastEvent: 0, acknowledged: 0, outbox: [{ op: "hello" }] };
+    unit.state.pod = {
+      id,
+      group,
+      fingerprint,
+      phase: "pending",
+      hasProcesses: false,
+      lastEvent: 0,
+      acknowledged: 0,
+      outbox: [{ op: "hello" }],
+    };
     return false;
   }
 
@@ -236,7 +259,8 @@ export class Manager implements MachineContext, JobOwner {
     delete state.activation;
     delete state.connection;
     const socket = connection && this.table.get(connection.socket);
-    if (connection !== undefined && socket?.state.pod?.id === connection.pod) socket.send({ op: "close", connection: connection.id });
+    if (connection !== undefined && socket?.state.pod?.id === connection.pod)
+      socket.send({ op: "close", connection: connection.id });
     if (pod === undefined || pod.hasProcesses || (unit.isBusy && pod.phase !== "pending")) return;
     // The pod of a finished oneshot holds the machine for the units that start after it.
     const isAwaited = ({ state: other }: Unit): boolean => other.job?.type === "start" && other.pod?.phase !== "ready";

@@ -4,7 +4,20 @@ import type { UnitTable } from "./unit-table.ts";
 import type { Unit } from "./unit.ts";
 
 const colocating: readonly Relation[] = [
-  "Requires", "RequiredBy", "Requisite", "RequisiteOf", "Wants", "WantedBy", "BindsTo", "BoundBy", "PartOf", "ConsistsOf", "Upholds", "UpheldBy", "Before", "After",
+  "Requires",
+  "RequiredBy",
+  "Requisite",
+  "RequisiteOf",
+  "Wants",
+  "WantedBy",
+  "BindsTo",
+  "BoundBy",
+  "PartOf",
+  "ConsistsOf",
+  "Upholds",
+  "UpheldBy",
+  "Before",
+  "After",
 ];
 
 /** Targets and timers live in the manager. They need a machine only to check their conditions. */
@@ -35,7 +48,8 @@ export function companionsOf(table: UnitTable, unit: Unit): Unit[] {
 export function ownerOf(table: UnitTable, unit: Unit): Pick<Settings, "User" | "Group"> {
   const { Unit: triggered } = unit.settings;
   if (unit.type === "service" || triggered === "") return unit.settings;
-  return (table.get(triggered) ?? table.copy().load(isTemplate(triggered) ? withInstance(triggered, "0") : triggered)).settings;
+  return (table.get(triggered) ?? table.copy().load(isTemplate(triggered) ? withInstance(triggered, "0") : triggered))
+    .settings;
 }
 
 /** Changes when the unit needs a new pod. */

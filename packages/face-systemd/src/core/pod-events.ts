@@ -61,8 +61,12 @@ function refuse(manager: Manager, unit: Unit, message: string): void {
   state.job.runningSinceMs = nowMs;
   Object.assign(state, { result: "success", isAutoRestarting: false });
   // The exit statuses with which systemd reports a bad User= or Group=.
-  const status = unit.type === "service" ? [216, 217][[/\bgroup\b/, /\buser\b|\bthe id\b/].findLastIndex((pattern) => pattern.test(message))] : undefined;
-  if (status !== undefined) state.main = { key: "ExecStart", index: 0, pid: 0, startMs: nowMs, exitMs: nowMs, code: 1, status };
+  const status =
+    unit.type === "service"
+      ? [216, 217][[/\bgroup\b/, /\buser\b|\bthe id\b/].findLastIndex((pattern) => pattern.test(message))]
+      : undefined;
+  if (status !== undefined)
+    state.main = { key: "ExecStart", index: 0, pid: 0, startMs: nowMs, exitMs: nowMs, code: 1, status };
   fail(manager, unit, status === undefined ? "resources" : "exit-code");
 }
 
@@ -78,7 +82,8 @@ export function applyPodEnds(manager: Manager, ends: ReadonlyMap<Unit, PodEnd>):
     if (!hasStarted) {
       if (cause !== "lost") refuse(manager, unit, message);
     } else if (cause === "lost" && shouldMove(unit)) moving.push(unit);
-    else if (unit.type === "service") manager.machine(unit).abort?.(cause === "out-of-memory" ? "oom-kill" : "resources");
+    else if (unit.type === "service")
+      manager.machine(unit).abort?.(cause === "out-of-memory" ? "oom-kill" : "resources");
     else fail(manager, unit, "resources");
   }
   for (const unit of moving) {

@@ -8,14 +8,18 @@ import { isDown, isUp, type JobType, type Unit } from "./unit.ts";
 /** A call that changes the state of the manager. `client` names a bus connection as `NODE/ID`. */
 export type Request =
   | { readonly op: "job"; readonly unit: string; readonly type: string; readonly mode: string }
-  | { readonly op: "transient"; readonly units: readonly { readonly name: string; readonly text: string }[]; readonly mode: string; readonly client: string }
+  | {
+      readonly op: "transient";
+      readonly units: readonly { readonly name: string; readonly text: string }[];
+      readonly mode: string;
+      readonly client: string;
+    }
   | { readonly op: "kill"; readonly unit: string; readonly whom: string; readonly signal: number }
   /** Without a unit or job, these apply to all. */
   | { readonly op: "reset-failed" | "reload"; readonly unit?: string }
   | { readonly op: "cancel"; readonly job?: number }
   | { readonly op: "ref" | "unref"; readonly unit: string; readonly client: string }
-  /** Drops the references of all clients whose name begins with the prefix. */
-  | { readonly op: "disconnect"; readonly prefix: string }
+  | { readonly op: "disconnect"; readonly client: string }
   | { readonly op: "environment"; readonly unset: readonly string[]; readonly set: readonly string[] };
 
 export interface QueuedJob {
@@ -29,7 +33,11 @@ function resolveType(manager: Manager, unit: Unit, type: string): JobType | unde
   const isRunning = isUp(unit.active) || unit.active === "activating";
   const reloads = canReload(manager.table, unit);
   switch (type) {
-    case "start": case "stop": case "restart": case "reload": case "verify-active":
+    case "start":
+    case "stop":
+    case "restart":
+    case "reload":
+    case "verify-active":
       return type;
     case "try-restart":
       return isRunning ? "restart" : undefined;
@@ -55,15 +63,31 @@ function queueJob(manager: Manager, unit: Unit, requested: string, mode: string)
   if (type === "stop" && unit.active === "inactive" && !["loaded", "masked"].includes(definition.loadState))
     throw systemdError("NoSuchUnit", `Unit ${name} not loaded.`);
   const restarts = type === "restart" || requested === "try-restart";
-  if ((settings.RefuseManualStart && (type === "start" || restarts)) || (settings.RefuseManualStop && (type === "stop" || restarts)))
-    throw systemdError("OnlyByDependency", `Operation refused, unit ${name} may be requested by dependency only (it is configured to refuse manual start/stop).`);
+  if (
+    (settings.RefuseManualStart && (type === "start" || restarts)) ||
+    (settings.RefuseManualStop && (type === "stop" || restarts))
+  )
+    throw systemdError(
+      "OnlyByDependency",
+      `Operation refused, unit ${name} may be requested by dependency only (it is configured to refuse manual start/stop).`,
+    );
   if (mode === "isolate" && type !== "start") throw busError("InvalidArgs", "Isolate is only valid for start.");
-  if (mode === "isolate" && !settings.AllowIsolate) throw systemdError("NoIsolation", "Operation refused, unit may not be isolated.");
-  if (mode === "triggering" && type !== "stop") throw busError("InvalidArgs", "--job-mode=triggering is only valid for stop.");
-  if (type !== undefined) return [...manager.jobs.enqueue(unit, type, mode)].map(([one, job]) => ({ id: job.id, unit: one.name, type: job.type }));
+  if (mode === "isolate" && !settings.AllowIsolate)
+    throw systemdError("NoIsolation", "Operation refused, unit may not be isolated.");
+  if (mode === "triggering" && type !== "stop")
+    throw busError("InvalidArgs", "--job-mode=triggering is only valid for stop.");
+  if (type !== undefined)
+    return [...manager.jobs.enqueue(unit, type, mode)].map(([one, job]) => ({
+      id: job.id,
+      unit: one.name,
+      type: job.type,
+    }));
   if (unit.loadError !== undefined) throw unit.loadError;
   const id = (manager.state.lastJobId += 1);
-  manager.notices.push({ type: "JobNew", unit: name, job: id }, { type: "JobRemoved", unit: name, job: id, result: "done" });
+  manager.notices.push(
+    { type: "JobNew", unit: name, job: id },
+    { type: "JobRemoved", unit: name, job: id, result: "done" },
+  );
   return [{ id, unit: name, type: "nop" }];
 }
 
@@ -72,7 +96,8 @@ function startTransient(manager: Manager, { units, mode, client }: Request & { o
   checkMode(mode);
   const sources = units.map(({ name, text }) => {
     const { source, active } = table.load(name);
-    if (source.files.length > 0 || !isDown(active)) throw systemdError("UnitExists", `Unit ${name} was already loaded or has a fragment file.`);
+    if (source.files.length > 0 || !isDown(active))
+      throw systemdError("UnitExists", `Unit ${name} was already loaded or has a fragment file.`);
     const fragment = { path: `transient/${name}`, text };
     const [warning] = readDefinition(name, [fragment]).warnings;
     if (warning !== undefined) throw busError("InvalidArgs", warning.replace(/^\S+ |, ignoring/g, ""));
@@ -87,10 +112,15 @@ function startTransient(manager: Manager, { units, mode, client }: Request & { o
 
 function kill(unit: Unit, { whom: given, signal }: Request & { op: "kill" }): void {
   const [, whom, mustExist] = /^(main|control|all)(-fail)?$/.exec(given || "all") ?? [];
-  if (whom !== "main" && whom !== "control" && whom !== "all") throw busError("InvalidArgs", `Invalid who argument ${given}`);
+  if (whom !== "main" && whom !== "control" && whom !== "all")
+    throw busError("InvalidArgs", `Invalid who argument ${given}`);
   if (signal < 1 || signal > 64) throw busError("InvalidArgs", "Signal number out of range.");
   if (unit.type !== "service" && unit.type !== "socket") throw busError("NotSupported", "Operation not supported");
-  const exists = { main: unit.mainPid !== 0, control: unit.state.control !== undefined, all: unit.state.pod?.hasProcesses === true }[whom];
+  const exists = {
+    main: unit.mainPid !== 0,
+    control: unit.state.control !== undefined,
+    all: unit.state.pod?.hasProcesses === true,
+  }[whom];
   if (exists) unit.send({ op: "kill", whom, signals: [signal] });
   else if (whom !== "all") throw systemdError("NoSuchProcess", `No ${whom} process to kill`);
   else if (mustExist !== undefined) throw systemdError("NoSuchProcess", "No matching processes to kill");
@@ -126,7 +156,8 @@ function cancel(manager: Manager, id: number | undefined): void {
 
 function changeEnvironment({ state }: Manager, { unset, set }: Request & { op: "environment" }): void {
   if (!set.every(isAssignment)) throw busError("InvalidArgs", "Invalid environment assignments");
-  if (!unset.every((name) => isAssignment(`${name}=`))) throw busError("InvalidArgs", "Invalid environment variable names or assignments");
+  if (!unset.every((name) => isAssignment(`${name}=`)))
+    throw busError("InvalidArgs", "Invalid environment variable names or assignments");
   const environment = mergeEnvironment([...withoutVariables(state.environment, unset), ...set]);
   if (environment.join("").length > 65_536) throw busError("LimitsExceeded", "The environment is larger than 64 KiB.");
   state.environment = environment;
@@ -164,7 +195,7 @@ export function applyRequest(manager: Manager, request: Request): QueuedJob[] {
       break;
     }
     case "disconnect":
-      for (const { state } of table.all()) state.refs = state.refs.filter((client) => !client.startsWith(request.prefix));
+      for (const { state } of table.all()) state.refs = state.refs.filter((client) => client !== request.client);
       break;
     case "environment":
       changeEnvironment(manager, request);

@@ -48,7 +48,11 @@ export function shouldRestart({ state, settings }: Unit): boolean {
 export function resultVariables({ state: { result, main } }: Unit): string[] {
   if (main === undefined || main.code === 0) return [`SERVICE_RESULT=${result}`];
   const status = main.code === 1 ? main.status : signalName(main.status);
-  return [`SERVICE_RESULT=${result}`, `EXIT_CODE=${["exited", "killed", "dumped"][main.code - 1]}`, `EXIT_STATUS=${status}`];
+  return [
+    `SERVICE_RESULT=${result}`,
+    `EXIT_CODE=${["exited", "killed", "dumped"][main.code - 1]}`,
+    `EXIT_STATUS=${status}`,
+  ];
 }
 
 /** The sockets that a service inherits. */
@@ -56,9 +60,10 @@ export function socketsOf(table: UnitTable, service: Unit): SocketSource[] {
   const { connection } = service.state;
   if (connection !== undefined) return [{ pod: connection.pod, connection: connection.id, names: ["connection"] }];
   const named = service.settings.Sockets.flatMap((name) => table.get(name) ?? []);
-  return [...new Set([...table.related(service, "TriggeredBy"), ...named])].flatMap(({ type, active, state, settings }) =>
-    type === "socket" && isUp(active) && state.pod !== undefined
-      ? [{ pod: state.pod.id, connection: 0, names: settings.watches.map(() => settings.FileDescriptorName) }]
-      : [],
+  return [...new Set([...table.related(service, "TriggeredBy"), ...named])].flatMap(
+    ({ type, active, state, settings }) =>
+      type === "socket" && isUp(active) && state.pod !== undefined
+        ? [{ pod: state.pod.id, connection: 0, names: settings.watches.map(() => settings.FileDescriptorName) }]
+        : [],
   );
 }

@@ -8,7 +8,12 @@ const [sighup, sigkill, sigcont] = [1, 9, 18];
 
 /** The sub-states in which a list of commands runs. */
 const phases = {
-  condition: "ExecCondition", "start-pre": "ExecStartPre", "start-post": "ExecStartPost", reload: "ExecReload", stop: "ExecStop", "stop-post": "ExecStopPost",
+  condition: "ExecCondition",
+  "start-pre": "ExecStartPre",
+  "start-post": "ExecStartPost",
+  reload: "ExecReload",
+  stop: "ExecStop",
+  "stop-post": "ExecStopPost",
 } as const;
 
 /** Processes are signalled in two rounds, before and after `ExecStopPost=`. */
@@ -108,7 +113,8 @@ export class Service implements UnitMachine {
 
   /** A service without a known main process lives as long as any of its processes. */
   get #isAlive(): boolean {
-    const followsGroup = this.#settings.ExitType === "cgroup" || (this.#settings.Type === "forking" && this.#state.main === undefined);
+    const followsGroup =
+      this.#settings.ExitType === "cgroup" || (this.#settings.Type === "forking" && this.#state.main === undefined);
     return this.#hasMain || (followsGroup && this.#hasProcesses);
   }
 
@@ -122,7 +128,6 @@ export class Service implements UnitMachine {
     const command = this.#settings[key][index];
     if (command === undefined) return false;
     const variables = [
-      ...this.#context.state.environment,
       ...(this.#state.activation ?? []),
       `INVOCATION_ID=${this.#state.invocationId}`,
       `REVOADA_REPLICA=${unit.source.replica?.index ?? 1}`,
@@ -130,7 +135,14 @@ export class Service implements UnitMachine {
       ...(key.startsWith("ExecStop") ? resultVariables(unit) : []),
     ];
     const isStart = key === "ExecStart";
-    unit.send({ op: "spawn", role, command, variables, isStart, sockets: isStart ? socketsOf(this.#context.table, unit) : [] });
+    unit.send({
+      op: "spawn",
+      role,
+      command,
+      variables,
+      isStart,
+      sockets: isStart ? socketsOf(this.#context.table, unit) : [],
+    });
     this.#state[role] = this.#newRun(key, index, 0);
     return true;
   }
@@ -145,7 +157,8 @@ export class Service implements UnitMachine {
 
   #runPhase(phase: keyof typeof phases): void {
     const { WatchdogSec } = this.#settings;
-    if (phase === "start-post" && WatchdogSec > 0 && WatchdogSec < Infinity) this.#unit.send({ op: "watchdog", ms: WatchdogSec });
+    if (phase === "start-post" && WatchdogSec > 0 && WatchdogSec < Infinity)
+      this.#unit.send({ op: "watchdog", ms: WatchdogSec });
     if (this.#spawn("control", phases[phase])) this.#enter(phase, this.#timeoutOf(phases[phase]));
     else this.#endPhase(phase, "success");
   }
@@ -185,7 +198,9 @@ export class Service implements UnitMachine {
   }
 
   #killsAll(severity: string): boolean {
-    return this.#settings.KillMode === "control-group" || (this.#settings.KillMode === "mixed" && severity === "sigkill");
+    return (
+      this.#settings.KillMode === "control-group" || (this.#settings.KillMode === "mixed" && severity === "sigkill")
+    );
   }
 
   #hasSurvivors(severity: string): boolean {
@@ -195,7 +210,8 @@ export class Service implements UnitMachine {
   #signal(round: Round, severity: Severity): void {
     const settings = this.#settings;
     if (settings.KillMode === "none" || (severity === "sigkill" && !settings.SendSIGKILL)) return this.#endRound(round);
-    if (!this.#hasSurvivors(severity)) return severity === "sigkill" ? this.#endRound(round) : this.#signal(round, "sigkill");
+    if (!this.#hasSurvivors(severity))
+      return severity === "sigkill" ? this.#endRound(round) : this.#signal(round, "sigkill");
     const first = this.#state.job?.type === "restart" ? settings.RestartKillSignal : settings.KillSignal;
     const signals = {
       sigterm: [first, sigcont, ...(settings.SendSIGHUP ? [sighup] : [])],
@@ -235,7 +251,8 @@ export class Service implements UnitMachine {
     const run = this.#state[role];
     if (run?.pid !== 0) return;
     run.pid = pid;
-    if (role === "main" && this.#state.sub !== "start" && this.#unit.active !== "deactivating") this.#runPhase("start-post");
+    if (role === "main" && this.#state.sub !== "start" && this.#unit.active !== "deactivating")
+      this.#runPhase("start-post");
   }
 
   #onRefused(role: Role): void {
@@ -253,7 +270,8 @@ export class Service implements UnitMachine {
     const result = resultOfRun(this.#unit, run, role === "main");
     const isInPhase = role === "control" ? !/-(sig|watchdog)/.test(state.sub) : state.sub === "start";
     if (!isInPhase) return this.#unit.recordResult(result);
-    if (result === "success" && run.index >= 0 && this.#spawn(role, run.key, run.index + 1)) return this.#enter(state.sub, this.#timeoutOf(run.key));
+    if (result === "success" && run.index >= 0 && this.#spawn(role, run.key, run.index + 1))
+      return this.#enter(state.sub, this.#timeoutOf(run.key));
     const missedReady = role === "main" && result === "success" && this.#settings.Type === "notify";
     this.#endPhase(state.sub, missedReady ? "protocol" : result);
   }
@@ -282,15 +300,18 @@ export class Service implements UnitMachine {
 
   #onNotify(message: string): void {
     const state = this.#state;
-    const field = (name: string, pattern = ".*"): string | undefined => new RegExp(`^${name}=(${pattern})$`, "m").exec(message)?.[1];
+    const field = (name: string, pattern = ".*"): string | undefined =>
+      new RegExp(`^${name}=(${pattern})$`, "m").exec(message)?.[1];
     const [extension, watchdog] = [field("EXTEND_TIMEOUT_USEC", "\\d{1,15}"), field("WATCHDOG_USEC", "\\d{1,15}")];
     state.statusText = field("STATUS") ?? state.statusText ?? "";
     state.statusErrno = Number(field("ERRNO", "\\d{1,4}") ?? state.statusErrno ?? 0);
     if (field("READY") === "1") {
       if (state.sub === "start" && this.#settings.Type === "notify") this.#runPhase("start-post");
       else if (state.sub === "reload" && state.control === undefined) this.#run();
-    } else if (state.sub === "running" && field("RELOADING") === "1") this.#enter("reload", this.#settings.TimeoutStartSec);
-    else if (state.sub === "running" && field("STOPPING") === "1") this.#enter("stop-sigterm", this.#settings.TimeoutStopSec);
+    } else if (state.sub === "running" && field("RELOADING") === "1")
+      this.#enter("reload", this.#settings.TimeoutStartSec);
+    else if (state.sub === "running" && field("STOPPING") === "1")
+      this.#enter("stop-sigterm", this.#settings.TimeoutStopSec);
     if (extension !== undefined && state.deadlineMs !== undefined)
       state.deadlineMs = Math.max(state.deadlineMs, this.#context.nowMs + Number(extension) / 1000);
     if (watchdog !== undefined) this.#unit.send({ op: "watchdog", ms: Number(watchdog) / 1000 });

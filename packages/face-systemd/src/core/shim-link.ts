@@ -68,6 +68,8 @@ export interface ShimLink {
   /** The settings that are fixed for the life of a pod. */
   readonly fingerprint: string;
   phase: "pending" | "ready" | "evicted";
+  /** The scheduler has found no machine for the pod yet. */
+  isUnplaced?: boolean;
   hasProcesses: boolean;
   lastEvent: number;
   acknowledged: number;

@@ -12,12 +12,19 @@ export function calendarDueMs({ state }: Unit, calendar: Calendar): number | und
 }
 
 /** When an `On…Sec=` setting of a started timer is due next. */
-export function intervalDueMs(view: View, timer: Unit, { key, spanMs }: Settings["intervals"][number]): number | undefined {
+export function intervalDueMs(
+  view: View,
+  timer: Unit,
+  { key, spanMs }: Settings["intervals"][number],
+): number | undefined {
   const { lastTriggerMs = 0, times } = timer.state;
   if (times.InactiveExit === undefined || spanMs === Infinity) return undefined;
   if (key.startsWith("OnUnit")) {
     const triggered = view.table.related(timer, "Triggers")[0]?.state.times;
-    const baseMs = Math.max(triggered?.[key === "OnUnitActiveSec" ? "InactiveExit" : "InactiveEnter"] ?? 0, lastTriggerMs);
+    const baseMs = Math.max(
+      triggered?.[key === "OnUnitActiveSec" ? "InactiveExit" : "InactiveEnter"] ?? 0,
+      lastTriggerMs,
+    );
     return baseMs === 0 ? undefined : baseMs + spanMs;
   }
   const dueMs = (key === "OnActiveSec" ? times.InactiveExit : view.state.bootMs) + spanMs;
@@ -56,7 +63,8 @@ export function timerMachine(context: MachineContext, timer: Unit): UnitMachine 
     stop: () => context.enter(timer, "dead"),
     onTimeout() {
       const [triggered] = context.table.related(timer, "Triggers");
-      if (triggered === undefined || context.tryEnqueue(triggered, "start") === undefined) return fail(context, timer, "resources");
+      if (triggered === undefined || context.tryEnqueue(triggered, "start") === undefined)
+        return fail(context, timer, "resources");
       triggered.state.activation = [`TRIGGER_UNIT=${name}`, `TRIGGER_TIMER_REALTIME_USEC=${context.nowMs * 1000}`];
       state.lastTriggerMs = context.nowMs;
       if (settings.Persistent) stamps[name] = context.nowMs;

@@ -3,7 +3,16 @@ import { CallError, systemdError } from "./errors.ts";
 import type { UnitTable } from "./unit-table.ts";
 import { isDown, isUp, type JobType, type Unit } from "./unit.ts";
 
-export const jobModes: readonly string[] = ["replace", "fail", "replace-irreversibly", "isolate", "flush", "ignore-dependencies", "ignore-requirements", "triggering"];
+export const jobModes: readonly string[] = [
+  "replace",
+  "fail",
+  "replace-irreversibly",
+  "isolate",
+  "flush",
+  "ignore-dependencies",
+  "ignore-requirements",
+  "triggering",
+];
 
 /** A job that a transaction may queue. */
 interface Candidate {
@@ -14,7 +23,10 @@ interface Candidate {
 }
 
 export function canReload(table: UnitTable, unit: Unit): boolean {
-  return unit.settings.ExecReload.length > 0 || (unit.type !== "service" && table.related(unit, "PropagatesReloadTo").length > 0);
+  return (
+    unit.settings.ExecReload.length > 0 ||
+    (unit.type !== "service" && table.related(unit, "PropagatesReloadTo").length > 0)
+  );
 }
 
 export function areConflicting(a: JobType, b: JobType): boolean {
@@ -71,8 +83,11 @@ export class Transaction {
     }
     this.#resolveConflicts(essential);
     for (let cycle = this.#findCycle(); cycle !== undefined; cycle = this.#findCycle()) {
-      const victim = cycle.findLast((unit) => ![...essential].some((one) => one.unit === unit) && this.#jobs().has(unit));
-      if (victim === undefined) throw systemdError("TransactionOrderIsCyclic", "Transaction order is cyclic. See system logs for details.");
+      const victim = cycle.findLast(
+        (unit) => ![...essential].some((one) => one.unit === unit) && this.#jobs().has(unit),
+      );
+      if (victim === undefined)
+        throw systemdError("TransactionOrderIsCyclic", "Transaction order is cyclic. See system logs for details.");
       for (const one of this.#reachable()) if (one.unit === victim) this.#drop(one);
     }
     const jobs = this.#jobs(true);
@@ -80,7 +95,10 @@ export class Transaction {
       const { job } = unit.state;
       if (!replacesJob(unit, type) || (this.#mode !== "fail" && job?.isIrreversible !== true)) continue;
       const cause = `${unit.name} has '${job?.type}' job queued, but '${type}' is included in transaction`;
-      throw systemdError("TransactionIsDestructive", `Transaction for ${this.#anchor.unit.name}/${this.#anchor.type} is destructive (${cause}).`);
+      throw systemdError(
+        "TransactionIsDestructive",
+        `Transaction for ${this.#anchor.unit.name}/${this.#anchor.type} is destructive (${cause}).`,
+      );
     }
     return jobs;
   }
@@ -120,8 +138,16 @@ export class Transaction {
     if (type !== "stop" && type !== "restart") return;
     // The first replica stands for all of them, except when it restarts on its own.
     const isAlone = type === "restart" && (unit.state.sub === "auto-restart" || unit.state.pod?.phase === "evicted");
-    const dependents = [...related("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf"), ...(isAlone ? [] : this.#table.replicas(unit))];
-    this.#pull(job, type === "stop" ? [...dependents, ...related("PropagatesStopTo")] : running(dependents), type, true);
+    const dependents = [
+      ...related("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf"),
+      ...(isAlone ? [] : this.#table.replicas(unit)),
+    ];
+    this.#pull(
+      job,
+      type === "stop" ? [...dependents, ...related("PropagatesStopTo")] : running(dependents),
+      type,
+      true,
+    );
   }
 
   #pull(by: Candidate, units: readonly Unit[], type: JobType, isRequired: boolean): void {
@@ -138,7 +164,8 @@ export class Transaction {
   #reachable(onlyRequired = false): Set<Candidate> {
     const found = new Set([this.#anchor]);
     for (const { pulls } of found)
-      for (const [next, isRequired] of pulls) if (!this.#dropped.has(next) && (isRequired || !onlyRequired)) found.add(next);
+      for (const [next, isRequired] of pulls)
+        if (!this.#dropped.has(next) && (isRequired || !onlyRequired)) found.add(next);
     return found;
   }
 
@@ -157,7 +184,10 @@ export class Transaction {
       if (!live.has(stop) || !live.has(start)) continue;
       if (essential.has(stop) && essential.has(start)) {
         const message = `Transaction contains conflicting jobs 'stop' and '${start.type}' for ${start.unit.name}.`;
-        throw systemdError("TransactionJobsConflicting", `${message} Probably contradicting requirement dependencies configured.`);
+        throw systemdError(
+          "TransactionJobsConflicting",
+          `${message} Probably contradicting requirement dependencies configured.`,
+        );
       }
       // Of two optional units, the one that declares the conflict is started.
       const isStopRequired = essential.has(stop) || [...live].some(({ pulls }) => pulls.get(stop) === true);
@@ -182,7 +212,10 @@ export class Transaction {
       for (const unit of units) {
         if (path.includes(unit)) return path.slice(path.indexOf(unit));
         if (cleared.has(unit)) continue;
-        const cycle = visit(blockersOf(this.#table, unit, (one) => jobs.get(one) ?? one.state.job?.type), [...path, unit]);
+        const cycle = visit(
+          blockersOf(this.#table, unit, (one) => jobs.get(one) ?? one.state.job?.type),
+          [...path, unit],
+        );
         if (cycle !== undefined) return cycle;
         cleared.add(unit);
       }

@@ -128,7 +128,12 @@ export class UnitTable {
     // systemd.target(5): a target is ordered after what it pulls in, unless the opposite order is declared.
     for (const [target, other] of pulledByTargets) {
       const hasDefaults = target.settings.DefaultDependencies && other.settings.DefaultDependencies;
-      if (hasDefaults && other.definition.loadState === "loaded" && edges.get(`${target.name} Before`)?.has(other) !== true) link(target, "After", other);
+      if (
+        hasDefaults &&
+        other.definition.loadState === "loaded" &&
+        edges.get(`${target.name} Before`)?.has(other) !== true
+      )
+        link(target, "After", other);
     }
     return edges;
   }

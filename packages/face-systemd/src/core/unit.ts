@@ -1,5 +1,6 @@
 import { type Definition, readDefinition } from "../unit-file/definition.ts";
 import { standardTargets, type UnitSource } from "../unit-file/file-set.ts";
+import { hostProxy } from "../unit-file/host-unit.ts";
 import type { CommandKey, Settings } from "../unit-file/settings.ts";
 import type { MachineFacts } from "../unit-file/specifiers.ts";
 import { splitName } from "../unit-file/unit-name.ts";
@@ -37,7 +38,14 @@ export interface RateLimit {
   count: number;
 }
 
-export type Timestamp = "StateChange" | "InactiveExit" | "ActiveEnter" | "ActiveExit" | "InactiveEnter" | "Condition" | "Assert";
+export type Timestamp =
+  | "StateChange"
+  | "InactiveExit"
+  | "ActiveEnter"
+  | "ActiveExit"
+  | "InactiveEnter"
+  | "Condition"
+  | "Assert";
 
 /** The mutable state of a unit. It is plain JSON, and times are in milliseconds since the Unix epoch. */
 export interface UnitState {
@@ -109,7 +117,12 @@ export class Unit {
     this.name = name;
     this.type = splitName(name).type;
     this.#source = source;
-    this.state = state ?? { sub: standardTargets.includes(name) ? "active" : "dead", result: "success", times: {}, refs: [] };
+    this.state = state ?? {
+      sub: standardTargets.includes(name) ? "active" : "dead",
+      result: "success",
+      times: {},
+      refs: [],
+    };
   }
 
   get source(): UnitSource {
@@ -117,7 +130,11 @@ export class Unit {
   }
 
   get definition(): Definition {
-    this.#definition ??= readDefinition(this.#source.replica?.of ?? this.name, this.#source.files, this.state.facts);
+    if (this.#definition === undefined) {
+      const name = this.#source.replica?.of ?? this.name;
+      const read = readDefinition(name, this.#source.files, this.state.facts);
+      this.#definition = read.settings.Manager === "cluster" ? read : hostProxy(name, read, this.state.facts);
+    }
     return this.#definition;
   }
 
@@ -153,8 +170,13 @@ export class Unit {
       case "bad-setting":
         return systemdError("BadUnitSetting", `Unit ${this.name} has a bad unit file setting.`);
       case "error": {
-        const [name, cause] = this.definition.error?.endsWith("UTF-8.") ? ["InvalidArgs", "Invalid argument"] : ["InconsistentMessage", "Bad message"];
-        return busError(name, `Unit ${this.name} failed to load properly, please adjust/correct and reload service manager: ${cause}`);
+        const [name, cause] = this.definition.error?.endsWith("UTF-8.")
+          ? ["InvalidArgs", "Invalid argument"]
+          : ["InconsistentMessage", "Bad message"];
+        return busError(
+          name,
+          `Unit ${this.name} failed to load properly, please adjust/correct and reload service manager: ${cause}`,
+        );
       }
     }
   }
@@ -189,6 +211,9 @@ export class Unit {
       .map((condition, index) => ({ ...condition, holds: this.state.conditionResults?.[index] ?? false }))
       .filter(({ isAssert }) => isAssert === (kind === "Assert"));
     const triggers = results.filter(({ isTrigger }) => isTrigger);
-    return results.every(({ isTrigger, holds }) => isTrigger || holds) && (triggers.length === 0 || triggers.some(({ holds }) => holds));
+    return (
+      results.every(({ isTrigger, holds }) => isTrigger || holds) &&
+      (triggers.length === 0 || triggers.some(({ holds }) => holds))
+    );
   }
 }

@@ -141,7 +141,7 @@ function unitError(reading: Reading): string | undefined {
   const { name, settings, assigned } = reading;
   const { type } = splitName(name);
   if (type === "service") return serviceError(reading);
-  if (settings.Manager === "host") return "Manager=host is for services only";
+  if (settings.Manager !== "cluster") return "Manager= is for services only";
   if (type === "timer" && settings.calendars.length + settings.intervals.length === 0)
     return "a timer needs OnCalendar= or an On…Sec= setting";
   if (type === "path" && settings.watches.length === 0) return "a path unit needs a path to watch";
@@ -171,7 +171,7 @@ export function readDefinition(
   };
   const { settings, assignments, warnings } = reading;
   const result = (loadState: Definition["loadState"], error?: string): Definition => {
-    const notEnforced = settings.Manager === "host" ? [] : [...reading.notEnforced];
+    const notEnforced = settings.Manager === "cluster" ? [...reading.notEnforced] : [];
     return { loadState, settings, assignments, warnings, error, notEnforced };
   };
   if (fragment === undefined) return result("not-found");

@@ -16,8 +16,12 @@ import {
  */
 export const layers = ["etc", "run", "lib"] as const;
 
-/** The content of a file, or the target of a link: a path such as `lib/web.service`, or `/dev/null`. */
-export type FileEntry = { readonly text: string } | { readonly link: string };
+/** A file or a link. `systemctl link` makes an entry that is both. */
+export interface FileEntry {
+  readonly text?: string;
+  /** A path such as `lib/web.service`, or `/dev/null`. */
+  readonly link?: string;
+}
 
 /** Everything that defines a unit, as it was when the unit was loaded. */
 export interface UnitSource {
@@ -84,8 +88,7 @@ export class FileSet {
   }
 
   linkAt(path: string): string | undefined {
-    const entry = this.entries.get(path);
-    return entry !== undefined && "link" in entry ? entry.link : undefined;
+    return this.entries.get(path)?.link;
   }
 
   /** Resolves an alias. */
@@ -132,8 +135,7 @@ export class FileSet {
   }
 
   #read(path: string): SourceFile {
-    const entry = this.entries.get(path);
-    return { path, text: entry !== undefined && "text" in entry ? entry.text : "" };
+    return { path, text: this.entries.get(path)?.text ?? "" };
   }
 
   /** The entries of all `NAME.suffix` directories, by file name. Of two with one name, the first found wins. */

@@ -45,17 +45,16 @@ export function unitFileState(files: FileSet, name: string): string | undefined 
   const install = installSection(files, name);
   const ownNames = new Set([name, ...install.Alias, withInstance(name, install.DefaultInstance)]);
   const isEnabledIn = (layer: string): boolean =>
-    linksTo(files, name, layer).some((path) => ownNames.has(baseName(path)));
+    linksTo(files, name, layer).some((path) => path !== fragment.path && ownNames.has(baseName(path)));
   if (isEnabledIn("etc")) return "enabled";
   if (isEnabledIn("run")) return "enabled-runtime";
+  if (files.linkAt(fragment.path) !== undefined) return fragment.path.startsWith("run/") ? "linked-runtime" : "linked";
   if (linksTo(files, name, "etc").length > 0) return "indirect";
   if (hasRules(install)) return "disabled";
   return install.Also.length > 0 ? "indirect" : "static";
 }
 
 function checkName(name: string): string {
-  if (name.includes("/"))
-    throw busError("NotSupported", `Files outside the cluster cannot be linked. Run 'revoada apply -f ${name}'.`);
   if (!isUnitName(name)) throw busError("InvalidArgs", `Unit name ${name} is not valid.`);
   return name;
 }
@@ -64,7 +63,7 @@ function existingPath(files: FileSet, name: string): string {
   const [fragment] = files.source(checkName(name)).files;
   if (fragment === undefined) throw systemdError("NoSuchUnit", `Unit file ${name} does not exist.`);
   if (fragment.text === "") throw systemdError("UnitMasked", `Unit file ${fragment.path} is masked.`);
-  return fragment.path;
+  return files.linkAt(fragment.path) ?? fragment.path;
 }
 
 /** The units and, transitively, those that they name in `Also=`. */

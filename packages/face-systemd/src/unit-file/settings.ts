@@ -103,7 +103,7 @@ export const choices = {
   TimeoutStopFailureMode: ["terminate", "abort", "kill"],
   RuntimeDirectoryPreserve: ["no", "yes", "restart"],
   BindIPv6Only: ["default", "both", "ipv6-only"],
-  Manager: ["cluster", "host"],
+  Manager: ["cluster", "host", "user"],
 } as const;
 
 export const texts = {

@@ -1,7 +1,7 @@
 import { splitName, stemOf } from "./unit-name.ts";
 import { SettingError, unescapeText } from "./words.ts";
 
-/** The specifiers that depend on the machine and the user, by their letter. The shim reports them. */
+/** The specifiers that depend on the machine and the user, by their letter, and the pid of the shim under `$`. */
 export type MachineFacts = Readonly<Record<string, string>>;
 
 /** Used while a unit is not placed: the directories of a system manager, and the specifier itself for the rest. */

@@ -1,0 +1,12 @@
+/**
+ * Runs the unit manager on one master.
+ *
+ * @packageDocumentation
+ */
+import type { FaceControllerContext } from "@revoada/workload";
+import { Driver } from "./controller/driver.ts";
+
+/** Starts the manager. It runs until the context's signal aborts. */
+export async function start(context: FaceControllerContext): Promise<void> {
+  await new Driver(context).start();
+}

@@ -1,0 +1,301 @@
+import { type ObjectWrite, type Revision, updateObject } from "@revoada/fabric";
+import {
+  afterDeletion,
+  changedRef,
+  controllerOf,
+  type FaceControllerContext,
+  Informer,
+  isPodFinished,
+  objectOf,
+  type Pod,
+  refOf,
+  timeOf,
+  valueOf,
+  WorkQueue,
+} from "@revoada/workload";
+import { CallError } from "../core/errors.ts";
+import { initialState, Manager } from "../core/manager.ts";
+import { withAllFiles } from "../core/placement.ts";
+import { applyPodEnds, type PodEnd } from "../core/pod-events.ts";
+import { applyRequest, type Request } from "../core/requests.ts";
+import { UnitTable } from "../core/unit-table.ts";
+import type { Unit } from "../core/unit.ts";
+import { group, objectRef } from "../names.ts";
+import { type OpenRelay, ShimClients } from "../shim/client.ts";
+import {
+  catchUp,
+  managerRef,
+  type ManagerStatus,
+  put,
+  readFiles,
+  recordOf,
+  type Reply,
+  statusOf,
+  touchesFiles,
+  unitOf,
+  type UnitStatus,
+} from "../store.ts";
+import { endOf, namespace, newPod, podIdLabel, podName, relayTo, shimConfigMap } from "./pods.ts";
+
+/** How long a start that somebody waits for may find no machine. */
+const placementTimeoutMs = 8000;
+/** Finished pods are kept for their logs: one per unit, and this many for units that are no longer loaded. */
+const maxUnloadedPods = 100;
+const maxRequestsPerStep = 16;
+
+/** The manager, and what the catalog holds of it. */
+interface Session {
+  readonly manager: Manager;
+  revision: Revision | 0;
+  serial: number;
+  /** The JSON of each Unit object's status, by object name. */
+  readonly stored: Map<string, string>;
+}
+
+const idOf = (pod: Pod): string => pod.metadata.labels?.[podIdLabel] ?? "";
+const ownerNameOf = (pod: Pod): string => controllerOf(pod)?.name ?? "";
+
+/** Feeds requests, pods and shim events to the manager, and stores each step in one transaction before it takes effect. */
+export class Driver {
+  readonly #context: FaceControllerContext;
+  readonly #informer: Informer;
+  readonly #queue: WorkQueue;
+  readonly #shims: ShimClients;
+  readonly #configMap = shimConfigMap();
+  #session: Session | undefined;
+
+  constructor(context: FaceControllerContext) {
+    this.#context = context;
+    this.#informer = new Informer(context, [
+      { group },
+      { group: "", kind: "Pod", namespace },
+      { group: "", kind: "ConfigMap", namespace },
+    ]);
+    this.#queue = new WorkQueue(context, (key) => (key === "step" ? this.#step() : this.#prunePods()));
+    this.#shims = new ShimClients(context, () => this.#queue.add("step"));
+  }
+
+  async start(): Promise<void> {
+    await this.#informer.synced();
+    this.#informer.onChange((changes) => {
+      if (this.#session !== undefined && touchesFiles(changes))
+        this.#session.manager.table.files = readFiles(this.#informer);
+      for (const change of changes) {
+        const { kind } = changedRef(change);
+        const object = change.type === "put" ? change.object : change.previous;
+        const isOwnPod = kind === "Pod" && object !== undefined && idOf(objectOf<Pod>(object)) !== "";
+        if (isOwnPod || (kind === "UnitRequest" && change.type === "put")) this.#queue.add("step");
+      }
+    });
+    this.#queue.add("step");
+  }
+
+  async #restore(): Promise<Session> {
+    const { objects, clock, random, logger } = this.#context;
+    await catchUp(objects, this.#informer);
+    const object = this.#informer.get(managerRef);
+    const { state = initialState(clock.wallMs()), serial = 0 } = statusOf<ManagerStatus>(object) ?? {};
+    const units = this.#informer.list({ group, kind: "Unit" });
+    const table = new UnitTable(
+      readFiles(this.#informer),
+      units.flatMap((one) => unitOf(one) ?? []),
+    );
+    table.load("default.target");
+    const manager = new Manager({
+      table,
+      state: structuredClone(state),
+      logger,
+      newId: () => Buffer.from(random.bytes(16)).toString("hex"),
+    });
+    const stored = new Map(units.map((one) => [one.ref.name, JSON.stringify(statusOf(one))]));
+    return { manager, revision: object?.revision ?? 0, serial, stored };
+  }
+
+  /** The pods of units by their id, oldest first. */
+  #pods(): Map<string, Pod> {
+    const pods = this.#informer
+      .list({ kind: "Pod" })
+      .toSorted((a, b) => a.createRevision - b.createRevision)
+      .map((one) => objectOf<Pod>(one));
+    return new Map(
+      pods.filter((pod) => idOf(pod) !== "" && controllerOf(pod)?.kind === "Unit").map((pod) => [idOf(pod), pod]),
+    );
+  }
+
+  async #step(): Promise<number> {
+    const { clock } = this.#context;
+    try {
+      const session = (this.#session ??= await this.#restore());
+      const { manager } = session;
+      const pods = this.#pods();
+      manager.nowMs = clock.wallMs();
+      this.#shims.applyEvents(manager);
+      const recheckMs = observePods(manager, pods);
+      const replies = this.#answerRequests(manager);
+      const nextMs = Math.min(manager.settle(), recheckMs);
+      manager.table.collect();
+      await this.#commit(session, pods, replies);
+      this.#shims.update(manager, this.#relays());
+      this.#queue.add("prune");
+      // The wall clock may be set while a timer waits.
+      return nextMs === Infinity ? nextMs : Math.min(nextMs - clock.wallMs(), 60_000);
+    } catch (error) {
+      this.#session = undefined;
+      this.#shims.disconnect();
+      throw error;
+    }
+  }
+
+  #answerRequests(manager: Manager): Record<string, Reply> {
+    const requests = this.#informer.list({ group, kind: "UnitRequest" }).toSorted((a, b) => a.revision - b.revision);
+    if (requests.length > maxRequestsPerStep) this.#queue.add("step");
+    return Object.fromEntries(
+      requests
+        .slice(0, maxRequestsPerStep)
+        .map(({ ref, value }) => [ref.name, answer(manager, value["spec"] as Request)]),
+    );
+  }
+
+  async #commit(session: Session, pods: ReadonlyMap<string, Pod>, replies: Record<string, Reply>): Promise<void> {
+    const { manager } = session;
+    const notices = manager.notices.splice(0);
+    const writes: ObjectWrite[] = [
+      ...unitWrites(session, pods),
+      ...this.#podWrites(manager, pods),
+      ...Object.keys(replies).map((name) => ({ type: "delete" as const, ref: { group, kind: "UnitRequest", name } })),
+    ];
+    if (writes.length + notices.length === 0) return;
+    session.serial += 1;
+    const status: ManagerStatus = { serial: session.serial, state: manager.state, notices, replies };
+    const { succeeded, revision } = await this.#context.objects.write({
+      expect: [{ ref: managerRef, revision: session.revision }],
+      writes: [...writes, put(managerRef, { status })],
+    });
+    if (!succeeded) throw new Error("the state of the unit manager was changed by another writer");
+    session.revision = revision;
+    await this.#informer.synced(revision);
+  }
+
+  #podWrites({ table, nowMs }: Manager, pods: ReadonlyMap<string, Pod>): ObjectWrite[] {
+    const missing = table.all().filter(({ state: { pod } }) => pod?.phase === "pending" && !pods.has(pod.id));
+    if (missing.length === 0) return [];
+    const all = withAllFiles(table);
+    const options = { configMap: this.#configMap.metadata.name, nowMs };
+    const created = missing.flatMap((unit) =>
+      unit.state.pod === undefined ? [] : newPod(all, unit, unit.state.pod, options),
+    );
+    const scripts = this.#informer.get(refOf(this.#configMap)) === undefined ? [this.#configMap] : [];
+    return [...scripts, ...created].map((object) => ({ type: "put", ref: refOf(object), value: valueOf(object) }));
+  }
+
+  #relays(): Map<string, OpenRelay> {
+    const relays = new Map<string, OpenRelay>();
+    for (const [id, pod] of this.#pods())
+      if (pod.spec.nodeName !== undefined && !isPodFinished(pod))
+        relays.set(id, relayTo(this.#context, pod.spec.nodeName, pod.metadata.name));
+    return relays;
+  }
+
+  /** Deletes pods that no unit uses and whose logs are not kept. Decides by stored state only. */
+  async #prunePods(): Promise<void> {
+    const { objects, clock } = this.#context;
+    const owners = new Set<string>();
+    let unloaded = 0;
+    const obsolete = [...this.#pods().values()].toReversed().filter((pod) => {
+      const name = ownerNameOf(pod);
+      const record = statusOf<UnitStatus>(this.#informer.get({ group, kind: "Unit", name }))?.record;
+      if (record?.state.pod?.id === idOf(pod) || pod.metadata.deletionTimestamp !== undefined) return false;
+      const isSuperseded = owners.has(name);
+      owners.add(name);
+      if (record === undefined && !isSuperseded) unloaded += 1;
+      const isStuck =
+        pod.spec.nodeName === undefined ||
+        pod.status?.containerStatuses?.[0]?.state?.waiting?.reason?.endsWith("Error") === true;
+      return isSuperseded || isStuck || (record === undefined && unloaded > maxUnloadedPods);
+    });
+    for (const pod of obsolete) {
+      await updateObject(objects, refOf(pod), (current) => {
+        const next = current && afterDeletion(objectOf<Pod>(current), clock.wallMs());
+        return next === undefined ? "delete" : valueOf(next);
+      });
+    }
+  }
+}
+
+function answer(manager: Manager, request: Request): Reply {
+  try {
+    return { jobs: applyRequest(manager, request) };
+  } catch (error) {
+    if (error instanceof CallError) return { error: error.busName, message: error.message };
+    manager.logger.error("failed to execute a request", { error });
+    return { error: "org.freedesktop.DBus.Error.Failed", message: String(error) };
+  }
+}
+
+/** Tells the manager of pods that ended or find no machine. Returns when to look again. */
+function observePods(manager: Manager, pods: ReadonlyMap<string, Pod>): number {
+  const ends = new Map<Unit, PodEnd>();
+  let recheckMs = Infinity;
+  for (const unit of manager.table.all()) {
+    const { state } = unit;
+    if (state.pod === undefined) continue;
+    const pod = pods.get(state.pod.id);
+    const end = endOf(pod, state.pod);
+    if (end !== undefined) ends.set(unit, end);
+    const message = pod?.status?.conditions?.find(
+      ({ type, status }) => type === "PodScheduled" && status === "False",
+    )?.message;
+    state.pod.isUnplaced = message !== undefined;
+    if (message === undefined) continue;
+    state.statusText = message;
+    if (state.job?.isRecovery === true || unit.source.replica !== undefined || message.startsWith("waiting")) continue;
+    const deadlineMs = (timeOf(pod?.metadata.creationTimestamp) ?? 0) + placementTimeoutMs;
+    if (deadlineMs <= manager.nowMs) ends.set(unit, { cause: "refused", message });
+    else recheckMs = Math.min(recheckMs, deadlineMs);
+  }
+  applyPodEnds(manager, ends);
+  return recheckMs;
+}
+
+/** Writes the Unit objects that changed. An unloaded unit keeps its object while it owns a pod. */
+function unitWrites({ manager, stored }: Session, pods: ReadonlyMap<string, Pod>): ObjectWrite[] {
+  const wanted = new Map<string, UnitStatus>();
+  for (const pod of pods.values())
+    wanted.set(ownerNameOf(pod), {
+      load: "unloaded",
+      active: "inactive",
+      sub: "dead",
+      node: pod.spec.nodeName ?? "",
+      pod: pod.metadata.name,
+    });
+  for (const unit of manager.table.all()) {
+    const { name } = objectRef("Unit", unit.name);
+    const { loadState: load, warnings, error, notEnforced } = unit.definition;
+    const { sub, pod: link } = unit.state;
+    const { node = "", pod = "" } =
+      link === undefined
+        ? (wanted.get(name) ?? {})
+        : { node: pods.get(link.id)?.spec.nodeName, pod: podName(unit.name, link) };
+    const problems = [...new Set([...(error === undefined ? [] : [error]), ...warnings])].slice(0, 20);
+    wanted.set(name, {
+      load,
+      active: unit.active,
+      sub,
+      node,
+      pod,
+      warnings: problems,
+      notEnforced,
+      record: recordOf(unit),
+    });
+  }
+  const writes: ObjectWrite[] = [];
+  for (const name of new Set([...stored.keys(), ...wanted.keys()])) {
+    const [ref, status] = [{ group, kind: "Unit", name }, wanted.get(name)];
+    const json = JSON.stringify(status ?? null);
+    if (status === undefined) stored.delete(name);
+    else if (json === stored.get(name)) continue;
+    else stored.set(name, json);
+    writes.push(status === undefined ? { type: "delete", ref } : put(ref, { status }));
+  }
+  return writes;
+}
