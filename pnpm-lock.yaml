@@ -767,9 +767,6 @@ importers:
 
   packages/face-systemd:
     dependencies:
-      '@revoada/format':
-        specifier: workspace:^
-        version: link:../format
       '@revoada/workload':
         specifier: workspace:^
         version: link:../workload
