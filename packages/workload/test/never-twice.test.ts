@@ -1,6 +1,6 @@
 import { seededRandom } from "@revoada/fabric/memory";
 import { fencingTokenVariable, type Event, type Pod, type StatefulSet } from "@revoada/workload";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import type { VirtualRun } from "./support/virtual-runtime.ts";
 import { VirtualMachines } from "./support/virtual-machines.ts";
 
@@ -94,6 +94,22 @@ describe("a program that must not run twice", () => {
     await cluster.clock.advanceAsync(115_000);
     expect(cluster.runs).toEqual([before]);
     expect(await replacement(cluster, before)).toBeLessThan(15_000);
+    expect(cluster.overlaps()).toEqual([]);
+  });
+
+  test("does not overlap if its node is cut off just as it resumes its session after a planned restart", async () => {
+    await using cluster = new VirtualMachines(nodes);
+    const before = await start(cluster);
+    const machine = cluster.machine(before.node);
+    await machine.stopNode();
+    const txn = cluster.memory.txn.bind(cluster.memory);
+    vi.spyOn(cluster.memory, "txn").mockImplementation(async (transaction) => {
+      const result = await txn(transaction);
+      if (transaction.then.some((write) => "lease" in write)) machine.cutOff();
+      return result;
+    });
+    machine.startNode();
+    await replacement(cluster, before);
     expect(cluster.overlaps()).toEqual([]);
   });
 

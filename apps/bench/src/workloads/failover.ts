@@ -23,6 +23,8 @@ export interface FailoverSample {
   readonly oldCopyRanMs: number;
   /** Writes of the old singleton after the first write of its replacement, including those after the machine came back. */
   readonly staleWrites: number;
+  /** A singleton on a healthy machine kept running. */
+  readonly isBystanderIntact: boolean;
 }
 
 interface Write {
@@ -66,7 +68,7 @@ async function runRound(
   const observer = fleet.daemons[(round + 1) % nodes] as Daemon;
   const { daemon: leader } = await fleet.whole({ alive: nodes, withinMs });
   await until("ready nodes", withinMs, async () => (await list<Node>(observer, "Node")).filter(isSchedulable).length === nodes || undefined);
-  const manifests = roundManifests(round, victim.name, file);
+  const manifests = roundManifests(round, victim.name, observer.name, file);
   const body = Buffer.from(manifests.map((manifest) => JSON.stringify(manifest)).join("\n---\n"));
   const appliedMs = performance.now();
   await until("the apply", withinMs, () => observer.ask(({ face }) => face.apply({ format: "yaml", body })));
@@ -82,12 +84,14 @@ async function runRound(
   ]).finally(() => injected.heal());
 
   await fleet.whole({ alive: nodes, withinMs });
+  const bystander = (await list<Pod>(observer, "Pod")).find(({ metadata }) => metadata.name.startsWith("bystander-"));
+  const isBystanderIntact = bystander !== undefined && isPodReady(bystander) && bystander.status?.containerStatuses?.[0]?.restartCount === 0;
   for (const manifest of manifests)
     await until("the deletion", withinMs, () => observer.ask(({ face }) => face.delete(refOf(manifest))));
   await until("the pods to go", withinMs, async () => (await list<Pod>(observer, "Pod")).length === 0 || undefined);
   const old = (await readWrites(file)).filter(({ token }) => token < takeover.token);
   return {
-    ...{ wasLeader: leader === victim, startMs, replacedMs },
+    ...{ wasLeader: leader === victim, startMs, replacedMs, isBystanderIntact },
     singletonReplacedMs: since(takeover.atMs),
     oldCopyRanMs: since((old.findLast(({ atMs }) => atMs < takeover.atMs) ?? first).atMs),
     staleWrites: old.filter(({ atMs }) => atMs >= takeover.atMs).length,

@@ -24,8 +24,8 @@ export function workload(kind: string, name: string, spec: PodSpec, replicas = 1
   return { apiVersion: "apps/v1", kind, metadata: { name, namespace: "default" }, ...fields };
 }
 
-/** A web server and a singleton writer that both prefer `node`. */
-export function roundManifests(round: number, node: string, file: string): readonly KubernetesObject[] {
+/** A web server and a singleton writer that both prefer `node`, and an idle singleton on `bystander`, which the fault must not affect. */
+export function roundManifests(round: number, node: string, bystander: string, file: string): readonly KubernetesObject[] {
   const preference = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [node] }] } as const;
   const affinity = { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] } };
   const shared = { affinity, terminationGracePeriodSeconds: 1 };
@@ -45,5 +45,6 @@ export function roundManifests(round: number, node: string, file: string): reado
   return [
     workload("Deployment", `web-${round}`, { ...shared, containers: [web] }),
     workload("StatefulSet", `writer-${round}`, { ...shared, containers: [singleton] }),
+ workload("StatefulSet", `bystander-${round}`, { nodeName: bystander, containers: [{ name: "idle", command: ["sleep", "600"] }] }),
   ];
 }

@@ -21,6 +21,7 @@ const failoverColumns = [
   "singleton replaced, p50 / p99 s",
   "old singleton ran on, min / max s",
   "rounds with stale writes (most writes)",
+"bystanders restarted",
 ] as const;
 
 function seconds(...valuesMs: readonly number[]): string {
@@ -40,6 +41,7 @@ function failoverRow(fault: FaultName, samples: readonly FailoverSample[]): read
     seconds(singleton.p50, singleton.p99),
     seconds(Math.min(...ranOn), Math.max(...ranOn)),
     `${stale.length} (${Math.max(0, ...stale)})`,
+ String(samples.filter(({ isBystanderIntact }) => !isBystanderIntact).length),
   ];
 }
 

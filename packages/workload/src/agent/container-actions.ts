@@ -1,5 +1,3 @@
-import { request as requestHttp } from "node:http";
-import { request as requestHttps } from "node:https";
 import { connect } from "node:net";
 import type { Clock, PodNetwork, PodRuntime } from "@revoada/fabric";
 import type { Container, HttpGetAction, LifecycleHandler, Probe } from "../types/container.ts";
@@ -62,7 +60,8 @@ function getHttp(action: HttpGetAction, target: ActionTarget, signal: AbortSigna
   const { host = target.network.address, path = "/", scheme = "HTTP", httpHeaders = [] } = action;
   const headers: Record<string, string> = { "user-agent": "kube-probe/1.32", accept: "*/*" };
   for (const { name, value } of httpHeaders) headers[name.toLowerCase()] = value;
-  const request = scheme === "HTTPS" ? requestHttps : requestHttp;
+  // An `import` of these modules would also load undici, which costs several megabytes.
+  const { request } = process.getBuiltinModule(scheme === "HTTPS" ? "node:https" : "node:http");
   // Like kubelet, probes do not verify certificates.
   const options = { host, port, path, headers, signal, agent: false, rejectUnauthorized: false };
   return new Promise((resolve, reject) => {

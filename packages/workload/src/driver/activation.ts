@@ -15,18 +15,19 @@ import { isRunningKind } from "../core/engine/triggers.ts";
 import type { KubernetesObject } from "../types/meta.ts";
 
 const encoder = new TextEncoder();
-/** Says since when this cluster runs programs. */
+/** The key of the {@link Activation} record. */
 export const activationKey: Uint8Array = encoder.encode("activation");
 
 /** Objects that are marked in one transaction. */
 const batchSize = 200;
 
 /**
- * Since when a cluster runs programs: what was stored up to `since` is dormant until it is applied again. 0: since it was founded.
+ * Objects stored up to revision `since` are dormant until they are applied again. 0 in a cluster founded with workload
+ * support.
  */
 export interface Activation {
   readonly since: number;
-  /** True once all that is dormant is marked. */
+  /** True once all dormant objects are marked. */
   readonly isDone: boolean;
 }
 
@@ -34,7 +35,7 @@ function parse(entry: CatalogEntry | undefined): Activation | undefined {
   return entry === undefined ? undefined : (JSON.parse(new TextDecoder().decode(entry.value)) as Activation);
 }
 
-/** Writes the key where it is still at this revision; false where it is not. */
+/** Compare-and-swap. Returns false on conflict. */
 async function writeActivation(keys: PrivateCatalog, activation: Activation, expected: number): Promise<boolean> {
   const { succeeded } = await keys.txn({
     compare: [{ key: activationKey, target: "modRevision", is: "=", value: expected }],
@@ -46,8 +47,8 @@ async function writeActivation(keys: PrivateCatalog, activation: Activation, exp
 }
 
 /**
- * Says that a cluster has run programs since it was founded, so that nothing in it is ever dormant. To be called by the node that founds it, once the catalog
- * takes writes. `keys`: the private catalog of `workloadKeys`.
+ * Records that a new cluster has no dormant objects. The founding node calls it once the catalog accepts writes, with
+ * the private catalog of `workloadKeys`.
  */
 export async function foundWorkloads(keys: PrivateCatalog): Promise<void> {
   for (;;) {
@@ -57,7 +58,6 @@ export async function foundWorkloads(keys: PrivateCatalog): Promise<void> {
   }
 }
 
-/** What activation works with. */
 export interface ActivationParts {
   readonly keys: PrivateCatalog;
   readonly objects: ObjectCatalog;
@@ -70,7 +70,7 @@ function startsSomething({ ref }: CatalogObject, object: KubernetesObject): bool
   return isRunningKind(ref) || (object.metadata.ownerReferences ?? []).length > 0;
 }
 
-/** Marks objects as dormant. One that somebody changes meanwhile is applied again and stays as it is. */
+/** Marks objects as dormant. An object changed concurrently counts as applied again and is skipped. */
 async function mark({ catalog, codec }: ActivationParts, batch: readonly CatalogObject[]): Promise<void> {
   const compare = batch.map(({ ref, revision }): Compare => ({
     key: resourceKey(ref),
@@ -87,7 +87,7 @@ async function mark({ catalog, codec }: ActivationParts, batch: readonly Catalog
   if (!succeeded && batch.length > 1) for (const one of batch) await mark({ catalog, codec } as ActivationParts, [one]);
 }
 
-/** True for an old object that would start something. One that makes no sense starts nothing anyway. */
+/** True for a valid old object that would start pods. */
 function isToBeMarked(source: CatalogObject, since: number): boolean {
   if (source.revision > since) return false;
   const { item } = readObject(source);
@@ -95,8 +95,8 @@ function isToBeMarked(source: CatalogObject, since: number): boolean {
 }
 
 /**
- * Makes sure that what a cluster stored before it could run anything starts nothing: marks it once, when this duty is held for the first time. Goes on where an
- * earlier holder stopped.
+ * Marks objects stored by a version without workload support as dormant, so that an upgrade starts nothing. Resumes
+ * where an earlier holder of the duty stopped.
  */
 export async function activate(parts: ActivationParts): Promise<Activation> {
   const { keys, objects } = parts;

@@ -34,27 +34,30 @@ import { Mirror } from "./mirror.ts";
 import { ownKey, toTransaction } from "./transaction.ts";
 import type { WorkloadDutyOptions } from "./workload-duty.ts";
 
-/** Writes that are decided before a transaction is made of them, unless others keep getting in the way. */
+/** The most writes in one transaction. Halved after each conflict. */
 const maxWrites = 400;
 /** How long controllers may hold the event loop. */
 const maxTurnMs = 10;
 /** Objects that are read at once when the duty starts. */
 const pageSize = 500;
-/** How long to wait after a conflict for the news of what was in the way. */
+/** How long to wait after a conflict for the watch to deliver the conflicting change. */
 const conflictWaitMs = 50;
-/** How long to wait before everything is read anew after an error, twice as long each time. */
+/** The back-off before the catalog is listed again after an error. */
 const minRetryMs = 100;
 const maxRetryMs = 10_000;
-/** Alarms follow the wall clock, which may jump: so it is looked at again at least so often. */
+/** The longest sleep. Alarms use the wall clock, which may jump. */
 const maxWaitMs = 10_000;
-/** After a restored backup, sessions that it did not hold may be counted on for so long: by nodes that answer, and by those that may be restarting. */
+/**
+ * How long a node may rely on a session that a restored backup lacks. An unreachable node may be in a planned restart,
+ * which takes longer.
+ */
 const restoredWaitMs: number = sessionTtlMs + 2_000;
 const silentWaitMs: number = sessionRestartTtlMs + 2_000;
 
-/** Errors of a transaction that would fail again. */
+/** Errors for which a retry of the same transaction is pointless. */
 const hopeless = ["CATALOG_TOO_LARGE", "CATALOG_INVALID_TRANSACTION", "FABRIC_INVALID_VALUE"] as const;
 
-/** One reading of the catalog and everything that follows from it. */
+/** The state built from one list of the catalog and its watch. */
 interface Session {
   readonly state: ClusterState;
   readonly engine: Engine;
@@ -119,7 +122,7 @@ export class WorkloadDriver implements AsyncDisposable {
     return new Inbox(this.#context.clock, this.#signal).wait(delayMs);
   }
 
-  /** Reads the whole catalog, and follows it from there. */
+  /** Lists the catalog and starts watching it. */
   async #read(inbox: Inbox): Promise<Session> {
     const { catalog, logger, clock } = this.#context;
     const { codec } = this.#options;
@@ -155,7 +158,7 @@ export class WorkloadDriver implements AsyncDisposable {
     return session;
   }
 
-  /** Asks for the authority's certificate until there is one: namespaces have a copy. */
+  /** Retries until the CA certificate exists, then publishes it in every namespace. */
   async #readCertificate({ state, engine, inbox }: Session, ask: () => Promise<string>): Promise<void> {
     while (!this.#signal.aborted && state.certificateAuthority === undefined) {
       try {
@@ -177,7 +180,7 @@ export class WorkloadDriver implements AsyncDisposable {
     if (revision !== undefined) this.#epoch = { revision, number: this.#epoch.number + 1, isRestored: false };
   }
 
-  /** Lets sessions prove something again once all that a restored backup does not know of has ended. */
+  /** Starts a new epoch once all sessions from before a restore must have expired. */
   async #endRestoration({ members, sessions }: ClusterState): Promise<void> {
     if (this.#restoredAtMs === undefined) return;
     const isAnswering = ({ name, isAlive }: ClusterMember): boolean =>
@@ -259,7 +262,7 @@ export class WorkloadDriver implements AsyncDisposable {
     }
   }
 
-  /** Writes what was decided, or has it decided again. */
+  /** Commits the staged writes, or rolls them back for another attempt. */
   async #write(staged: Staged, { engine, mirror, inbox }: Session): Promise<void> {
     const { metrics, logger } = this.#context;
     let result: TransactionResult;
@@ -269,7 +272,7 @@ export class WorkloadDriver implements AsyncDisposable {
       result = await this.#context.catalog.txn(transaction, { signal: this.#signal });
     } catch (error) {
       if (!isFabricError(error, ...hopeless)) throw error;
-      // Alone, each decision shows whether it is the one that cannot be written.
+      // Retries one task at a time to isolate the invalid write.
       engine.rollback({ isRetried: this.#maxWrites > 1 });
       if (this.#maxWrites === 1) logger.error("a decision cannot be written", { error: error.message });
       this.#maxWrites = 1;

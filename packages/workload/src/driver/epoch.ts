@@ -10,7 +10,8 @@ export interface Epoch {
 }
 
 /**
- * Reads the epoch. The two keys are written in transactions of their own, and a restored backup has all its keys at one revision: equal revisions give it away.
+ * Detects a restore: the epoch and activation keys are written separately, but a restore gives all keys the same
+ * revision.
  */
 export async function readEpoch(keys: PrivateCatalog): Promise<Epoch> {
   const [epoch, activation] = await Promise.all([
@@ -22,7 +23,7 @@ export async function readEpoch(keys: PrivateCatalog): Promise<Epoch> {
   return { revision: epoch.modRevision, number, isRestored: epoch.modRevision === activation?.modRevision };
 }
 
-/** Begins an epoch; undefined where another did meanwhile. */
+/** Increments the epoch. Returns undefined on conflict. */
 export async function writeEpoch(keys: PrivateCatalog, before: Epoch): Promise<Revision | undefined> {
   const { succeeded, revision } = await keys.txn({
     compare: [{ key: epochKey, target: "modRevision", is: "=", value: before.revision }],
@@ -33,10 +34,7 @@ export async function writeEpoch(keys: PrivateCatalog, before: Epoch): Promise<R
   return succeeded ? revision : undefined;
 }
 
-/**
- * Ends the time after a restored backup: nothing that ran before can run any more. Sessions that the backup brought back are deleted, and all claims that there are
- * count from now on.
- */
+/** Ends the wait after a restore: deletes restored sessions and rewrites all claims, which makes them valid. */
 export async function beginEpoch(keys: PrivateCatalog, before: Epoch): Promise<void> {
   const epoch = await writeEpoch(keys, before);
   if (epoch === undefined) return;

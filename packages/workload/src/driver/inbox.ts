@@ -1,15 +1,15 @@
 import type { CatalogEvent, Clock, ObjectCatalog, ObjectChange, PrivateCatalog, Revision } from "@revoada/fabric";
 import { FabricError } from "@revoada/fabric";
 
-/** Something that happened in the catalog. */
+/** A batch from one of the two watches. */
 export type News =
   | { readonly type: "objects"; readonly changes: readonly ObjectChange[] }
   | { readonly type: "keys"; readonly events: readonly CatalogEvent[] };
 
-/** Batches that may wait before the watches are read no further. */
+/** The queue length at which the watches pause. */
 const maxWaiting = 1_000;
 
-/** What the driver has not looked at yet, and a way to wait for more. */
+/** Queues catalog and membership changes for the driver. */
 export class Inbox {
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
@@ -42,7 +42,7 @@ export class Inbox {
     void this.#run(this.#followKeys(keys.catalog, keys.from));
   }
 
-  /** Everything that came since the last call. Throws what a watch failed with. */
+  /** Drains the queue. Throws if a watch has failed. */
   take(): readonly News[] {
     if (this.#error !== undefined) throw this.#error;
     const news = this.#news;
@@ -64,12 +64,12 @@ export class Inbox {
     return haveChanged;
   }
 
-  /** Ends a wait. */
+  /** Interrupts `wait`. */
   wake(): void {
     this.#wake();
   }
 
-  /** Resolves when something has come or `wake` is called, at the latest after so long. */
+  /** Resolves on the next change, on `wake`, or after the timeout. */
   wait(timeoutMs: number): Promise<void> {
     if (this.#news.length > 0 || this.#haveNodesChanged || this.#error !== undefined || this.#signal.aborted)
       return Promise.resolve();

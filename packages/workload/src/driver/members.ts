@@ -12,9 +12,7 @@ export class Members {
     this.#nodes = nodes;
   }
 
-  /**
-   * All members, by name. A node keeps the name of its Node object: gossip may not have told this process yet what a dead node is called.
-   */
+  /** All members by name. Prefers the name of the Node object, because gossip may not know the name of a dead node. */
   read(index: ObjectIndex): ReadonlyMap<string, ClusterMember> {
     const names = new Map<string, string>();
     for (const { object } of index.ofKind<Node>("Node")) {
@@ -27,7 +25,7 @@ export class Members {
       const record = nodes.get(id);
       const rack = facts.get("rack");
       const known = names.get(id) ?? name;
-      // A machine may have come in the place, and under the name, of a dead one.
+      // A new machine may have taken the name of a dead one.
       if (!isAlive && members.get(known)?.isAlive === true) continue;
       members.set(known, {
         id,

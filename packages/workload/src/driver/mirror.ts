@@ -28,13 +28,13 @@ async function readOwner(objects: ObjectCatalog, ref: ResourceRef): Promise<Cata
   return objects.get(ref, { consistency: "linearizable" });
 }
 
-/** Keeps the controllers' view equal to the catalog. */
+/** Applies catalog changes to the controllers' view. */
 export class Mirror {
   readonly #state: ClusterState;
   readonly #engine: Engine;
   readonly #logger: Logger;
   readonly #mayBeDormant: boolean;
-  /** At which revision this driver deleted objects whose deletion the watch has not told yet. */
+  /** The revisions of this driver's deletions that the watch has not delivered yet. */
   readonly #deleted = new Map<string, Revision>();
   /** Passive objects that may own an indexed object. */
   readonly #wantedOwners = new Map<string, ResourceRef>();
@@ -112,7 +112,7 @@ export class Mirror {
     this.#engine.observe(ref, undefined);
   }
 
-  /** Remembers what was deleted here, so that older news does not bring it back. */
+  /** Records deletions, so that older watch events do not resurrect the objects. */
   wrote({ writes }: Staged, revision: Revision): void {
     for (const { ref, object } of writes) if (object === undefined) this.#deleted.set(refText(ref), revision);
   }
@@ -122,7 +122,7 @@ export class Mirror {
     else this.#deleteKey(event.key, event.modRevision);
   }
 
-  /** Takes in a session or a claim. */
+  /** Applies a session or claim key. */
   putKey({ key, value, modRevision }: CatalogEntry): void {
     const { sessions, claims } = this.#state;
     const [kind, subject] = [new TextDecoder().decode(key).split("/", 1)[0], subjectOfKey(key)];

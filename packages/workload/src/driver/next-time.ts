@@ -13,7 +13,10 @@ function durationMs(text: string): number {
   return total;
 }
 
-/** Schedules as Kubernetes has them: five fields, `@hourly` and its like, and `@every 90m`. Time zones are IANA names; UTC unless told. */
+/**
+ * Evaluates a CronJob schedule: five fields, macros such as `@hourly`, or `@every 90m`. The time zone is an IANA name
+ * and defaults to UTC.
+ */
 export const nextTime: NextTime = (schedule, timeZone, afterMs) => {
   const every = /^@every\s+(\S+)$/.exec(schedule.trim())?.[1];
   if (every !== undefined) return Math.floor((afterMs + durationMs(every)) / 1000) * 1000;

@@ -10,7 +10,7 @@ import { claimKey, encodeClaim, sessionKey, workloadKeys } from "../contract/ses
 import type { Staged } from "../core/engine/engine.ts";
 import { valueOf } from "../helpers/objects.ts";
 
-/** A private key of this package, as the whole catalog knows it. */
+/** The full catalog key of one of this package's private keys. */
 export function ownKey(key: Uint8Array): Uint8Array {
   return privateKey(workloadKeys, key);
 }
@@ -19,7 +19,10 @@ function isAt(key: Uint8Array, revision: number): Compare {
   return { key, target: "modRevision", is: "=", value: revision };
 }
 
-/** What was staged, as one transaction: it holds only where everything is still as the controllers saw it. `guards`: further conditions. */
+/**
+ * Builds a transaction that succeeds only if the written keys and the expected sessions are unchanged. `guards` apply
+ * if it depends on sessions.
+ */
 export function toTransaction(staged: Staged, codec: ObjectCodec, guards: readonly Compare[]): CatalogTransaction {
   const compare: Compare[] = [];
   const then: CatalogOperation[] = [];

@@ -1,14 +1,14 @@
 import type { ClusterNodes, Duty, ObjectCodec, PlacementStrategy, Random } from "@revoada/fabric";
 import { WorkloadDriver } from "./driver.ts";
 
-/** What controllers and scheduler need besides what every duty is given. */
+/** Options of {@link workloadDuty}. */
 export interface WorkloadDutyOptions {
-  /** How objects are kept in the catalog. */
+  /** The encoding of objects in the catalog. */
   readonly codec: ObjectCodec;
-  /** Asked when the duty starts. */
+  /** Called when the duty starts. */
   readonly nodes: () => ClusterNodes;
   readonly random: Random;
-  /** The placement policy of the strategy in force. */
+  /** The placement policy of the active strategy. */
   readonly placement: () => PlacementStrategy;
   /** The certificate of the cluster's authority, as PEM: each namespace gets a copy in the ConfigMap `kube-root-ca.crt`. */
   readonly certificateAuthority?: () => Promise<string>;

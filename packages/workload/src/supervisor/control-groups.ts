@@ -10,10 +10,10 @@ import {
   weightFiles,
 } from "../core/agent/control-group-files.ts";
 
-/** What the processes of a group have used, as far as the kernel tells. */
+/** The resource usage of a cgroup, where the kernel reports it. */
 export interface GroupUsage {
   readonly cpuNanoseconds?: number;
-  /** Without file pages that the kernel can drop at once. */
+  /** The working set: usage without inactive file pages. */
   readonly memoryBytes?: number;
   readonly processes?: number;
 }
@@ -59,9 +59,8 @@ function subdirectories(directory: string): readonly string[] {
 }
 
 /**
- * One control group: a directory in each hierarchy in use, the one that tracks processes first.
- *
- * Its directories are all there is to it, so that another process can open the same group by them.
+ * A cgroup: one directory per hierarchy, starting with the one that tracks processes. It has no other state, so any
+ * process can open it.
  */
 export class ControlGroup {
   readonly directories: readonly string[];
@@ -70,7 +69,7 @@ export class ControlGroup {
     this.directories = directories;
   }
 
-  /** Moves a process into the group. False where the process has ended or the kernel refuses. */
+  /** Moves a process into the group. Returns false if that fails. */
   add(pid: number): boolean {
     return this.directories.every((directory) => tryWrite(join(directory, "cgroup.procs"), String(pid)));
   }
@@ -84,18 +83,18 @@ export class ControlGroup {
     return collect(this.directories[0] ?? "");
   }
 
-  /** A group inside this one, with its limits. */
+  /** Creates a child group, which inherits the limits. */
   below(name: string): ControlGroup {
     const directories = this.directories.map((directory) => join(directory, name));
     for (const directory of directories) mkdirSync(directory, { recursive: true });
     return new ControlGroup(directories);
   }
 
-  /** Sends SIGKILL to every process. Where the kernel cannot do that at once, call it until none is left. */
+  /** Sends SIGKILL to every process. Repeat until the group is empty: without `cgroup.kill` this is not atomic. */
   kill(): void {
     const tracking = this.directories[0] ?? "";
     if (tryWrite(join(tracking, "cgroup.kill"), "1")) return;
-    // Nothing can fork from here on, so that repeated kills come to an end.
+    // Prevents forks, so that repeated kills terminate.
     if (!tryWrite(join(tracking, "cgroup.freeze"), "1")) tryWrite(join(tracking, "pids.max"), "0");
     for (const pid of this.processes()) sendSignal(pid, "SIGKILL");
   }
@@ -109,12 +108,12 @@ export class ControlGroup {
     return missing.map(([name]) => name);
   }
 
-  /** Sets its share of the processors where they are short. */
+  /** Sets the CPU weight. */
   weigh(requestMillis?: number): void {
     this.#set(weightFiles(requestMillis));
   }
 
-  /** Writes those of the files that exist; true where one was written. */
+  /** Writes the files that exist. Returns true if any was written. */
   #set(files: GroupFiles): boolean {
     let isSet = false;
     for (const directory of this.directories) {
@@ -158,7 +157,7 @@ export class ControlGroup {
     };
   }
 
-  /** Removes the empty group. False where the kernel still holds it. */
+  /** Removes the group. Returns false while it is busy. */
   remove(): boolean {
     return this.directories.map(removeTree).every(Boolean);
   }
@@ -175,7 +174,7 @@ function removeTree(directory: string): boolean {
   }
 }
 
-/** Sends a signal; false where the process has ended. */
+/** Returns false if the process does not exist. */
 export function sendSignal(pid: number, signal: NodeJS.Signals): boolean {
   try {
     // A failed spawn has pid 0, which would signal this process group.
@@ -185,14 +184,14 @@ export function sendSignal(pid: number, signal: NodeJS.Signals): boolean {
   }
 }
 
-/** The directory of one hierarchy that all groups of a supervisor are below. */
+/** The root of a supervisor's groups in one hierarchy. */
 interface GroupRoot {
   readonly directory: string;
-  /** Where it was made: processes that leave it go there. */
+  /** The supervisor moves here before it removes the root. */
   readonly parent: string;
 }
 
-/** The group of the supervisor itself, so that nothing that ends the node's group ends it too. */
+/** The supervisor's own group, so that it survives a kill of the daemon's cgroup. */
 const ownName = "supervisor";
 
 /** The groups below one directory of each hierarchy. */
@@ -204,9 +203,9 @@ export class ControlGroups {
   }
 
   /**
-   * Makes the directory `name` in every hierarchy that is of use; undefined where this process may not make control groups.
+   * Creates the root `name` in every usable hierarchy. Returns undefined without permission.
    *
-   * Version 2 tracks and kills processes where it is mounted, also beside version 1 (a hybrid host), whose controllers then limit them.
+   * On a hybrid host, version 2 tracks and kills processes and version 1 limits them.
    */
   static open(name: string, hierarchies: readonly Hierarchy[]): ControlGroups | undefined {
     const unified = hierarchies.find(({ version }) => version === 2);
@@ -224,12 +223,12 @@ export class ControlGroups {
  return this.#roots.map(({ directory }) => directory);
  }
 
-  /** Takes the supervisor out of the group of the node. Its share of processors and memory stays that of the node where version 1 counts them. */
+  /** Moves the supervisor out of the daemon's group, in the tracking hierarchy only. */
   enter(pid: number): void {
     new ControlGroup(this.group(ownName).directories.slice(0, 1)).add(pid);
   }
 
-  /** Takes the supervisor out again, and removes all groups. Call it when nothing runs any more. */
+  /** Moves the supervisor out and removes all groups. No program may be running. */
   leave(pid: number): void {
     for (const { directory, parent } of this.#roots) {
       tryWrite(join(parent, "cgroup.procs"), String(pid));
@@ -237,7 +236,7 @@ export class ControlGroups {
     }
   }
 
-  /** The group at `path` below the root, made where it is missing. */
+  /** Opens or creates the group at `path` below the root. */
   group(path: string): ControlGroup {
     const directories = this.#roots.map((root) => {
       let { directory } = root;
@@ -258,7 +257,7 @@ export class ControlGroups {
       .filter((name) => name !== ownName);
   }
 
-  /** The limits that groups here can have. */
+  /** The limits that this machine can enforce. */
   limits(): readonly string[] {
     const files = {
       memory: ["memory.max", "memory.limit_in_bytes"],
@@ -273,7 +272,7 @@ export class ControlGroups {
   }
 }
 
-/** Lets the groups below a directory of version 2 have controllers, each that is there. Version 1 has no such file. */
+/** Enables the available controllers for the children of a version 2 group. */
 function passControllersOn(directory: string): void {
   const file = join(directory, "cgroup.subtree_control");
   if (!existsSync(file)) return;
@@ -284,7 +283,7 @@ function passControllersOn(directory: string): void {
   }
 }
 
-/** At the top of the hierarchy, or below this process's own group where only that was delegated to its user. */
+/** Tries the top of the hierarchy, then this process's own group, which may be delegated to its user. */
 function makeRoot({ version, mountPoint }: Hierarchy, name: string): GroupRoot | undefined {
   const own = version === 2 ? (read("/proc/self/cgroup") ?? "").match(/^0::(.*)$/m)?.[1] : undefined;
   for (const parent of [mountPoint, ...(own === undefined ? [] : [join(mountPoint, own)])]) {
@@ -294,7 +293,7 @@ function makeRoot({ version, mountPoint }: Hierarchy, name: string): GroupRoot |
         passControllersOn(directory);
         directory = join(directory, part);
         mkdirSync(directory, { recursive: true });
-        // All pods together may have all processors, as those of kubelet.
+        // As with kubelet, all pods together weigh as much as all CPUs.
         new ControlGroup([directory]).weigh(availableParallelism() * 1000);
       }
       return { directory, parent };

@@ -5,14 +5,13 @@ import type { Duplex } from "node:stream";
 import type { ControlGroup } from "./control-groups.ts";
 import { type HostEntry, type LaunchMount, mountScript, quote } from "./mounts.ts";
 
-/** Under whom a program runs. */
 export interface LaunchUser {
   readonly uid: number;
   readonly gid: number;
   readonly groups: readonly number[];
 }
 
-/** A program as the kernel needs it. */
+/** A fully resolved command. */
 export interface LaunchCommand {
   /** An absolute path, as the program itself sees it. */
   readonly file: string;
@@ -24,25 +23,24 @@ export interface LaunchCommand {
   readonly mounts: readonly LaunchMount[];
   /** An empty directory that the mounts may need. */
   readonly scratch: string;
-  /** The kernel kills the program when this process dies: nobody would end it in time. */
+  /** Makes the kernel kill the program if the supervisor dies, since nothing would enforce its session deadline. */
   readonly endsWithParent?: boolean;
   readonly umask?: number | undefined;
   readonly mergeStderr?: boolean | undefined;
 }
 
-/** Where the tools are that prepare a program. The program's own `PATH` has no say in what runs before its privileges are dropped. */
+/**
+ * The `PATH` of setup tools. The program's own `PATH` must not affect anything that runs before privileges are dropped.
+ */
 const toolPath = "/usr/sbin:/usr/bin:/sbin:/bin";
 
-/** Where the machine runs out of memory, the kernel ends programs of pods before the supervisor and what else the machine runs. */
+/** Makes the OOM killer prefer pods to the supervisor and to system services. */
 const endFirst = "echo 500 2>/dev/null >/proc/$$/oom_score_adj";
 
-/**
- * Waits until descriptor 3 yields a line, then goes on. Until then the process has not forked, so that moving it alone into a control group moves all that it
- * will ever start.
- */
+/** Blocks until a line arrives on descriptor 3, so that the process is in its cgroup before it can fork. */
 const gate = `read -r _ <&3 || exit 125; ${endFirst}`;
 
-/** Says on descriptor 3 that all is prepared, and becomes the program. */
+/** Reports success on descriptor 3, then execs the program. */
 function enter({ umask, mergeStderr }: LaunchCommand): string {
   const setUmask = umask === undefined ? "" : `umask ${(umask & 0o777).toString(8)}; `;
   return `${setUmask}echo >&3; exec 3<&-; exec "$@"${mergeStderr === true ? " 2>&1" : ""}`;
@@ -63,7 +61,7 @@ function environmentScript({ environment, workingDirectory }: LaunchCommand): st
   ].join("\n");
 }
 
-/** The program and its arguments. Shells drop variables such as `my.name`, so that `env` sets them. */
+/** The final command line. Variables that shells drop, such as `my.name`, are set through `env`. */
 function programArguments({ file, args, environment, endsWithParent }: LaunchCommand): readonly string[] {
   const dropped = Object.entries(environment).filter(([name]) => !identifier.test(name));
   const withEnvironment =
@@ -102,7 +100,7 @@ function lookAt(path: string): HostEntry | undefined {
   }
 }
 
-/** The command that becomes `user`, without capabilities. */
+/** The command that switches to `user` and drops capabilities. */
 function becomeUser(user: LaunchUser | undefined): readonly string[] {
   if (user === undefined) return process.getuid?.() === 0 ? [] : ["setpriv", "--inh-caps=-all", "--ambient-caps=-all"];
   const groups = user.groups.length === 0 ? "--clear-groups" : `--groups=${user.groups.join(",")}`;
@@ -111,7 +109,7 @@ function becomeUser(user: LaunchUser | undefined): readonly string[] {
 
 const shell = (script: string): readonly string[] => ["/bin/sh", "-c", script, "sh"];
 
-/** The chain of commands, each of which becomes the next one, that ends with the program. */
+/** The chain of setup commands, each of which execs the next and finally the program. */
 function preparedChain(command: LaunchCommand, besidePid: number | undefined): readonly string[] {
   const isRoot = process.getuid?.() === 0;
   const last = [
@@ -143,15 +141,15 @@ function preparedChain(command: LaunchCommand, besidePid: number | undefined): r
 
 export interface Launched {
   readonly child: ChildProcess;
-  /** Resolves with true once the process is the program, and with false where it ended before. */
+  /** Resolves with true once setup has succeeded, and with false if the process exited during setup. */
   readonly entered: Promise<boolean>;
 }
 
 /**
- * Starts a program inside a control group, as the leader of a session of its own.
+ * Starts a program in a cgroup and in a new session, or throws without leaving a process. Privileges are dropped before
+ * the program's environment takes effect.
  *
- * Nothing that the environment of the program can influence runs before its privileges are dropped. Throws where that cannot be done; nothing is left then.
- * `besidePid`: a process whose view of the file system it shares.
+ * `besidePid`: a process whose mount namespace to join.
  */
 export function launch(
   command: LaunchCommand,
@@ -178,7 +176,7 @@ export function launch(
         ...(user === undefined ? {} : { uid: user.uid, gid: user.gid }),
       });
   const gateway = child.stdio[3] as Duplex;
-  // The shell may be gone before the line arrives: `entered` tells.
+  // The shell may exit before the write; `entered` reports that.
   gateway.on("error", () => undefined);
   const entered = new Promise<boolean>((resolve) => {
     gateway.once("data", () => resolve(true));

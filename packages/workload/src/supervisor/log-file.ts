@@ -6,7 +6,7 @@ export type LogStream = "stdout" | "stderr";
 /** How much of a program's output is kept. */
 export interface LogLimits {
   readonly fileBytes: number;
-  /** Files of one run, the one that is written included. */
+  /** Files per run, including the current one. */
   readonly files: number;
   /** Runs whose logs are kept, the current one included. */
   readonly runs: number;
@@ -19,15 +19,14 @@ interface WaitingChunk {
   readonly done: () => void;
 }
 
-/** What is written at once where a program writes faster than the disk takes it. */
+/** The most bytes in one write. */
 const maxBatchBytes = 256 * 1024;
 
 const newline = 10;
 
 /**
- * Bytes of a program as lines of the CRI log format: `<RFC 3339 time> <stream> <F or P> <text>`.
- *
- * What does not end in a line break is written as a part (`P`) at once: nothing is held back, and nothing is lost if this process ends.
+ * Formats output as CRI log lines: `<RFC 3339 time> <stream> <F or P> <text>`. An unterminated line is written at once
+ * as a partial line (`P`).
  */
 export function criLines(chunk: Buffer, stream: LogStream, timeMs: number): Buffer {
   const head = `${new Date(timeMs).toISOString().slice(0, -1)}000000Z ${stream} `;
@@ -48,10 +47,10 @@ export function criLines(chunk: Buffer, stream: LogStream, timeMs: number): Buff
 }
 
 /**
- * Writes the output of one run, in files of bounded size.
+ * Writes and rotates the log of one run.
  *
- * One write is under way at a time, and what comes meanwhile goes with the next one. The caller bounds what waits: a program that writes faster than the disk takes
- * it is slowed down, and a disk that hangs holds up neither the event loop nor the memory.
+ * Writes are asynchronous and batched. The caller applies backpressure, so a slow disk slows the program and not the
+ * supervisor.
  */
 export class LogFile {
   readonly #directory: string;
@@ -80,7 +79,7 @@ export class LogFile {
     }
   }
 
-  /** Calls `done` once the chunk is written, or could not be: a full disk does not stop a program. */
+  /** Calls `done` even if the write fails: a full disk must not block the program. */
   write(chunk: Buffer, stream: LogStream, done: () => void): void {
     this.#waiting.push({ bytes: criLines(chunk, stream, Date.now()), done });
     this.#next();
@@ -124,7 +123,7 @@ export class LogFile {
     });
   }
 
-  /** What waits, up to what the file still takes. */
+  /** Takes as many queued chunks as fit into the current file. */
   #takeBatch(): readonly WaitingChunk[] {
     const room = Math.min(maxBatchBytes, this.#limits.fileBytes - this.#size);
     let [count, length] = [0, 0];
@@ -135,7 +134,7 @@ export class LogFile {
     return this.#waiting.splice(0, count);
   }
 
-  /** Opens the first file, or the next one where this one is full. */
+  /** Opens the file, rotating it first if it is full. */
   #withFile(use: (descriptor: number | undefined) => void): void {
     const current = this.#descriptor;
     if (current !== undefined && this.#size < this.#limits.fileBytes) return use(current);
@@ -158,7 +157,7 @@ export class LogFile {
       rmSync(nameOf(this.#limits.files - 1), { force: true });
       for (let age = this.#limits.files - 2; age >= 0; age -= 1) renameIfThere(nameOf(age), nameOf(age + 1));
     } catch {
-      // The directory is gone, or the disk refuses: the next file is opened or not, and the program runs on.
+      // A failed rotation must not stop the program.
     }
   }
 }

@@ -1,7 +1,7 @@
 /**
- * The process that holds the programs of a node. The node starts it, and may end and start again without it.
+ * The supervisor process. The daemon starts it, and can restart without affecting it.
  *
- * Called with one argument, the JSON of {@link SupervisorOptions}. Writes `ready` to its standard output once it listens, and nothing after that.
+ * Takes the JSON of {@link SupervisorOptions} as its argument, and prints `ready` once it listens.
  */
 import { closeSync, readFileSync, rmSync, statSync, writeFileSync, writeSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
@@ -10,26 +10,28 @@ import { lineReader, type SupervisorMessage, type SupervisorRequest } from "./pr
 import { RefusedRequest } from "./run-keeper.ts";
 import { Supervisor } from "./supervisor.ts";
 
-/** What the node tells its supervisor. */
 export interface SupervisorOptions {
-  /** Where to listen. Whoever may open it may start programs as any user that this process can become. */
+  /** The Unix socket. Access to it allows starting programs as any user. */
   readonly socket: string;
-  /** Tells it from other supervisors of the machine: a part of the names of its control groups. */
+  /** Distinguishes the cgroups of several supervisors on one machine. */
   readonly instance: string;
   readonly logLimits: LogLimits;
   readonly controlGroups: boolean;
 }
 
-/** Without programs and without a node for this long, there is nothing to live for. */
+/** The supervisor exits after this long without programs and clients. */
 const idleMs = 10_000;
+/** It waits longer while it holds an exit code that no client has seen, such as that of a Job that finished during an upgrade. */
+const unreportedIdleMs = 300_000;
 
-/** A node that does not read is cut off here; it asks for the list when it is back. */
+/** A client with more unread output is disconnected. It resyncs when it reconnects. */
 const maxUnreadBytes = 1024 * 1024;
 
 const defaultGraceMs = 30_000;
 
 const options = JSON.parse(process.argv[2] ?? "{}") as SupervisorOptions;
 const clients = new Set<Socket>();
+let hasUnreportedExit = false;
 let idleTimer: NodeJS.Timeout | undefined;
 
 const supervisor = new Supervisor({
@@ -38,6 +40,7 @@ const supervisor = new Supervisor({
   mountInfo: process.platform === "linux" && options.controlGroups ? readFileSync("/proc/self/mountinfo", "utf8") : "",
   onEvent(record) {
     for (const client of clients) send(client, { event: record });
+    hasUnreportedExit ||= clients.size === 0 && record.cause === undefined;
     endWhenIdle();
   },
   onNotice(record) {
@@ -55,7 +58,7 @@ function endWhenIdle(): void {
   if (clients.size > 0) return;
   idleTimer = setTimeout(() => {
     if (clients.size === 0 && supervisor.isIdle()) end();
-  }, idleMs);
+  }, hasUnreportedExit ? unreportedIdleMs : idleMs);
 }
 
 let socketInode: number | undefined;
@@ -63,10 +66,10 @@ let socketInode: number | undefined;
 function end(): void {
   supervisor.close();
   try {
-    // Another supervisor may have taken the place.
+    // A newer supervisor may have replaced the socket.
     if (statSync(options.socket).ino === socketInode) rmSync(options.socket);
   } catch {
-    // It is gone already.
+    // Already removed.
   }
   process.exit(0);
 }
@@ -83,6 +86,7 @@ async function answer(client: Socket, id: number, request: SupervisorRequest): P
 
 const server = createServer((client) => {
   clients.add(client);
+  hasUnreportedExit = false;
   const read = lineReader((message) => {
     const { id, ...request } = message as { readonly id: number } & SupervisorRequest;
     void answer(client, id, request);
@@ -102,13 +106,13 @@ const server = createServer((client) => {
 });
 
 try {
-  // Without it nobody ends programs in time. Programs of pods set this back for themselves.
+  // The supervisor enforces session deadlines, so the OOM killer should spare it. Programs reset the score.
   writeFileSync("/proc/self/oom_score_adj", "-900");
 } catch {
-  // Only root may.
+  // Requires root.
 }
 for (const signal of ["SIGINT", "SIGHUP", "SIGPIPE"] as const) process.on(signal, () => undefined);
-// The machine shuts down, or somebody ends the supervisor by hand: programs get their chance to end in order.
+// Stops programs gracefully when the machine shuts down.
 process.on("SIGTERM", () => void supervisor.stopAll(defaultGraceMs).then(end));
 
 await supervisor.killLeftovers();

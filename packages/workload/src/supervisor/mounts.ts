@@ -5,13 +5,13 @@ export interface LaunchMount {
   readonly readOnly: boolean;
 }
 
-/** What the host has at a path. Symbolic links are followed: `real` is where they lead. */
+/** An existing host path. `real` has its symbolic links resolved. */
 export interface HostEntry {
   readonly real: string;
   readonly isDirectory: boolean;
 }
 
-/** One argument of a shell command. */
+/** Quotes one shell argument. */
 export function quote(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`;
 }
@@ -22,8 +22,8 @@ const isBelow = (path: string, directory: string): boolean =>
   path.startsWith(directory === "/" ? "/" : `${directory}/`);
 
 /**
- * A root directory that shows every entry of the host's, and in which new ones can be made. Made only where a mount point is missing in `/` itself, and by one
- * call of `mount`, which takes most of the time.
+ * Builds a private root that binds every entry of the host's, for mount points missing in `/`. Uses a single call of
+ * `mount`, which dominates the cost.
  */
 const ownRoot = `make_root() {
   target=$(echo "$scratch" | sed 's/ /\\\\040/g')/root
@@ -46,7 +46,7 @@ root=$scratch/root`;
 
 interface MountPoint extends LaunchMount {
   readonly isDirectory: boolean;
-  /** How the mount point comes about; undefined where it is there. */
+  /** How a missing mount point is created. */
   readonly made?: { readonly in: string; readonly by: "root" | "overlay" | "volume" };
 }
 
@@ -81,7 +81,8 @@ function planMountPoints(
 }
 
 /**
- * Binds a source whose path has no symbolic links. A program of the pod may put one there meanwhile: what the shell has entered cannot be exchanged any more.
+ * Bind-mounts a resolved path. A directory is entered and verified first, because a program could swap it for a
+ * symbolic link.
  */
 function bindScript(source: string, isDirectory: boolean, point: string): string {
   if (!isDirectory) return `[ ! -L ${quote(source)} ] && mount --bind ${quote(source)} ${point}`;
@@ -89,10 +90,10 @@ function bindScript(source: string, isDirectory: boolean, point: string): string
 }
 
 /**
- * The shell commands that show `mounts` to a program, for a private mount namespace.
+ * The shell script that sets up `mounts` in a private mount namespace.
  *
- * Nothing changes on the host: a missing mount point is made in an overlay of the directory that it belongs into, or in a root directory of the program's own.
- * Reads the variable `scratch`, an empty directory, and sets `root` where the program has to change into another root directory.
+ * The host is not modified: missing mount points are created in an overlay or a private root. The script needs an empty
+ * directory in `scratch`, and sets `root` if a chroot is required.
  */
 export function mountScript(mounts: readonly LaunchMount[], look: (path: string) => HostEntry | undefined): string {
   const planned = planMountPoints(mounts, look);
@@ -116,7 +117,8 @@ export function mountScript(mounts: readonly LaunchMount[], look: (path: string)
         isDirectory ? `mkdir -p ${point}` : `mkdir -p "$root"${quote(parentOf(path))}; [ -e ${point} ] || : > ${point}`,
       );
     }
-    lines.push(bindScript(source, isDirectory, point));
+    // `set -e` ignores failures inside an AND list.
+    lines.push(`${bindScript(source, isDirectory, point)} || exit 125`);
     if (readOnly) lines.push(`mount -o remount,bind,ro ${point}`);
   }
   return lines.join("\n");

@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { type ControlGroup, sendSignal } from "./control-groups.ts";
 
-/** In the environment of every program that runs without a control group: its processes are found by it. */
+/** The environment variable that identifies a run's processes when there are no cgroups. */
 export const runMark = "REVOADA_RUN";
 
-/** All processes that came of one: those of its control group or, without one, of its session and those that carry its mark. */
+/** All processes of a run: its cgroup, or else its session and the processes that carry its mark. */
 export class ProcessFamily {
   readonly #group: ControlGroup | undefined;
   readonly #mark: string;
@@ -20,7 +20,7 @@ export class ProcessFamily {
     return this.#group?.processes() ?? markedProcesses(this.#mark, this.#leader);
   }
 
-  /** Sends SIGKILL to each. Call it until none is left. */
+  /** Sends SIGKILL to each process. Repeat until none is left. */
   kill(): void {
     if (this.#group !== undefined) return this.#group.kill();
     for (const pid of this.list()) sendSignal(pid, "SIGKILL");

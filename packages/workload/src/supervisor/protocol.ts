@@ -2,13 +2,13 @@ import type { GroupLimits } from "../core/agent/control-group-files.ts";
 import type { LaunchCommand } from "./launch.ts";
 
 /**
- * What a node and its supervisor say to each other: one JSON object a line, over a Unix socket.
+ * The protocol between daemon and supervisor: JSON lines over a Unix socket.
  *
- * A supervisor outlives upgrades of its node, so that both sides pass over fields that they do not know, and no field changes its meaning.
+ * A supervisor outlives upgrades of the daemon, so both sides ignore unknown fields and no field may change its
+ * meaning.
  */
 export const protocolVersion: number = 1;
 
-/** No line is longer. */
 export const maxLineBytes: number = 4 * 1024 * 1024;
 
 /** One run of a program of a pod. */
@@ -20,37 +20,37 @@ export interface StartRun {
   readonly command: LaunchCommand;
   readonly limits: GroupLimits;
   readonly logDirectory: string;
-  /** True where the program gets an input that stays open. */
+  /** Keeps standard input open. */
   readonly stdin: boolean;
-  /** Ended when the session of the node is not extended in time. */
+  /** Stops the run if the node's session is not extended in time. */
   readonly exclusive: boolean;
   readonly stopAsGroup?: boolean | undefined;
   readonly keptRuns?: number | undefined;
 }
 
-/** What became of a run. */
+/** The state of a run. */
 export interface RunRecord {
   readonly pod: string;
   readonly program: string;
   readonly run: number;
   readonly state: "running" | "exited";
   readonly pid: number;
-  /** Start time of the process in clock ticks since boot: with `pid` it names one process. */
+  /** The start time in clock ticks since boot, which guards against pid reuse. */
   readonly startTicks: string;
   readonly startedMs: number;
   readonly finishedMs?: number;
   readonly exitCode?: number;
   readonly signal?: string;
-  /** Set where the supervisor ended the run, or knows why the kernel did. */
+  /** Set if the supervisor or the OOM killer ended the run. */
   readonly cause?: "stopped" | "out-of-memory" | "session-ended";
-  /** Processes that were still there when the program ended by itself, and were killed. */
+  /** The number of processes killed after the main process exited. */
   readonly leftBehind?: number;
   /** True once output was deleted to make room for newer output. */
   readonly hasLostLogs?: boolean;
   readonly logDirectory: string;
-  /** The control group's directories; none where the machine has no control groups for this user. */
+  /** The cgroup's directories; empty without cgroups. */
   readonly groups: readonly string[];
-  /** Limits that were asked for and that nothing enforces. */
+  /** Requested limits that this machine cannot enforce. */
   readonly unenforced: readonly string[];
 }
 
@@ -66,12 +66,12 @@ export type SupervisorRequest =
       readonly signal?: string;
     }
   | { readonly verb: "signal"; readonly pod: string; readonly program: string; readonly signal: string }
-  /** Stops what still runs of the pod without grace, and forgets it. */
+  /** Kills the pod's programs and forgets the pod. */
   | { readonly verb: "remove"; readonly pod: string }
   | { readonly verb: "list" }
-  /** Answers with the {@link StartRun} of the newest run, for commands that run beside it. */
+  /** Returns the {@link StartRun} of the latest run, for `exec`. */
   | { readonly verb: "describe"; readonly pod: string; readonly program: string }
-  /** Writes base64 into the input of a program, or ends it. */
+  /** Writes base64 `data` to standard input, or closes it. */
   | { readonly verb: "input"; readonly pod: string; readonly program: string; readonly data?: string }
   /** The session of the node lasts until this `process.hrtime.bigint()`, in decimal digits. */
   | { readonly verb: "session"; readonly untilNs: string }
@@ -95,10 +95,10 @@ export type SupervisorMessage =
   | { readonly id: number; readonly error: { readonly code: string; readonly message: string } }
   /** A run has ended. */
   | { readonly event: RunRecord }
-  /** There is something new to tell of a run that goes on. */
+  /** The record of a running program has changed. */
   | { readonly notice: RunRecord };
 
-/** Splits a stream of bytes into lines and hands each over, decoded. Throws for a line that is too long or no JSON. */
+/** Parses a byte stream as JSON lines. Throws for an invalid or oversized line. */
 export function lineReader(onMessage: (message: unknown) => void): (chunk: Buffer) => void {
   let parts: Buffer[] = [];
   let length = 0;

@@ -11,19 +11,19 @@ export class RefusedRequest extends Error {
   }
 }
 
-/** One run of a program, as its supervisor holds it. */
+/** One run of a program. */
 export interface SupervisedRun {
   readonly spec: StartRun;
   readonly record: RunRecord;
-  /** Resolves once the program runs. Rejects where it could not be prepared; nothing is left then. */
+  /** Resolves once the program runs. Rejects after cleaning up if its setup failed. */
   begun(): Promise<void>;
   /** Resolves once no process of the run is left. A later call can only shorten the grace period. */
   stop(graceMs: number, signal: NodeJS.Signals, cause?: "stopped" | "session-ended"): Promise<void>;
-  /** Writes to the program's input and resolves when more may follow; ends the input where there is no data. */
+  /** Writes to standard input with backpressure, or closes it if `data` is undefined. */
   input(data: Buffer | undefined): Promise<void>;
 }
 
-/** Which programs run on a node, and for how long those may that must not run twice. Makes no processes itself. */
+/** Tracks the runs of a node and enforces the session deadline. Spawns nothing itself, so the simulator can use it. */
 export class RunKeeper {
   readonly #begin: (spec: StartRun) => SupervisedRun;
   readonly #session: Session;
@@ -42,7 +42,7 @@ export class RunKeeper {
     return [...this.#pods.values()].flatMap((programs) => [...programs.values()]);
   }
 
-  /** Throws `RUNTIME_NOT_RUNNING` where there was none. */
+  /** Throws `RUNTIME_NOT_RUNNING` if the program never ran. */
   find({ pod, program }: { readonly pod: string; readonly program: string }): SupervisedRun {
     const run = this.#pods.get(pod)?.get(program);
     if (run === undefined) throw new RefusedRequest("RUNTIME_NOT_RUNNING", `pod ${pod} has no run of ${program}`);
@@ -53,7 +53,7 @@ export class RunKeeper {
     const { pod, program, run, exclusive } = spec;
     const programs = this.#pods.get(pod) ?? new Map<string, SupervisedRun>();
     const before = programs.get(program);
-    // Asked again, because the answer was lost: it is the same run.
+    // A retried request.
     if (before?.spec.run === run) return before.record;
     if (before?.record.state === "running")
       throw new RefusedRequest("RUNTIME_ALREADY_RUNNING", `run ${before.spec.run} of ${program} has not ended`);
@@ -71,7 +71,7 @@ export class RunKeeper {
     return started.record;
   }
 
-  /** Ends what still runs of a pod at once, and forgets it. */
+  /** Kills the pod's programs and forgets the pod. */
   async remove(pod: string): Promise<void> {
     const programs = this.#pods.get(pod);
     await Promise.all([...(programs?.values() ?? [])].map((run) => run.stop(0, "SIGKILL")));

@@ -11,7 +11,7 @@ import type { SupervisedRun } from "./run-keeper.ts";
 /** How long output may still arrive after the last process of a run was killed. */
 const drainMs = 2_000;
 
-/** Output that may wait for the disk before no more is read. */
+/** Reading pauses when this much output awaits the disk. */
 const maxUnwrittenBytes = 256 * 1024;
 
 /** The mark of a run's processes. It ends in a slash, so that no mark begins with another run's. */
@@ -19,16 +19,15 @@ export function markOf(instance: string, run: Pick<StartRun, "pod" | "program" |
   return `${instance}/${run.pod}/${run.program}/${run.run}/`;
 }
 
-/** What a run needs of its supervisor. */
 export interface RunDependencies {
-  /** Undefined where this user may not make control groups. */
+  /** Undefined without permission to create cgroups. */
   readonly groups: ControlGroups | undefined;
-  /** Tells the processes of this supervisor from those of another one on the machine. */
+  /** Distinguishes several supervisors on one machine. */
   readonly instance: string;
   readonly logLimits: LogLimits;
-  /** Called when the run has ended and nothing of it is left. */
+  /** Called once the run has no processes left. */
   readonly onExit: (record: RunRecord) => void;
-  /** Called when there is something new to tell of a run that goes on. */
+  /** Called when the record of the running program changes. */
   readonly onNotice: (record: RunRecord) => void;
 }
 
@@ -42,7 +41,7 @@ export class ProgramRun implements SupervisedRun {
   readonly #child: ChildProcess;
   readonly #waiting: (() => void)[] = [];
   readonly #entered: Promise<boolean>;
-  /** What was written to the error output last, until the program itself runs. */
+  /** The first output on standard error, which explains a failed setup. */
   #complaint = "";
   #record: RunRecord;
   #cause: RunRecord["cause"];
@@ -50,7 +49,7 @@ export class ProgramRun implements SupervisedRun {
   #killAtMs = Number.POSITIVE_INFINITY;
   #isMainOver = false;
 
-  /** Starts the program. Throws where that fails at once; nothing is left then. */
+  /** Starts the program, or throws without leaving a process. */
   constructor(spec: StartRun, dependencies: RunDependencies) {
     const { pod, program, run, command, limits } = spec;
     this.spec = spec;
@@ -95,14 +94,12 @@ export class ProgramRun implements SupervisedRun {
     return this.#record;
   }
 
-  /** Resolves once the program runs. Rejects where what had to be prepared for it failed; nothing is left then. */
   async begun(): Promise<void> {
     if (await this.#entered) return;
     await this.stop(0, "SIGKILL");
     throw new Error(this.#complaint || `it ended with code ${this.#record.exitCode} before it ran`);
   }
 
-  /** Resolves once no process of the run is left. A later call can only shorten the grace period. */
   stop(graceMs: number, signal: NodeJS.Signals, cause: "stopped" | "session-ended" = "stopped"): Promise<void> {
     if (this.#record.state === "exited") return Promise.resolve();
     const isFirst = this.#cause === undefined;
@@ -121,7 +118,6 @@ export class ProgramRun implements SupervisedRun {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** Writes to the program's input and resolves when more may follow; ends the input where there is no data. */
   input(data: Buffer | undefined): Promise<void> {
     const { stdin } = this.#child;
     return new Promise((resolve) => {
@@ -131,7 +127,7 @@ export class ProgramRun implements SupervisedRun {
     });
   }
 
-  /** What the program writes is read only as fast as the log takes it. */
+  /** Copies output to the log with backpressure. */
   #copy(stream: Readable | null, name: LogStream): void {
     let unwrittenBytes = 0;
     stream?.on("data", (chunk: Buffer) => {
@@ -151,7 +147,7 @@ export class ProgramRun implements SupervisedRun {
     this.#onMainExit(128, null);
   }
 
-  /** The program is over with its main process, as a container is: what it has left behind is killed. */
+  /** As in a container, the remaining processes are killed when the main one exits. */
   #onMainExit(code: number | null, signal: NodeJS.Signals | null): void {
     this.#isMainOver = true;
     clearTimeout(this.#killTimer);

@@ -20,7 +20,7 @@ function isSignal(name: string | undefined): name is NodeJS.Signals {
   return name !== undefined && Object.hasOwn(constants.signals, name);
 }
 
-/** Holds the programs of one node. Knows nothing of pods beyond their ids. */
+/** Handles the daemon's requests. */
 export class Supervisor {
   readonly #instance: string;
   readonly #groups: ControlGroups | undefined;
@@ -44,7 +44,7 @@ export class Supervisor {
     this.#groups?.enter(process.pid);
   }
 
-  /** Ends what a supervisor that died has left: nobody holds its output and its exit codes. */
+  /** Kills the programs of a previous supervisor, whose output and exit codes can no longer be collected. */
   async killLeftovers(): Promise<void> {
     for (let tries = 0; tries < leftoverTries; tries += 1) {
       const marked = this.#groups === undefined ? markedProcesses(`${this.#instance}/`) : [];
@@ -98,7 +98,7 @@ export class Supervisor {
     for (const pod of pods) this.#removeGroup(pod);
   }
 
-  /** Leaves nothing behind on the machine. Call it when nothing runs, before the process ends. */
+  /** Removes the cgroups. No program may be running. */
   close(): void {
     this.#groups?.leave(process.pid);
   }
@@ -125,7 +125,7 @@ export class Supervisor {
     });
   }
 
-  /** A pod weighs as much as its programs together. `next`: the one that is about to begin. */
+  /** Sets a pod's CPU weight to the sum of its programs' requests, including `next`. */
   #weigh(next: StartRun): void {
     const specs = this.#keeper.runs().map(({ spec }) => spec);
     const others = specs.filter(({ pod, program }) => pod === next.pod && program !== next.program);

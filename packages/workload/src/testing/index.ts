@@ -1,5 +1,5 @@
 /**
- * For simulations: what a node's supervisor decides, without the processes.
+ * The supervisor's logic without processes, for simulations.
  *
  * @packageDocumentation
  */

@@ -9,15 +9,15 @@ import {
 } from "@revoada/fabric";
 
 /**
- * What nodes say to each other's agents on one stream: the caller begins with a {@link CallOpening}, the agent answers `accepted` or an error, and both send
- * frames from then on. The first byte of every later message is its tag. Fields that a node does not know are passed over.
+ * The first message of a call between nodes. The agent answers `accepted` or an error, then both sides send frames.
+ * Every later message starts with a tag byte. Unknown fields are ignored.
  */
 export interface CallOpening {
   readonly user: FaceUser;
   readonly call: AgentCall;
 }
 
-/** What follows the opening. */
+/** A message after the opening. */
 export type CallMessage =
   | { readonly type: "accepted" }
   | { readonly type: "frame"; readonly frame: AgentFrame }
@@ -112,7 +112,7 @@ function parseCall(value: unknown): AgentCall {
   return { verb, pod, container, command, ...io };
 }
 
-/** Reads what a call begins with. Throws `FABRIC_INVALID_VALUE`. */
+/** Throws `FABRIC_INVALID_VALUE`. */
 export function parseOpening(bytes: Uint8Array): CallOpening {
   const fields = new FieldReader(parseJson(bytes, "opening"), "opening");
   const user = new FieldReader(fields.take("user"), "user");

@@ -1,26 +1,26 @@
-/** What a program may use. */
+/** The resource limits of a program. */
 export interface GroupLimits {
   readonly memoryBytes?: number;
-  /** Thousandths of a processor. */
+  /** The CPU limit in millicores. */
   readonly cpuMillis?: number;
-  /** Its share where processors are short, in thousandths of a processor. */
+  /** The CPU weight under contention, in millicores. */
   readonly cpuRequestMillis?: number;
   readonly processes?: number;
 }
 
-/** One mounted hierarchy of control groups. The version 2 hierarchy has no name; those of version 1 are known by their controllers. */
+/** A mounted cgroup hierarchy. Those of version 1 are identified by their controllers. */
 export interface Hierarchy {
   readonly version: 1 | 2;
   readonly mountPoint: string;
   readonly controllers: readonly string[];
 }
 
-/** Files of a control group and what to write into them: those of both versions, of which a directory has one or the other. */
+/** Values by cgroup file name, for both cgroup versions. Only files that exist are written. */
 export type GroupFiles = Readonly<Record<string, string>>;
 
 const usedControllers = ["memory", "pids", "cpu", "cpuacct"];
 
-/** What a program weighs that asks for no processor time: little, but enough to go on beside busy ones. */
+/** The weight of a program without a CPU request: small, but enough not to starve. */
 const defaultRequestMillis = 100;
 
 /** The hierarchies in the text of `/proc/self/mountinfo` (proc_pid_mountinfo(5)), each once. */
@@ -39,7 +39,7 @@ export function parseHierarchies(mountInfo: string): readonly Hierarchy[] {
   return [...first.values()].toReversed();
 }
 
-/** The weight of a group where processors are short: shares of version 1, and the same for version 2 as container runtimes convert them. */
+/** The CPU weight: shares for version 1, converted for version 2 as container runtimes do. */
 export function weightFiles(requestMillis: number = defaultRequestMillis): GroupFiles {
   const shares = Math.min(262_144, Math.max(2, Math.round((requestMillis * 1024) / 1000)));
   const weight = Math.round(1 + ((shares - 2) * 9999) / 262_142);
@@ -58,7 +58,7 @@ export function limitFiles({ memoryBytes, cpuMillis, processes }: GroupLimits): 
   };
 }
 
-/** Goes with a memory limit: swap would only put the end off, and one process killed alone would leave a broken program. */
+/** Accompanies a memory limit: disables swap and makes the OOM killer kill the whole group. */
 export function swapFiles(memoryBytes: number): GroupFiles {
   return { "memory.swap.max": "0", "memory.memsw.limit_in_bytes": `${memoryBytes}`, "memory.oom.group": "1" };
 }

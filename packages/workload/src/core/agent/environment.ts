@@ -13,7 +13,7 @@ type Values = Readonly<Record<string, string>>;
 
 const reference = /\$(\$|\(([^)]*)\))/g;
 
-/** Replaces `$(NAME)` by a variable that is known, and `$$` by `$`. Names that are not known stay as they are. */
+/** Expands `$(NAME)` and `$$`. Unknown names are left unchanged. */
 export function expand(text: string, variables: Values): string {
   return text.replace(reference, (whole, sign: string, name: string) => {
     if (sign === "$") return "$";
@@ -21,13 +21,13 @@ export function expand(text: string, variables: Values): string {
   });
 }
 
-/** The text behind base64, as UTF-8. */
+/** Decodes base64 as UTF-8. */
 export function textOfBase64(text: string): string {
   const bytes = Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
   return new TextDecoder().decode(bytes);
 }
 
-/** Keys and texts of a ConfigMap or Secret. */
+/** The decoded values of a ConfigMap or Secret. */
 export function textsOf(source: ConfigMap | Secret): Values {
   if (source.kind === "ConfigMap") return (source as ConfigMap).data ?? {};
   const { data = {}, stringData = {} } = source as Secret;
@@ -77,16 +77,16 @@ function valueOfVariable(
   return expand(value ?? "", known);
 }
 
-/** The token of a pod that must not run twice. */
+/** The fencing token of a singleton pod. */
 function tokenVariables({ pod }: PodFacts): Values {
   const token = pod.metadata.annotations?.[fencingTokenAnnotation];
   return token === undefined || !isSingletonPod(pod) ? {} : { [fencingTokenVariable]: token };
 }
 
 /**
- * The environment of a container, in the order of the API: `HOSTNAME`, `envFrom`, then `env`, the later one wins.
+ * The environment of a container. Later sources win: defaults, `HOSTNAME`, `envFrom`, `env`.
  *
- * Where the runtime gives ports of the node, `PORT` and `PORT_<NAME>` win over everything: nobody would find the program elsewhere. So does the fencing token.
+ * Assigned ports and the fencing token cannot be overridden.
  */
 export function environmentOf(
   container: Container,

@@ -3,15 +3,15 @@ import { parseQuantity } from "../../helpers/quantity.ts";
 import type { ObjectFieldSelector, ResourceFieldSelector } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";
 
-/** What a pod can learn of itself. */
+/** The inputs of the downward API. */
 export interface PodFacts {
   readonly pod: Pod;
   readonly network: PodNetwork;
-  /** What pods may use of the node: stands for limits that a container does not have. */
+  /** The node's resources, which stand in for unset limits. */
   readonly allocatable: Readonly<Record<string, string | number>>;
 }
 
-/** Something that a container refers to is missing or makes no sense. The message is for people. */
+/** A missing or invalid reference, with a message for the user. */
 export interface Unresolved {
   readonly problem: string;
 }
@@ -22,7 +22,7 @@ export function isUnresolved(value: unknown): value is Unresolved {
 
 const subscript = /^metadata\.(labels|annotations)\['(.+)'\]$/;
 
-/** Labels or annotations as files of the downward API have them: one `name="value"` a line. */
+/** Formats labels or annotations for a downward API file: one `name="value"` per line. */
 function lines(map: Readonly<Record<string, string>> | undefined): string {
   return Object.entries(map ?? {})
     .toSorted(([one], [other]) => (one < other ? -1 : 1))
@@ -30,7 +30,7 @@ function lines(map: Readonly<Record<string, string>> | undefined): string {
     .join("\n");
 }
 
-/** The text of a field of the pod. */
+/** Resolves a `fieldRef`. */
 export function fieldText({ fieldPath }: ObjectFieldSelector, { pod, network }: PodFacts): string | Unresolved {
   const { metadata, spec } = pod;
   const [, map, key = ""] = subscript.exec(fieldPath) ?? [];

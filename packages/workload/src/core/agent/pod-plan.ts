@@ -2,12 +2,12 @@ import type { RunStatus } from "@revoada/fabric";
 import type { Container } from "../../types/container.ts";
 import type { PodSpec } from "../../types/pod.ts";
 
-/** A run, with words of its own where the runtime's do not tell all: it could not be started, or was lost. */
+/** A run with an optional reason from the agent, such as a failed start. */
 export interface ObservedRun extends RunStatus {
   readonly reason?: string;
 }
 
-/** How far a container has come on this node. */
+/** The state of a container on this node. */
 export interface ContainerProgress {
   /** The newest run; absent before the first one. */
   readonly run?: ObservedRun;
@@ -16,25 +16,25 @@ export interface ContainerProgress {
   /** Its startup probe has passed, or it has none. */
   readonly isStarted: boolean;
   readonly isReady: boolean;
-  /** The pause before the newest run, and when the next one may begin, by the monotonic clock. */
+  /** The current back-off. `notBeforeMs` is its end, on the monotonic clock. */
   readonly pauseMs?: number;
   readonly notBeforeMs: number;
   /** Why it could not be started. */
   readonly obstacle?: { readonly reason: string; readonly message: string };
 }
 
-/** Before anything of a container happened. */
+/** The state before the first run. */
 export const noProgress: ContainerProgress = { isStarted: false, isReady: false, notBeforeMs: 0 };
 
-/** What is to be done for a pod now. */
+/** The next steps for a pod. */
 export interface PodPlan {
   /** Containers to start, all at once. */
   readonly start: readonly string[];
-  /** When to plan again where nothing happens before: a container may start then. */
+  /** When the earliest back-off ends. */
   readonly wakeAtMs: number;
-  /** True once every init container has done its part. */
+  /** True once every init container has completed. */
   readonly isInitialized: boolean;
-  /** How the pod has ended, once nothing of it will run again. Sidecars have to be stopped then. */
+  /** The final phase, once no container will run again. Sidecars must then be stopped. */
   readonly outcome?: "Succeeded" | "Failed";
 }
 
@@ -43,13 +43,13 @@ export function isSidecar({ restartPolicy }: Container): boolean {
   return restartPolicy === "Always";
 }
 
-/** True where a container that ended like this is to run again. */
+/** Applies the restart policy to an exit code. */
 export function runsAgain(container: Container, spec: PodSpec, exitCode: number): boolean {
   const policy = container.restartPolicy ?? spec.restartPolicy ?? "Always";
   return policy === "Always" || (policy === "OnFailure" && exitCode !== 0);
 }
 
-/** How the containers of a pod have ended; undefined while one of them runs or is to run again. */
+/** The final phase; undefined while a container runs or will restart. */
 function outcomeOf(
   spec: PodSpec,
   progress: (container: string) => ContainerProgress,
@@ -77,7 +77,7 @@ export function planPod(spec: PodSpec, progress: (container: string) => Containe
   if (outcome !== undefined) return { start, wakeAtMs, isInitialized: true, outcome };
   for (const container of spec.ephemeralContainers ?? [])
     if (progress(container.name).run === undefined) offer(container);
-  // Once a container has begun, init containers have done their part, and a sidecar that ended holds nobody up.
+  // After the first regular container has started, init containers are not rerun and an exited sidecar blocks nothing.
   const hasBegun = spec.containers.some(({ name }) => progress(name).run !== undefined);
   for (const container of spec.initContainers ?? []) {
     const { run, isStarted } = progress(container.name);

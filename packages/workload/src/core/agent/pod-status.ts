@@ -7,7 +7,7 @@ import type { Condition } from "../../types/meta.ts";
 import type { ContainerState, ContainerStatus, Pod, PodStatus } from "../../types/pod.ts";
 import { type ContainerProgress, isSidecar, type ObservedRun, type PodPlan, runsAgain } from "./pod-plan.ts";
 
-/** Everything that a pod's status is made of. */
+/** The inputs of a pod's status. */
 export interface StatusFacts {
   readonly pod: Pod;
   readonly plan: PodPlan;
@@ -17,7 +17,7 @@ export interface StatusFacts {
   readonly nowMs: number;
   /** Now, by the monotonic clock. */
   readonly steadyMs: number;
-  /** Set where the node ended the pod, or refused it: its phase is then `Failed`. */
+  /** Set if the agent failed the pod, as after its deadline. */
   readonly verdict?: { readonly reason: string; readonly message: string };
 }
 
@@ -34,7 +34,7 @@ function reasonOf({ cause, exitCode, reason }: ObservedRun): string {
   return exitCode === 0 ? "Completed" : "Error";
 }
 
-/** What the exit code does not tell. */
+/** The termination message. */
 function messageOf({ message, cause, program, leftBehind = 0 }: ObservedRun, { spec }: Pod): string | undefined {
   if (message !== undefined) return message;
   if (cause === "session-ended")
@@ -89,7 +89,7 @@ function stateOf(container: Container, facts: StatusFacts): ContainerState {
 function statusOf(container: Container, facts: StatusFacts): ContainerStatus {
   const { run, previous, isReady, isStarted } = facts.progress(container.name);
   const state = stateOf(container, facts);
-  // Until the next run begins, the newest one is the last state of a container that waits.
+  // A waiting container shows its latest run as `lastState`.
   const last = state.waiting === undefined ? previous : (run ?? previous);
   const isRunning = state.running !== undefined;
   const isDoneInit =
@@ -159,7 +159,7 @@ function addressesOf({ address, hostAddress = address }: PodNetwork): PodStatus 
   return { hostIP: hostAddress, hostIPs: [{ ip: hostAddress }], podIP: address, podIPs: [{ ip: address }] };
 }
 
-/** The status of a pod, worded as kubelet words it. Fields and conditions that others keep stay as they are. */
+/** The status of a pod in kubelet's wording. Preserves fields and conditions written by others. */
 export function podStatus(facts: StatusFacts): PodStatus {
   const { pod, network, nowMs, verdict } = facts;
   const notes = [...new Set(containersOf(pod).flatMap(({ name }) => facts.progress(name).run?.notes ?? []))];

@@ -5,7 +5,7 @@ import type { Container } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";
 import { expand } from "./environment.ts";
 
-/** The ports that a pod declares, as runtimes know them. SCTP is left out: nothing here speaks it. */
+/** The declared ports of a pod, except SCTP, which is not supported. */
 export function portsOfPod({ spec }: Pod): readonly RunPort[] {
   return [...(spec.initContainers ?? []), ...spec.containers].flatMap(({ ports = [] }) =>
     ports.flatMap(({ name = "", containerPort, hostPort = 0, protocol = "TCP" }) =>
@@ -14,7 +14,7 @@ export function portsOfPod({ spec }: Pod): readonly RunPort[] {
   );
 }
 
-/** Under whom a container wants to run: its own settings, then those of the pod. */
+/** The requested user. The container's security context overrides the pod's. */
 export function requestedUser(pod: Pod, { securityContext = {} }: Container): RequestedUser {
   const { runAsUser, runAsGroup, supplementalGroups = [], fsGroup } = pod.spec.securityContext ?? {};
   const uid = securityContext.runAsUser ?? runAsUser;

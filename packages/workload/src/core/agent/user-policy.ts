@@ -1,12 +1,12 @@
 import type { RequestedUser, RunUser } from "@revoada/fabric";
 
-/** Whole numbers from `from` to `to`, both included. */
+/** An inclusive range of user or group ids. */
 export interface IdRange {
   readonly from: number;
   readonly to: number;
 }
 
-/** Under whom programs may run on a node. */
+/** The users that programs may run as. */
 export interface UserPolicy {
   /** The user and group of programs that ask for none. */
   readonly defaultUser: RunUser;
@@ -19,14 +19,14 @@ export interface UserPolicy {
   readonly allowNodeUser: boolean;
 }
 
-/** The user `nobody`; ids from 1000 on may be asked for, since those below belong to the system's own services. */
+/** Runs programs as `nobody`, and allows ids from 1000 up: lower ones belong to system services. */
 export const defaultUserPolicy: UserPolicy = {
   defaultUser: { uid: 65_534, gid: 65_534, groups: [] },
   allowedIds: [{ from: 1_000, to: 4_294_967_294 }],
   allowNodeUser: false,
 };
 
-/** The user that a program gets; undefined stands for the user of the node. A text says why it gets none. */
+/** Applies the policy. An undefined `user` means the daemon's own. */
 export function resolveUser(
   wanted: RequestedUser = {},
   node: { readonly uid: number; readonly gid: number },

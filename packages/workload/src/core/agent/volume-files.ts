@@ -96,7 +96,7 @@ function projectionFiles(
   return files;
 }
 
-/** A volume as a projection of several sources; undefined for volumes that are directories and no files of ours. */
+/** Normalizes a file volume to a projection. Returns undefined for directory volumes. */
 function projectionsOf(
   volume: Volume,
 ): { readonly sources: readonly VolumeProjection[]; readonly mode: number } | undefined {

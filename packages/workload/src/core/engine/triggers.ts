@@ -106,7 +106,7 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   const isOrphaned = next === undefined && view.claims.has(metadata.uid ?? "");
   // What an agent says of its pods is no reason to contradict it: the node may be alive for all but this master.
   const isNews =
-    former?.spec.nodeName !== node || next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp;
+    former?.metadata.uid !== metadata.uid || former?.spec.nodeName !== node || next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp;
   if (node !== undefined && (isOrphaned || (isNews && standingOf(view, node, 0) !== "alive")))
     tasks.push({ controller: "lost-pods", ref: { kind: "Node", name: node } });
   if (node !== undefined && isNews) tasks.push({ controller: "taint-eviction", ref: { kind: "Node", name: node } });
