@@ -87,7 +87,8 @@ describe("the key of the only voter", () => {
     const node = await start(dataDir);
     const client = await connectNode(dataDir);
     while (!node.status().consensus.quorum) await client.status();
-    expect(node.status()).toMatchObject({ id: to, role: "master", replica: "voter" });
+    // A quorum can precede the replay of the rotation.
+    await expect.poll(() => node.status(), { timeout: 15_000 }).toMatchObject({ id: to, role: "master", replica: "voter" });
     await client.face.get({ kind: "ConfigMap", name: "a" }, { format: "json" });
     expect((await client.formation()).tombstones).toEqual([from]);
     const { blocks } = await client.chainShow();

@@ -241,7 +241,7 @@ async function remove({ target, ids, insider, token }: Scene): Promise<void> {
 
 test("a stolen member key forges nothing, breaks nothing, and is shut out everywhere with its open connections once removed", async () => {
   const scene = await setTheScene();
-  const before = await scene.target.ask((node) => node.stateHash());
+  const before = await scene.target.ask((node) => node.formation());
   await forge(scene);
   await accuse(scene);
   await babble(scene);
@@ -249,8 +249,14 @@ test("a stolen member key forges nothing, breaks nothing, and is shut out everyw
   for (const node of scene.nodes) {
     const { members, condition } = await node.until(({ consensus }) => consensus.quorum);
     expect([condition, members.filter(({ status }) => status === "alive").length]).toEqual(["healthy", 3]);
-    expect(await node.ask((client) => client.stateHash())).toEqual(before);
+    expect(await node.ask((client) => client.formation())).toEqual(before);
   }
+  // Controllers write on their own, so replicas are compared with each other rather than with the earlier state.
+  const states = await until("all replicas to reach the same index", async () => {
+    const all = await Promise.all(scene.nodes.map((node) => node.ask((client) => client.stateHash())));
+    return new Set(all.map(({ appliedIndex }) => appliedIndex)).size === 1 ? all : undefined;
+  });
+  expect(new Set(states.map(({ hash }) => hash)).size).toBe(1);
   await remove(scene);
   for (const node of scene.nodes) expect((await node.stop()).code).toBe(0);
 });

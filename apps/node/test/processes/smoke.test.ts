@@ -83,10 +83,11 @@ describe("a node of its own", () => {
     });
     const third = new Daemon(directory);
     await third.until(({ consensus }) => consensus.quorum);
-    const listed = JSON.parse((await revoada("list", "-n", "shop", "-o", "json", ...at)).out) as {
+    const listed = JSON.parse((await revoada("list", "deployments", "-n", "shop", "-o", "json", ...at)).out) as {
       readonly items: readonly unknown[];
     };
     expect(listed.items).toMatchObject([{ ref: { kind: "Deployment", name: "web", namespace: "shop" } }]);
+    expect((await revoada("get", "ConfigMap", "settings", "-n", "shop", ...at)).code).toBe(4);
     expect((await third.stop()).code).toBe(0);
   });
 
