@@ -12,7 +12,7 @@ import { fileSystemOf } from "./host.ts";
 import { boundRun } from "./leftovers.ts";
 import { parseCommand, UsageError, type Command } from "./command.ts";
 import { plotsOf } from "./plots.ts";
-import { fillPage } from "./report.ts";
+import { renderReport } from "./report.ts";
 import { measureSection } from "./sections.ts";
 import type { Scope } from "./scope.ts";
 import { tablesOf } from "./tables.ts";
@@ -109,7 +109,7 @@ class Run {
         else write(join(plots, name), picture);
       }
     }
-    if (report !== undefined) write(report, fillPage(readFileSync(report, "utf8"), tables));
+    if (report !== undefined) write(report, renderReport(tables));
   }
 }
 

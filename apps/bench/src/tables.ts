@@ -17,9 +17,6 @@ import { figure, markdownTable, mebibytes, milliseconds, payloadName, ratio } fr
 import { bulkTable, channelsTable, hostileTable, requestsTable } from "./transport/tables.ts";
 import type { Comparison, Standing } from "./turns.ts";
 
-/** What stands in the page where there are no figures. */
-export const notMeasured = "*Not measured.*";
-
 const words = (heading: string) => ({ heading, words: true }) as const;
 
 function perSecond(standing: Standing | undefined): string {

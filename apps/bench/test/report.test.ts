@@ -3,32 +3,20 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parseFigures } from "../src/figures.ts";
 import { plotsOf } from "../src/plots.ts";
-import { fillPage } from "../src/report.ts";
+import { renderReport } from "../src/report.ts";
 import { tablesOf } from "../src/tables.ts";
 
 const table = (name: string, markdown: string | undefined) => ({ name, caption: name, markdown });
-const page = "# Page\n\n<!-- figures: one -->\n\nold\n\n<!-- end of figures -->\n\ntext\n";
 
-test("a table takes the place of what stands between its marks, and nothing else changes", () => {
-  expect(fillPage(page, [table("one", "new")])).toBe(page.replace("old", "new"));
+test("a measured section gets a heading, its table and its plots", () => {
+  const page = renderReport([{ ...table("one", "rows"), pictures: [["one.svg", "One"]] }]);
+  expect(page).toContain("## one\n\nrows\n\n![One](plots/one.svg)\n");
 });
 
-test("filling a page a second time changes nothing", () => {
-  const once = fillPage(page, [table("one", "new")]);
-  expect(fillPage(once, [table("one", "new")])).toBe(once);
-});
-
-test("what was not measured is said not to be, in place of what was said before, and its picture is not shown", () => {
-  expect(fillPage(page, [table("one", undefined)])).toBe(page.replace("old", "*Not measured.*"));
+test("sections that were not measured have no heading and no plot", () => {
   const none = { conditions: {} };
-  for (const { name, markdown } of tablesOf(none).filter((each) => !["conditions", "aims"].includes(each.name)))
-    expect(markdown, name).toBeUndefined();
+  expect(renderReport(tablesOf(none)).match(/^## .*/gm)).toEqual(["## Conditions", "## Aims"]);
   expect(Object.values(plotsOf(none)).every((picture) => picture === undefined)).toBe(true);
-});
-
-test("pictures stand below their table", () => {
-  const withPicture = { ...table("one", "new"), pictures: [["one.svg", "One"]] as const };
-  expect(fillPage(page, [withPicture])).toBe(page.replace("old", "new\n\n![One](plots/one.svg)"));
 });
 
 test("figures tell under what conditions each section came about, or are refused", () => {
@@ -38,21 +26,12 @@ test("figures tell under what conditions each section came about, or are refused
   expect(() => parseFigures('{"conditions":{"reads":{}}}')).toThrow('the conditions of "reads" hold no date');
 });
 
-test("a place without a table keeps what it has", () => {
-  expect(fillPage(page, [])).toBe(page);
-});
-
-test("a table without a place and a mark without an end are refused", () => {
-  expect(() => fillPage(page, [table("two", "new")])).toThrow('no place for the figures "two"');
-  expect(() => fillPage("<!-- figures: one -->", [table("one", "new")])).toThrow("have no end");
-});
-
 const folder = join(import.meta.dirname, "..");
 
 test("the page of results says what the figures beside it say, and its pictures are drawn from them", () => {
   const figures = parseFigures(readFileSync(join(folder, "plots/figures.json"), "utf8"));
   const performance = readFileSync(join(folder, "results.md"), "utf8");
-  expect(fillPage(performance, tablesOf(figures))).toBe(performance);
+  expect(renderReport(tablesOf(figures))).toBe(performance);
   for (const [name, picture] of Object.entries(plotsOf(figures))) {
     expect(existsSync(join(folder, "plots", name))).toBe(picture !== undefined);
     if (picture === undefined) continue;
