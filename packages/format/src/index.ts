@@ -20,3 +20,4 @@ export { decodeStored, encodeStored, storedBody, type StoredValue, storedValue }
 export { decodeText } from "./text.ts";
 export { yamlFormat } from "./yaml.ts";
 export { writeYaml } from "./yaml/writer.ts";
+export { readYaml, type YamlDocument } from "./yaml/reader.ts";
