@@ -31,7 +31,7 @@ function hostOf({ node, etcd, serf, system, cores, model, memoryGiB, fileSystem 
 /** The host once where all sections had the same, and each section's own circumstances. */
 function conditionsTable(conditions: Figures["conditions"]): string {
   const measured = Object.entries(conditions);
-  if (measured.length === 0) return notMeasured;
+  if (measured.length === 0) return "*Not measured.*";
   const hosts = [...new Set(measured.map(([, each]) => hostOf(each)))];
   const rows = measured.map(([section, each]) => [
     section,
