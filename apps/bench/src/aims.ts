@@ -156,43 +156,6 @@ function masterAims({ masters }: Figures): readonly Aim[] {
   ];
 }
 
-function workloadAims({ workloads }: Figures): readonly Aim[] {
-  const samplesOf = (loss: "power" | "cut") => workloads?.find((each) => each.loss === loss)?.samples;
-  const replaced = (loss: "power" | "cut") => {
-    const samples = samplesOf(loss);
-    return samples && distribution(samples.map(({ replacedMs }) => replacedMs));
-  };
-  const all = workloads?.flatMap(({ samples }) => samples);
-  const [powered, cut] = [replaced("power"), replaced("cut")];
-  return [
-    aimOf(
-      "a machine killed → its web server replaced, p50: at most 3 s",
-      powered?.p50,
-      milliseconds,
-      (is) => is <= 3000,
-    ),
-    aimOf(
-      "a machine killed → its web server replaced, p99: at most 6 s",
-      powered?.p99,
-      milliseconds,
-      (is) => is <= 6000,
-    ),
-    aimOf("a machine cut off → its web server replaced, p50: at most 6 s", cut?.p50, milliseconds, (is) => is <= 6000),
-    aimOf(
-      "a program that must not run twice, replaced: at most 15 s",
-      all && Math.max(...all.map(({ singletonReplacedMs }) => singletonReplacedMs)),
-      milliseconds,
-      (is) => is <= 15_000,
-    ),
-    aimOf(
-      "a program that must not run twice, two at once: never",
-      all && Math.max(...all.map(({ singletonOverlapMs }) => singletonOverlapMs)),
-      milliseconds,
-      (is) => is === 0,
-    ),
-  ];
-}
-
 /** Each aim, and whether it was met. */
 function aimsOf(figures: Figures): readonly Aim[] {
   const parts = [
@@ -202,7 +165,6 @@ function aimsOf(figures: Figures): readonly Aim[] {
     growthAims,
     faceAims,
     groupsAims,
-    workloadAims,
     masterAims,
     snapshotAims,
     chainAims,

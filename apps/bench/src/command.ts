@@ -17,7 +17,7 @@ export interface Command {
 /** An invalid command line. */
 export class UsageError extends Error {}
 
-const defaultLimitSeconds = 1800;
+const defaultLimitSeconds = 7200;
 
 function sectionsOf(names: readonly string[], only: string | undefined): readonly string[] {
   // `consensus` is a deprecated name for the `commits` section.

@@ -11,7 +11,6 @@ import type { SnapshotFigures } from "./snapshot/snapshot.ts";
 import type { BulkFigures } from "./transport/bulk.ts";
 import type { DisturbedFigures, HostileFigures } from "./transport/disturbed.ts";
 import type { Comparison } from "./turns.ts";
-import type { WorkloadFigures } from "./workloads.ts";
 
 /** The environment of a measurement. */
 export interface Conditions {
@@ -47,7 +46,6 @@ export interface Figures {
   readonly losses?: readonly LossFigures[];
   readonly masters?: readonly MasterFigures[];
   readonly chain?: readonly ChainFigures[];
-  readonly workloads?: readonly WorkloadFigures[];
   readonly snapshots?: readonly SnapshotFigures[];
   readonly requests?: readonly Comparison[];
   readonly bulk?: readonly BulkFigures[];

@@ -15,12 +15,11 @@ import { measureSnapshots } from "./snapshot/snapshot.ts";
 import { measureBulk } from "./transport/bulk.ts";
 import { measureChannels, measureHostile } from "./transport/disturbed.ts";
 import { measureRequests } from "./transport/requests.ts";
-import { canCut, measureWorkloads } from "./workloads.ts";
 
 type Section = (scope: Scope) => Promise<Partial<Figures>>;
 
 /** A section whose module renders its own Markdown table. */
-export function table(
+function table(
   name: string,
   load: () => Promise<{ measure(scope: Scope): Promise<string> }>,
 ): Record<string, Section> {
@@ -66,15 +65,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     }),
   },
   chain: { chain: async (scope) => ({ chain: await measureChains(scope) }) },
-  workloads: {
-    workloads: async ({ quick, say }) => {
-      const rounds = { rounds: quick ? 2 : 50, withinMs: 900_000 };
-      const powered = await measureWorkloads("power", rounds, say);
-      if (canCut()) return { workloads: [powered, await measureWorkloads("cut", rounds, say)] };
-      say("skipping network cuts: network namespaces need root");
-      return { workloads: [powered] };
-    },
-  },
+  workloads: table("workloads", () => import("./workloads/suite.ts")),
 };
 
 /** Measures one section. */

@@ -8,7 +8,6 @@ import type { SimulatedSize } from "./gossip/spread.ts";
 import { groupsTable } from "./groups/groups.ts";
 import type { Loss, LossFigures } from "./losses.ts";
 import type { MasterFigures } from "./masters.ts";
-import type { MachineLossKind, WorkloadFigures } from "./workloads.ts";
 import type { SnapshotFigures } from "./snapshot/snapshot.ts";
 import type { FailoverFigures } from "./raft/failover.ts";
 import type { CatchUp, Growth, Weight } from "./raft/growth.ts";
@@ -205,25 +204,6 @@ function mastersTable(masters: readonly MasterFigures[]): string {
   return markdownTable([words("loss"), "times", "of which leaders", ...columns], rows);
 }
 
-const machineLossNames: Readonly<Record<MachineLossKind, string>> = {
-  power: "everything on it killed",
-  cut: "cut off, and running on",
-};
-
-function workloadsTable(workloads: readonly WorkloadFigures[]): string {
-  const rows = workloads.map(({ loss, samples }) => {
-    const [web, singleton] = [
-      distribution(samples.map(({ replacedMs }) => replacedMs)),
-      distribution(samples.map(({ singletonReplacedMs }) => singletonReplacedMs)),
-    ];
-    const times = [web.p50, web.p99, singleton.p50, singleton.worst].map(milliseconds);
-    const overlapMs = Math.max(...samples.map(({ singletonOverlapMs }) => singletonOverlapMs));
-    return [machineLossNames[loss], figure(samples.length), ...times, milliseconds(overlapMs)];
-  });
-  const columns = ["web server replaced p50", "p99", "singleton replaced p50", "longest", "longest overlap"];
-  return markdownTable([words("machine"), "times", ...columns], rows);
-}
-
 const phaseNames: Readonly<Record<"idle" | "saved" | "sent" | "received" | "installed", string>> = {
   idle: "nothing",
   saved: "saves",
@@ -351,9 +331,8 @@ function addFaces({ faces }: Figures, add: Add): void {
   add("face-costs", cost, faces && faceCostsTable(faces));
 }
 
-function addLosses({ groups, losses, masters, workloads, snapshots, chain }: Figures, add: Add): void {
+function addLosses({ groups, losses, masters, snapshots, chain }: Figures, add: Add): void {
   add("groups", "Many groups in one process", groups && groupsTable(groups));
-  add("workloads", "Replacing the programs of a lost machine of five", workloads && workloadsTable(workloads));
   add("losses", "Losing the leader of five daemons", losses && lossesTable(losses));
   add("masters", "Replacing a master of seven daemons", masters && mastersTable(masters), [
     "masters.svg",

@@ -52,7 +52,8 @@ class Namespaces implements Network {
 
   hostOf(index: number): DaemonHost {
     return {
-      launcher: ["ip", "netns", "exec", this.#name(index)],
+      // `ip netns exec` would hide the cgroup mounts.
+      launcher: ["nsenter", `--net=/run/netns/${this.#name(index)}`],
       listen: `${this.#address(index)}:${port}`,
     };
   }
