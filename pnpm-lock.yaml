@@ -248,6 +248,9 @@ importers:
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../packages/fabric
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../../packages/format
       '@revoada/membership-gossip':
         specifier: workspace:^
         version: link:../../packages/membership-gossip
