@@ -1,8 +1,8 @@
 /**
- * What it takes to run programs on a cluster: object types, controllers, the scheduler and the node agent.
+ * Object types, controllers and the scheduler that run programs on a cluster, and helpers for faces.
  *
- * Objects have the shape of Kubernetes objects and live in the shared catalog. Everything here but `workloadDuty` is types and pure functions; the agent is
- * under `@revoada/workload/agent`.
+ * Objects have the shape of Kubernetes objects and live in the shared catalog. The node agent is in
+ * `@revoada/workload/agent`.
  *
  * @packageDocumentation
  */

@@ -29,7 +29,7 @@ describe("probes", () => {
     let state = firstProbeState("readiness");
     const seen = [true, false, true, true, false, true, false, false].map((isSuccess) => {
       state = afterProbe(probe, state, isSuccess);
-      return state.isWell;
+      return state.isHealthy;
     });
     expect(seen).toEqual([false, false, false, true, true, true, true, false]);
   });
@@ -211,7 +211,7 @@ describe("the plan of a pod", () => {
       network,
       runtime: "process",
       nowMs: 1_000,
-      steadyMs: 1_000,
+      monotonicMs: 1_000,
     });
     expect(status.containerStatuses?.[0]).toMatchObject({
       ready: false,

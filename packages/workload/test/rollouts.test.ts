@@ -52,7 +52,7 @@ const scenarios: fc.Arbitrary<Scenario> = fc.record({
   ),
 });
 
-function leewayOf({ spec }: Deployment): { readonly surge: number; readonly unavailable: number } {
+function updateLimitsOf({ spec }: Deployment): { readonly surge: number; readonly unavailable: number } {
   const { replicas = 1, strategy } = spec;
   const surge = resolveIntOrPercent(strategy?.rollingUpdate?.maxSurge ?? 0, replicas, "up") ?? 0;
   const unavailable = resolveIntOrPercent(strategy?.rollingUpdate?.maxUnavailable ?? 0, replicas) ?? 0;
@@ -81,7 +81,7 @@ async function faultsOf({ maxSurge, maxUnavailable, startsMs, steps }: Scenario)
     const pods = podsOf(objects);
     if (found !== undefined) {
       const { replicas = 1 } = found.spec;
-      const { surge, unavailable } = leewayOf(found);
+      const { surge, unavailable } = updateLimitsOf(found);
       const [was, is] = [serving(before), serving(pods)];
       if (is < was && is < replicas - unavailable) faults.push(`${is} of ${replicas} serve, where ${was} did before`);
       const [had, has] = [before.filter(isPodActive).length, pods.filter(isPodActive).length];

@@ -85,15 +85,15 @@ export class TestNodes implements ClusterNodes {
 
   set(name: string, change: { readonly isAlive?: boolean; readonly isCordoned?: boolean }): void {
     Object.assign(this.#nodes.get(name) as object, change);
-    this.#tell();
+    this.#notify();
   }
 
   remove(name: string): void {
     this.#nodes.delete(name);
-    this.#tell();
+    this.#notify();
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const listener of this.#listeners) listener();
   }
 

@@ -15,7 +15,7 @@ const definite = [
   "NODE_UNREACHABLE",
 ];
 
-/** True where an error says for certain that nothing was written and nothing will be. */
+/** True if an error says for certain that nothing was written and nothing will be. */
 export function isDefiniteRefusal(error: unknown): boolean {
   return isFabricError(error, ...definite);
 }

@@ -14,7 +14,7 @@ import {
 export const nameKey = "name";
 
 /** How often a node without a replica looks whether the formation that it follows has moved on. */
-const lookMs = 500;
+const pollMs = 500;
 const orderTimeoutMs = 30_000;
 
 /** `<host>-<first characters of the id>`: unique, and the same after each restart. */
@@ -91,22 +91,22 @@ export class RunningNodes implements ClusterNodes, Disposable {
     const { generation } = this.#cluster.formation();
     if (generation === this.#generation) return;
     this.#generation = generation;
-    this.#tell();
+    this.#notify();
   }
 
   #lookAgain(): void {
     if (this.#abort.signal.aborted) return;
     if (this.#cluster.isRunning()) this.#look();
-    this.#clock.schedule(lookMs, () => this.#lookAgain());
+    this.#clock.schedule(pollMs, () => this.#lookAgain());
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const listener of this.#listeners) listener();
   }
 
   async #followMembership(changes: AsyncIterable<unknown>): Promise<void> {
     try {
-      for await (const _change of changes) this.#tell();
+      for await (const _change of changes) this.#notify();
     } catch (error) {
       if (!isFabricError(error)) throw error;
     }

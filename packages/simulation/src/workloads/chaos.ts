@@ -10,7 +10,7 @@ interface Strike {
   readonly durationMs: number;
 }
 
-/** Does one thing to a world; false where that makes no sense now. */
+/** Does one thing to a world; false if that makes no sense now. */
 type Fault = (strike: Strike) => boolean | Promise<boolean>;
 
 function powerLoss({ world, machine, durationMs }: Strike): boolean {
@@ -128,7 +128,7 @@ function drawFault(random: SeededRandom): readonly [WorkloadEvent, Fault] {
 }
 
 /** Breaks things for so long. */
-export async function wreakHavoc(world: WorkloadWorld, durationMs: number): Promise<void> {
+export async function injectFaults(world: WorkloadWorld, durationMs: number): Promise<void> {
   const { random, time } = world;
   const endMs = time.monotonicMs() + durationMs;
   await world.pass(random.below(10_000));

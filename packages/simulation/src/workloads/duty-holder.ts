@@ -12,7 +12,7 @@ import type { NodeCatalog } from "./node-catalog.ts";
 
 const ttlMs = 3_000;
 const renewMs = 1_000;
-const lookMs = 300;
+const pollMs = 300;
 
 /** What a process needs to take part in the singleton duty. */
 export interface DutyHolderOptions {
@@ -40,7 +40,7 @@ export class DutyHolder {
   async live(): Promise<void> {
     const { catalog, duty, id, logger } = this.#options;
     for (;;) {
-      await this.#pause(lookMs);
+      await this.#pause(pollMs);
       if (catalog.leases.duties().some((held) => held.duty === duty.name)) continue;
       try {
         const beforeMs = this.#options.clock.monotonicMs();

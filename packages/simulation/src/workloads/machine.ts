@@ -11,12 +11,12 @@ import type { Network } from "./network.ts";
 import { NodeCatalog } from "./node-catalog.ts";
 import { NodeWatch, type Peers } from "./node-watch.ts";
 import type { Leader, SharedLog } from "./shared-log.ts";
-import type { ProgramHabits } from "./simulated-run.ts";
+import type { ExitBehaviour } from "./simulated-run.ts";
 import { SupervisorProcess } from "./supervisor-process.ts";
 import type { WorkloadTotals } from "./totals.ts";
 
 /** What all machines of a world share. */
-export interface MachineSurroundings {
+export interface MachineDependencies {
   readonly time: VirtualClock;
   readonly network: Network;
   readonly log: SharedLog;
@@ -47,7 +47,7 @@ const thawMs = 5;
 export class Machine {
   readonly name: string;
   readonly id: NodeId;
-  readonly #surroundings: MachineSurroundings;
+  readonly #dependencies: MachineDependencies;
   readonly #random: SeededRandom;
   readonly #rate: number;
   readonly #held: SupervisorProcess["held"] = new Map();
@@ -57,11 +57,11 @@ export class Machine {
   #frozenUntilMs = 0;
   #deafUntilMs = 0;
 
-  constructor(name: string, id: NodeId, surroundings: MachineSurroundings) {
+  constructor(name: string, id: NodeId, dependencies: MachineDependencies) {
     this.name = name;
     this.id = id;
-    this.#surroundings = surroundings;
-    this.#random = surroundings.random.fork(name);
+    this.#dependencies = dependencies;
+    this.#random = dependencies.random.fork(name);
     // Quartz is off by some hundred millionths; a hundred times that leaves the lease its margin.
     this.#rate = 1 + (this.#random.float() - 0.5) / 25;
   }
@@ -80,17 +80,17 @@ export class Machine {
 
   /** True while the machine stands still as a whole. */
   get isFrozen(): boolean {
-    return this.#surroundings.time.monotonicMs() < this.#frozenUntilMs + thawMs;
+    return this.#dependencies.time.monotonicMs() < this.#frozenUntilMs + thawMs;
   }
 
   get isResponsive(): boolean {
-    return this.hasDaemon && !this.isFrozen && this.#surroundings.time.monotonicMs() >= this.#deafUntilMs;
+    return this.hasDaemon && !this.isFrozen && this.#dependencies.time.monotonicMs() >= this.#deafUntilMs;
   }
 
   /** Switches the machine on. */
   boot(): void {
     this.#lives += 1;
-    const { time, monitor } = this.#surroundings;
+    const { time, monitor } = this.#dependencies;
     const facts = ({ pod, program, run }: StartRun): Parameters<Monitor["started"]>[0] => ({
       machine: this.name,
       pod: this.#held.get(pod)?.pod.name ?? pod,
@@ -100,7 +100,7 @@ export class Machine {
       host: time.host(`${this.name}/supervisor/${this.#lives}`),
       rate: this.#rate,
       held: this.#held,
-      habitsOf: () => this.#habits(),
+      exitBehaviourOf: () => this.#exitBehaviour(),
       onStart: (spec) => monitor.started(facts(spec)),
       onEnd: (spec, cause) => monitor.ended(facts(spec), cause === "session-ended"),
     });
@@ -108,14 +108,14 @@ export class Machine {
   }
 
   /** Every tenth program ends by itself, as long as things break. */
-  #habits(): ProgramHabits {
-    const { isCalm } = this.#surroundings;
+  #exitBehaviour(): ExitBehaviour {
+    const { isCalm } = this.#dependencies;
     const endsAfterMs = this.#random.chance(0.1) ? 1_000 + this.#random.below(60_000) : Number.POSITIVE_INFINITY;
     return { termMs: this.#random.pick(termsMs), endsAfterMs, mayEnd: () => !isCalm() };
   }
 
   startDaemon(): void {
-    const { time, network, log, peers, random, totals, directory, logger = silentLogger } = this.#surroundings;
+    const { time, network, log, peers, random, totals, directory, logger = silentLogger } = this.#dependencies;
     this.#lives += 1;
     const host = time.host(`${this.name}/daemon/${this.#lives}`);
     const clock = new MachineClock(host, this.#rate);
@@ -152,7 +152,7 @@ export class Machine {
 
   /** Ends the daemon alone, as SIGKILL does. */
   killDaemon(): void {
-    const { network, log } = this.#surroundings;
+    const { network, log } = this.#dependencies;
     this.#daemon?.host.stop();
     this.#daemon?.leader?.front.close();
     this.#daemon = undefined;
@@ -172,12 +172,12 @@ export class Machine {
     this.killDaemon();
     this.#supervisor?.clock.host.stop();
     this.#supervisor = undefined;
-    this.#surroundings.monitor.lost(this.name);
+    this.#dependencies.monitor.lost(this.name);
   }
 
   /** Stops every process of the machine for a while, its programs included. */
   freeze(durationMs: number): void {
-    const { time, monitor } = this.#surroundings;
+    const { time, monitor } = this.#dependencies;
     this.#frozenUntilMs = time.monotonicMs() + durationMs;
     this.#daemon?.host.stall(durationMs);
     this.#supervisor?.clock.host.stall(durationMs);
@@ -187,7 +187,7 @@ export class Machine {
 
   /** Stops the daemon alone for a while: the supervisor goes on. */
   freezeDaemon(durationMs: number): void {
-    this.#deafUntilMs = this.#surroundings.time.monotonicMs() + durationMs;
+    this.#deafUntilMs = this.#dependencies.time.monotonicMs() + durationMs;
     this.#daemon?.host.stall(durationMs);
   }
 

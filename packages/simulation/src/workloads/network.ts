@@ -39,7 +39,7 @@ export class Network {
     return this.isUp(from) && this.isUp(to) && (this.#sides.get(from) ?? 0) === (this.#sides.get(to) ?? 0);
   }
 
-  /** True where a machine reaches a majority of the masters, itself included. */
+  /** True if a machine reaches a majority of the masters, itself included. */
   hasMajority(name: string): boolean {
     return 2 * this.masters.filter((master) => this.isOpen(name, master)).length > this.masters.length;
   }

@@ -15,15 +15,15 @@ import type { Network } from "./network.ts";
 export interface Peers {
   readonly names: () => readonly string[];
   readonly idOf: (name: string) => NodeId;
-  /** True where a machine's daemon answers: it neither stands still nor is it gone. */
+  /** True if a machine's daemon answers: it neither stands still nor is it gone. */
   readonly isResponsive: (name: string) => boolean;
-  /** True where the machine's kernel says that the daemon has gone. */
+  /** True if the machine's kernel says that the daemon has gone. */
   readonly isClosed: (name: string) => boolean;
   /** True while everybody is wrong about this one. */
   readonly isMistaken: (name: string) => boolean;
 }
 
-const lookMs = 200;
+const pollMs = 200;
 /** How long somebody may be silent. */
 const suspicionMs = 3_000;
 
@@ -103,6 +103,6 @@ export class NodeWatch implements ClusterNodes {
       .join();
     if (known !== this.#known) for (const listener of this.#listeners) listener();
     this.#known = known;
-    this.#host.schedule(lookMs, () => this.#look());
+    this.#host.schedule(pollMs, () => this.#look());
   }
 }

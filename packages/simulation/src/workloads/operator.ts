@@ -119,8 +119,8 @@ export class Operator {
       const { metadata, spec, status } = objectOf<Pod>(item);
       const problems = (status?.conditions ?? []).filter((one) => one.status !== "True").map((one) => one.message);
       const states = (status?.containerStatuses ?? []).map(({ state }) => JSON.stringify(state));
-      const isGoing = metadata.deletionTimestamp === undefined ? "" : " (being deleted)";
-      return `${metadata.name}${isGoing} on ${spec.nodeName}: ${status?.phase} ${[...problems, ...states].join("; ")}`;
+      const isBeingDeleted = metadata.deletionTimestamp === undefined ? "" : " (being deleted)";
+      return `${metadata.name}${isBeingDeleted} on ${spec.nodeName}: ${status?.phase} ${[...problems, ...states].join("; ")}`;
     });
   }
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Logger } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
 import { InvariantViolation } from "../violation.ts";
-import { wreakHavoc } from "./chaos.ts";
+import { injectFaults } from "./chaos.ts";
 import { noWorkloadTotals, type WorkloadTotals } from "./totals.ts";
 import { WorkloadWorld } from "./world.ts";
 
@@ -43,7 +43,7 @@ export async function runWorkloadSeed({
   });
   try {
     await world.found();
-    await wreakHavoc(world, chaosMs);
+    await injectFaults(world, chaosMs);
     await world.heal();
     return result();
   } catch (error) {

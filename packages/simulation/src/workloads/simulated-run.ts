@@ -2,7 +2,7 @@ import type { RunRecord, StartRun, SupervisedRun } from "@revoada/workload/testi
 import type { MachineClock } from "./machine-clock.ts";
 
 /** How a program takes its end. */
-export interface ProgramHabits {
+export interface ExitBehaviour {
   /** How long after SIGTERM it is gone; `Infinity` for one that ignores it. */
   readonly termMs: number;
   /** When it ends by itself; `Infinity` for never. */
@@ -18,24 +18,24 @@ const killMs = 2;
 export class SimulatedRun implements SupervisedRun {
   readonly spec: StartRun;
   readonly #clock: MachineClock;
-  readonly #habits: ProgramHabits;
+  readonly #exitBehaviour: ExitBehaviour;
   readonly #onExit: (record: RunRecord) => void;
   readonly #waiting: (() => void)[] = [];
   #record: RunRecord;
   #killAtMs = Number.POSITIVE_INFINITY;
   #cause: RunRecord["cause"];
 
-  constructor(spec: StartRun, clock: MachineClock, habits: ProgramHabits, onExit: (record: RunRecord) => void) {
+  constructor(spec: StartRun, clock: MachineClock, exitBehaviour: ExitBehaviour, onExit: (record: RunRecord) => void) {
     const { pod, program, run, logDirectory } = spec;
     this.spec = spec;
     this.#clock = clock;
-    this.#habits = habits;
+    this.#exitBehaviour = exitBehaviour;
     this.#onExit = onExit;
     const startedMs = clock.wallMs();
     const process = { pid: 1, startTicks: "", groups: [], unenforced: [] };
     this.#record = { pod, program, run, state: "running", startedMs, logDirectory, ...process };
-    clock.schedule(habits.endsAfterMs, () => {
-      if (habits.mayEnd()) this.#endIn(0, 1);
+    clock.schedule(exitBehaviour.endsAfterMs, () => {
+      if (exitBehaviour.mayEnd()) this.#endIn(0, 1);
     });
   }
 
@@ -49,7 +49,7 @@ export class SimulatedRun implements SupervisedRun {
 
   stop(graceMs: number, _signal: string, cause: "stopped" | "session-ended" = "stopped"): Promise<void> {
     if (this.#record.state === "exited") return Promise.resolve();
-    if (this.#cause === undefined && graceMs > 0) this.#endIn(this.#habits.termMs, 0);
+    if (this.#cause === undefined && graceMs > 0) this.#endIn(this.#exitBehaviour.termMs, 0);
     this.#cause ??= cause;
     const killAtMs = this.#clock.monotonicMs() + graceMs;
     if (killAtMs < this.#killAtMs) {

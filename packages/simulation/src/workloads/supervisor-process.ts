@@ -2,15 +2,15 @@ import type { PodNetwork, RunPod } from "@revoada/fabric";
 import type { VirtualHost } from "@revoada/fabric/memory";
 import { RunKeeper, type RunRecord, type StartRun } from "@revoada/workload/testing";
 import { MachineClock } from "./machine-clock.ts";
-import { SimulatedRun, type ProgramHabits } from "./simulated-run.ts";
+import { SimulatedRun, type ExitBehaviour } from "./simulated-run.ts";
 
 /** What a supervisor is started with. */
-export interface SupervisorSurroundings {
+export interface SupervisorDependencies {
   readonly host: VirtualHost;
   readonly rate: number;
   /** Pods that the machine's disk knows of. */
   readonly held: Map<string, { readonly pod: RunPod; readonly network: PodNetwork }>;
-  readonly habitsOf: (spec: StartRun) => ProgramHabits;
+  readonly exitBehaviourOf: (spec: StartRun) => ExitBehaviour;
   readonly onStart: (spec: StartRun) => void;
   readonly onEnd: (spec: StartRun, cause: RunRecord["cause"]) => void;
 }
@@ -19,10 +19,10 @@ export interface SupervisorSurroundings {
 export class SupervisorProcess {
   readonly clock: MachineClock;
   readonly keeper: RunKeeper;
-  readonly held: SupervisorSurroundings["held"];
+  readonly held: SupervisorDependencies["held"];
   #tell: (record: RunRecord) => void = () => undefined;
 
-  constructor({ host, rate, held, habitsOf, onStart, onEnd }: SupervisorSurroundings) {
+  constructor({ host, rate, held, exitBehaviourOf, onStart, onEnd }: SupervisorDependencies) {
     this.clock = new MachineClock(host, rate);
     this.held = held;
     this.keeper = new RunKeeper({
@@ -32,9 +32,9 @@ export class SupervisorProcess {
       },
       begin: (spec) => {
         onStart(spec);
-        return new SimulatedRun(spec, this.clock, habitsOf(spec), (record) => {
+        return new SimulatedRun(spec, this.clock, exitBehaviourOf(spec), (record) => {
           onEnd(spec, record.cause);
-          this.#tell(record);
+          this.#notify(record);
         });
       },
     });

@@ -66,10 +66,10 @@ export class WorkloadWorld {
     };
     const isCalm = (): boolean => this.isCalm;
     const shared = { time, network, log, peers, monitor: this.#monitor, totals, random, directory, isCalm };
-    const surroundings = logger === undefined ? shared : { ...shared, logger };
+    const dependencies = logger === undefined ? shared : { ...shared, logger };
     for (const [index, name] of names.entries()) {
       const id = parseNodeId((index + 1).toString(16).padStart(64, "0"));
-      this.#machines.set(name, new Machine(name, id, surroundings));
+      this.#machines.set(name, new Machine(name, id, dependencies));
     }
     const clock = new MachineClock(time.host("operator"), 1);
     this.operator = new Operator(new NodeCatalog("operator", clock, log, network), random.fork("operator"));
@@ -191,9 +191,9 @@ export class WorkloadWorld {
       await this.pass(500);
       this.#switchOn();
     }
-    if (!this.#isWhole()) throw await this.#complaint("is not whole again");
+    if (!this.#isWhole()) throw await this.#setupError("is not whole again");
     await this.pass(20_000);
-    if (!this.#isWhole()) throw await this.#complaint("does not stay whole");
+    if (!this.#isWhole()) throw await this.#setupError("does not stay whole");
   }
 
   /** What was about to end when everything was mended is switched on again, too. */
@@ -204,7 +204,7 @@ export class WorkloadWorld {
     }
   }
 
-  /** True where a machine runs a pod of this name. */
+  /** True if a machine runs a pod of this name. */
   runs(pod: string, machine: string): boolean {
     return this.#monitor.pods([machine]).includes(pod);
   }
@@ -227,7 +227,7 @@ export class WorkloadWorld {
     );
   }
 
-  async #complaint(what: string): Promise<InvariantViolation> {
+  async #setupError(what: string): Promise<InvariantViolation> {
     let pods: readonly string[] = [];
     await this.do(async () => (pods = await this.operator.describe()));
     const wanted = JSON.stringify(this.operator.wanted);

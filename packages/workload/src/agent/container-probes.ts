@@ -72,8 +72,8 @@ export class ContainerProbes implements Disposable {
 
   #begin(kind: ProbeKind, probe: Probe | undefined): void {
     if (probe === undefined || this.#isOver) return;
-    const isWell = kind === "readiness" ? this.#health.isReady : kind === "liveness";
-    const state = { ...firstProbeState(kind), isWell };
+    const isHealthy = kind === "readiness" ? this.#health.isReady : kind === "liveness";
+    const state = { ...firstProbeState(kind), isHealthy };
     this.#wait(kind, probe, state, probeTimes(probe).delayMs, firstEagerMs, Number.NEGATIVE_INFINITY);
   }
 
@@ -87,12 +87,12 @@ export class ContainerProbes implements Disposable {
       const startedMs = this.#clock.monotonicMs();
       const { isSuccess, message } = await this.#run(probe, timeoutMs);
       if (this.#isOver) return;
-      const isEager = !isSuccess && !state.isWell && kind !== "liveness";
+      const isEager = !isSuccess && !state.isHealthy && kind !== "liveness";
       const counts = isSuccess || startedMs - countedMs >= periodMs;
       const next = counts ? afterProbe(probe, state, isSuccess) : state;
       if (counts && !isSuccess) this.#listener.onFailure(kind, message, demandsRestart(probe, kind, next));
-      if (next.isWell !== state.isWell) this.#turn(kind, next.isWell);
-      if (this.#isOver || (kind === "startup" && next.isWell)) return;
+      if (next.isHealthy !== state.isHealthy) this.#turn(kind, next.isHealthy);
+      if (this.#isOver || (kind === "startup" && next.isHealthy)) return;
       const spentMs = this.#clock.monotonicMs() - startedMs;
       const pauseMs = isEager ? Math.min(eagerMs, periodMs) : Math.max(0, periodMs - spentMs);
       this.#wait(kind, probe, next, pauseMs, 2 * eagerMs, counts ? startedMs : countedMs);
@@ -103,14 +103,14 @@ export class ContainerProbes implements Disposable {
     );
   }
 
-  #turn(kind: ProbeKind, isWell: boolean): void {
+  #turn(kind: ProbeKind, isHealthy: boolean): void {
     if (kind === "liveness") return;
     const { isStarted } = this.#health;
     this.#health =
       kind === "startup"
-        ? { isStarted: isWell, isReady: isWell && this.#container.readinessProbe === undefined }
-        : { isStarted, isReady: isWell };
+        ? { isStarted: isHealthy, isReady: isHealthy && this.#container.readinessProbe === undefined }
+        : { isStarted, isReady: isHealthy };
     this.#listener.onHealth(this.#health);
-    if (kind === "startup" && isWell) this.#watchStarted();
+    if (kind === "startup" && isHealthy) this.#watchStarted();
   }
 }

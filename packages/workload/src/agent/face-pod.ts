@@ -33,7 +33,7 @@ export class FacePod extends PodWorker {
       network: this.network,
       runtime: this.runtime?.manifest.name ?? "none",
       nowMs: clock.wallMs(),
-      steadyMs: clock.monotonicMs(),
+      monotonicMs: clock.monotonicMs(),
     });
     return this.#guarded((worker) => worker.status?.(derived)) ?? derived;
   }

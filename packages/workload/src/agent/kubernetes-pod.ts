@@ -72,7 +72,7 @@ export class KubernetesPod extends PodWorker {
       network: this.network,
       runtime: this.runtime?.manifest.name ?? "none",
       nowMs: clock.wallMs(),
-      steadyMs: clock.monotonicMs(),
+      monotonicMs: clock.monotonicMs(),
       ...(this.#isPastDeadline ? { verdict: deadlineExceeded } : {}),
     });
   }

@@ -137,7 +137,7 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
       if (claim === undefined || parseClaim(claim.value).node !== node.name) return;
       const { succeeded } = await keys.txn({
         compare: [{ key, target: "modRevision", is: "=", value: claim.modRevision }],
-        // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
+        // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
         then: [{ type: "delete", key }],
         else: [],
       });
@@ -205,7 +205,7 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
     const { id } = await leases.grant({ ttlMs, holder: node.name }, { timeoutMs: sessionStopMs });
     const { succeeded } = await keys.txn({
       compare: [{ key, target: "modRevision", is: "=", value: held?.modRevision ?? 0 }],
-      // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
+      // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
       then: [{ type: "put", key, value: encodeSession(session), lease: id }],
       else: [],
     });

@@ -1,12 +1,10 @@
 import { canonicalText, nameHash } from "../helpers/canonical.ts";
 import type { KubernetesObject } from "../types/meta.ts";
 
-/**
- * On objects that were stored before the cluster could run anything: a hash of their content. They start nothing until they are applied again.
- */
+/** Marks objects stored by a version without workload support. Holds a hash of their content. */
 export const dormantAnnotation: string = "revoada.dev/dormant";
 
-/** An object without the mark. */
+/** Removes the dormant annotation. */
 export function awakened<Type extends KubernetesObject>(object: Type): Type {
   const { [dormantAnnotation]: mark, ...annotations } = object.metadata.annotations ?? {};
   return mark === undefined ? object : { ...object, metadata: { ...object.metadata, annotations } };
@@ -16,15 +14,15 @@ function hashOf(object: KubernetesObject): string {
   return nameHash(canonicalText({ ...awakened(object) }));
 }
 
-/** An object with the mark. */
+/** Adds the dormant annotation. */
 export function dormant<Type extends KubernetesObject>(object: Type): Type {
   const annotations = { ...object.metadata.annotations, [dormantAnnotation]: hashOf(object) };
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
 /**
- * True for an object that controllers and agents leave alone: it has the mark, and nobody has changed it since. An apply from the same file takes the mark
- * away; one that merges, as kubectl's, changes something beside it.
+ * True if the object is marked dormant and unchanged since. Applying it again either removes the mark or changes the
+ * hash.
  */
 export function isDormant(object: KubernetesObject): boolean {
   const mark = object.metadata.annotations?.[dormantAnnotation];

@@ -14,7 +14,7 @@ export const portsAnnotation: string = "revoada.dev/ports";
 
 /** The fencing token of a pod that must not run twice, as decimal digits. Written by the agent before the pod starts. */
 export const fencingTokenAnnotation: string = "revoada.dev/fencing-token";
-/** The variable in which its programs find it. */
+/** The environment variable that holds the fencing token. */
 export const fencingTokenVariable: string = "REVOADA_FENCING_TOKEN";
 
 /** True for pods that must not run twice: those of a StatefulSet, and any with the annotation. */
@@ -37,7 +37,7 @@ export function runtimeOfPod(pod: Pick<Pod, "spec">): string {
     : "process";
 }
 
-/** The port to reach a container port at, under the pod's address: what the agent assigned, else the port itself. */
+/** The port at the pod's address that serves a container port. */
 export function reachedPort(pod: Pod, containerPort: number, protocol = "TCP"): number {
   const text = pod.metadata.annotations?.[portsAnnotation];
   if (text === undefined) return containerPort;

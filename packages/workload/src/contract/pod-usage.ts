@@ -1,4 +1,4 @@
-/** What the programs of one pod have used: an element of the list that an agent answers `statistics` with. */
+/** The resource usage of one pod, as returned by the agent call `statistics`. */
 export interface PodUsage {
   readonly namespace: string;
   readonly name: string;

@@ -2,13 +2,13 @@ import type { NodeId } from "@revoada/fabric";
 import type { Node, NodeStatus } from "../types/core.ts";
 import type { Quantity } from "../types/meta.ts";
 
-/** What an agent says of its node when it starts, and when that changes. */
+/** The facts that an agent reports about its node. */
 export interface NodeRegistration {
   readonly id: NodeId;
   readonly name: string;
   /** `cpu`, `memory`, `ephemeral-storage`, `pods`. */
   readonly capacity: Readonly<Record<string, Quantity>>;
-  /** What pods may use of it; all of it unless told. */
+  /** The share available to pods. Default: `capacity`. */
   readonly allocatable?: Readonly<Record<string, Quantity>>;
   /** Runtimes that are switched on here, such as `process` and `cri`. */
   readonly runtimes: readonly string[];

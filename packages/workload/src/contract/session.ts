@@ -7,30 +7,29 @@ export const workloadKeys: string = "workload";
 export const sessionTtlMs: number = 10_000;
 /** How often the node renews it. */
 export const sessionRenewMs: number = 1_000;
-/** Without a renewal for so long, counted from before the last one was sent, programs that must not run twice get TERM. */
+/** Singletons get SIGTERM this long after the last successful renewal was sent. */
 export const sessionStopMs: number = 5_000;
-/** Without a renewal for so long, their whole cgroup is killed. */
+/** Their cgroups are killed after this long. */
 export const sessionKillMs: number = 7_000;
 /** How long the session lasts from the start of a planned restart of the daemon. */
 export const sessionRestartTtlMs: number = 120_000;
 
 /**
- * The session of a node: it may run programs that must not run twice.
- *
- * Kept under {@link sessionKey}, put with the node's lease, so that it goes when the lease ends. Only a missing key proves that the session has ended.
+ * A node's permission to run singleton pods. It is stored under {@link sessionKey} with a lease; only a missing key
+ * proves that it has ended.
  */
 export interface NodeSession {
   readonly node: NodeId;
-  /** The node restarts as planned, and is expected back by then: milliseconds since the epoch. Its pods are left alone until the session ends. */
+  /** During a planned restart, the wall time until which the node's pods are not replaced. */
   readonly backByMs?: number;
 }
 
-/** A program that must not run twice, and the only node that may run it. */
+/** Assigns a singleton pod to the only node that may run it. */
 export interface PodClaim {
   readonly node: string;
   readonly namespace: string;
   readonly name: string;
-  /** What at most `limit` copies may run of: a pod's name or what made the pod, such as `Deployment.apps shop/web`. */
+  /** The group in which the claim counts, such as `Deployment.apps shop/web`. */
   readonly group: string;
 }
 
@@ -48,39 +47,36 @@ function prefixRange(prefix: string): { readonly start: Uint8Array; readonly end
   return { start: encoder.encode(prefix), end };
 }
 
-/** Where a node's session is kept. `node`: its name. */
+/** The key of a node's session, by node name. */
 export function sessionKey(node: string): Uint8Array {
   return encoder.encode(`session/${node}`);
 }
 
-/** Where the claim of a pod is kept. */
+/** The key of a pod's claim. */
 export function claimKey(podUid: string): Uint8Array {
   return encoder.encode(`claim/${podUid}`);
 }
 
-/**
- * A key that is written anew once nothing can run any more that was started before a backup was restored. Claims count only where their revision is higher: those
- * that a backup brought back do not.
- */
+/** Rewritten once all pods from before a restore must have stopped. Only claims with a higher revision are valid. */
 export const epochKey: Uint8Array = encoder.encode("epoch");
 
 /** More revisions than a cluster ever has. */
 const revisionsOfEpoch = 2 ** 40;
 
-/** What the epoch's key says: how many epochs there were, in this cluster and in those whose backups it restored. */
+/** Parses the epoch counter, which survives restores. */
 export function epochNumber(value: Uint8Array | undefined): number {
   return value === undefined ? 0 : Number(decoder.decode(value));
 }
 
 /**
- * The fencing token of a program that must not run twice: higher than that of every copy before it, also where those ran in another cluster whose backup was
- * restored into this one.
+ * The fencing token of a claim. It exceeds all earlier tokens, including those of a cluster whose backup was restored
+ * into this one.
  */
 export function fencingToken(claim: Pick<CatalogEntry, "modRevision">, epoch: CatalogEntry | undefined): number {
   return epochNumber(epoch?.value) * revisionsOfEpoch + claim.modRevision;
 }
 
-/** What follows the first `/` of a key of this package: the node's name of a session, the pod's uid of a claim. */
+/** The node name of a session key, or the pod uid of a claim key. */
 export function subjectOfKey(key: Uint8Array): string {
   const text = decoder.decode(key);
   return text.slice(text.indexOf("/") + 1);
@@ -92,7 +88,7 @@ function parseMap(bytes: Uint8Array, path: string): Readonly<Record<string, unkn
     const value: unknown = JSON.parse(text);
     if (typeof value === "object" && value !== null) return value as Readonly<Record<string, unknown>>;
   } catch {
-    // Named below.
+    // Reported below.
   }
   throw new InvalidValueError(path, text, "a map as JSON");
 }

@@ -30,7 +30,7 @@ function withVariableDefaults(variable: EnvVar): EnvVar {
   );
 }
 
-/** A container as an API server completes it. */
+/** Applies the defaults of a container. */
 export function withContainerDefaults<Type extends Container>(container: Type): Type {
   let next: Container = fill<Container>(container, {
     imagePullPolicy: pullPolicyOf(container.image),

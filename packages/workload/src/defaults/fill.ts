@@ -1,4 +1,4 @@
-/** A map with these fields where it has none. As in Go, an empty text is none. Returns the same map where nothing was missing. */
+/** Sets missing fields. As in Go, an empty string counts as missing. Returns the same object if nothing changed. */
 export function fill<Type extends object>(object: Type, defaults: { readonly [Key in keyof Type]?: Type[Key] }): Type {
   const missing = Object.entries(defaults).filter(([key]) => {
     const value = (object as Readonly<Record<string, unknown>>)[key];
@@ -7,7 +7,7 @@ export function fill<Type extends object>(object: Type, defaults: { readonly [Ke
   return missing.length === 0 ? object : { ...object, ...Object.fromEntries(missing) };
 }
 
-/** As {@link fill}, where 0 is none as well. */
+/** Like {@link fill}, but 0 also counts as missing. */
 export function fillZero<Type extends object>(
   object: Type,
   defaults: { readonly [Key in keyof Type]?: Type[Key] },
@@ -21,7 +21,7 @@ export function without<Type extends object>(object: Type, keys: readonly string
   return Object.fromEntries(Object.entries(object).filter(([key]) => !keys.includes(key))) as Type;
 }
 
-/** Changes one field of a map where it has a value. */
+/** Maps one field if it is set. */
 export function change<Type extends object, Key extends keyof Type>(
   object: Type,
   key: Key,
@@ -31,10 +31,10 @@ export function change<Type extends object, Key extends keyof Type>(
   return value === undefined || value === null ? object : { ...object, [key]: how(value) };
 }
 
-/** What the items of a list are. */
+/** The element type of a list. */
 type ItemOf<List> = NonNullable<List> extends readonly (infer Item)[] ? Item : never;
 
-/** Changes every item of a list in a field, where there is one. */
+/** Maps the elements of a list field if it is set. */
 export function changeEach<Type extends object, Key extends keyof Type>(
   object: Type,
   key: Key,

@@ -6,7 +6,7 @@ import { withVolumeDefaults } from "./volume.ts";
 
 const containerLists = ["containers", "initContainers"] as const;
 
-/** What a pod and a template have in common. */
+/** The defaults shared by pods and templates. */
 function withPodSpecDefaults(spec: PodSpec): PodSpec {
   let next = fill<PodSpec>(spec, {
     dnsPolicy: "ClusterFirst",
@@ -17,14 +17,14 @@ function withPodSpecDefaults(spec: PodSpec): PodSpec {
   });
   for (const list of containerLists) next = changeEach(next, list, withContainerDefaults);
   next = changeEach(next, "ephemeralContainers", withContainerDefaults);
-  // The old name of the account is kept equal to the new one.
+  // Keeps the deprecated `serviceAccount` equal to `serviceAccountName`.
   const account = next.serviceAccountName ?? next.serviceAccount;
   if (account !== undefined && account !== "")
     next = fill(next, { serviceAccountName: account, serviceAccount: account });
   return changeEach(next, "volumes", withVolumeDefaults);
 }
 
-/** A template as an API server completes it. */
+/** Applies the defaults of a template. */
 export function withTemplateDefaults(template: PodTemplateSpec): PodTemplateSpec {
   return { ...template, spec: withPodSpecDefaults(template.spec ?? { containers: [] }) };
 }
@@ -41,7 +41,7 @@ function withHostPorts(container: Container): Container {
   );
 }
 
-/** A pod as an API server completes it. What admission adds (service account, tolerations, priority) is not part of it. */
+/** Applies the defaults of a pod, without the additions of admission. */
 export function withPodDefaults(pod: Pod): Pod {
   let spec = withPodSpecDefaults(pod.spec ?? { containers: [] });
   for (const list of containerLists) {

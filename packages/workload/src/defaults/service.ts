@@ -12,7 +12,7 @@ function withAffinity(spec: ServiceSpec): ServiceSpec {
   return { ...spec, sessionAffinityConfig: { clientIP: { timeoutSeconds } } };
 }
 
-/** A service as an API server completes it. Addresses are given to it elsewhere. */
+/** Applies the defaults of a Service, without allocating addresses. */
 export function withServiceDefaults(service: Service): Service {
   let spec = withAffinity(fill<ServiceSpec>(service.spec ?? {}, { sessionAffinity: "None", type: "ClusterIP" }));
   const { type, externalIPs = [] } = spec;

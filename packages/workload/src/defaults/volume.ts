@@ -1,7 +1,7 @@
 import type { DownwardApiFile, PersistentVolumeClaimTemplate, Volume, VolumeProjection } from "../types/volume.ts";
 import { change, changeEach, fill } from "./fill.ts";
 
-/** 0644, as JSON has it. */
+/** 0644. */
 const defaultMode = 420;
 
 function withFileDefaults(file: DownwardApiFile): DownwardApiFile {
@@ -14,7 +14,7 @@ function withProjectionDefaults(projection: VolumeProjection): VolumeProjection 
   return change(files, "serviceAccountToken", (one) => fill(one, { expirationSeconds: 3600 }));
 }
 
-/** A volume as an API server completes it. */
+/** Applies the defaults of a volume. */
 export function withVolumeDefaults(volume: Volume): Volume {
   const hasSource = Object.entries(volume).some(
     ([key, value]) => key !== "name" && value !== null && value !== undefined,
@@ -27,7 +27,7 @@ export function withVolumeDefaults(volume: Volume): Volume {
   return change(next, "hostPath", (one) => ({ type: "", ...one }));
 }
 
-/** A claim as an API server completes it, also one of a StatefulSet. */
+/** Applies the defaults of a claim or claim template. */
 export function withClaimDefaults<Type extends PersistentVolumeClaimTemplate>(claim: Type): Type {
   return {
     ...claim,

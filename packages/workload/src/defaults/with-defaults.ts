@@ -60,9 +60,8 @@ const defaults: ReadonlyMap<string, (object: never) => KubernetesObject> = new M
 ]);
 
 /**
- * An object with what kube-apiserver fills in where its author left it out. Objects of other kinds come back as they are.
- *
- * The object must have the shape of its kind: validate first what comes from outside. The given object is never changed.
+ * Applies kube-apiserver's defaults without changing the argument. Unknown kinds are returned as they are. Validate
+ * untrusted objects first.
  */
 export function withDefaults<Type extends KubernetesObject>(object: Type): Type {
   const complete = defaults.get(`${object.apiVersion} ${object.kind}`);

@@ -4,7 +4,7 @@ import { change, changeEach, fill } from "./fill.ts";
 import { withTemplateDefaults } from "./pod.ts";
 import { withClaimDefaults } from "./volume.ts";
 
-/** A Deployment as an API server completes it. */
+/** Applies the defaults of a Deployment. */
 export function withDeploymentDefaults(deployment: Deployment): Deployment {
   const spec = fill(deployment.spec, { replicas: 1, revisionHistoryLimit: 10, progressDeadlineSeconds: 600 });
   const strategy = fill(spec.strategy ?? {}, { type: "RollingUpdate" });
@@ -20,7 +20,7 @@ export function withDeploymentDefaults(deployment: Deployment): Deployment {
   };
 }
 
-/** A ReplicaSet as an API server completes it. */
+/** Applies the defaults of a ReplicaSet. */
 export function withReplicaSetDefaults(replicaSet: ReplicaSet): ReplicaSet {
   const spec = fill(replicaSet.spec, { replicas: 1 });
   return { ...replicaSet, spec: change(spec, "template", withTemplateDefaults) };
@@ -39,7 +39,7 @@ function withUpdateStrategy(
   };
 }
 
-/** A StatefulSet as an API server completes it. */
+/** Applies the defaults of a StatefulSet. */
 export function withStatefulSetDefaults(statefulSet: StatefulSet): StatefulSet {
   const spec = fill(statefulSet.spec, { replicas: 1, revisionHistoryLimit: 10, podManagementPolicy: "OrderedReady" });
   const { persistentVolumeClaimRetentionPolicy = {} } = spec;
@@ -61,7 +61,7 @@ export function withStatefulSetDefaults(statefulSet: StatefulSet): StatefulSet {
   };
 }
 
-/** A DaemonSet as an API server completes it. */
+/** Applies the defaults of a DaemonSet. */
 export function withDaemonSetDefaults(daemonSet: DaemonSet): DaemonSet {
   const spec = fill(daemonSet.spec, { revisionHistoryLimit: 10 });
   const updateStrategy = fill(spec.updateStrategy ?? {}, { type: "RollingUpdate" });
@@ -85,7 +85,7 @@ function withFailureRules(spec: JobSpec): JobSpec {
   );
 }
 
-/** A Job as an API server completes it. */
+/** Applies the defaults of a Job. */
 export function withJobDefaults(job: Job): Job {
   const { spec } = job;
   const isPlain = (spec.completions ?? spec.parallelism ?? undefined) === undefined;
@@ -110,7 +110,7 @@ export function withJobDefaults(job: Job): Job {
   };
 }
 
-/** A CronJob as an API server completes it. */
+/** Applies the defaults of a CronJob. */
 export function withCronJobDefaults(cronJob: CronJob): CronJob {
   const spec = fill(cronJob.spec, {
     concurrencyPolicy: "Allow",

@@ -39,7 +39,7 @@ function parse(entry: CatalogEntry | undefined): Activation | undefined {
 async function writeActivation(keys: PrivateCatalog, activation: Activation, expected: number): Promise<boolean> {
   const { succeeded } = await keys.txn({
     compare: [{ key: activationKey, target: "modRevision", is: "=", value: expected }],
-    // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
+    // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
     then: [{ type: "put", key: activationKey, value: encoder.encode(JSON.stringify(activation)) }],
     else: [],
   });
@@ -82,7 +82,7 @@ async function mark({ catalog, codec }: ActivationParts, batch: readonly Catalog
     const value = codec.encode(valueOf(dormant(objectOf<KubernetesObject>(source))), source.ref);
     return { type: "put", key: resourceKey(source.ref), value };
   });
-  // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
+  // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
   const { succeeded } = await catalog.txn({ compare, then, else: [] });
   if (!succeeded && batch.length > 1) for (const one of batch) await mark({ catalog, codec } as ActivationParts, [one]);
 }

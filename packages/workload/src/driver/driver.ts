@@ -55,7 +55,7 @@ const restoredWaitMs: number = sessionTtlMs + 2_000;
 const silentWaitMs: number = sessionRestartTtlMs + 2_000;
 
 /** Errors for which a retry of the same transaction is pointless. */
-const hopeless = ["CATALOG_TOO_LARGE", "CATALOG_INVALID_TRANSACTION", "FABRIC_INVALID_VALUE"] as const;
+const permanentErrors = ["CATALOG_TOO_LARGE", "CATALOG_INVALID_TRANSACTION", "FABRIC_INVALID_VALUE"] as const;
 
 /** The state built from one list of the catalog and its watch. */
 interface Session {
@@ -152,10 +152,7 @@ export class WorkloadDriver implements AsyncDisposable {
     );
     inbox.nodesChanged();
     engine.add(expiry);
-    const session = { state, engine, mirror, inbox };
-    const { certificateAuthority } = this.#options;
-    if (certificateAuthority !== undefined) void this.#readCertificate(session, certificateAuthority);
-    return session;
+    return { state, engine, mirror, inbox };
   }
 
   /** Retries until the CA certificate exists, then publishes it in every namespace. */
@@ -194,13 +191,19 @@ export class WorkloadDriver implements AsyncDisposable {
   async #follow(session: Session): Promise<void> {
     const { state, engine, inbox } = session;
     const { clock } = this.#context;
+    let { certificateAuthority } = this.#options;
     while (!this.#signal.aborted) {
-      this.#takeNews(session);
+      this.#applyChanges(session);
       await session.mirror.loadPassive(this.#objects);
+      // The first request creates the CA, which a cluster without namespaces does not need.
+      if (certificateAuthority !== undefined && [...state.index.ofKind("Namespace")].length > 0) {
+        void this.#readCertificate(session, certificateAuthority);
+        certificateAuthority = undefined;
+      }
       await this.#endRestoration(state);
       state.placement = this.#options.placement();
       const wallMs = clock.wallMs();
-      const nextMs = engine.ring(wallMs);
+      const nextMs = engine.queueDue(wallMs);
       if (engine.isIdle && !engine.hasEvents) {
         await inbox.wait(Math.min(maxWaitMs, Math.max(1, nextMs - wallMs)));
         continue;
@@ -220,7 +223,7 @@ export class WorkloadDriver implements AsyncDisposable {
     }
   }
 
-  #takeNews({ state, engine, mirror, inbox }: Session): void {
+  #applyChanges({ state, engine, mirror, inbox }: Session): void {
     for (const news of inbox.take()) {
       if (news.type === "objects") for (const change of news.changes) mirror.change(change);
       else for (const event of news.events) mirror.key(event);
@@ -271,7 +274,7 @@ export class WorkloadDriver implements AsyncDisposable {
       const transaction = toTransaction(staged, this.#options.codec, [guard]);
       result = await this.#context.catalog.txn(transaction, { signal: this.#signal });
     } catch (error) {
-      if (!isFabricError(error, ...hopeless)) throw error;
+      if (!isFabricError(error, ...permanentErrors)) throw error;
       // Retries one task at a time to isolate the invalid write.
       engine.rollback({ isRetried: this.#maxWrites > 1 });
       if (this.#maxWrites === 1) logger.error("a decision cannot be written", { error: error.message });

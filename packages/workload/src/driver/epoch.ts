@@ -27,7 +27,7 @@ export async function readEpoch(keys: PrivateCatalog): Promise<Epoch> {
 export async function writeEpoch(keys: PrivateCatalog, before: Epoch): Promise<Revision | undefined> {
   const { succeeded, revision } = await keys.txn({
     compare: [{ key: epochKey, target: "modRevision", is: "=", value: before.revision }],
-    // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
+    // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
     then: [{ type: "put", key: epochKey, value: new TextEncoder().encode(String(before.number + 1)) }],
     else: [],
   });
@@ -41,7 +41,7 @@ export async function beginEpoch(keys: PrivateCatalog, before: Epoch): Promise<v
   const change = async (entry: CatalogEntry, isKept: boolean): Promise<unknown> =>
     keys.txn({
       compare: [{ key: entry.key, target: "modRevision", is: "=", value: entry.modRevision }],
-      // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
+      // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
       then: [isKept ? { type: "put", key: entry.key, value: entry.value } : { type: "delete", key: entry.key }],
       else: [],
     });

@@ -2,7 +2,7 @@ import type { CatalogEvent, Clock, ObjectCatalog, ObjectChange, PrivateCatalog, 
 import { FabricError } from "@revoada/fabric";
 
 /** A batch from one of the two watches. */
-export type News =
+export type WatchBatch =
   | { readonly type: "objects"; readonly changes: readonly ObjectChange[] }
   | { readonly type: "keys"; readonly events: readonly CatalogEvent[] };
 
@@ -13,7 +13,7 @@ const maxWaiting = 1_000;
 export class Inbox {
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
-  #news: News[] = [];
+  #news: WatchBatch[] = [];
   #haveNodesChanged = false;
   #error: Error | undefined;
   #wake: () => void = () => undefined;
@@ -43,7 +43,7 @@ export class Inbox {
   }
 
   /** Drains the queue. Throws if a watch has failed. */
-  take(): readonly News[] {
+  take(): readonly WatchBatch[] {
     if (this.#error !== undefined) throw this.#error;
     const news = this.#news;
     this.#news = [];
@@ -95,7 +95,7 @@ export class Inbox {
     }
   }
 
-  async #push(news: News): Promise<void> {
+  async #push(news: WatchBatch): Promise<void> {
     this.#news.push(news);
     this.wake();
     if (this.#news.length < maxWaiting || this.#signal.aborted) return;

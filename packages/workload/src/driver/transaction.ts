@@ -40,6 +40,6 @@ export function toTransaction(staged: Staged, codec: ObjectCodec, guards: readon
   }
   if (staged.sessions.size > 0) compare.push(...guards);
   for (const [node, revision] of staged.sessions) compare.push(isAt(ownKey(sessionKey(node)), revision));
-  // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
+  // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
   return { compare, then, else: [] };
 }

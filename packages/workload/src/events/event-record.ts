@@ -4,30 +4,30 @@ import { hash32 } from "../helpers/canonical.ts";
 import { referenceTo } from "../helpers/objects.ts";
 import { timestamp } from "../helpers/time.ts";
 
-/** Something to tell the users of an object. */
+/** An event to record about an object. */
 export interface EventRecord {
   readonly about: KubernetesObject;
   readonly type: "Normal" | "Warning";
   /** One word in CamelCase, such as `FailedScheduling`. */
   readonly reason: string;
   readonly message: string;
-  /** Who says it: `scheduler`, `agent`, `deployment-controller`, … */
+  /** The source, such as `agent` or `deployment-controller`. */
   readonly component: string;
   /** The node that it happened on. */
   readonly host?: string;
-  /** The part that is meant, such as `spec.containers{web}`. */
+  /** The affected field, such as `spec.containers{web}`. */
   readonly fieldPath?: string;
 }
 
-/** Longest message that is kept, as Kubernetes has it. */
+/** Kubernetes' limit for event messages. */
 const maxMessageLength = 1024;
 
-/** 64 bits that name the same event alike on every node. */
+/** A deterministic 64-bit hash. */
 function hashText(text: string): string {
   return [hash32(text), hash32(text, 0x9747b28c)].map((part) => part.toString(16).padStart(8, "0")).join("");
 }
 
-/** The name of an event's object: equal for records that say the same of the same object, so that they are counted and not kept each. */
+/** The name of the Event object. Identical records get the same name, so repeats are counted. */
 export function eventName(record: EventRecord): string {
   const { about, type, reason, message, component, host = "", fieldPath = "" } = record;
   const { uid = "", name } = about.metadata;

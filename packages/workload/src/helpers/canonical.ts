@@ -8,7 +8,7 @@ export function hash32(text: string, basis = 0x811c9dc5): number {
 /** Letters and digits that spell no words, as Kubernetes uses them in generated names. */
 const nameAlphabet = "bcdfghjklmnpqrstvwxz2456789";
 
-/** Some letters for a number from 0 to 1, for example the end of a generated name. */
+/** Maps a number from 0 to 1 to a character of generated names. */
 export function nameLetter(fraction: number): string {
   return nameAlphabet[Math.floor(fraction * nameAlphabet.length)] as string;
 }
@@ -34,7 +34,7 @@ function ordered(value: unknown): unknown {
 
 const texts = new WeakMap<object, string>();
 
-/** One text for all values that mean the same: keys are sorted, and what is absent, null or empty is left out. The value must not change afterwards. */
+/** Canonical JSON: sorted keys, without null and empty values. Cached, so the value must not change afterwards. */
 export function canonicalText(value: object): string {
   const known = texts.get(value);
   if (known !== undefined) return known;
@@ -43,7 +43,7 @@ export function canonicalText(value: object): string {
   return text;
 }
 
-/** True where two values mean the same; see {@link canonicalText}. */
+/** Compares two values by {@link canonicalText}. */
 export function isSame(one: object | undefined, other: object | undefined): boolean {
   return one === other || canonicalText(one ?? {}) === canonicalText(other ?? {});
 }

@@ -5,15 +5,12 @@ export function conditionOf(conditions: readonly Condition[] | undefined, type: 
   return conditions?.find((one) => one.type === type);
 }
 
-/** True where the condition of this type is `True`. */
+/** True if the condition of this type is `True`. */
 export function isConditionTrue(conditions: readonly Condition[] | undefined, type: string): boolean {
   return conditionOf(conditions, type)?.status === "True";
 }
 
-/**
- * The conditions with this one in its place. `lastTransitionTime` is `now` where the status changed, else as it was. Returns the same array where nothing
- * changed.
- */
+/** Sets a condition, updating `lastTransitionTime` if its status changed. Returns the same array if nothing changed. */
 export function withCondition(
   conditions: readonly Condition[] | undefined,
   condition: Condition,

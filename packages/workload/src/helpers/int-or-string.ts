@@ -1,6 +1,6 @@
 import type { IntOrString } from "../types/meta.ts";
 
-/** The number that is meant, of `total` for a percentage. Undefined for a text that is neither number nor percentage. */
+/** Resolves an integer or a percentage of `total`. Undefined for any other string. */
 export function resolveIntOrPercent(
   value: IntOrString,
   total: number,

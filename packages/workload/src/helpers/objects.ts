@@ -37,13 +37,13 @@ export function groupOf(apiVersion: string): string | undefined {
   return slash < 0 ? undefined : apiVersion.slice(0, slash);
 }
 
-/** Where an object belongs in the catalog. */
+/** The catalog reference of an object. */
 export function refOf(object: KubernetesObject): ResourceRef {
   const { name, namespace } = object.metadata;
   return refTo(object, name, namespace);
 }
 
-/** Where an object of the same kind, under this name, belongs in the catalog. */
+/** The catalog reference for a kind, name and namespace. */
 export function refTo(
   of: { readonly apiVersion: string; readonly kind: string },
   name: string,
@@ -58,15 +58,12 @@ export function refTo(
   };
 }
 
-/** One text for each object, to be the key of a map: `apps/Deployment/shop/web`. */
+/** A map key such as `apps/Deployment/shop/web`. */
 export function refText(ref: ResourceRef): string {
   return `${ref.group ?? ""}/${ref.kind}/${ref.namespace ?? ""}/${ref.name}`;
 }
 
-/**
- * The content of a stored object, as its type says, with the name and namespace that it is stored under. Nothing is checked: what a person stored may lack
- * or hold anything.
- */
+/** Casts a stored object to `Type` and fills in its kind, name and namespace. Does not validate it. */
 export function objectOf<Type extends KubernetesObject>({ ref, value }: Pick<CatalogObject, "ref" | "value">): Type {
   const { metadata, ...rest } = value;
   const group = ref.group === undefined ? "" : `${ref.group}/`;
@@ -82,7 +79,7 @@ export function objectOf<Type extends KubernetesObject>({ ref, value }: Pick<Cat
   } as unknown as Type;
 }
 
-/** An object as the catalog takes it. */
+/** Casts an object to a catalog value. */
 export function valueOf(object: KubernetesObject): ObjectValue {
   return object as unknown as ObjectValue;
 }

@@ -3,7 +3,7 @@ import type { ContainerStatus, Pod } from "../types/pod.ts";
 import { conditionOf, isConditionTrue } from "./conditions.ts";
 import { timeOf } from "./time.ts";
 
-/** True where a pod has ended for good: no container of it will run again. */
+/** True in the terminal phases `Succeeded` and `Failed`. */
 export function isPodFinished(pod: Pod): boolean {
   return pod.status?.phase === "Succeeded" || pod.status?.phase === "Failed";
 }
@@ -13,7 +13,7 @@ export function isPodActive(pod: Pod): boolean {
   return !isPodFinished(pod) && pod.metadata.deletionTimestamp === undefined;
 }
 
-/** True where the pod takes requests. */
+/** True if the condition `Ready` is true. */
 export function isPodReady(pod: Pod): boolean {
   return isConditionTrue(pod.status?.conditions, "Ready");
 }
@@ -28,7 +28,7 @@ export function availableFromMs(pod: Pod, minReadySeconds: number): number {
   return since === undefined ? Number.POSITIVE_INFINITY : since + minReadySeconds * 1000;
 }
 
-/** True where the pod has been ready for `minReadySeconds`. */
+/** True if the pod has been ready for `minReadySeconds`. */
 export function isPodAvailable(pod: Pod, minReadySeconds: number, nowMs: number): boolean {
   return availableFromMs(pod, minReadySeconds) <= nowMs;
 }

@@ -21,7 +21,7 @@ const factors: Readonly<Record<string, number>> = {
 
 const pattern = /^([+-]?(?:\d+\.?\d*|\.\d+))(?:([eE][+-]?\d+)|(Ki|Mi|Gi|Ti|Pi|Ei|[numkMGTPE]))?$/;
 
-/** The value of an amount: CPUs, bytes or pieces. Undefined for a text that is no amount. */
+/** Parses a Kubernetes quantity. Returns undefined if it is invalid. */
 export function parseQuantity(quantity: Quantity | undefined): number | undefined {
   if (typeof quantity === "number") return Number.isFinite(quantity) ? quantity : undefined;
   const [, digits, exponent, suffix = ""] = pattern.exec(quantity ?? "") ?? [];

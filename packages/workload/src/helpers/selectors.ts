@@ -19,12 +19,12 @@ function meets(labels: Labels, { key, operator, values = [] }: LabelSelectorRequ
   }
 }
 
-/** True where the labels hold every one of these pairs. */
+/** True if the labels hold every one of these pairs. */
 export function hasLabels(labels: Labels | undefined, wanted: Labels): boolean {
   return Object.entries(wanted).every(([key, value]) => labels !== undefined && labels[key] === value);
 }
 
-/** True where a selector matches these labels. An empty selector matches all, an absent one nothing. */
+/** True if a selector matches these labels. An empty selector matches all, an absent one nothing. */
 export function matchesLabels(selector: LabelSelector | undefined, labels: Labels | undefined): boolean {
   if (selector === undefined || selector === null) return false;
   return (

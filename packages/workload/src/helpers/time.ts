@@ -32,7 +32,7 @@ function padded(value: number, width = 2): string {
   return String(value).padStart(width, "0");
 }
 
-/** Time as objects hold it: RFC 3339 in UTC, without fractions of a second. */
+/** Formats a time as RFC 3339 in UTC, in whole seconds. */
 export function timestamp(wallMs: number): string {
   const [year, month, day] = dateOf(Math.floor(wallMs / dayMs));
   const second = Math.floor((wallMs - Math.floor(wallMs / dayMs) * dayMs) / 1000);
@@ -42,7 +42,7 @@ export function timestamp(wallMs: number): string {
 
 const pattern = /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(\.\d+)?(?:[Zz]|([+-])(\d{2}):(\d{2}))$/;
 
-/** The last time that was read: objects that were made together bear the same one. */
+/** A one-entry cache: objects created together share a timestamp. */
 let last: { readonly text: string; readonly ms: number | undefined } = { text: "", ms: undefined };
 
 /** Milliseconds since the epoch of an RFC 3339 time; undefined for a missing one and for any other text. */

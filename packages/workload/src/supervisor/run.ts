@@ -42,7 +42,7 @@ export class ProgramRun implements SupervisedRun {
   readonly #waiting: (() => void)[] = [];
   readonly #entered: Promise<boolean>;
   /** The first output on standard error, which explains a failed setup. */
-  #complaint = "";
+  #setupError = "";
   #record: RunRecord;
   #cause: RunRecord["cause"];
   #killTimer: NodeJS.Timeout | undefined;
@@ -82,7 +82,7 @@ export class ProgramRun implements SupervisedRun {
       groups: this.#group?.directories ?? [],
       unenforced,
     };
-    this.#child.stderr?.once("data", (chunk: Buffer) => (this.#complaint = chunk.toString("utf8", 0, 1_000).trim()));
+    this.#child.stderr?.once("data", (chunk: Buffer) => (this.#setupError = chunk.toString("utf8", 0, 1_000).trim()));
     this.#copy(this.#child.stdout, "stdout");
     this.#copy(this.#child.stderr, "stderr");
     this.#child.stdin?.on("error", () => undefined);
@@ -97,7 +97,7 @@ export class ProgramRun implements SupervisedRun {
   async begun(): Promise<void> {
     if (await this.#entered) return;
     await this.stop(0, "SIGKILL");
-    throw new Error(this.#complaint || `it ended with code ${this.#record.exitCode} before it ran`);
+    throw new Error(this.#setupError || `it ended with code ${this.#record.exitCode} before it ran`);
   }
 
   stop(graceMs: number, signal: NodeJS.Signals, cause: "stopped" | "session-ended" = "stopped"): Promise<void> {

@@ -1,6 +1,6 @@
 import type { Condition, KubernetesObject, Quantity } from "./meta.ts";
 
-/** What a metric is to be: a share of what pods request, in percent, or an amount for each pod. */
+/** A target utilization in percent of the requests, or an average value per pod. */
 export interface MetricTarget {
   readonly type: "Utilization" | "AverageValue" | "Value";
   readonly averageUtilization?: number;
@@ -8,14 +8,14 @@ export interface MetricTarget {
   readonly value?: Quantity;
 }
 
-/** One thing to scale by. Only `Resource` and `ContainerResource`, for `cpu` and `memory`, have figures here. */
+/** A metric to scale by. Only `Resource` and `ContainerResource` for `cpu` and `memory` are measured. */
 export interface MetricSpec {
   readonly type: string;
   readonly resource?: { readonly name: string; readonly target: MetricTarget };
   readonly containerResource?: { readonly name: string; readonly container: string; readonly target: MetricTarget };
 }
 
-/** At most so many pods, or percent of them, more or fewer within a period. */
+/** Limits the change of replicas per period, in pods or percent. */
 export interface ScalingPolicy {
   readonly type: "Pods" | "Percent";
   readonly value: number;

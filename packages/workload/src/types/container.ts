@@ -22,7 +22,7 @@ export interface ResourceFieldSelector {
 
 export interface EnvVar {
   readonly name: string;
-  /** `$(NAME)` stands for a variable before it; `$$(NAME)` for that text. */
+  /** `$(NAME)` expands to an earlier variable; `$$` escapes it. */
   readonly value?: string;
   readonly valueFrom?: {
     readonly fieldRef?: ObjectFieldSelector;
@@ -80,7 +80,7 @@ export interface TcpSocketAction {
   readonly host?: string;
 }
 
-/** What is done to a container at a moment of its life: exactly one of these. */
+/** A lifecycle hook. Exactly one field is set. */
 export interface LifecycleHandler {
   readonly exec?: ExecAction;
   readonly httpGet?: HttpGetAction;
@@ -88,7 +88,7 @@ export interface LifecycleHandler {
   readonly sleep?: { readonly seconds: number };
 }
 
-/** How a container is found to be well: exactly one of `exec`, `httpGet`, `tcpSocket` and `grpc`. */
+/** A health check: exactly one of `exec`, `httpGet`, `tcpSocket` and `grpc`. */
 export interface Probe {
   readonly exec?: ExecAction;
   readonly httpGet?: HttpGetAction;

@@ -53,7 +53,7 @@ export interface NodeStatus {
   readonly nodeInfo?: Readonly<Record<string, string>>;
   readonly daemonEndpoints?: { readonly kubeletEndpoint?: { readonly Port: number } };
   readonly images?: readonly { readonly names?: readonly string[]; readonly sizeBytes?: number }[];
-  /** Kubernetes lists handlers here; so do we: one entry for each runtime that is switched on. */
+  /** One entry for each enabled runtime. */
   readonly runtimeHandlers?: readonly {
     readonly name?: string;
     readonly features?: Readonly<Record<string, boolean>>;
@@ -66,7 +66,7 @@ export interface Node extends KubernetesObject {
   readonly status?: NodeStatus;
 }
 
-/** Something that users should see of an object, counted where it came again. */
+/** An event about an object, with a count of its repeats. */
 export interface Event extends KubernetesObject {
   readonly involvedObject: ObjectReference;
   readonly reason?: string;

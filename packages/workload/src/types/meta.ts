@@ -1,10 +1,10 @@
-/** A whole number, or a percentage such as `25%`; where ports are meant, a port's number or its name. */
+/** An integer, a percentage such as `25%`, or a port name. */
 export type IntOrString = number | string;
 
 /** An amount such as `500m`, `0.5`, `128Mi` or `1e9`; see `parseQuantity`. */
 export type Quantity = string | number;
 
-/** What owns an object: when the last owner has gone, the object goes too. */
+/** An owner. The object is deleted once all its owners are gone. */
 export interface OwnerReference {
   readonly apiVersion: string;
   readonly kind: string;
@@ -12,14 +12,14 @@ export interface OwnerReference {
   readonly uid: string;
   /** True for the one owner whose controller manages the object. */
   readonly controller?: boolean;
-  /** True where the owner may not go before the object, when it is deleted in the foreground. */
+  /** Makes a foreground deletion of the owner wait for this object. */
   readonly blockOwnerDeletion?: boolean;
 }
 
 /**
- * What every object has. As stored, without `resourceVersion`: that is the catalog's revision.
+ * Stored metadata. `resourceVersion` is omitted: it is the catalog's revision.
  *
- * What `revoada apply` stored has neither `uid` nor `creationTimestamp` until a controller completes them.
+ * Objects from `revoada apply` lack `uid` and `creationTimestamp` until a controller adds them.
  */
 export interface ObjectMeta {
   readonly name: string;
@@ -30,7 +30,7 @@ export interface ObjectMeta {
   readonly generation?: number;
   /** RFC 3339, UTC, without fractions of a second: `2026-01-31T12:00:00Z`. */
   readonly creationTimestamp?: string;
-  /** When the object is to be gone. Set by a deletion that has to wait for finalizers or for the node. */
+  /** The end of the grace period of a pending deletion. */
   readonly deletionTimestamp?: string;
   readonly deletionGracePeriodSeconds?: number;
   readonly labels?: Readonly<Record<string, string>>;
@@ -40,7 +40,7 @@ export interface ObjectMeta {
   readonly managedFields?: readonly unknown[];
 }
 
-/** What every Kubernetes object has in common. */
+/** The fields of every Kubernetes object. */
 export interface KubernetesObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -53,7 +53,7 @@ export interface LabelSelectorRequirement {
   readonly values?: readonly string[];
 }
 
-/** All of it must hold. An empty selector matches everything, an absent one nothing. */
+/** A conjunction of requirements. An empty selector matches everything, an absent one nothing. */
 export interface LabelSelector {
   readonly matchLabels?: Readonly<Record<string, string>>;
   readonly matchExpressions?: readonly LabelSelectorRequirement[];
@@ -61,7 +61,7 @@ export interface LabelSelector {
 
 export type ConditionStatus = "True" | "False" | "Unknown";
 
-/** One thing that is known of an object, and since when. */
+/** One aspect of an object's state. */
 export interface Condition {
   readonly type: string;
   readonly status: ConditionStatus;
@@ -81,7 +81,7 @@ export interface ObjectReference {
   readonly name?: string;
   readonly uid?: string;
   readonly resourceVersion?: string;
-  /** The part that is meant, for example `spec.containers{web}`. */
+  /** The affected field, such as `spec.containers{web}`. */
   readonly fieldPath?: string;
 }
 

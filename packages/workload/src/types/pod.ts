@@ -50,7 +50,7 @@ export interface PodAffinityTerm {
   readonly mismatchLabelKeys?: readonly string[];
 }
 
-/** Terms over pods: near them (`podAffinity`) or away from them (`podAntiAffinity`). */
+/** The terms of `podAffinity` or `podAntiAffinity`. */
 export interface PodAffinity {
   readonly requiredDuringSchedulingIgnoredDuringExecution?: readonly PodAffinityTerm[];
   readonly preferredDuringSchedulingIgnoredDuringExecution?: readonly {
@@ -197,13 +197,13 @@ export interface Pod extends KubernetesObject {
   readonly status?: PodStatus;
 }
 
-/** What a controller makes pods from. */
+/** The template from which a controller creates pods. */
 export interface PodTemplateSpec {
   readonly metadata?: Partial<ObjectMeta>;
   readonly spec: PodSpec;
 }
 
-/** At most so many more or fewer pods than asked for, while a set is updated: a number or a percentage. */
+/** The limits of a rolling update, as numbers or percentages. */
 export interface RollingUpdate {
   readonly maxSurge?: IntOrString;
   readonly maxUnavailable?: IntOrString;

@@ -5,13 +5,13 @@ export interface PodDisruptionBudgetSpec {
   /** How many pods have to stay healthy; excludes `maxUnavailable`. */
   readonly minAvailable?: IntOrString;
   readonly maxUnavailable?: IntOrString;
-  /** Whether pods that are not ready may be evicted whatever the budget says. `IfHealthyBudget` unless told. */
+  /** Whether unready pods may be evicted regardless of the budget. Default: `IfHealthyBudget`. */
   readonly unhealthyPodEvictionPolicy?: "IfHealthyBudget" | "AlwaysAllow";
 }
 
 export interface PodDisruptionBudgetStatus {
   readonly observedGeneration?: number;
-  /** Pods whose eviction was granted and whose deletion nobody has seen yet, with the time of the grant. */
+  /** Granted evictions whose deletion has not been observed yet, with their times. */
   readonly disruptedPods?: Readonly<Record<string, string>>;
   readonly disruptionsAllowed: number;
   readonly currentHealthy: number;
@@ -21,7 +21,7 @@ export interface PodDisruptionBudgetStatus {
   readonly conditions?: readonly Condition[];
 }
 
-/** How many pods may be missing because somebody evicts them, as `kubectl drain` does. */
+/** Limits voluntary evictions, such as those of `kubectl drain`. */
 export interface PodDisruptionBudget extends KubernetesObject {
   readonly spec?: PodDisruptionBudgetSpec;
   readonly status?: PodDisruptionBudgetStatus;

@@ -33,7 +33,7 @@ export interface ServiceSpec {
   readonly loadBalancerSourceRanges?: readonly string[];
 }
 
-/** One name for the pods that a selector finds. */
+/** A stable name and address for the pods that match a selector. */
 export interface Service extends KubernetesObject {
   readonly spec?: ServiceSpec;
   readonly status?: { readonly loadBalancer?: unknown; readonly conditions?: readonly Condition[] };

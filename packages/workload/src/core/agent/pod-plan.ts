@@ -64,12 +64,12 @@ function outcomeOf(
 }
 
 /** Decides what to start, as kubelet does: init containers one after the other, then all others. */
-export function planPod(spec: PodSpec, progress: (container: string) => ContainerProgress, steadyMs: number): PodPlan {
+export function planPod(spec: PodSpec, progress: (container: string) => ContainerProgress, monotonicMs: number): PodPlan {
   const start: string[] = [];
   let wakeAtMs = Number.POSITIVE_INFINITY;
   const offer = ({ name }: Container): void => {
     const { notBeforeMs } = progress(name);
-    if (notBeforeMs <= steadyMs) start.push(name);
+    if (notBeforeMs <= monotonicMs) start.push(name);
     else wakeAtMs = Math.min(wakeAtMs, notBeforeMs);
   };
   // Sidecars do not keep a pod alive, and are not started again once it is over.

@@ -16,7 +16,7 @@ export interface StatusFacts {
   readonly runtime: string;
   readonly nowMs: number;
   /** Now, by the monotonic clock. */
-  readonly steadyMs: number;
+  readonly monotonicMs: number;
   /** Set if the agent failed the pod, as after its deadline. */
   readonly verdict?: { readonly reason: string; readonly message: string };
 }
@@ -66,7 +66,7 @@ function containerId({ containerId: id, pod, program, run }: ObservedRun, runtim
 }
 
 function stateOf(container: Container, facts: StatusFacts): ContainerState {
-  const { pod, plan, steadyMs } = facts;
+  const { pod, plan, monotonicMs } = facts;
   const { run, obstacle, notBeforeMs, pauseMs = 0 } = facts.progress(container.name);
   if (run?.state === "running") return { running: { startedAt: timestamp(run.startedMs) } };
   if (obstacle !== undefined && facts.verdict === undefined) return { waiting: obstacle };
@@ -75,7 +75,7 @@ function stateOf(container: Container, facts: StatusFacts): ContainerState {
     const again = isInit
       ? run.exitCode !== 0 && pod.spec.restartPolicy !== "Never"
       : runsAgain(container, pod.spec, run.exitCode ?? 1);
-    if (!again || notBeforeMs <= steadyMs || plan.outcome !== undefined || facts.verdict !== undefined)
+    if (!again || notBeforeMs <= monotonicMs || plan.outcome !== undefined || facts.verdict !== undefined)
       return terminated(run, facts);
     const { name, namespace = "default", uid = "" } = pod.metadata;
     const message = `back-off ${duration(pauseMs)} restarting failed container=${container.name} pod=${name}_${namespace}(${uid})`;

@@ -4,7 +4,7 @@ export type ProbeKind = "startup" | "liveness" | "readiness";
 
 /** The state of one probe during one run. */
 export interface ProbeState {
-  readonly isWell: boolean;
+  readonly isHealthy: boolean;
   /** The number of consecutive equal results. */
   readonly streak: number;
   readonly lastResult?: boolean;
@@ -12,14 +12,14 @@ export interface ProbeState {
 
 /** Before the first result a container is alive, but neither started nor ready. */
 export function firstProbeState(kind: ProbeKind): ProbeState {
-  return { isWell: kind === "liveness", streak: 0 };
+  return { isHealthy: kind === "liveness", streak: 0 };
 }
 
 /** Applies one result. The state flips after `successThreshold` or `failureThreshold` consecutive results. */
 export function afterProbe(probe: Probe, state: ProbeState, isSuccess: boolean): ProbeState {
   const streak = state.lastResult === isSuccess ? state.streak + 1 : 1;
   const threshold = isSuccess ? (probe.successThreshold ?? 1) : (probe.failureThreshold ?? 3);
-  return { isWell: streak >= threshold ? isSuccess : state.isWell, streak, lastResult: isSuccess };
+  return { isHealthy: streak >= threshold ? isSuccess : state.isHealthy, streak, lastResult: isSuccess };
 }
 
 /** True once a startup or liveness probe has reached its failure threshold. */

@@ -11,16 +11,17 @@ interface WithSpecAndStatus extends KubernetesObject {
   readonly status?: object;
 }
 
-/** A pod that is stored anew stays where it runs. */
+/** A pod that is applied again stays on its node. */
 function stillBound(pod: Pod, before: Pod | undefined): Pod {
   const nodeName = pod.spec.nodeName ?? before?.spec.nodeName;
   return nodeName === undefined ? pod : { ...pod, spec: { ...pod.spec, nodeName } };
 }
 
 /**
- * An object as its author wrote it, completed to what controllers work with: defaults, a uid, its time of creation, a generation that rises with `spec`.
+ * Completes an object stored without an API server: defaults, uid, creation time and generation.
  *
- * `before`: what it took the place of. It stays the same object then, with its uid and status. `knownUid`: the uid that others know it under.
+ * `before`: the overwritten version, whose uid and status are kept. `knownUid`: the uid in its dependents' owner
+ * references.
  */
 export function adopted(
   object: KubernetesObject,

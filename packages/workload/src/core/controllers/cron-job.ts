@@ -9,10 +9,10 @@ import { Plan, type Moment } from "./plan.ts";
 
 const component = "cronjob-controller";
 const scheduledAnnotation = "batch.kubernetes.io/cronjob-scheduled-timestamp";
-/** More missed times than this are not told apart. */
+/** The most missed runs that are enumerated. */
 const maxMissed = 100;
 
-/** The newest time that is due and was not served, and the next one. */
+/** The latest missed schedule time and the next one. */
 function dueTimes(
   cronJob: CronJob,
   { nextTime, wallMs }: Moment,
@@ -27,7 +27,7 @@ function dueTimes(
   while (nextMs !== undefined && nextMs <= wallMs) {
     missed += 1;
     dueMs = nextMs;
-    // After a long pause it is enough to know the newest times.
+    // After a long pause only the latest times matter.
     const fromMs = missed > maxMissed ? Math.max(nextMs, wallMs - 60_000) : nextMs;
     nextMs = nextTime(schedule, timeZone, fromMs);
   }
@@ -41,7 +41,7 @@ function jobAt(cronJob: CronJob, atMs: number, moment: Moment): Job {
     apiVersion: "batch/v1",
     kind: "Job",
     metadata: {
-      // The name is the minute: a time is served once, whoever serves it.
+      // Naming the job after its minute prevents duplicates across controllers.
       name: `${name}-${Math.floor(atMs / 60_000)}`,
       ...(namespace === undefined ? {} : { namespace }),
       uid: moment.uid(),
@@ -55,7 +55,7 @@ function jobAt(cronJob: CronJob, atMs: number, moment: Moment): Job {
   });
 }
 
-/** Deletes the oldest finished jobs beyond what is to be kept. */
+/** Deletes the oldest finished jobs beyond the history limit. */
 function trim(cronJob: CronJob, jobs: readonly Job[], plan: Plan): void {
   const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = cronJob.spec;
   const startedMs = ({ status, metadata }: Job): number => timeOf(status?.startTime ?? metadata.creationTimestamp) ?? 0;
@@ -69,7 +69,7 @@ function trim(cronJob: CronJob, jobs: readonly Job[], plan: Plan): void {
   }
 }
 
-/** Starts a job for the newest time that is due, as the concurrency policy allows. Returns the jobs that run then. */
+/** Starts the due job if the concurrency policy allows it. Returns the active jobs. */
 function start(
   cronJob: CronJob,
   active: readonly Job[],
@@ -98,7 +98,7 @@ function start(
   return { active: concurrencyPolicy === "Replace" ? [job] : [...active, job], isServed: true };
 }
 
-/** Starts jobs by a schedule. `jobs`: those of its namespace that it controls. */
+/** Reconciles a CronJob. `jobs`: the jobs it controls. */
 export function reconcileCronJob(cronJob: CronJob, jobs: readonly Job[], moment: Moment): Plan {
   const plan = new Plan(moment);
   if (cronJob.metadata.deletionTimestamp !== undefined) return plan;

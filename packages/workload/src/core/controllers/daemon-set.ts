@@ -24,16 +24,15 @@ const ownTolerations: readonly Toleration[] = [
   { key: "node.kubernetes.io/unschedulable", operator: "Exists", effect: "NoSchedule" },
 ];
 
-/** What a DaemonSet is decided from. */
 export interface DaemonSetView {
   readonly set: DaemonSet;
   readonly nodes: readonly Node[];
-  /** Pods of its namespace that it or nobody controls. */
+  /** Its own pods and the unowned pods of its namespace. */
   readonly pods: readonly Pod[];
   readonly revisions: readonly ControllerRevision[];
 }
 
-/** The node that a pod is for: the one that it is bound to, or the only one that it may be bound to. */
+/** The node that a pod is bound or pinned to. */
 function nodeOf({ spec }: Pod): string | undefined {
   const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   const field = required?.nodeSelectorTerms[0]?.matchFields?.find(({ key }) => key === "metadata.name");
@@ -73,7 +72,7 @@ function isWanted({ spec }: DaemonSet, node: Node, hasPod: boolean): boolean {
   );
 }
 
-/** Pods of one node: as a rule one, and a second one while an update surges. */
+/** One pod per node, or two during a surge. */
 type PodsByNode = ReadonlyMap<string, readonly Pod[]>;
 
 function isAvailable(pod: Pod, set: DaemonSet, plan: Plan): boolean {
@@ -82,7 +81,7 @@ function isAvailable(pod: Pod, set: DaemonSet, plan: Plan): boolean {
   return isPodActive(pod) && atMs <= plan.moment.wallMs;
 }
 
-/** Pods to be made anew from the current template, as many as may be unavailable, and nodes that get a second pod first. */
+/** The next step of a rolling update: pods to delete, and nodes that get a surge pod. */
 function nextOfUpdate(
   set: DaemonSet,
   wanted: PodsByNode,
@@ -133,7 +132,7 @@ function statusOf(set: DaemonSet, wanted: PodsByNode, misplaced: number, hash: s
   };
 }
 
-/** Keeps one pod on every node that the set is for. */
+/** Keeps one pod on every eligible node. */
 export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
   const plan = new Plan(moment);
   const { set, nodes, revisions } = view;
@@ -149,7 +148,7 @@ export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
   for (const pod of owned) {
     const pods = wanted.get(nodeOf(pod) ?? "");
     if (pods === undefined) misplaced.push(pod);
-    // A pod that has ended is made anew.
+    // A finished pod is recreated.
     else if (isPodFinished(pod)) plan.remove(pod);
     else pods.push(pod);
   }

@@ -4,10 +4,10 @@ import { Plan, type Moment } from "./plan.ts";
 
 /** How long an event is kept after it last happened, as kube-apiserver does. */
 const keepMs = 3_600_000;
-const lookMs = 60_000;
+const pollMs = 60_000;
 const maxBurst = 200;
 
-/** Deletes events that are over, and looks again every minute. */
+/** Deletes expired events, and requeues every minute. */
 export function reconcileEvents(events: Iterable<Event>, moment: Moment): Plan {
   const plan = new Plan(moment);
   let count = 0;
@@ -23,6 +23,6 @@ export function reconcileEvents(events: Iterable<Event>, moment: Moment): Plan {
     count += 1;
     if (count >= maxBurst) break;
   }
-  plan.again(moment.wallMs + (count >= maxBurst ? 1 : lookMs));
+  plan.again(moment.wallMs + (count >= maxBurst ? 1 : pollMs));
   return plan;
 }

@@ -9,7 +9,7 @@ export const foregroundFinalizer = "foregroundDeletion";
 /** Holds an object until its dependents have no owner reference to it any more. */
 export const orphanFinalizer = "orphan";
 
-/** The owner that a reference names: of the same namespace, or of none. */
+/** Resolves an owner reference in the dependent's namespace or at cluster scope. */
 function ownerOf(
   reference: OwnerReference,
   namespace: string | undefined,
@@ -19,7 +19,7 @@ function ownerOf(
   const ref = { ...(group === undefined ? {} : { group }), kind: reference.kind, name: reference.name };
   const found = (namespace === undefined ? undefined : index.get({ ...ref, namespace })) ?? index.get(ref);
   const uid = found?.object.metadata.uid;
-  // One without a uid was stored by hand, and gets its own back.
+  // An owner without a uid was just applied again and will get its uid back.
   return uid === undefined || uid === reference.uid ? found?.object : undefined;
 }
 
@@ -38,7 +38,7 @@ function release(object: KubernetesObject, finalizer: string, plan: Plan): void 
   else plan.put(next);
 }
 
-/** Deletes a dependent, and what depends on it before itself. */
+/** Deletes a dependent after its own dependents. */
 function removeInForeground(object: KubernetesObject, index: ObjectIndex, plan: Plan): void {
   const hasDependents = [...index.ownedBy(object.metadata.uid ?? "")].length > 0;
   const { finalizers = [] } = object.metadata;
@@ -46,7 +46,7 @@ function removeInForeground(object: KubernetesObject, index: ObjectIndex, plan: 
   plan.remove({ ...object, metadata: { ...object.metadata, finalizers: [...finalizers, foregroundFinalizer] } });
 }
 
-/** What an object that is being deleted asks of its dependents: to be orphaned, or to go first. */
+/** Handles the orphan and foreground finalizers. */
 function finalize(object: KubernetesObject, index: ObjectIndex, plan: Plan): void {
   const { uid = "", finalizers = [] } = object.metadata;
   const dependents = [...index.ownedBy(uid)].map((one) => one.object);
@@ -76,7 +76,7 @@ function finalize(object: KubernetesObject, index: ObjectIndex, plan: Plan): voi
   }
 }
 
-/** Collects an object whose owners have all gone, and helps one that is being deleted to go in the order that was asked for. */
+/** Deletes an object whose owners are all gone, or advances the deletion of an object with finalizers. */
 export function reconcileGarbage(object: KubernetesObject, index: ObjectIndex, moment: Moment): Plan {
   const plan = new Plan(moment);
   const { metadata } = object;
@@ -88,7 +88,7 @@ export function reconcileGarbage(object: KubernetesObject, index: ObjectIndex, m
   const owners = ownerReferences.map((reference) => ({ reference, owner: ownerOf(reference, namespace, index) }));
   const there = owners.filter(({ owner }) => owner !== undefined);
   if (owners.length === 0 || there.length === owners.length) return plan;
-  // Owners that wait for this object would wait for ever if it stayed for the sake of another.
+  // Drops references to owners in foreground deletion, which would otherwise wait forever.
   const staying = there.filter(({ owner }) => !isWaiting(owner as KubernetesObject));
   if (there.length === 0) plan.remove(object);
   else if (staying.length > 0)

@@ -3,7 +3,7 @@ import type { Pod } from "../../types/pod.ts";
 import { timeOf, timestamp } from "../../helpers/time.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
 
-/** How long an object is given to go. Only what runs on a node needs any time. */
+/** Only unfinished pods on a node have a grace period. */
 function graceSecondsOf(object: KubernetesObject, asked: number | undefined): number {
   if (object.kind !== "Pod") return 0;
   const pod = object as Pod;
@@ -12,9 +12,10 @@ function graceSecondsOf(object: KubernetesObject, asked: number | undefined): nu
 }
 
 /**
- * An object after somebody asked for its deletion: undefined where it is gone at once, itself where nothing changes.
+ * Applies a delete request. Returns undefined if the object is removed at once, and the same object if nothing changes.
  *
- * Finalizers hold it back. A pod that is bound to a node waits for its agent, unless `gracePeriodSeconds` is 0. A second, shorter grace period shortens the first.
+ * Finalizers delay the removal. A bound pod waits for its agent unless `gracePeriodSeconds` is 0. A later request can
+ * shorten the grace period.
  */
 export function afterDeletion<Type extends KubernetesObject>(
   object: Type,
@@ -36,7 +37,7 @@ export function afterDeletion<Type extends KubernetesObject>(
   return { ...object, metadata: { ...metadata, ...deletion } };
 }
 
-/** An object without one of its finalizers: undefined where nothing else held it back and it is gone. */
+/** Removes a finalizer. Returns undefined if that completes the deletion. */
 export function withoutFinalizer<Type extends KubernetesObject>(object: Type, finalizer: string): Type | undefined {
   const { finalizers = [], ...metadata } = object.metadata;
   const rest = finalizers.filter((one) => one !== finalizer);

@@ -7,7 +7,7 @@ import { Plan, type Moment } from "./plan.ts";
 
 /** Objects that are deleted in one step. */
 const maxBurst = 200;
-/** What keeps a namespace until its content has gone. */
+/** Keeps a namespace until it is empty. */
 const contentFinalizer = "kubernetes";
 export const rootCertificates = "kube-root-ca.crt";
 
@@ -24,7 +24,7 @@ function countsText(names: readonly string[]): string {
   return parts.toSorted().join(", ");
 }
 
-/** What is left, as `kubectl describe namespace` shows it. */
+/** The conditions of a terminating namespace. */
 function remainingConditions(remaining: readonly KubernetesObject[]): readonly Condition[] {
   const condition = (type: string, isTrue: boolean, reason: string, message: string): Condition => ({
     type,
@@ -99,11 +99,10 @@ function terminate(namespace: Namespace, content: readonly KubernetesObject[], p
   if (!isSame(next, namespace)) plan.put(next);
 }
 
-/** What a namespace is decided from. */
 export interface NamespaceView {
   readonly namespace: Namespace;
   readonly content: readonly KubernetesObject[];
-  /** The certificate of the cluster's authority, as PEM; absent where there is none. */
+  /** The certificate of the cluster's authority, as PEM; absent if there is none. */
   readonly certificateAuthority: string | undefined;
 }
 

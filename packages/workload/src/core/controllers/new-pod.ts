@@ -22,14 +22,14 @@ function hasNoResources({ resources = {} }: Container): boolean {
   );
 }
 
-/** How a pod's resources rank it: `Guaranteed` where every container is limited to what it requests, `BestEffort` where none names any. */
+/** `Guaranteed` if all limits equal their requests, `BestEffort` if there are none, else `Burstable`. */
 export function qosClassOf({ spec }: Pick<Pod, "spec">): NonNullable<PodStatus["qosClass"]> {
   const containers = [...spec.containers, ...(spec.initContainers ?? [])];
   if (containers.every(hasNoResources)) return "BestEffort";
   return containers.every(hasEqualLimits) ? "Guaranteed" : "Burstable";
 }
 
-/** A pod as it is stored when it is created: completed, pending, with the service account `default` unless it names one. */
+/** A new pod with its defaults, its service account and the phase `Pending`. */
 export function pendingPod(pod: Pod): Pod {
   const completed = withDefaults(pod);
   const { serviceAccountName = "default" } = completed.spec;
@@ -37,7 +37,7 @@ export function pendingPod(pod: Pod): Pod {
   return { ...completed, spec, status: { phase: "Pending", qosClass: qosClassOf({ spec }) } };
 }
 
-/** A new pod from a template, controlled by `owner`. Its name is the owner's and five letters unless told. */
+/** A new pod controlled by `owner`, by default named after it with a random suffix. */
 export function podFromTemplate(
   template: PodTemplateSpec,
   owner: KubernetesObject,

@@ -3,9 +3,7 @@ import { controllerOf, controllerReference } from "../../helpers/objects.ts";
 import { matchesLabels } from "../../helpers/selectors.ts";
 import type { Plan } from "./plan.ts";
 
-/**
- * What of `candidates` belongs to an owner, after taking in what nobody controls and its selector matches, and letting go of what it does not match any more.
- */
+/** Adopts matching orphans, releases objects that no longer match, and returns those the owner now controls. */
 export function claimOwned<Type extends KubernetesObject>(
   owner: KubernetesObject,
   selector: LabelSelector | undefined,

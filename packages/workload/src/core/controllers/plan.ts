@@ -7,10 +7,10 @@ import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import { afterDeletion } from "./lifecycle.ts";
 
-/** Finds the first time after `afterMs` that a schedule names; undefined where there is none. Throws for a schedule or time zone that makes no sense. */
+/** The first scheduled time after `afterMs`, if any. Throws for an invalid schedule or time zone. */
 export type NextTime = (schedule: string, timeZone: string | undefined, afterMs: number) => number | undefined;
 
-/** What a controller knows besides objects, so that it stays a function of what it is given. */
+/** Time and randomness, passed in to keep controllers pure. */
 export interface Moment {
   /** The wall clock, in milliseconds since the epoch. */
   readonly wallMs: number;
@@ -28,14 +28,14 @@ export interface Moment {
 
 const admissionRetryMs = 10_000;
 
-/** What a controller wants written, and when it wants to look again. */
+/** The result of a reconcile: writes, events and a requeue time. */
 export class Plan {
   readonly moment: Moment;
   readonly #writes = new Map<string, { readonly object: KubernetesObject; readonly isGone: boolean }>();
   readonly events: EventRecord[] = [];
-  /** By the pod's uid: a claim that is made, or undefined for one that is given up. */
+  /** Claim changes by pod uid. Undefined releases the claim. */
   readonly claims: Map<string, PodClaim | undefined> = new Map();
-  /** The revisions that sessions of nodes must be at, or nothing of the plan is written; 0 for one that must have ended. */
+  /** Preconditions: the revision of each node's session, or 0 if it must not exist. */
   readonly sessions: Map<string, Revision | 0> = new Map();
   /** Why admission refused a pod of this plan. */
   createFailure: string | undefined;
@@ -45,7 +45,7 @@ export class Plan {
     this.moment = moment;
   }
 
-  /** The wall clock's time at which to look again without any change; `Infinity` for never. */
+  /** The wall time of the requeue; `Infinity` for none. */
   get againAtMs(): number {
     return this.#againAtMs;
   }
@@ -78,7 +78,7 @@ export class Plan {
     return undefined;
   }
 
-  /** Deletes an object at once, whatever still runs or holds it. */
+  /** Deletes an object at once, ignoring finalizers and grace periods. */
   drop(object: KubernetesObject): void {
     this.#writes.set(refText(refOf(object)), { object, isGone: true });
   }
@@ -90,17 +90,17 @@ export class Plan {
     else if (next !== object) this.put(next);
   }
 
-  /** Makes the whole plan depend on a node's session being as it was seen; `undefined` for none. */
+  /** Makes the plan conditional on a node's session being unchanged, or absent for `undefined`. */
   expectSession(node: string, session: Known<NodeSession> | undefined): void {
     this.sessions.set(node, session?.revision ?? 0);
   }
 
-  /** Lets a node run a pod that must not run twice. */
+  /** Allows one node to run a singleton pod. */
   claim(pod: Pod, claim: PodClaim): void {
     this.claims.set(pod.metadata.uid ?? "", claim);
   }
 
-  /** Gives up a pod's claim: it has ended for sure. */
+  /** Releases the claim of a pod that has provably stopped. */
   release(podUid: string): void {
     this.claims.set(podUid, undefined);
   }

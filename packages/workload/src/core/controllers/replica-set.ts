@@ -13,12 +13,12 @@ import { Plan, type Moment } from "./plan.ts";
 const component = "replicaset-controller";
 const deletionCost = "controller.kubernetes.io/pod-deletion-cost";
 
-/** Most pods that one look creates or deletes, so that a transaction stays small; the next look goes on. */
+/** The most pods created or deleted in one pass, to keep transactions small. */
 const maxBurst = 50;
 
 const phaseWorth: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1 };
 
-/** What is better to delete comes first: numbers are compared one after the other. */
+/** A sort key: pods with lexicographically lower values are deleted first. */
 function worthOf(pod: Pod, podsOnNode: ReadonlyMap<string, number>): readonly number[] {
   const { status, spec, metadata } = pod;
   const restarts = Math.max(0, ...(status?.containerStatuses ?? []).map(({ restartCount }) => restartCount));
@@ -40,7 +40,7 @@ function compareWorth(one: readonly number[], other: readonly number[]): number 
   return place < 0 ? 0 : (one[place] as number) - (other[place] as number);
 }
 
-/** The pods that are best to delete, `count` of them. */
+/** Selects `count` pods for a scale-down. */
 export function podsToDelete(pods: readonly Pod[], count: number): readonly Pod[] {
   if (count >= pods.length) return pods;
   const podsOnNode = new Map<string, number>();
@@ -90,7 +90,7 @@ function statusOf(replicaSet: ReplicaSet, pods: readonly Pod[], plan: Plan): Rep
   };
 }
 
-/** Keeps as many pods as a ReplicaSet asks for. `candidates`: pods of its namespace that it or nobody controls. */
+/** Maintains the replica count. `candidates`: its own pods and the unowned pods of its namespace. */
 export function reconcileReplicaSet(replicaSet: ReplicaSet, candidates: readonly Pod[], moment: Moment): Plan {
   const plan = new Plan(moment);
   const owned = claimOwned(replicaSet, selectorOf(replicaSet), candidates, plan);

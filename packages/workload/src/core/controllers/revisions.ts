@@ -16,9 +16,9 @@ interface RevisionData {
 
 /** The former and current templates of a set. */
 export interface RevisionHistory {
-  /** The revision of the template in force. */
+  /** The revision of the current template. */
   readonly current: ControllerRevision;
-  /** All of them, the current one included. */
+  /** All revisions, including the current one. */
   readonly all: readonly ControllerRevision[];
 }
 
@@ -33,7 +33,7 @@ export function markOf({ kind }: StatefulSet | DaemonSet, { metadata }: Controll
   return kind === "StatefulSet" ? metadata.name : (metadata.labels?.[revisionLabel] ?? metadata.name);
 }
 
-/** Finds or makes the revision of a set's template. The one in force has the highest number, also after a rollback. */
+/** Finds or creates the revision of a set's template. It gets the highest number, also after a rollback. */
 export function revisionHistory(
   owner: StatefulSet | DaemonSet,
   revisions: readonly ControllerRevision[],
@@ -70,7 +70,7 @@ export function revisionHistory(
   return { current, all: [...revisions, current] };
 }
 
-/** Deletes the oldest revisions that no pod has and no rollback needs. `used`: the marks that pods bear. */
+/** Deletes the oldest unused revisions beyond the history limit. `used`: the revision labels of existing pods. */
 export function trimHistory(
   owner: StatefulSet | DaemonSet,
   { current, all }: RevisionHistory,

@@ -4,7 +4,7 @@ import type { KubernetesObject } from "../../types/meta.ts";
 import type { ClusterMember, ClusterView, Known } from "./cluster-view.ts";
 import { ObjectIndex } from "./object-index.ts";
 
-/** What controllers see, as the driver and the engine change it. */
+/** The mutable state behind a {@link ClusterView}. */
 export class ClusterState implements ClusterView {
   readonly index: ObjectIndex = new ObjectIndex();
   members: ReadonlyMap<string, ClusterMember> = new Map();

@@ -3,7 +3,7 @@ import type { NodeSession, PodClaim } from "../../contract/session.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { ObjectIndex } from "./object-index.ts";
 
-/** A member of the formation, as the failure detector and the formation tell of it. */
+/** A member of the formation, with its liveness. */
 export interface ClusterMember {
   readonly id: NodeId;
   readonly name: string;
@@ -15,42 +15,40 @@ export interface ClusterMember {
   readonly record: NodeRecord | undefined;
 }
 
-/** A private key of this package, as it is known; its revision is 0 until it is written. */
+/** The value of a private key. Its revision is 0 until it is written. */
 export interface Known<Value> {
   readonly value: Value;
   readonly revision: Revision | 0;
 }
 
-/** Everything that controllers decide from. */
+/** The input of all controllers. */
 export interface ClusterView {
   readonly index: ObjectIndex;
   /** By name. */
   readonly members: ReadonlyMap<string, ClusterMember>;
-  /** Since when nodes are silent or removed, by name: the wall clock's time at which this process noticed. */
+  /** The wall time at which this process saw each node become unreachable or removed. */
   readonly silentSinceMs: ReadonlyMap<string, number>;
   /** By the node's name. */
   readonly sessions: ReadonlyMap<string, Known<NodeSession>>;
   /** By the pod's uid. */
   readonly claims: ReadonlyMap<string, Known<PodClaim>>;
-  /**
-   * False for as long as a missing session proves nothing, because a backup was restored: sessions that it did not hold may still be counted on by their nodes.
-   */
+  /** False after a restore, while nodes may still rely on sessions that the backup lacks. */
   readonly areSessionsComplete: boolean;
   /** Terminating namespaces whose passive objects have been loaded into the index. */
   readonly loadedNamespaces: ReadonlySet<string>;
   readonly placement: PlacementStrategy;
   /** The certificate of the cluster's authority, as PEM, once it is known. */
   readonly certificateAuthority: string | undefined;
-  /** What objects without a uid took the place of, by their reference as a text. */
+  /** The previous versions of objects that were overwritten without a uid, by `refText`. */
   readonly overwritten: ReadonlyMap<string, KubernetesObject>;
 }
 
 /**
- * `alive`. `restarting`: its daemon is expected back, and its pods run on. `lost`: it is dead, and may come back. `removed`: it is no member any more.
+ * `restarting`: in a planned restart, with its pods running. `lost`: dead, but still a member. `removed`: not a member.
  */
 export type NodeStanding = "alive" | "restarting" | "lost" | "removed";
 
-/** How a node stands. Nodes that no member ever stood for count as removed. */
+/** Unknown names count as removed. */
 export function standingOf(view: ClusterView, node: string, wallMs: number): NodeStanding {
   const member = view.members.get(node);
   if (member === undefined) return "removed";
@@ -59,7 +57,7 @@ export function standingOf(view: ClusterView, node: string, wallMs: number): Nod
   return session !== undefined && (session.value.backByMs ?? 0) > wallMs ? "restarting" : "lost";
 }
 
-/** True where no program of this node that must not run twice can still run: its session has ended. */
+/** True if the node's session has provably ended, so none of its singletons still runs. */
 export function hasSessionEnded(view: ClusterView, node: string): boolean {
   return view.areSessionsComplete && !view.sessions.has(node);
 }

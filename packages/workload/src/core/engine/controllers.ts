@@ -37,12 +37,11 @@ import { claimRefsOf } from "./pod-claims.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
 import type { Controller } from "./tasks.ts";
 
-/** What can be scaled. */
 interface Scaled extends KubernetesObject {
   readonly spec?: { readonly replicas?: number };
 }
 
-/** A controller of one kind: it is asked about objects that are there and complete. */
+/** A controller that is only called for existing, valid objects with a uid. */
 function ofObject<Type extends KubernetesObject>(
   name: string,
   reconcile: (object: Type, view: ClusterView, moment: Moment) => Plan,
@@ -74,7 +73,7 @@ const replicaSet = ofObject<ReplicaSet>("replica-set", (object, { index }, momen
   reconcileReplicaSet(object, index.candidates<Pod>(object, "Pod"), moment),
 );
 
-/** The uid under which others know an owner that has lost its own. */
+/** Recovers an overwritten owner's uid from its dependents. */
 function knownUidOf({ index }: ClusterView, ref: ResourceRef): string | undefined {
   for (const { object } of index.inNamespace(ref.namespace ?? "")) {
     const controller = controllerOf(object);
@@ -113,7 +112,7 @@ const nodeObjects: Controller = {
     const found: Node | undefined = view.index.get(ref)?.object;
     const member = view.members.get(ref.name);
     if (member !== undefined) return reconcileNode(found, member, standingOf(view, ref.name, moment.wallMs), moment);
-    // Nodes that others made are theirs; one that was a member goes with it.
+    // Deletes the Node of a former member, but not one created through the API.
     if (found === undefined || !isMemberNode(found)) return undefined;
     const plan = new Plan(moment);
     plan.drop(found);
@@ -169,7 +168,7 @@ const volumeClaim = ofObject<PersistentVolumeClaim>("volume-claim", (claim, { in
   return reconcileVolumeClaim(claim, isUsed, moment);
 });
 
-/** How many pods the owners of these pods want: a Deployment for its ReplicaSet, and one for each pod that nobody controls. */
+/** The desired replicas of these pods' top-level owners. An unowned pod counts as one. */
 function wantedBy(pods: readonly Pod[], { index }: ClusterView): number {
   const owners = new Map<string, number>();
   for (const pod of pods) {
@@ -254,7 +253,7 @@ const scheduler: Controller = {
   reconcile: (view, _ref, moment) => schedule(view, moment),
 };
 
-/** All controllers. What a machine's death starts goes first, what nobody waits for last. */
+/** All controllers by name. Failover has the lowest rank and runs first; cleanup runs last. */
 export const controllers: ReadonlyMap<string, Controller> = new Map(
   [
     adoption,

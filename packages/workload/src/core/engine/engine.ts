@@ -13,36 +13,36 @@ import type { Indexed } from "./object-index.ts";
 import { taskKey, TaskQueue, type Task } from "./tasks.ts";
 import { scheduling, tasksAfter } from "./triggers.ts";
 
-/** One object to be written: `object` is absent where it is deleted. */
+/** A put, or a deletion if `object` is absent. */
 export interface StagedWrite {
   readonly ref: ResourceRef;
   readonly object?: KubernetesObject;
-  /** The revision that it must be at; 0 where it must not exist. */
+  /** The expected revision; 0 if the object must not exist. */
   readonly expected: Revision | 0;
 }
 
-/** A claim to be made, or to be given up where `claim` is absent. */
+/** A new claim, or a release if `claim` is absent. */
 export interface StagedClaim {
   readonly podUid: string;
   readonly claim?: PodClaim;
   readonly expected: Revision | 0;
 }
 
-/** What controllers decided together: it is written in one transaction, or not at all. */
+/** The content of one transaction. */
 export interface Staged {
   readonly writes: readonly StagedWrite[];
   readonly claims: readonly StagedClaim[];
-  /** The revisions that sessions of nodes must be at, by the node's name. */
+  /** The expected revision of each node's session. */
   readonly sessions: ReadonlyMap<string, Revision | 0>;
 }
 
 /** Events that are written in one transaction. */
 const maxEvents = 100;
 
-/** How much to decide before writing. */
+/** Limits one call of `settle`. */
 export interface Budget {
   readonly maxWrites: number;
-  /** Asked after each task. */
+  /** Called after each task. */
   isSpent(): boolean;
 }
 
@@ -53,19 +53,19 @@ export interface TaskFailure {
 }
 
 /**
- * Runs controllers over the view until nothing is left to be done. Each sees at once what those before it decided, so that a Deployment, its ReplicaSet, their
- * pods and the pods' nodes are one transaction.
+ * Runs controllers to a fixed point. Each sees the staged writes of earlier ones, so a Deployment's ReplicaSet, pods
+ * and bindings commit in one transaction.
  *
- * Between `settle` and `commit` or `rollback` nothing else may change the view.
+ * The view must not change between `settle` and `commit` or `rollback`.
  */
 export class Engine {
   readonly #view: ClusterState;
   readonly #tasks = new TaskQueue((name) => controllers.get(name)?.rank ?? 0);
-  /** The objects that are staged, as they were before. */
+  /** The undo log of staged objects. */
   readonly #before = new Map<string, { readonly ref: ResourceRef; readonly item: Indexed | undefined }>();
   readonly #claimsBefore = new Map<string, Known<PodClaim> | undefined>();
   readonly #sessions = new Map<string, Revision | 0>();
-  /** What was done since the last commit, to be done again after a rollback. */
+  /** Tasks run since the last commit, to requeue after a rollback. */
   readonly #done = new Map<string, Task>();
   readonly #alarms = new Map<string, { readonly task: Task; readonly atMs: number }>();
   #events: EventRecord[] = [];
@@ -79,7 +79,7 @@ export class Engine {
     this.#view = view;
   }
 
-  /** True where no task waits. Events may still have to be written. */
+  /** True if no task waits. Events may still have to be written. */
   get isIdle(): boolean {
     return this.#tasks.size === 0;
   }
@@ -92,7 +92,7 @@ export class Engine {
     if (controllers.has(task.controller)) this.#tasks.add(task);
   }
 
-  /** Takes over a change that others made. `after`: absent where the object has gone. */
+  /** Applies a change to the index and queues the affected tasks. `after` is undefined for a deletion. */
   observe(ref: ResourceRef, after: Indexed | undefined): void {
     const { index } = this.#view;
     const before = index.get(ref);
@@ -103,8 +103,8 @@ export class Engine {
     else if (before !== undefined) this.#addAll(tasksAfter({ before }, this.#view));
   }
 
-  /** Adds the tasks whose time has come, and says when the next one's will: `Infinity` for none. */
-  ring(wallMs: number): number {
+  /** Queues the tasks that are due. Returns the next due time, or `Infinity`. */
+  queueDue(wallMs: number): number {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const [key, { task, atMs }] of this.#alarms) {
       if (atMs > wallMs) nextMs = Math.min(nextMs, atMs);
@@ -116,7 +116,7 @@ export class Engine {
     return nextMs;
   }
 
-  /** Does tasks until none is left or the budget is spent, and returns what is to be written. */
+  /** Runs tasks until none is left or the budget is spent, and returns the staged writes. */
   settle(moment: Moment, budget: Budget): Staged {
     while (this.#before.size < budget.maxWrites) {
       const task = this.#tasks.take();
@@ -124,13 +124,13 @@ export class Engine {
       this.#do(task, moment);
       if (budget.isSpent()) break;
     }
-    // Nobody waits for events: they are written when all else is.
+    // Events have the lowest priority.
     if (this.isIdle && this.#before.size === 0) this.#stageEvents(moment, Math.min(maxEvents, budget.maxWrites));
     const writes = [...this.#before.values()].map(({ ref, item }): StagedWrite => {
       const now = this.#view.index.get(ref);
       return { ref, expected: item?.revision ?? 0, ...(now === undefined ? {} : { object: now.object }) };
     });
-    // What was made and taken back meanwhile never existed for anybody else.
+    // Omits objects that were created and deleted within this transaction.
     const real = writes.filter(({ object, expected }) => object !== undefined || expected !== 0);
     const claims = [...this.#claimsBefore].map(([podUid, before]): StagedClaim => {
       const claim = this.#view.claims.get(podUid)?.value;
@@ -139,12 +139,12 @@ export class Engine {
     return { writes: real, claims, sessions: this.#sessions };
   }
 
-  /** Tells the users of an object something that no controller said. */
+  /** Queues an event from outside a controller. */
   report(record: EventRecord): void {
     this.#events.push(record);
   }
 
-  /** What was staged is written, at this revision. */
+  /** Records that the staged writes were committed at `revision`. */
   commit(revision: Revision | 0): void {
     for (const { ref } of this.#before.values()) {
       const item = this.#view.index.get(ref);
@@ -159,7 +159,7 @@ export class Engine {
     this.#clear();
   }
 
-  /** Nothing of what was staged was written: all is as before, and is looked at again where `isRetried`. */
+  /** Undoes the staged writes, and requeues their tasks if `isRetried`. */
   rollback({ isRetried }: { readonly isRetried: boolean }): void {
     for (const { ref, item } of this.#before.values()) {
       if (item === undefined) this.#view.index.delete(ref);
@@ -176,7 +176,7 @@ export class Engine {
     if (isRetried) this.#addAll(done);
   }
 
-  /** Events of what was committed; what happened before under the same name is counted. */
+  /** Stages queued events. A repeated event increments its count. */
   #stageEvents(moment: Moment, limit: number): void {
     this.#eventsUnderWay = this.#events.splice(0, limit);
     for (const record of this.#eventsUnderWay) {

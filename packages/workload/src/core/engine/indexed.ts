@@ -8,8 +8,8 @@ import { isPassiveKind } from "./passive.ts";
 import { withoutNulls } from "./shape.ts";
 
 /**
- * An object of the catalog as the index takes it, and what is wrong with it where controllers have to leave it alone. `mayBeDormant`: false in a cluster that has
- * run programs since it was founded.
+ * Decodes and validates a catalog object for the index. `mayBeDormant` is false in a cluster founded with workload
+ * support.
  */
 export function readObject(
   source: CatalogObject,
@@ -25,7 +25,7 @@ export function readObject(
     const usable = isPassiveKind(ref) ? { ...object, metadata: withoutNulls(object.metadata) } : withoutNulls(object);
     return { item: { ref, revision, object: usable } };
   } catch (error) {
-    // What cannot be decoded at all has nothing but its name.
+    // An undecodable object is indexed by name only.
     const object = objectOf<KubernetesObject>({ ref, value: {} });
     return { item: { ref, revision, object, ignored: "invalid" }, fault: String(error) };
   }

@@ -2,46 +2,46 @@ import type { ResourceRef, Revision } from "@revoada/fabric";
 import { controllerOf, refText } from "../../helpers/objects.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 
-/** An object as the index knows it. */
+/** An entry of the index. */
 export interface Indexed<Type extends KubernetesObject = KubernetesObject> {
   readonly ref: ResourceRef;
   readonly object: Type;
   /** The revision of its last change; 0 for one that is not written yet. */
   revision: Revision | 0;
-  /** Why controllers leave it alone: it was stored before the cluster ran programs, or it makes no sense. Such objects are found by name only. */
+  /** Why controllers skip the object. It can then be found only by name and namespace. */
   readonly ignored?: "dormant" | "invalid";
 }
 
-type Shelf = Map<string, Indexed>;
+type Bucket = Map<string, Indexed>;
 
 const nothing: ReadonlyMap<string, Indexed> = new Map();
 
-function addTo(index: Map<string, Shelf>, key: string, text: string, item: Indexed): void {
-  const shelf = index.get(key);
-  if (shelf === undefined) index.set(key, new Map([[text, item]]));
-  else shelf.set(text, item);
+function addTo(index: Map<string, Bucket>, key: string, text: string, item: Indexed): void {
+  const bucket = index.get(key);
+  if (bucket === undefined) index.set(key, new Map([[text, item]]));
+  else bucket.set(text, item);
 }
 
-function takeFrom(index: Map<string, Shelf>, key: string, text: string): void {
-  const shelf = index.get(key);
-  shelf?.delete(text);
-  if (shelf?.size === 0) index.delete(key);
+function takeFrom(index: Map<string, Bucket>, key: string, text: string): void {
+  const bucket = index.get(key);
+  bucket?.delete(text);
+  if (bucket?.size === 0) index.delete(key);
 }
 
-/** The part of a reference that an index by kind needs: `apps/Deployment`, or `/Pod` for the core group. */
+/** For example `apps/Deployment`, or `/Pod` for the core group. */
 function kindKey(group: string | undefined, kind: string): string {
   return `${group ?? ""}/${kind}`;
 }
 
 /** Objects of a catalog in memory, found by kind, namespace, owner, node and uid. */
 export class ObjectIndex {
-  readonly #all: Shelf = new Map();
-  readonly #byKind = new Map<string, Shelf>();
-  readonly #byNamespace = new Map<string, Shelf>();
-  readonly #byKindAndNamespace = new Map<string, Shelf>();
-  readonly #byOwner = new Map<string, Shelf>();
-  readonly #uncontrolled = new Map<string, Shelf>();
-  readonly #podsByNode = new Map<string, Shelf>();
+  readonly #all: Bucket = new Map();
+  readonly #byKind = new Map<string, Bucket>();
+  readonly #byNamespace = new Map<string, Bucket>();
+  readonly #byKindAndNamespace = new Map<string, Bucket>();
+  readonly #byOwner = new Map<string, Bucket>();
+  readonly #uncontrolled = new Map<string, Bucket>();
+  readonly #podsByNode = new Map<string, Bucket>();
   readonly #byUid = new Map<string, Indexed>();
 
   get size(): number {
@@ -60,11 +60,11 @@ export class ObjectIndex {
     return this.#all.values();
   }
 
-  /** Objects of a kind, of one namespace where it is given. */
+  /** Objects of a kind, optionally in one namespace. */
   ofKind<Type extends KubernetesObject>(kind: string, group?: string, namespace?: string): Iterable<Indexed<Type>> {
     const key = kindKey(group, kind);
-    const shelf = namespace === undefined ? this.#byKind.get(key) : this.#byKindAndNamespace.get(`${key} ${namespace}`);
-    return (shelf ?? nothing).values() as Iterable<Indexed<Type>>;
+    const bucket = namespace === undefined ? this.#byKind.get(key) : this.#byKindAndNamespace.get(`${key} ${namespace}`);
+    return (bucket ?? nothing).values() as Iterable<Indexed<Type>>;
   }
 
   /** Everything in a namespace. */
@@ -77,7 +77,7 @@ export class ObjectIndex {
     return (this.#byOwner.get(uid) ?? nothing).values();
   }
 
-  /** Objects of a kind that an owner controls or may take in: those of its namespace that nobody controls. */
+  /** The objects of a kind that an owner controls or could adopt. */
   candidates<Type extends KubernetesObject>(owner: KubernetesObject, kind: string, group?: string): readonly Type[] {
     const { uid = "", namespace = "" } = owner.metadata;
     const controlled = [...this.ownedBy(uid)].filter(
@@ -87,12 +87,12 @@ export class ObjectIndex {
     return [...controlled, ...free.values()].map(({ object }) => object as Type);
   }
 
-  /** Pods that are bound to a node; for the empty name, those that are bound to none. */
+  /** The pods bound to a node. The empty name selects unbound pods. */
   podsOnNode(node: string): Iterable<Indexed> {
     return (this.#podsByNode.get(node) ?? nothing).values();
   }
 
-  /** Puts an object in the place of what was there. */
+  /** Inserts or replaces an object. */
   set(item: Indexed): void {
     const text = refText(item.ref);
     this.#remove(text);
@@ -115,11 +115,11 @@ export class ObjectIndex {
     if (uid !== undefined && this.#byUid.get(uid) === item) this.#byUid.delete(uid);
   }
 
-  #places({ ref, object, ignored }: Indexed): readonly (readonly [Map<string, Shelf>, string])[] {
+  #places({ ref, object, ignored }: Indexed): readonly (readonly [Map<string, Bucket>, string])[] {
     const kind = kindKey(ref.group, ref.kind);
     const namespace = ref.namespace ?? "";
     if (ignored !== undefined) return [[this.#byNamespace, namespace]];
-    const places: [Map<string, Shelf>, string][] = [
+    const places: [Map<string, Bucket>, string][] = [
       [this.#byNamespace, namespace],
       [this.#byKind, kind],
       [this.#byKindAndNamespace, `${kind} ${namespace}`],

@@ -1,7 +1,7 @@
 import type { ResourceRef } from "@revoada/fabric";
 import type { Pod } from "../../types/pod.ts";
 
-/** Where the claims of a pod's volumes are kept. */
+/** The PersistentVolumeClaims that a pod refers to. */
 export function claimRefsOf({ metadata, spec }: Pod): readonly ResourceRef[] {
   const { namespace } = metadata;
   return (spec.volumes ?? []).flatMap(({ persistentVolumeClaim }): readonly ResourceRef[] => {

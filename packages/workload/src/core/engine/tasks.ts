@@ -2,18 +2,17 @@ import type { ResourceRef } from "@revoada/fabric";
 import type { Plan, Moment } from "../controllers/plan.ts";
 import type { ClusterView } from "./cluster-view.ts";
 
-/** Something to look at: one object under one controller. */
+/** A request to reconcile one object with one controller. */
 export interface Task {
   readonly controller: string;
   readonly ref: ResourceRef;
 }
 
-/** A controller as the engine calls it. */
 export interface Controller {
   readonly name: string;
-  /** Those with a lower rank go first. */
+  /** Lower ranks run first. */
   readonly rank: number;
-  /** What is to be written for one object. Undefined where there is nothing to do. */
+  /** Returns undefined if there is nothing to do. */
   reconcile(
     view: ClusterView,
     ref: ResourceRef,
@@ -21,7 +20,7 @@ export interface Controller {
   ): Plan | { readonly plan: Plan; readonly isDone: boolean } | undefined;
 }
 
-/** Tasks that wait, each once, by the rank of their controller and then in the order in which they came. */
+/** A deduplicating queue, ordered by controller rank and then by arrival. */
 export class TaskQueue {
   readonly #ranks: Map<string, Task>[] = [];
   readonly #rankOf: (controller: string) => number;
@@ -53,7 +52,6 @@ export class TaskQueue {
   }
 }
 
-/** One text for each task. */
 export function taskKey({ controller, ref }: Task): string {
   return `${controller} ${ref.group ?? ""}/${ref.kind}/${ref.namespace ?? ""}/${ref.name}`;
 }

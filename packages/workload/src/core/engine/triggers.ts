@@ -20,13 +20,13 @@ export type IndexChange =
   | { readonly before?: Indexed; readonly after: Indexed }
   | { readonly before: Indexed; readonly after?: undefined };
 
-/** The one task of the scheduler: it looks at all pods that wait. */
+/** The scheduler's only task, which covers all pending pods. */
 export const scheduling: Task = { controller: "scheduler", ref: { kind: "Pod", name: "all" } };
 
-/** The task that deletes events that are over. It has itself called again. */
+/** The task that deletes expired events. It requeues itself. */
 export const expiry: Task = { controller: "events", ref: { kind: "Event", name: "all" } };
 
-/** Kinds that have a controller of their own, with its name, by group and kind. */
+/** Controller names by group and kind. */
 const controllers: Readonly<Record<string, string>> = {
   "apps/Deployment": "deployment",
   "apps/ReplicaSet": "replica-set",
@@ -41,7 +41,7 @@ const controllers: Readonly<Record<string, string>> = {
   "policy/PodDisruptionBudget": "disruption-budget",
 };
 
-/** Kinds that make something run. */
+/** Pods and the kinds that create them. */
 const runningKinds: ReadonlySet<string> = new Set([
   "/Pod",
   "/ReplicationController",
@@ -50,7 +50,7 @@ const runningKinds: ReadonlySet<string> = new Set([
 
 const admissionKinds: ReadonlySet<string> = new Set(["/ResourceQuota", "/LimitRange", "/ServiceAccount"]);
 
-/** Who takes in objects of a kind that nobody controls. */
+/** The kinds that may adopt an unowned object, by its kind. */
 const adopters: Readonly<Record<string, readonly string[]>> = {
   "/Pod": ["ReplicaSet", "StatefulSet", "DaemonSet"],
   "apps/ReplicaSet": ["Deployment"],
@@ -60,7 +60,7 @@ function kindOf({ ref }: { readonly ref: ResourceRef }): string {
   return `${ref.group ?? ""}/${ref.kind}`;
 }
 
-/** True for kinds that make something run. */
+/** True for pods and the kinds that create them. */
 export function isRunningKind(ref: ResourceRef): boolean {
   return runningKinds.has(kindOf({ ref }));
 }
@@ -100,11 +100,12 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   const hasEnded = former !== undefined && !isPodFinished(former) && (next === undefined || isPodFinished(next));
   if (isWaiting || hasEnded || next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp)
     tasks.push(scheduling);
-  // A claim that was deleted meanwhile has waited for the pod.
+  // The deletion of a claim may have been waiting for this pod.
   if (hasEnded) for (const ref of claimRefsOf(former)) tasks.push({ controller: "volume-claim", ref });
   const node = spec.nodeName;
   const isOrphaned = next === undefined && view.claims.has(metadata.uid ?? "");
-  // What an agent says of its pods is no reason to contradict it: the node may be alive for all but this master.
+  // Status updates do not trigger the lost-pods controller: it would fight an agent that only this master considers
+  // dead.
   const isNews =
     former?.metadata.uid !== metadata.uid || former?.spec.nodeName !== node || next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp;
   if (node !== undefined && (isOrphaned || (isNews && standingOf(view, node, 0) !== "alive")))
@@ -120,7 +121,7 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   return tasks;
 }
 
-/** Who has to look at owners and dependents after a change. */
+/** The owners and dependents that the garbage collector must revisit. */
 function garbageTasks({ before, after }: IndexChange, { index }: ClusterView): readonly Task[] {
   const toTask = ({ ref }: Indexed): Task => ({ controller: "garbage", ref });
   const { metadata } = (after ?? before).object;
@@ -146,20 +147,23 @@ function namespaceTasks({ before, after }: IndexChange, { index }: ClusterView):
   return namespace !== undefined && isConcerned ? taskOf(namespace) : [];
 }
 
-/** Sets whose next pod may have waited for a former claim of the same name to go. */
+/** StatefulSets that may be waiting for a claim to be deleted. */
 function setsWaitingFor({ before, after }: IndexChange, { index }: ClusterView): readonly Task[] {
   if (after !== undefined) return [];
   return [...index.ofKind("StatefulSet", "apps", before.ref.namespace ?? "")].flatMap(taskOf);
 }
 
-/** True for an object without a uid that somebody counts on: a kind that runs, holds data or guards pods, or one that had a uid before it was overwritten. */
+/**
+ * True for an object that lacks a uid and needs one: a workload, claim or budget, or an object that had one before it
+ * was overwritten.
+ */
 function isIncomplete(item: Indexed, { overwritten }: ClusterView): boolean {
   if (item.object.metadata.uid !== undefined) return false;
   const isCounted = kindOf(item) === "/PersistentVolumeClaim" || kindOf(item) === "policy/PodDisruptionBudget";
   return isCounted || isRunningKind(item.ref) || overwritten.has(refText(item.ref));
 }
 
-/** Budgets that count pods which changed, or pods that something wants more or fewer of. */
+/** The disruption budgets affected by a change of a pod or of a replica count. */
 function budgetTasks({ before, after }: IndexChange, { index }: ClusterView): readonly Task[] {
   const { ref } = after ?? before;
   const kind = kindOf({ ref });
@@ -176,7 +180,7 @@ function podCreatorTasks(namespace: string, { index }: ClusterView): readonly Ta
   return [...index.inNamespace(namespace)].filter(({ ref }) => isRunningKind(ref)).flatMap(taskOf);
 }
 
-/** Everything that has to be looked at after one object changed. */
+/** The tasks triggered by one change. */
 export function tasksAfter(change: IndexChange, view: ClusterView): readonly Task[] {
   const { before, after } = change;
   const item = after ?? before;

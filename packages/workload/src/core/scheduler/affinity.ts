@@ -23,7 +23,7 @@ function meets(value: string | undefined, { operator, values = [] }: NodeSelecto
   }
 }
 
-/** True where a node meets every requirement of a term. A term without any matches no node. */
+/** True if a node meets every requirement of a term. A term without any matches no node. */
 export function matchesNode(node: Node, { matchExpressions = [], matchFields = [] }: NodeSelectorTerm): boolean {
   const { labels = {}, name } = node.metadata;
   if (matchExpressions.length + matchFields.length === 0) return false;
@@ -33,11 +33,11 @@ export function matchesNode(node: Node, { matchExpressions = [], matchFields = [
   );
 }
 
-/** True where a pod is one of those that a term is about. `of`: the pod that has the term. */
+/** True if `pod` matches an affinity term of the pod `of`. */
 export function matchesPod(term: PodAffinityTerm, of: Pod, pod: Pod): boolean {
   const { namespaces = [], namespaceSelector, labelSelector } = term;
   const namespace = pod.metadata.namespace ?? "";
-  // Labels of namespaces are not looked at: a selector for them means all.
+  // Any `namespaceSelector` matches all namespaces.
   const isInside =
     namespaceSelector !== undefined ||
     (namespaces.length === 0 ? namespace === (of.metadata.namespace ?? "") : namespaces.includes(namespace));
@@ -49,7 +49,7 @@ export function domainOf({ labels, name }: NodeState, topologyKey: string): stri
   return topologyKey === "kubernetes.io/hostname" ? (labels[topologyKey] ?? name) : labels[topologyKey];
 }
 
-/** How many pods that a term is about run in the same domain as this node. */
+/** Counts the pods that match a term in this node's topology domain. */
 export function podsInDomain(term: PodAffinityTerm, of: Pod, state: NodeState, all: readonly NodeState[]): number {
   const domain = domainOf(state, term.topologyKey);
   if (domain === undefined) return 0;

@@ -2,9 +2,9 @@ import { parseQuantity } from "../../helpers/quantity.ts";
 import type { Container, ContainerPort } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";
 
-/** What a pod takes of its node. */
+/** The node resources that a pod occupies. */
 export interface Demand {
-  /** By resource: CPUs, bytes or pieces. */
+  /** Requests by resource name. */
   readonly resources: ReadonlyMap<string, number>;
   /** Ports of the node that only one pod can have, as `TCP/0.0.0.0/80`. */
   readonly hostPorts: readonly string[];
@@ -29,7 +29,7 @@ function hostPortText({ protocol = "TCP", hostIP, hostPort }: ContainerPort): st
 
 const known = new WeakMap<object, Demand>();
 
-/** Containers run together; init containers run before them, one after the other, except for sidecars, which stay. */
+/** The effective requests: regular containers and sidecars add up, while init containers run one at a time. */
 export function demandOf({ spec }: Pick<Pod, "spec">): Demand {
   const before = known.get(spec);
   if (before !== undefined) return before;
@@ -55,7 +55,7 @@ export function demandOf({ spec }: Pick<Pod, "spec">): Demand {
   return demand;
 }
 
-/** True where two host ports exclude each other: the same port on the same address, or on any. */
+/** True if two host ports exclude each other: the same port on the same address, or on any. */
 export function doPortsClash(one: string, other: string): boolean {
   const [protocol, address, port] = one.split("/");
   const [otherProtocol, otherAddress, otherPort] = other.split("/");

@@ -6,10 +6,10 @@ import { domainOf, matchesNode, matchesPod, podsInDomain } from "./affinity.ts";
 import { demandOf, doPortsClash } from "./demand.ts";
 import type { NodeState } from "./node-state.ts";
 
-/** Why a pod cannot run on a node, in kube-scheduler's words; undefined where it can. Several resources may be short. */
+/** Returns kube-scheduler's reasons why a pod does not fit on a node, or undefined if it fits. */
 type Filter = (pod: Pod, state: NodeState, all: readonly NodeState[]) => string | readonly string[] | undefined;
 
-/** True where a toleration lets a pod onto a node with this taint. */
+/** True if a toleration lets a pod onto a node with this taint. */
 export function tolerates(tolerations: readonly Toleration[] | undefined, taint: Taint): boolean {
   return (tolerations ?? []).some(({ key = "", operator = "Equal", value = "", effect }) => {
     if (effect !== undefined && effect !== taint.effect) return false;
@@ -35,7 +35,7 @@ function hasTaint(pod: Pod, { node }: NodeState): string | undefined {
   return `node(s) had untolerated taint {${taint.key}: ${taint.value ?? ""}}`;
 }
 
-/** True where a pod's selector and required affinity allow a node. */
+/** True if a pod's selector and required affinity allow a node. */
 export function isNodeSelected({ nodeSelector = {}, affinity }: PodSpec, node: Node): boolean {
   const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
   return (
@@ -55,7 +55,7 @@ function isPortTaken(pod: Pod, { hostPorts }: NodeState): string | undefined {
 
 function isTooSmall(pod: Pod, { allocatable, used }: NodeState): readonly string[] | undefined {
   const short = [...demandOf(pod).resources].filter(
-    // A node that does not count its pods takes any number of them.
+    // A node without a pod capacity has no limit.
     ([name, amount]) =>
       amount > 0 &&
       !(name === "pods" && !allocatable.has(name)) &&
@@ -93,7 +93,7 @@ function lacksAffinity(pod: Pod, state: NodeState, all: readonly NodeState[]): s
   const isMet = terms.every((term) => {
     if (domainOf(state, term.topologyKey) === undefined) return false;
     if (podsInDomain(term, pod, state, all) > 0) return true;
-    // The first of a group that wants to be together may go anywhere.
+    // The first pod of a self-affine group may go anywhere.
     return matchesPod(term, pod, pod) && !all.some((other) => other.pods.some((one) => matchesPod(term, pod, one)));
   });
   return isMet ? undefined : "node(s) didn't match pod affinity rules";
@@ -147,7 +147,7 @@ const filters: readonly Filter[] = [
   lacksAffinity,
 ];
 
-/** Why a pod cannot run on a node: what the first filter that refuses it says. Empty where it can. */
+/** The reasons of the first filter that rejects the node. Empty if the pod fits. */
 export function refusalsOf(pod: Pod, state: NodeState, all: readonly NodeState[]): readonly string[] {
   for (const filter of filters) {
     const refusal = filter(pod, state, all);

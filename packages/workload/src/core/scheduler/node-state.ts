@@ -6,7 +6,7 @@ import type { Node } from "../../types/core.ts";
 import type { Pod } from "../../types/pod.ts";
 import { demandOf } from "./demand.ts";
 
-/** A node with what runs on it, as it fills up while pods are placed. */
+/** A node and its pods, updated as pods are placed. */
 export class NodeState {
   readonly node: Node;
   readonly name: string;
@@ -20,7 +20,7 @@ export class NodeState {
   readonly used: Map<string, number> = new Map();
   readonly hostPorts: Set<string> = new Set();
   readonly pods: Pod[] = [];
-  /** Those of them that keep others away. */
+  /** The pods with required anti-affinity. */
   readonly exclusive: Pod[] = [];
   /** Pods by their controller's uid. */
   readonly siblings: Map<string, number> = new Map();
@@ -64,7 +64,7 @@ export class NodeState {
   }
 }
 
-/** The nodes that pods can be placed on, with what runs there. Pods that have ended take nothing. */
+/** The state of every node. Finished pods occupy nothing. */
 export function nodeStates(view: ClusterView, wallMs: number): readonly NodeState[] {
   const states: NodeState[] = [];
   for (const { object } of view.index.ofKind<Node>("Node")) {

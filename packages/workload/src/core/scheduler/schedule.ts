@@ -15,7 +15,7 @@ import { boundClaim, claimsOfPod, nodeOfClaim } from "./volumes.ts";
 
 const component = "default-scheduler";
 
-/** Most pods that are placed in one go, so that neither a transaction nor a turn of the event loop gets long. */
+/** The most pods placed in one pass, to bound the transaction and the event loop turn. */
 const maxPlacements = 50;
 
 /** Why a pod was not placed. */
@@ -80,7 +80,7 @@ class Placement {
     this.#states = nodeStates(view, plan.moment.wallMs);
   }
 
-  /** Binds the pod to the best node, or says why there is none. */
+  /** Binds the pod to the best node, or returns why there is none. */
   place(pod: Pod): Refusal | undefined {
     const gates = pod.spec.schedulingGates ?? [];
     if (gates.length > 0)
@@ -98,7 +98,7 @@ class Placement {
         ? { reason: "Unschedulable", message: "the node is not ready" }
         : this.#bind(pod, state, claims);
     }
-    const absence = this.#absence(pod, claims);
+    const absence = this.#volumeNodeProblem(pod, claims);
     if (absence !== undefined) return { reason: "Unschedulable", message: absence };
     const best = this.#best(pod, claims);
     if ("state" in best) return this.#bind(pod, best.state, claims);
@@ -110,8 +110,8 @@ class Placement {
     return this.#groups;
   }
 
-  /** Why the pod cannot run on the one node that has its data; undefined where it can, or where it has none yet. */
-  #absence(pod: Pod, claims: readonly PersistentVolumeClaim[]): string | undefined {
+  /** Explains why the node that holds the pod's volumes cannot run it, if so. */
+  #volumeNodeProblem(pod: Pod, claims: readonly PersistentVolumeClaim[]): string | undefined {
     const homes = claims
       .map((claim) => ({ claim, node: this.#nodeOf(claim) }))
       .filter(({ node }) => node !== undefined);
@@ -126,7 +126,7 @@ class Placement {
     return refusals.length === 0 ? undefined : `${waiting}: ${refusals.join(", ")}`;
   }
 
-  /** The node that the pod fits on best, or what each of them refuses it for. */
+  /** The best node for the pod, or each node's reasons for rejecting it. */
   #best(
     pod: Pod,
     claims: readonly PersistentVolumeClaim[],
@@ -179,7 +179,7 @@ class Placement {
   }
 }
 
-/** Says why a pod waits, where that is news. */
+/** Records why a pod is pending, unless the reason is unchanged. */
 function reportRefusal(pod: Pod, { reason, message }: Refusal, plan: Plan): void {
   const now = timestamp(plan.moment.wallMs);
   const before = conditionOf(pod.status?.conditions, "PodScheduled");
@@ -193,7 +193,7 @@ function reportRefusal(pod: Pod, { reason, message }: Refusal, plan: Plan): void
   plan.event({ about: pod, type: "Warning", reason: "FailedScheduling", message, component });
 }
 
-/** Binds pods that wait for a node, at most 50 at a time. `isDone` is false where others have to wait for the next call. */
+/** Binds up to 50 pending pods. `isDone` is false if more remain. */
 export function schedule(view: ClusterView, moment: Moment): { readonly plan: Plan; readonly isDone: boolean } {
   const plan = new Plan(moment);
   const pods = pendingPods(view);

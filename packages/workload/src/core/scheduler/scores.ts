@@ -5,7 +5,7 @@ import { matchesNode, podsInDomain } from "./affinity.ts";
 import { skewOf, tolerates } from "./filters.ts";
 import type { NodeState } from "./node-state.ts";
 
-/** What the pod's author prefers: the sum of all weights that a node earns, and less for taints to be avoided. */
+/** The sum of the matching preferred affinity weights, minus a penalty for `PreferNoSchedule` taints. */
 function preferenceOf(pod: Pod, state: NodeState, all: readonly NodeState[]): number {
   const { nodeAffinity, podAffinity, podAntiAffinity } = pod.spec.affinity ?? {};
   let total = 0;
@@ -30,7 +30,7 @@ function siblingsWhere(
   return all.reduce((count, state) => count + (isThere(state) ? (state.siblings.get(uid) ?? 0) : 0), 0);
 }
 
-/** What the strategy's policy adds once pods are spread over zones and nodes. */
+/** The cost under the strategy's placement policy. */
 function placementCost(
   placement: PlacementStrategy,
   uid: string | undefined,
@@ -52,7 +52,7 @@ function placementCost(
   }
 }
 
-/** What counts against a node, the most important first: of two nodes the one whose first different number is lower is better. */
+/** The costs of a node in order of importance. They compare lexicographically, and lower is better. */
 export function costsOf(
   pod: Pod,
   state: NodeState,

@@ -10,7 +10,7 @@ import { isPodActive } from "../../helpers/pods.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 
-/** What made a pod in the end: the Deployment of its ReplicaSet, for example. Names are kept where the object itself has gone. */
+/** The top-level owner, such as the Deployment of a pod's ReplicaSet. A deleted owner is identified by name. */
 function rootOf(view: ClusterView, object: KubernetesObject): ResourceRef {
   const controller = controllerOf(object);
   if (controller === undefined) return refOf(object);
@@ -19,8 +19,8 @@ function rootOf(view: ClusterView, object: KubernetesObject): ResourceRef {
 }
 
 /**
- * Pods of which only so many may run as are wanted. A pod of a StatefulSet, one that nobody controls and one that belongs to a node stand for themselves, by
- * name; all others count with those of the same Deployment or Job.
+ * The group within which claims may not outnumber active pods. Bare, StatefulSet and DaemonSet pods form a group by
+ * name, all others by top-level owner.
  */
 export function groupOfPod(view: ClusterView, pod: Pod): string {
   const group = pod.metadata.annotations?.[singletonGroupAnnotation];
@@ -30,7 +30,7 @@ export function groupOfPod(view: ClusterView, pod: Pod): string {
   return formatResourceRef(isNamed ? refOf(pod) : rootOf(view, pod));
 }
 
-/** Counts the pods that must not run twice: by group, how many are wanted and which claims there are. */
+/** Counts the active singleton pods and the claims of each group. */
 export class SingletonGroups {
   readonly #view: ClusterView;
   readonly #wanted = new Map<string, number>();
@@ -52,7 +52,7 @@ export class SingletonGroups {
     else claims.set(podUid, claim);
   }
 
-  /** Why a pod has to wait for another to end, and until when; undefined where it may start. */
+  /** Explains which predecessor a pod waits for and until when. Undefined if it may start. */
   obstacle(pod: Pod, plan: Plan): string | undefined {
     if (!this.#view.areSessionsComplete)
       return "waiting for programs to end that the restored backup does not know of: up to two minutes while a node does not answer";

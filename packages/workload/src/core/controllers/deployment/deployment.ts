@@ -17,15 +17,14 @@ import { statusOf } from "./status.ts";
 
 const component = "deployment-controller";
 
-/** What a Deployment is decided from. */
 export interface DeploymentView {
   /** With defaults. */
   readonly deployment: Deployment;
-  /** ReplicaSets of its namespace that it or nobody controls. */
+  /** Its own ReplicaSets and the unowned ones of its namespace. */
   readonly replicaSets: readonly ReplicaSet[];
   /** The pods that a ReplicaSet controls. */
   readonly podsOf: (replicaSet: ReplicaSet) => readonly Pod[];
-  /** True where its namespace has a ReplicaSet of this name. */
+  /** True if its namespace has a ReplicaSet of this name. */
   readonly isTaken: (name: string) => boolean;
 }
 
@@ -37,7 +36,7 @@ function sizesOf(deployment: Deployment, current: Release | undefined, old: read
   return current === undefined ? new Map() : rollingSizes(deployment, current, old);
 }
 
-/** Writes a ReplicaSet's new size, and returns it as it is from then on. */
+/** Scales a ReplicaSet and returns the updated release. */
 function resize(release: Release, size: number, deployment: Deployment, plan: Plan): Release {
   const { replicaSet, wanted } = release;
   const annotations = {
@@ -71,7 +70,7 @@ function cleanUp(deployment: Deployment, old: readonly Release[], plan: Plan): v
   for (const { replicaSet } of byRevision.slice(0, Math.max(0, surplus))) plan.remove(replicaSet);
 }
 
-/** Gives the current ReplicaSet the newest number and the Deployment's annotations. */
+/** Gives the current ReplicaSet the highest revision and the Deployment's annotations. */
 function refreshed(deployment: Deployment, current: ReplicaSet, others: readonly ReplicaSet[], plan: Plan): ReplicaSet {
   const annotations = currentAnnotations(deployment, current, others);
   const { minReadySeconds } = deployment.spec;
@@ -84,7 +83,7 @@ function refreshed(deployment: Deployment, current: ReplicaSet, others: readonly
   return next;
 }
 
-/** The next step of a Deployment: which ReplicaSets there are, how large they are, and what is known of it. */
+/** Creates and scales the ReplicaSets of a Deployment and updates its status. */
 export function reconcileDeployment(view: DeploymentView, moment: Moment): Plan {
   const { deployment } = view;
   const plan = new Plan(moment);
@@ -95,7 +94,7 @@ export function reconcileDeployment(view: DeploymentView, moment: Moment): Plan 
   const toRelease = (replicaSet: ReplicaSet): Release =>
     releaseOf(replicaSet, view.podsOf(replicaSet), deployment.spec.minReadySeconds ?? 0, moment.wallMs);
   let old = others.map(toRelease);
-  // A paused Deployment keeps what it has, and Recreate makes nothing new before the old pods have ended.
+  // No new ReplicaSet while paused, or with Recreate before the old pods have terminated.
   const isRecreating =
     deployment.spec.strategy?.type === "Recreate" && old.some((one) => one.wanted + one.active + one.terminating > 0);
   const isNew = found === undefined && !isDeleted && deployment.spec.paused !== true && !isRecreating;

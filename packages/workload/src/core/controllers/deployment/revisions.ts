@@ -5,7 +5,7 @@ import { withTemplateDefaults } from "../../../defaults/pod.ts";
 import type { Deployment, ReplicaSet } from "../../../types/apps.ts";
 import type { PodTemplateSpec } from "../../../types/pod.ts";
 import type { Moment } from "../plan.ts";
-import { createdMs, leewayOf, templateHashLabel } from "./state.ts";
+import { createdMs, updateLimitsOf, templateHashLabel } from "./state.ts";
 
 /** Annotations that `kubectl rollout` reads. */
 export const revisionAnnotation = "deployment.kubernetes.io/revision";
@@ -13,7 +13,7 @@ const historyAnnotation = "deployment.kubernetes.io/revision-history";
 export const desiredAnnotation = "deployment.kubernetes.io/desired-replicas";
 const maxAnnotation = "deployment.kubernetes.io/max-replicas";
 
-/** Annotations that stay where they are; all others of a Deployment are copied to its ReplicaSets. */
+/** Annotations that are not copied from a Deployment to its ReplicaSets. */
 const ownAnnotations = new Set([
   "kubectl.kubernetes.io/last-applied-configuration",
   revisionAnnotation,
@@ -27,7 +27,7 @@ type Annotations = Readonly<Record<string, string>>;
 
 const plainTemplates = new WeakMap<object, object>();
 
-/** A template without the label that controllers add, completed, so that equal ones have equal texts. */
+/** Normalizes a template for comparison: with defaults and without the hash label. */
 function plainTemplate(template: PodTemplateSpec): object {
   const known = plainTemplates.get(template);
   if (known !== undefined) return known;
@@ -53,16 +53,16 @@ export function revisionOf({ metadata }: ReplicaSet | Deployment): number {
   return Number(metadata.annotations?.[revisionAnnotation] ?? 0) || 0;
 }
 
-/** The annotations that say how far a ReplicaSet may be scaled. */
+/** The desired and maximum replicas, for proportional scaling. */
 export function scaleAnnotations(deployment: Deployment): Annotations {
   const { replicas = 1 } = deployment.spec;
   return {
     [desiredAnnotation]: String(replicas),
-    [maxAnnotation]: String(replicas + leewayOf(deployment).maxSurge),
+    [maxAnnotation]: String(replicas + updateLimitsOf(deployment).maxSurge),
   };
 }
 
-/** The annotations of the current ReplicaSet: its number is above all others, and the numbers that it had before are remembered. */
+/** The annotations of the current ReplicaSet, with the highest revision and its revision history. */
 export function currentAnnotations(
   deployment: Deployment,
   current: ReplicaSet | undefined,

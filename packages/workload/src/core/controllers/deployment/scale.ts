@@ -1,15 +1,15 @@
 import type { Deployment } from "../../../types/apps.ts";
 import { desiredAnnotation } from "./revisions.ts";
-import { createdMs, leewayOf, sum, type Release } from "./state.ts";
+import { createdMs, updateLimitsOf, sum, type Release } from "./state.ts";
 
-/** How many pods each ReplicaSet is to have; those that stay as they are may be left out. */
+/** The desired replicas of each ReplicaSet. Unchanged ones may be omitted. */
 export type Sizes = ReadonlyMap<Release, number>;
 
 function oldestFirst(releases: readonly Release[]): readonly Release[] {
   return releases.toSorted((one, other) => createdMs(one.replicaSet) - createdMs(other.replicaSet));
 }
 
-/** True where the Deployment itself was scaled since its ReplicaSets were last sized. */
+/** True if the Deployment itself was scaled since its ReplicaSets were last sized. */
 export function isScaled(deployment: Deployment, releases: readonly Release[]): boolean {
   const { replicas = 1 } = deployment.spec;
   return releases.some(({ wanted, replicaSet }) => {
@@ -18,10 +18,7 @@ export function isScaled(deployment: Deployment, releases: readonly Release[]): 
   });
 }
 
-/**
- * Sizes for a Deployment that was scaled: what is added or taken away is shared among ReplicaSets by their size, so that an update under way keeps its
- * proportions.
- */
+/** Distributes a change of `replicas` over the ReplicaSets in proportion to their sizes. */
 export function proportionalSizes(
   deployment: Deployment,
   current: Release | undefined,
@@ -38,10 +35,10 @@ export function proportionalSizes(
   if (current !== undefined && current.available >= replicas && current.wanted >= replicas)
     return new Map([[current, replicas], ...old.map((release) => [release, 0] as const)]);
   const total = sum(active, "wanted");
-  const allowed = replicas === 0 ? 0 : replicas + leewayOf(deployment).maxSurge;
+  const allowed = replicas === 0 ? 0 : replicas + updateLimitsOf(deployment).maxSurge;
   let left = allowed - total;
   const sizes = new Map<Release, number>();
-  // The largest takes its share first, and what rounding leaves over.
+  // The largest is scaled first and takes the rounding remainder.
   const bySize = active.toSorted((one, other) => other.wanted - one.wanted);
   for (const release of bySize) {
     const share = Math.round((release.wanted * allowed) / total) - release.wanted;
@@ -53,10 +50,10 @@ export function proportionalSizes(
   return sizes.set(largest, Math.max(0, (sizes.get(largest) ?? 0) + left));
 }
 
-/** Sizes for the next step of a rolling update: never more than `maxSurge` pods too many, nor more than `maxUnavailable` too few. */
+/** The next step of a rolling update, within `maxSurge` and `maxUnavailable`. */
 export function rollingSizes(deployment: Deployment, current: Release, old: readonly Release[]): Sizes {
   const { replicas = 1 } = deployment.spec;
-  const { maxSurge, maxUnavailable } = leewayOf(deployment);
+  const { maxSurge, maxUnavailable } = updateLimitsOf(deployment);
   const total = current.wanted + sum(old, "wanted");
   if (current.wanted > replicas) return new Map([[current, replicas]]);
   const sizes = new Map<Release, number>();
@@ -64,14 +61,14 @@ export function rollingSizes(deployment: Deployment, current: Release, old: read
   if (room > 0 && current.wanted < replicas)
     sizes.set(current, current.wanted + Math.min(room, replicas - current.wanted));
   const minAvailable = replicas - maxUnavailable;
-  // Pods of the new template that are not available yet may not be counted on.
+  // New pods count only once they are available.
   let removable = total - minAvailable - Math.max(0, current.wanted - current.available);
   const takeFrom = (release: Release, count: number): void => {
     if (count <= 0) return;
     sizes.set(release, (sizes.get(release) ?? release.wanted) - count);
     removable -= count;
   };
-  // Those that serve nobody go first: that makes nothing less available.
+  // Unavailable pods go first, which costs no availability.
   for (const release of oldestFirst(old))
     takeFrom(release, Math.min(removable, Math.max(0, release.wanted - release.available)));
   let spare = Math.min(removable, current.available + sum(old, "available") - minAvailable);
@@ -83,7 +80,7 @@ export function rollingSizes(deployment: Deployment, current: Release, old: read
   return sizes;
 }
 
-/** Sizes where all old pods have to end before new ones start. */
+/** The next step of the Recreate strategy. */
 export function recreateSizes(deployment: Deployment, current: Release | undefined, old: readonly Release[]): Sizes {
   const busy = old.filter(({ wanted }) => wanted > 0);
   if (busy.length > 0) return new Map(busy.map((release) => [release, 0]));

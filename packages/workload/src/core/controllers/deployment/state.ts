@@ -5,15 +5,15 @@ import { singletonAnnotation } from "../../../contract/pod-marks.ts";
 import type { Deployment, ReplicaSet } from "../../../types/apps.ts";
 import type { Pod } from "../../../types/pod.ts";
 
-/** The label that tells the pods of one ReplicaSet from those of the others. */
+/** The label that distinguishes the pods of each ReplicaSet. */
 export const templateHashLabel = "pod-template-hash";
 
-/** A ReplicaSet of a Deployment, and what has become of it. */
+/** A ReplicaSet of a Deployment, with its pod counts. */
 export interface Release {
   readonly replicaSet: ReplicaSet;
-  /** How many pods it is to have. */
+  /** The desired replicas. */
   readonly wanted: number;
-  /** Pods that neither ended nor are being deleted, and those of them that are ready and available. */
+  /** Pods that are neither finished nor terminating. */
   readonly active: number;
   readonly ready: number;
   readonly available: number;
@@ -50,14 +50,14 @@ export function createdMs({ metadata }: ReplicaSet): number {
   return timeOf(metadata.creationTimestamp) ?? 0;
 }
 
-/** How many pods an update may have too many and too few. */
-export interface Leeway {
+/** The resolved `maxSurge` and `maxUnavailable`. */
+export interface UpdateLimits {
   readonly maxSurge: number;
   readonly maxUnavailable: number;
 }
 
-/** Pods that must not run twice are never surplus: an update takes one away first. */
-export function leewayOf({ spec }: Deployment): Leeway {
+/** Singleton pods never surge: an update deletes one first. */
+export function updateLimitsOf({ spec }: Deployment): UpdateLimits {
   const { replicas = 1, strategy = {}, template } = spec;
   if (strategy.type === "Recreate") return { maxSurge: 0, maxUnavailable: replicas };
   const rolling = strategy.rollingUpdate ?? {};

@@ -4,14 +4,14 @@ import type { Deployment, DeploymentStatus } from "../../../types/apps.ts";
 import type { Condition } from "../../../types/meta.ts";
 import type { Plan } from "../plan.ts";
 import { withReplicaFailure } from "../replica-set.ts";
-import { leewayOf, sum, type Release } from "./state.ts";
+import { updateLimitsOf, sum, type Release } from "./state.ts";
 
-/** What the status is made from. */
+/** The inputs of a Deployment's status. */
 export interface Rollout {
   readonly deployment: Deployment;
   readonly current: Release | undefined;
   readonly old: readonly Release[];
-  /** True where the current ReplicaSet was made in this step. */
+  /** True if the current ReplicaSet was made in this step. */
   readonly isNew: boolean;
 }
 
@@ -33,7 +33,7 @@ function countsOf({ current, old }: Rollout): Counts {
 }
 
 function availableCondition({ deployment }: Rollout, counts: Counts): Condition {
-  const isAvailable = counts.availableReplicas >= (deployment.spec.replicas ?? 1) - leewayOf(deployment).maxUnavailable;
+  const isAvailable = counts.availableReplicas >= (deployment.spec.replicas ?? 1) - updateLimitsOf(deployment).maxUnavailable;
   return {
     type: "Available",
     status: isAvailable ? "True" : "False",
@@ -57,7 +57,7 @@ function hasProgressed(counts: Counts, before: DeploymentStatus = {}): boolean {
   );
 }
 
-/** The condition that `kubectl rollout status` follows. Looks again when the deadline has passed. */
+/** The condition that `kubectl rollout status` follows. Requeues at the progress deadline. */
 function progressCondition(rollout: Rollout, counts: Counts, plan: Plan): Condition | undefined {
   const { deployment, current, isNew } = rollout;
   const { progressDeadlineSeconds = 600, paused = false } = deployment.spec;
@@ -92,7 +92,6 @@ function progressCondition(rollout: Rollout, counts: Counts, plan: Plan): Condit
   return say("False", "ProgressDeadlineExceeded", `${name} has timed out progressing.`);
 }
 
-/** What has become of a Deployment, as kubectl reads it. */
 export function statusOf(rollout: Rollout, plan: Plan): DeploymentStatus {
   const { status = {}, metadata } = rollout.deployment;
   const counts = countsOf(rollout);

@@ -14,10 +14,7 @@ const component = "node-controller";
 /** How long a pod bound to an unknown node waits for that node to join, as in Kubernetes. */
 const unknownNodeWaitMs = 40_000;
 
-/**
- * Until when a node that does not answer may run programs that must not run twice, in words. A new leader gives every session its full time again, so that it may
- * end later than was expected.
- */
+/** Describes when an unreachable node's session expires. This is an estimate: a new leader restarts every lease. */
 export function untilSessionEnds(view: ClusterView, node: string, plan: Plan): string {
   const { wallMs } = plan.moment;
   const backByMs = view.sessions.get(node)?.value.backByMs ?? 0;
@@ -35,14 +32,14 @@ function notReady(pod: Pod, reason: string, message: string, plan: Plan): void {
   plan.event({ about: pod, type: "Warning", reason, message, component });
 }
 
-/** A pod whose node is lost or removed, and which is not to wait for it. */
+/** Deletes a pod of a lost node, so that its controller replaces it. */
 function replace(pod: Pod, node: string, plan: Plan): void {
   plan.drop(pod);
   const message = `node ${node} was lost, so the pod was deleted`;
   plan.event({ about: pod, type: "Warning", reason: "NodeLost", message, component });
 }
 
-/** Gives up claims whose pods were deleted by force, once nothing on the node can run them any more. */
+/** Releases the claims of force-deleted pods once the node's session has ended. */
 function releaseOrphans(view: ClusterView, node: string, plan: Plan): void {
   if (!hasSessionEnded(view, node)) return;
   for (const [uid, { value }] of view.claims) {
@@ -53,10 +50,10 @@ function releaseOrphans(view: ClusterView, node: string, plan: Plan): void {
 }
 
 /**
- * What becomes of the pods of a node that does not answer.
+ * Handles the pods of an unreachable node.
  *
- * Pods that a controller replaces are deleted at once; those that must not run twice, once the node's session has ended. A pod that nobody would replace waits
- * for its node, as those of a DaemonSet do, unless the node was removed for ever.
+ * Pods with a controller are deleted at once, singletons after the node's session has ended. Bare pods and DaemonSet
+ * pods wait for the node unless it was removed.
  */
 export function reconcileLostPods(view: ClusterView, node: string, moment: Moment): Plan {
   const plan = new Plan(moment);
@@ -80,7 +77,7 @@ export function reconcileLostPods(view: ClusterView, node: string, moment: Momen
     } else if (waits && (controller === undefined || controller.kind === "DaemonSet")) {
       notReady(pod, "NodeLost", `node ${node} does not answer`, plan);
     } else if (!isSingletonPod(pod)) {
-      // The node may just have said that it restarts.
+      // The node may just have announced a planned restart.
       plan.expectSession(node, view.sessions.get(node));
       replace(pod, node, plan);
     } else if (hasSessionEnded(view, node)) {

@@ -10,7 +10,7 @@ import { Plan, type Moment } from "../plan.ts";
 const component = "node-controller";
 const rolePrefix = "node-role.kubernetes.io/";
 const ownRoleLabels = new Set(["master", "worker", "observer", "arbiter", "bootstrap"].map(roleLabel));
-/** Says that the formation's cordon made the node unschedulable, so that its end takes that back. */
+/** Records that the formation cordoned the node, so that lifting that cordon makes it schedulable again. */
 const cordonAnnotation = "revoada.dev/cordoned";
 const unschedulableTaint = "node.kubernetes.io/unschedulable";
 const unreachableTaint = "node.kubernetes.io/unreachable";
@@ -37,7 +37,7 @@ function labelsOf(node: Node | undefined, member: ClusterMember): Readonly<Recor
   };
 }
 
-/** What the formation and the failure detector say, as taints. Those of users stay. */
+/** Sets the unschedulable and unreachable taints, and keeps all others. */
 function taintsOf(
   node: Node | undefined,
   isUnschedulable: boolean,
@@ -83,7 +83,7 @@ function readyCondition(standing: NodeStanding): Condition {
   return { type: "Ready", status: "Unknown", reason: "NodeStatusUnknown", message: "the node does not answer" };
 }
 
-/** The Node object of a member: made where there is none, and kept equal to what formation and failure detector say. */
+/** Creates or updates a member's Node object from the formation and the failure detector. */
 export function reconcileNode(
   node: Node | undefined,
   member: ClusterMember,

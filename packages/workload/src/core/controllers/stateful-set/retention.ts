@@ -13,7 +13,7 @@ export function claimName(template: string, podName: string): string {
   return `${template}-${podName}`;
 }
 
-/** New claims for one place of a set. */
+/** The claims for one pod of a set. */
 export function newClaims(set: StatefulSet, podName: string, moment: Moment): readonly PersistentVolumeClaim[] {
   const { namespace } = set.metadata;
   return (set.spec.volumeClaimTemplates ?? []).map((template) => {
@@ -35,10 +35,10 @@ export function newClaims(set: StatefulSet, podName: string, moment: Moment): re
 }
 
 /**
- * A claim with the owners that the set's retention policy gives it. It goes with its owner: with the set, with the pod that the set has no place for any more, or,
- * without an owner, only when somebody deletes it.
+ * Sets a claim's owners according to the retention policy, so that it is deleted with the set, with a scaled-down pod,
+ * or not at all.
  *
- * `surplus`: the pod, where the set has no place for it.
+ * `surplus`: the pod, if it is being scaled down.
  */
 export function retained(
   claim: PersistentVolumeClaim,
@@ -57,8 +57,8 @@ export function retained(
   return { ...claim, metadata: { ...metadata, ...(owners.length === 0 ? {} : { ownerReferences: owners }) } };
 }
 
-/** True for a claim that is about to go, with a former pod of the same name: the next one gets a new claim. */
-export function isGoing({ metadata }: PersistentVolumeClaim): boolean {
+/** True for a claim that is being deleted with the previous pod of the same name. */
+export function isBeingDeleted({ metadata }: PersistentVolumeClaim): boolean {
   return (
     metadata.deletionTimestamp !== undefined || (metadata.ownerReferences ?? []).some(({ kind }) => kind === "Pod")
   );

@@ -5,14 +5,14 @@ import type { Moment } from "../plan.ts";
 import { markOf, revisionLabel, templateOf } from "../revisions.ts";
 import { claimName } from "./retention.ts";
 
-/** The place of a pod in its set: 2 for `db-2`. Undefined for a name that no pod of the set has. */
+/** The ordinal in a pod's name: 2 for `db-2`. Undefined if the name does not belong to the set. */
 export function ordinalOf(set: StatefulSet, name: string): number | undefined {
   const prefix = `${set.metadata.name}-`;
   const rest = name.startsWith(prefix) ? name.slice(prefix.length) : "";
   return /^(0|[1-9]\d*)$/.test(rest) ? Number(rest) : undefined;
 }
 
-/** The pod of one place, from the template of a revision. It has the same name, host name and claims each time. */
+/** The pod for one ordinal, with its stable name, host name and claims. */
 export function statefulPod(set: StatefulSet, ordinal: number, revision: ControllerRevision, moment: Moment): Pod {
   const name = `${set.metadata.name}-${ordinal}`;
   const template = templateOf(revision);

@@ -7,24 +7,23 @@ import type { PersistentVolumeClaim } from "../../../types/volume.ts";
 import { claimOwned } from "../owned.ts";
 import { Plan, type Moment } from "../plan.ts";
 import { markOf, revisionHistory, revisionLabel, trimHistory, type RevisionHistory } from "../revisions.ts";
-import { claimName, isGoing, newClaims, retained } from "./retention.ts";
+import { claimName, isBeingDeleted, newClaims, retained } from "./retention.ts";
 import { ordinalOf, statefulPod } from "./stateful-pod.ts";
 
 const component = "statefulset-controller";
 /** The most pods created in one pass, to keep transactions small. */
 const maxBurst = 50;
 
-/** What a StatefulSet is decided from. */
 export interface StatefulSetView {
   readonly set: StatefulSet;
-  /** Pods of its namespace that it or nobody controls. */
+  /** Its own pods and the unowned pods of its namespace. */
   readonly pods: readonly Pod[];
   readonly revisions: readonly ControllerRevision[];
   /** The claim of this name in its namespace. */
   readonly claimNamed: (name: string) => PersistentVolumeClaim | undefined;
 }
 
-/** One step of a set: what it has, and what it is to become. */
+/** One reconcile of a StatefulSet. */
 class Step {
   readonly set: StatefulSet;
   readonly plan: Plan;
@@ -62,32 +61,32 @@ class Step {
     return isPodActive(pod) && atMs <= this.plan.moment.wallMs;
   }
 
-  /** The revision of the pods that an update under way has not reached. */
+  /** The revision of pods that are not updated yet. */
   get former(): ControllerRevision {
     const name = this.set.status?.currentRevision;
     return this.history.all.find(({ metadata }) => metadata.name === name) ?? this.history.current;
   }
 
-  /** True for a place that updates leave alone. */
-  #isHeldBack(ordinal: number): boolean {
+  /** True for an ordinal below the partition. */
+  #isBelowPartition(ordinal: number): boolean {
     return ordinal < this.#first + (this.set.spec.updateStrategy?.rollingUpdate?.partition ?? 0);
   }
 
-  /** Makes the missing pods; false where the next step has to wait for one of them. */
+  /** Creates missing pods. Returns false if later steps must wait. */
   fill(): boolean {
     const limit = this.pods.size + maxBurst;
     for (let ordinal = this.#first; this.#isWanted(ordinal); ordinal += 1) {
       if (this.plan.createFailure !== undefined || this.pods.size >= limit) return false;
       const pod = this.pods.get(ordinal);
       if (pod === undefined) this.#create(ordinal);
-      // A pod that has ended is made anew under the same name.
+      // A finished pod is recreated under the same name.
       else if (isPodFinished(pod)) this.#remove(ordinal, pod);
       if (this.#isOrdered && (pod === undefined || !this.isAvailable(pod))) return false;
     }
     return true;
   }
 
-  /** Takes pods away from the highest place on; in order, one after the other. False while any is left. */
+  /** Deletes surplus pods from the highest ordinal down. Returns false while any remain. */
   shrink(): boolean {
     const surplus = [...this.pods].filter(([ordinal]) => !this.#isWanted(ordinal));
     for (const [ordinal, pod] of surplus.toSorted(([one], [other]) => other - one)) {
@@ -98,10 +97,10 @@ class Step {
   }
 
   /**
-   * Has pods of an older template made anew, from the highest place down to the partition.
+   * Deletes outdated pods from the highest ordinal down to the partition, at most `maxUnavailable` at a time.
    *
-   * A pod that serves goes only while fewer than `maxUnavailable` are missing. One that does not serve takes nothing away when it goes, and is what a corrected
-   * template is for; of those, too, no more are made anew at once. `isBrokenOnly`: nothing that serves is touched.
+   * Unavailable pods are replaced even if the budget is used up, so that a corrected template repairs a stuck set.
+   * `isBrokenOnly` spares available pods.
    */
   update({ isBrokenOnly }: { readonly isBrokenOnly: boolean }): void {
     const { updateStrategy = {}, replicas = 1 } = this.set.spec;
@@ -115,7 +114,7 @@ class Step {
     let unavailable = missing.length;
     let underWay = missing.filter(([, pod]) => !isOld(pod)).length;
     for (const [ordinal, pod] of wanted.toSorted(([one], [other]) => other - one)) {
-      if (this.#isHeldBack(ordinal) || underWay >= limit) break;
+      if (this.#isBelowPartition(ordinal) || underWay >= limit) break;
       const isServing = this.isAvailable(pod);
       if (!isOld(pod) || (isServing && (isBrokenOnly || unavailable >= limit))) continue;
       if (isServing) unavailable += 1;
@@ -126,38 +125,38 @@ class Step {
 
   #create(ordinal: number): void {
     const { set, plan } = this;
-    const revision = this.#isHeldBack(ordinal) ? this.former : this.history.current;
+    const revision = this.#isBelowPartition(ordinal) ? this.former : this.history.current;
     const pod = statefulPod(set, ordinal, revision, plan.moment);
     const { name } = pod.metadata;
     const claims = newClaims(set, name, plan.moment).map((claim) => ({
       claim,
       found: this.#view.claimNamed(claim.metadata.name),
     }));
-    if (claims.some(({ found }) => found !== undefined && isGoing(found))) return;
+    if (claims.some(({ found }) => found !== undefined && isBeingDeleted(found))) return;
     for (const { claim, found } of claims) {
       if (found !== undefined) continue;
       plan.put(claim);
-      this.#tell(`create Claim ${claim.metadata.name} Pod ${name} in StatefulSet ${set.metadata.name} success`);
+      this.#notify(`create Claim ${claim.metadata.name} Pod ${name} in StatefulSet ${set.metadata.name} success`);
     }
     const created = plan.createPod(pod, set, component);
     if (created === undefined) return;
     this.pods.set(ordinal, created);
-    this.#tell(`create Pod ${name} in StatefulSet ${set.metadata.name} successful`);
+    this.#notify(`create Pod ${name} in StatefulSet ${set.metadata.name} successful`);
   }
 
   #remove(ordinal: number, pod: Pod): void {
     this.plan.remove(pod);
     const isGone = this.plan.writes.some((write) => write.isGone && write.object === pod);
     if (isGone) this.pods.delete(ordinal);
-    this.#tell(`delete Pod ${pod.metadata.name} in StatefulSet ${this.set.metadata.name} successful`);
+    this.#notify(`delete Pod ${pod.metadata.name} in StatefulSet ${this.set.metadata.name} successful`);
   }
 
-  #tell(message: string): void {
+  #notify(message: string): void {
     const reason = message.startsWith("create") ? "SuccessfulCreate" : "SuccessfulDelete";
     this.plan.event({ about: this.set, type: "Normal", reason, message, component });
   }
 
-  /** Gives the claims of all pods the owners that the retention policy says, before any of the pods goes. */
+  /** Applies the retention policy to all claims. Must precede any pod deletion. */
   retainClaims(): void {
     for (const [ordinal, pod] of this.pods) {
       for (const { metadata } of this.set.spec.volumeClaimTemplates ?? []) {
@@ -196,8 +195,8 @@ function statusOf(step: Step): StatefulSetStatus {
 }
 
 /**
- * The next step of a StatefulSet: pods with stable names, made in order and taken away in reverse. One under the same name is made only once the former object has
- * gone; where it may run is for the scheduler to say, which waits for proof that the former one has ended.
+ * Creates pods in order and deletes them in reverse. The scheduler binds a recreated pod only after its predecessor has
+ * provably stopped.
  */
 export function reconcileStatefulSet(view: StatefulSetView, moment: Moment): Plan {
   const plan = new Plan(moment);
@@ -206,7 +205,7 @@ export function reconcileStatefulSet(view: StatefulSetView, moment: Moment): Pla
   if (set.metadata.deletionTimestamp === undefined) {
     step.retainClaims();
     const isFull = step.fill();
-    // As in Kubernetes, what is too much stays until what is wanted runs, and updates wait for both.
+    // As in Kubernetes, scaling down waits for the wanted pods, and updates wait for both.
     const isExact = (isFull || set.spec.podManagementPolicy === "Parallel") && step.shrink();
     step.update({ isBrokenOnly: !isExact });
     const used = new Set([...step.pods.values()].map(({ metadata }) => metadata.labels?.[revisionLabel] ?? ""));
