@@ -2,7 +2,7 @@ import { Fleet, Writers } from "@revoada/node/unstable/fleet";
 import { noteEnding, TemporaryDirectory } from "./leftovers.ts";
 import type { Rounds } from "./turns.ts";
 
-/** How the leader is lost. `kill`: its kernel closes its connections at once; `pause`: nothing is heard of it any more. */
+/** `kill` closes the leader's connections at once; `pause` leaves them open and silent. */
 export type Loss = "kill" | "pause";
 
 /** One loss of the leader under load. Milliseconds from the signal. */
@@ -23,7 +23,7 @@ export interface LossFigures {
 const writerCount = 4;
 const withinMs = 60_000;
 
-/** Loses the leader of five daemons again and again, as long as there is time, while others write, and lets it come back in between. */
+/** Repeatedly fails and restores the leader of five daemons under write load, within a time budget. */
 export async function measureLosses(
   loss: Loss,
   { rounds, withinMs: budgetMs }: Rounds,
@@ -50,7 +50,7 @@ export async function measureLosses(
     const lostMs = performance.now();
     victim.signal(loss === "kill" ? "SIGKILL" : "SIGSTOP");
     const writeBack = writers.nextAcknowledged();
-    // Where the formation fails first, nobody waits for this any more.
+    // Avoids an unhandled rejection if the formation fails first.
     writeBack.catch(() => {});
     await fleet.whole({ alive: 4, withinMs, without: victim });
     const reformedMs = performance.now() - lostMs;

@@ -132,13 +132,13 @@ describe("a call of another node's face", () => {
     expect(await firstOutput(stream)).toBe("SHOUT");
   });
 
-  test("learns what the pod uses", async () => {
+  test("returns the resource usage of the pod", async () => {
     await using stream = await remote.open(runner, { verb: "statistics", pod: web }, { user: admin });
     const [usage] = JSON.parse((await outputOf(stream))["stdout"] ?? "") as readonly PodUsage[];
     expect(usage).toMatchObject({ ...web, containers: [{ name: "main" }] });
   });
 
-  test("is refused by the node that runs the pod, whoever sent it on", async () => {
+  test("is authorized again by the node that runs the pod", async () => {
     await expect(remote.open(runner, exec("true"), { user: guest })).rejects.toMatchObject({ code: "AGENT_FORBIDDEN" });
     const own = agentAccess({ transport: transports[0], local: () => calls });
     await expect(own.open(runner, exec("true"), { user: guest })).rejects.toMatchObject({ code: "AGENT_FORBIDDEN" });
@@ -148,11 +148,11 @@ describe("a call of another node's face", () => {
     ["a pod that is not there", { pod: { namespace: "default", name: "gone" } }, "AGENT_POD_NOT_FOUND"],
     ["an earlier pod of the name", { pod: { ...web, uid: "earlier" } }, "AGENT_POD_NOT_FOUND"],
     ["a container that the pod does not have", { container: "other" }, "AGENT_CONTAINER_NOT_FOUND"],
-  ])("for %s says so", async (_what, more, code) => {
+  ])("for %s is rejected", async (_what, more, code) => {
     await expect(remote.open(runner, exec("true", more), { user: admin })).rejects.toMatchObject({ code });
   });
 
-  test("for the logs of a run that never was, or a port that nobody declared, says so", async () => {
+  test("for a missing run or an undeclared port is rejected", async () => {
     const logs: AgentCall = { verb: "logs", pod: web, container: "main", previous: true };
     await expect(remote.open(runner, logs, { user: admin })).rejects.toMatchObject({
       code: "AGENT_NOT_RUNNING",
@@ -162,7 +162,7 @@ describe("a call of another node's face", () => {
     await expect(remote.open(runner, port, { user: admin })).rejects.toMatchObject({ code: "AGENT_NOT_RUNNING" });
   });
 
-  test("with a command that is not installed ends with its name", async () => {
+  test("with a missing command fails with the name of the command", async () => {
     await using stream = await remote.open(runner, exec("", { command: ["no-such-command"] }), { user: admin });
     const { exit = "" } = await outputOf(stream);
     expect(JSON.parse(exit)).toEqual({ error: 'exec: "no-such-command": executable file not found in $PATH' });
@@ -176,7 +176,7 @@ describe("a call of another node's face", () => {
     });
   });
 
-  test("that makes no sense is refused before anybody looks at it", async () => {
+  test("that is malformed is rejected before authorization", async () => {
     const call = { ...exec("true"), command: [7] } as unknown as AgentCall;
     await expect(remote.open(runner, call, { user: admin })).rejects.toMatchObject({ code: "FABRIC_INVALID_VALUE" });
   });

@@ -16,7 +16,7 @@ describe("back-off", () => {
     expect(pauses.map((ms) => ms / 1000)).toEqual([0, 10, 20, 40, 80, 160, 300, 300]);
   });
 
-  test("a run of ten minutes makes it begin anew", () => {
+  test("a run of ten minutes resets the back-off", () => {
     expect(nextPauseMs(300_000, 600_000, defaultBackOff)).toBe(0);
     expect(nextPauseMs(300_000, 599_999, defaultBackOff)).toBe(300_000);
   });
@@ -200,7 +200,7 @@ describe("the plan of a pod", () => {
     expect(next).toMatchObject({ start: [], wakeAtMs: 5_000 });
   });
 
-  test("the status words a back-off as kubelet does, and keeps the end of the last run", () => {
+  test("a back-off is reported in the wording of kubelet, with the last exit", () => {
     const pod = podWith({});
     const progress = { ...run("exited", 137), notBeforeMs: 161_000, pauseMs: 160_000 };
     const ended = { ...progress, run: { ...progress.run, cause: "out-of-memory" as const } };

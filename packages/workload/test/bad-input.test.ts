@@ -17,7 +17,7 @@ beforeAll(async () => {
   await fixture.create("steady", { containers: [script("web", sleep, { readinessProbe })] });
   steady = await fixture.pod("steady", isPodReady);
 });
-// Whatever the others do, this one runs on.
+// No bad pod may disturb this one.
 afterEach(async () => {
   const now = await fixture.pod("steady", isPodReady);
   expect(now.status?.containerStatuses).toEqual(steady.status?.containerStatuses);
@@ -107,7 +107,7 @@ describe("a pod that cannot start says why", () => {
 });
 
 describe("a program that misbehaves is contained, and its pod says how it ended", () => {
-  test("one that ends at once waits longer each time", async () => {
+  test("one that exits at once enters CrashLoopBackOff", async () => {
     await fixture.create("crash", { containers: [script("web", "exit 1")] });
     await fixture.event("BackOff", "crash");
     const { status } = await fixture.pod("crash", (pod) => waitingOf(pod)?.reason === "CrashLoopBackOff");
@@ -146,13 +146,13 @@ describe("a program that misbehaves is contained, and its pod says how it ended"
     expect((await fixture.event("ProcessesLeftBehind", "daemon")).message).toContain("run it in the foreground");
   });
 
-  test("one that writes without end keeps its newest lines, and says that others are gone", async () => {
+  test("one that exceeds the log limit gets a LogsDropped event", async () => {
     await fixture.create("chatty", { containers: [script("web", "yes 'one more line'")] });
     expect((await fixture.event("LogsDropped", "chatty")).message).toContain("the oldest lines are deleted");
     await remove("chatty", 0);
   });
 
-  test("one that needs more memory than its limit is killed, and its limit is told", async (context) => {
+  test("one that exceeds its memory limit is OOMKilled", async (context) => {
     context.skip(!runtime.manifest.memoryLimits, "this machine enforces no memory limits");
     const hungry = script("web", "x=0123456789abcdef; while :; do x=$x$x; done", {
       resources: { limits: { memory: "32Mi" } },

@@ -39,13 +39,13 @@ describe("limits of a control group", () => {
     });
   });
 
-  test("of a tiny share of a processor stay above what the kernel refuses", () => {
+  test("are raised to the minimum CPU quota of the kernel", () => {
     expect(limitFiles({ cpuMillis: 1 })).toEqual({
       cpu: { "cpu.max": "1000 100000", "cpu.cfs_quota_us": "1000" },
     });
   });
 
-  test("weigh programs by the processors that they ask for", () => {
+  test("weigh programs by their CPU requests", () => {
     expect(weightFiles(1_000)).toEqual({ "cpu.weight": "40", "cpu.shares": "1024" });
     expect(weightFiles(1_000_000)).toEqual({ "cpu.weight": "10000", "cpu.shares": "262144" });
     expect(weightFiles()).toEqual(weightFiles(100));

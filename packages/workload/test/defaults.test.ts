@@ -68,7 +68,7 @@ describe("the pull policy", () => {
   });
 });
 
-test("a pod requests what it is limited to, and a template does not", () => {
+test("requests default to limits in a pod, but not in a template", () => {
   const resources = { limits: { cpu: "1", memory: "1Gi" }, requests: { cpu: "500m" } };
   const containers = [{ name: "a", image: "a:1", resources }];
   expect(withDefaults(pod({ containers })).spec.containers[0]?.resources?.requests).toEqual({
@@ -119,7 +119,7 @@ test("probes, ports, variables and volumes are completed", () => {
   ]);
 });
 
-test("a service's target port is its port unless told", () => {
+test("targetPort defaults to port", () => {
   const service: Service = { apiVersion: "v1", kind: "Service", metadata, spec: { ports: [{ port: 80 }] } };
   expect(withDefaults(service).spec).toEqual({
     internalTrafficPolicy: "Cluster",
@@ -129,7 +129,7 @@ test("a service's target port is its port unless told", () => {
   });
 });
 
-test("completing twice changes nothing more, whatever was left out", () => {
+test("applying defaults is idempotent", () => {
   const container = fc.record(
     {
       name: fc.constant("a"),

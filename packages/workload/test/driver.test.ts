@@ -16,7 +16,7 @@ async function readyPods(cluster: TestCluster): Promise<readonly Pod[]> {
   return (await cluster.list<Pod>("Pod")).filter(isPodReady);
 }
 
-test("a deployment that is applied as a person wrote it runs, spread over the nodes", async () => {
+test("a Deployment without defaults runs, spread over the nodes", async () => {
   await using cluster = new TestCluster(threeNodes);
   await cluster.takeDuty();
   await cluster.clock.advanceAsync(100);
@@ -78,7 +78,7 @@ test("a rolling update never has fewer available pods than it may", async () => 
   expect(cluster.errors).toEqual([]);
 });
 
-test("pods of a dead node are replaced elsewhere in the same moment", async () => {
+test("pods of a dead node are replaced at once", async () => {
   await using cluster = new TestCluster(threeNodes);
   await running(cluster, 3);
   cluster.nodes.set("two", { isAlive: false });
@@ -97,7 +97,7 @@ test("pods of a dead node are replaced elsewhere in the same moment", async () =
   expect((await cluster.list<Pod>("Pod")).length).toBe(3);
 });
 
-test("an old holder of the duty writes nothing once another has it", async () => {
+test("a previous holder of the duty is fenced", async () => {
   await using cluster = new TestCluster(threeNodes);
   await running(cluster, 2);
   await cluster.takeDuty();
@@ -126,7 +126,7 @@ test("an object that is applied again stays the same object, with its pods", asy
   expect(scaled?.metadata.generation).toBe((before?.metadata.generation ?? 0) + 1);
 });
 
-test("what was stored before the duty ran first starts once it is applied again, from the same file too", async () => {
+test("dormant objects start once they are applied again, even unchanged", async () => {
   await using cluster = new TestCluster(threeNodes);
   await cluster.apply(deployment("old", 1));
   await cluster.apply(deployment("older", 1));
@@ -142,13 +142,13 @@ test("what was stored before the duty ran first starts once it is applied again,
   await cluster.apply(deployment("old", 1));
   await cluster.clock.advanceAsync(100);
   expect(await owners()).toEqual(["new", "old"]);
-  // Another master knows it too.
+  // The state survives a change of master.
   await cluster.takeDuty();
   await cluster.clock.advanceAsync(1000);
   expect(await owners()).toEqual(["new", "old"]);
 });
 
-test("in a cluster that was founded with it, the duty starts what was applied before it ran", async () => {
+test("a newly founded cluster has no dormant objects", async () => {
   await using cluster = new TestCluster(threeNodes);
   await cluster.apply(deployment("early", 1));
   await foundWorkloads(cluster.keys);
@@ -180,7 +180,7 @@ test("a pod that fits nowhere says why, and is placed once it fits", async () =>
   expect((await cluster.list<Pod>("Pod"))[0]?.spec.nodeName).toBe("two");
 });
 
-test("an object that makes no sense gets an event and disturbs no other", async () => {
+test("an invalid object gets an event and does not affect others", async () => {
   await using cluster = new TestCluster(threeNodes);
   await cluster.takeDuty();
   await cluster.clock.advanceAsync(50);

@@ -7,7 +7,8 @@ function setUp() {
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
   const objects = objectCatalog(memoryCatalog(), jsonObjectCodec());
-  const put = async (kind: string, name: string) => (await objects.write({ writes: [{ type: "put", ref: { kind, name }, value: {} }] })).revision;
+  const put = async (kind: string, name: string) =>
+    (await objects.write({ writes: [{ type: "put", ref: { kind, name }, value: {} }] })).revision;
   return { objects, clock: virtualClock(), logger: silentLogger, signal: stop.signal, stop, put };
 }
 

@@ -33,7 +33,7 @@ describe("an amount", () => {
     [3, 3],
   ])("%s is %d", (text, expected) => expect(parseQuantity(text)).toBe(expected));
 
-  test.each(["", "a", "1 Mi", "1KB", "--1"])("%j is none", (text) => expect(parseQuantity(text)).toBeUndefined());
+  test.each(["", "a", "1 Mi", "1KB", "--1"])("%j is invalid", (text) => expect(parseQuantity(text)).toBeUndefined());
 });
 
 describe("a number or percentage", () => {
@@ -45,7 +45,7 @@ describe("a number or percentage", () => {
   ] as const)("%s of 3, rounded %s, is %d", (value, round, expected) =>
     expect(resolveIntOrPercent(value, 3, round)).toBe(expected),
   );
-  test("a text that is neither is undefined", () => expect(resolveIntOrPercent("many", 3)).toBeUndefined());
+  test("an invalid string resolves to undefined", () => expect(resolveIntOrPercent("many", 3)).toBeUndefined());
 });
 
 describe("a selector", () => {
@@ -71,7 +71,7 @@ test("an object has the name that it is stored under, whatever its content says"
   });
 });
 
-test("an event that comes again is counted under the same name", () => {
+test("a repeated event increments its count", () => {
   const record: EventRecord = { about: pod, type: "Warning", reason: "Failed", message: "no", component: "agent" };
   const first = countedEvent(undefined, record, 0);
   const second = countedEvent(first, record, 60_000);

@@ -104,7 +104,7 @@ test("each successor of a failed pod waits twice as long as the one before", asy
   expect(cluster.errors).toEqual([]);
 });
 
-test("the pod of a dead node is made anew at once and counts as no failure", async () => {
+test("a pod of a dead node is recreated at once and is not counted as a failure", async () => {
   await using cluster = await started();
   await cluster.apply(job());
   await cluster.clock.advanceAsync(10);
@@ -116,7 +116,7 @@ test("the pod of a dead node is made anew at once and counts as no failure", asy
   expect((await cluster.get<Job>(jobRef))?.status?.failed).toBeUndefined();
 });
 
-test("an indexed job does each part once, and the failed part again", async () => {
+test("an indexed job runs each index once and retries a failed one", async () => {
   await using cluster = await started();
   await cluster.apply(job({ completions: 3, parallelism: 3, completionMode: "Indexed" }));
   await cluster.clock.advanceAsync(10);
@@ -198,7 +198,7 @@ async function servedTimes(cluster: TestCluster): Promise<readonly string[]> {
   return (await cluster.list<Job>("Job")).map(({ metadata }) => metadata.annotations?.[mark] ?? "").toSorted();
 }
 
-test("of the times that passed while no master had the duty, only the newest is served", async () => {
+test("only the latest missed schedule time starts a job", async () => {
   await using cluster = new TestCluster(nodes);
   const duty = await cluster.takeDuty();
   await cluster.apply(cronJob());
@@ -212,7 +212,7 @@ test("of the times that passed while no master had the duty, only the newest is 
   expect(await servedTimes(cluster)).toEqual(["2026-01-01T00:15:00Z", "2026-01-01T00:20:00Z"]);
 });
 
-test("a time that passed longer ago than the starting deadline is not served", async () => {
+test("a time beyond the starting deadline starts no job", async () => {
   await using cluster = new TestCluster(nodes);
   const duty = await cluster.takeDuty();
   await cluster.apply(cronJob({ startingDeadlineSeconds: 60 }));
@@ -226,7 +226,7 @@ test("a time that passed longer ago than the starting deadline is not served", a
   expect(await servedTimes(cluster)).toEqual(["2026-01-01T00:20:00Z"]);
 });
 
-test("a schedule that makes no sense says so in an event, and starts nothing", async () => {
+test("an invalid schedule gets an event and starts nothing", async () => {
   await using cluster = await started();
   await cluster.apply(cronJob({ timeZone: "Europe/Nowhere" }));
   await cluster.clock.advanceAsync(10 * 60_000);

@@ -42,7 +42,7 @@ describe("a program that must not run twice", () => {
     expect(cluster.overlaps()).toEqual([]);
   });
 
-  test("runs on for seconds in a node that is cut off, and ends before it runs elsewhere", async () => {
+  test("stops on a partitioned node before it starts elsewhere", async () => {
     await using cluster = new VirtualMachines(nodes, { ignoresTerm: () => true });
     const before = await start(cluster);
     cluster.machine(before.node).cutOff();
@@ -52,12 +52,12 @@ describe("a program that must not run twice", () => {
     cluster.machine(before.node).heal();
     await cluster.clock.advanceAsync(30_000);
     expect(cluster.running("db-0")).toHaveLength(1);
-    // The node could tell nobody before.
+    // The event could not be written during the partition.
     expect((await cluster.list<Event>("Event")).map(({ reason }) => reason)).toContain("SessionEnded");
     expect(cluster.overlaps()).toEqual([]);
   });
 
-  test("runs on while its node is killed and starts again", async () => {
+  test("keeps running across a crash and restart of the daemon", async () => {
     await using cluster = new VirtualMachines(nodes);
     const before = await start(cluster);
     cluster.machine(before.node).killNode();
@@ -68,7 +68,7 @@ describe("a program that must not run twice", () => {
     expect(before.toMs).toBeUndefined();
   });
 
-  test("ends by its supervisor where its node is killed and stays away", async () => {
+  test("is stopped by the supervisor if the daemon stays down", async () => {
     await using cluster = new VirtualMachines(nodes, { ignoresTerm: () => true });
     const before = await start(cluster);
     cluster.machine(before.node).killNode();
@@ -87,7 +87,7 @@ describe("a program that must not run twice", () => {
     expect(cluster.runs).toEqual([before]);
   });
 
-  test("runs elsewhere where the planned restart takes longer", async () => {
+  test("moves if a planned restart takes longer", async () => {
     await using cluster = new VirtualMachines(nodes);
     const before = await start(cluster);
     await cluster.machine(before.node).stopNode();

@@ -62,7 +62,7 @@ describe("a pod that is bound to the node", () => {
     expect(pod.metadata.annotations).toHaveProperty([portsAnnotation]);
   });
 
-  test("ends as its programs end, and is not started again", async () => {
+  test("finishes when its programs exit and is not restarted", async () => {
     await fixture.create("job", { restartPolicy: "Never", containers: [script("a", "exit 0"), script("b", "exit 3")] });
     const { status } = await fixture.pod("job", isFinished);
     expect(status?.phase).toBe("Failed");
@@ -70,7 +70,7 @@ describe("a pod that is bound to the node", () => {
     expect(conditionOf(status?.conditions, "Ready")).toMatchObject({ status: "False", reason: "PodCompleted" });
   });
 
-  test("that keeps ending waits longer each time, and says so", async () => {
+  test("that keeps exiting backs off and reports it", async () => {
     await fixture.create("crash", { containers: [script("web", "exit 1")] });
     const { status } = await fixture.pod(
       "crash",
@@ -173,7 +173,7 @@ describe("a pod that is bound to the node", () => {
   });
 });
 
-test("a program that is over before its start was answered counts as ended", async () => {
+test("an exit that precedes the answer to the start is not lost", async () => {
   class Hasty extends VirtualRuntime {
     override async start(...request: Parameters<VirtualRuntime["start"]>): ReturnType<VirtualRuntime["start"]> {
       const status = await super.start(...request);
@@ -196,7 +196,7 @@ describe("configuration", () => {
       data: { key: text },
     }) as never;
 
-  test("a missing ConfigMap holds the container up, until it is there", async () => {
+  test("a missing ConfigMap blocks the container until it is created", async () => {
     const env = [{ name: "KEY", valueFrom: { configMapKeyRef: { name: "app", key: "key" } } }];
     await fixture.create("config", { containers: [script("web", `echo "$KEY"; ${sleep}`, { env })] });
     const waiting = await fixture.pod(
@@ -211,7 +211,7 @@ describe("configuration", () => {
     await untilLogged(await fixture.pod("config", isPodReady), "web", "value\n");
   });
 
-  test("files of a ConfigMap follow its changes under a program that runs", async () => {
+  test("ConfigMap files are updated while the program runs", async () => {
     await fixture.put(config("old"));
     const text =
       "cat /etc/revoada-app/key; until grep -q new /etc/revoada-app/key; do sleep 0.02; done; cat /etc/revoada-app/key";

@@ -46,7 +46,7 @@ async function remove(cluster: TestCluster, ref: ResourceRef): Promise<void> {
   await cluster.clock.advanceAsync(10);
 }
 
-test("an object goes when its last owner has gone, and not before", async () => {
+test("an object is deleted only after its last owner", async () => {
   await using cluster = await started();
   const [one, two] = [configMap("one"), configMap("two")];
   await cluster.apply(one);
@@ -74,7 +74,7 @@ test("an owner that is deleted with `orphan` leaves its dependents without an ow
   expect((await cluster.get(refOf(configMap("child"))))?.metadata.ownerReferences).toBeUndefined();
 });
 
-test("an owner that is deleted in the foreground waits for dependents that others hold", async () => {
+test("a foreground deletion waits for dependents with finalizers", async () => {
   await using cluster = await started();
   await cluster.apply(configMap("owner"));
   const held = { ...ownedBy("owner", { blockOwnerDeletion: true }), finalizers: ["example.com/hold"] };
@@ -122,7 +122,7 @@ test("a namespace gets its service account and the root certificate", async () =
   expect(await names(cluster, "ServiceAccount")).toEqual(["default"]);
 });
 
-test("a namespace that is deleted goes once its content has gone, and says what holds it", async () => {
+test("a deleted namespace reports its remaining content until it is empty", async () => {
   await using cluster = await started();
   await cluster.apply(namespace("life"));
   const inside = { namespace: "life" };

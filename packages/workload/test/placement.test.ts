@@ -1,11 +1,25 @@
-import { claimRange, controllerReference, type Deployment, type Event, isPodReady, type KubernetesObject, type Node, type Pod, type PodSpec, refOf } from "@revoada/workload";
+import {
+  claimRange,
+  controllerReference,
+  type Deployment,
+  type Event,
+  isPodReady,
+  type KubernetesObject,
+  type Node,
+  type Pod,
+  type PodSpec,
+  refOf,
+} from "@revoada/workload";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 
 let cluster: TestCluster;
 
 beforeEach(async () => {
-  cluster = new TestCluster([{ name: "one", zone: "a" }, { name: "two", zone: "b" }]);
+  cluster = new TestCluster([
+    { name: "one", zone: "a" },
+    { name: "two", zone: "b" },
+  ]);
   await cluster.takeDuty();
   await cluster.clock.advanceAsync(50);
   await cluster.register();
@@ -21,10 +35,16 @@ function object(kind: string, name: string, spec?: object, metadata: object = {}
 }
 
 const containers = [{ name: "main", command: ["serve"] }];
-const pod = (name: string, spec: Partial<PodSpec>, metadata?: object) => object("Pod", name, { containers, ...spec }, metadata);
+const pod = (name: string, spec: Partial<PodSpec>, metadata?: object) =>
+  object("Pod", name, { containers, ...spec }, metadata);
 const podNames = async () => (await cluster.list("Pod")).map(({ metadata }) => metadata.name).toSorted();
-const readyNodes = async () => (await cluster.list<Pod>("Pod")).filter(isPodReady).map(({ spec }) => spec.nodeName ?? "").toSorted();
-const messages = async (reason: string) => (await cluster.list<Event>("Event")).filter((event) => event.reason === reason).map(({ message }) => message);
+const readyNodes = async () =>
+  (await cluster.list<Pod>("Pod"))
+    .filter(isPodReady)
+    .map(({ spec }) => spec.nodeName ?? "")
+    .toSorted();
+const messages = async (reason: string) =>
+  (await cluster.list<Event>("Event")).filter((event) => event.reason === reason).map(({ message }) => message);
 
 async function apply(...objects: KubernetesObject[]): Promise<void> {
   for (const next of objects) await cluster.apply(next);
@@ -32,7 +52,10 @@ async function apply(...objects: KubernetesObject[]): Promise<void> {
 }
 
 async function taint(effect: "NoSchedule" | "NoExecute"): Promise<void> {
-  await cluster.change<Node>({ kind: "Node", name: "one" }, (node) => ({ ...node, spec: { ...node.spec, taints: [{ key: "repair", effect }] } }));
+  await cluster.change<Node>({ kind: "Node", name: "one" }, (node) => ({
+    ...node,
+    spec: { ...node.spec, taints: [{ key: "repair", effect }] },
+  }));
   await apply();
 }
 
@@ -56,7 +79,12 @@ describe("placement", () => {
   });
 
   test("a dead zone does not block replacements under a hard spread constraint", async () => {
-    const constraint = { maxSkew: 1, topologyKey: "topology.kubernetes.io/zone", whenUnsatisfiable: "DoNotSchedule", labelSelector: {} } as const;
+    const constraint = {
+      maxSkew: 1,
+      topologyKey: "topology.kubernetes.io/zone",
+      whenUnsatisfiable: "DoNotSchedule",
+      labelSelector: {},
+    } as const;
     await apply(deployment("web", 2, { pod: { topologySpreadConstraints: [constraint] } }));
     cluster.nodes.set("one", { isAlive: false });
     await apply();
@@ -66,7 +94,9 @@ describe("placement", () => {
   test("a singleton created with a nodeName gets a claim", async () => {
     await apply(pod("pinned", { nodeName: "two" }, { annotations: { "revoada.dev/singleton": "true" } }));
     const { entries } = await cluster.keys.range(claimRange);
-    expect(entries.map(({ value }) => JSON.parse(Buffer.from(value).toString()) as unknown)).toMatchObject([{ node: "two" }]);
+    expect(entries.map(({ value }) => JSON.parse(Buffer.from(value).toString()) as unknown)).toMatchObject([
+      { node: "two" },
+    ]);
   });
 
   test("a pod bound to an unknown node is deleted after 40 s, unless a Node object exists", async () => {
@@ -97,9 +127,18 @@ describe("placement", () => {
 
 describe("an object stored without validation", () => {
   test.for([
-    ["spec.containers[0].command is \"serve\", expected a list", object("Pod", "bad", { containers: [{ name: "main", command: "serve" }] })],
-    ["spec.topologySpreadConstraints is {}, expected a list", object("Pod", "bad", { containers, topologySpreadConstraints: {} })],
-    ["spec.selector does not match spec.template.metadata.labels", deployment("bad", 1, { selector: { matchLabels: { app: "other" } } })],
+    [
+      'spec.containers[0].command is "serve", expected a list',
+      object("Pod", "bad", { containers: [{ name: "main", command: "serve" }] }),
+    ],
+    [
+      "spec.topologySpreadConstraints is {}, expected a list",
+      object("Pod", "bad", { containers, topologySpreadConstraints: {} }),
+    ],
+    [
+      "spec.selector does not match spec.template.metadata.labels",
+      deployment("bad", 1, { selector: { matchLabels: { app: "other" } } }),
+    ],
     ['metadata.uid is "../x", expected letters, digits and hyphens', pod("bad", {}, { uid: "../x" })],
   ] as const)("is reported without blocking others: %s", async ([message, bad]) => {
     await apply(bad, pod("good", {}));
@@ -108,14 +147,19 @@ describe("an object stored without validation", () => {
   });
 
   test("runs despite empty keys, and unknown fields are reported", async () => {
-    await apply(object("Pod", "typo", { containers: [{ ...containers[0], resources: null, arg: [] }], nodeSelector: null }));
+    await apply(
+      object("Pod", "typo", { containers: [{ ...containers[0], resources: null, arg: [] }], nodeSelector: null }),
+    );
     expect(await messages("UnknownField")).toEqual(['unknown field "spec.containers[0].arg" is ignored']);
     expect(await readyNodes()).toHaveLength(1);
   });
 });
 
 describe("garbage collection", () => {
-  const [first, second] = ["first", "second"].map((name) => object("Widget", name, {}, { uid: name })) as [KubernetesObject, KubernetesObject];
+  const [first, second] = ["first", "second"].map((name) => object("Widget", name, {}, { uid: name })) as [
+    KubernetesObject,
+    KubernetesObject,
+  ];
 
   test("a dependent lives as long as an owner that no controller reads", async () => {
     await apply(first);

@@ -2,7 +2,15 @@ import { once } from "node:events";
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import type { AgentCall } from "@revoada/fabric";
-import { type FaceWorkerModule, isPodFinished, isPodReady, type Pod, processAnnotation, refOf, workerAnnotation } from "@revoada/workload";
+import {
+  type FaceWorkerModule,
+  isPodFinished,
+  isPodReady,
+  type Pod,
+  processAnnotation,
+  refOf,
+  workerAnnotation,
+} from "@revoada/workload";
 import type { ProcessRuntime } from "@revoada/workload/agent";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { AgentFixture } from "./support/agent-fixture.ts";
@@ -51,7 +59,8 @@ async function call(request: AgentCall): Promise<string> {
 }
 
 describe("a face worker", () => {
-  const create = (name: string, worker = "test") => fixture.create(name, { containers: [{ name: "main" }] }, { annotations: { [workerAnnotation]: worker } });
+  const create = (name: string, worker = "test") =>
+    fixture.create(name, { containers: [{ name: "main" }] }, { annotations: { [workerAnnotation]: worker } });
 
   test("sees exits, answers calls and writes annotations", async () => {
     await create("called");
@@ -81,7 +90,11 @@ describe("a face worker", () => {
 
 describe("process options", () => {
   const create = (name: string, options: string, script = "true") =>
-    fixture.create(name, { restartPolicy: "Never", containers: [shell(script)] }, { annotations: { [processAnnotation]: options } });
+    fixture.create(
+      name,
+      { restartPolicy: "Never", containers: [shell(script)] },
+      { annotations: { [processAnnotation]: options } },
+    );
 
   async function stdoutOf(name: string, options: object, script: string): Promise<string> {
     await create(name, JSON.stringify(options), script);
@@ -110,10 +123,16 @@ describe("process options", () => {
 
 describe("a static pod", () => {
   const ref = { kind: "Pod", ...named("boot-one") };
-  const pids = async () => (await runtime.pods()).filter(({ pod }) => pod.name === ref.name).map(({ runs }) => runs[0]?.pid);
+  const pids = async () =>
+    (await runtime.pods()).filter(({ pod }) => pod.name === ref.name).map(({ runs }) => runs[0]?.pid);
 
   async function restartWith(...scripts: string[]): Promise<void> {
-    const pods = scripts.map((script) => ({ apiVersion: "v1", kind: "Pod", metadata: { name: "boot" }, spec: { containers: [shell(script)] } }));
+    const pods = scripts.map((script) => ({
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: "boot" },
+      spec: { containers: [shell(script)] },
+    }));
     await fixture.restart({ staticPods: async () => pods });
   }
 
@@ -142,7 +161,11 @@ test("a gRPC probe makes the pod ready once the service reports SERVING", async 
   const server = createServer((_request, response) => response.end(Buffer.of(0, 0, 0, 0, 2, 8, status)));
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close());
-  const readinessProbe = { grpc: { port: (server.address() as AddressInfo).port }, timeoutSeconds: 10, periodSeconds: 600 };
+  const readinessProbe = {
+    grpc: { port: (server.address() as AddressInfo).port },
+    timeoutSeconds: 10,
+    periodSeconds: 600,
+  };
   await fixture.create("grpc", { containers: [{ ...shell("exec sleep 3600"), readinessProbe }] });
   expect((await fixture.event("Unhealthy", "grpc")).message).toContain("NOT_SERVING");
   status = 1;
@@ -152,9 +175,17 @@ test("a gRPC probe makes the pod ready once the service reports SERVING", async 
 test("an ephemeral container added to a running pod runs once", async () => {
   await fixture.create("debugged", { containers: [shell("exec sleep 3600")] });
   const pod = await fixture.pod("debugged", isPodReady);
-  await fixture.put({ ...pod, spec: { ...pod.spec, ephemeralContainers: [{ ...shell("exit 3"), name: "debug" }] } } as Pod);
-  const { status } = await fixture.pod("debugged", (next) => next.status?.ephemeralContainerStatuses?.[0]?.state?.terminated !== undefined);
-  expect(status?.ephemeralContainerStatuses).toMatchObject([{ restartCount: 0, state: { terminated: { exitCode: 3 } } }]);
+  await fixture.put({
+    ...pod,
+    spec: { ...pod.spec, ephemeralContainers: [{ ...shell("exit 3"), name: "debug" }] },
+  } as Pod);
+  const { status } = await fixture.pod(
+    "debugged",
+    (next) => next.status?.ephemeralContainerStatuses?.[0]?.state?.terminated !== undefined,
+  );
+  expect(status?.ephemeralContainerStatuses).toMatchObject([
+    { restartCount: 0, state: { terminated: { exitCode: 3 } } },
+  ]);
 });
 
 test("a node whose object is deleted registers again", async () => {

@@ -100,7 +100,7 @@ describe("programs of the process runtime", () => {
 });
 
 describe("the supervisor", () => {
-  test("a program that must not run twice ends with its supervisor, also where nobody starts the next one", async () => {
+  test("a singleton dies with its supervisor", async () => {
     await using shared = new SharedRuntime();
     const runtime = await shared.open();
     await runtime.extendSession(process.hrtime.bigint() + 60_000_000_000n);
@@ -152,7 +152,7 @@ describe("the supervisor", () => {
   });
 });
 
-/** The supervisor is found as a person would find it: by the directory in its command line. */
+/** Finds the supervisor by the directory in its command line. */
 async function supervisorPid(directory: string): Promise<number> {
   const { readFile } = await import("node:fs/promises");
   for (const name of readdirSync("/proc").filter((one) => /^\d+$/.test(one))) {

@@ -17,7 +17,7 @@ function podsOf(objects: ReadonlyMap<string, KubernetesObject>): readonly Pod[] 
   return [...objects.values()].filter(({ kind }) => kind === "Pod") as Pod[];
 }
 
-/** Pods that serve: ready, and nobody has asked them to go. */
+/** Pods that are ready and not terminating. */
 function serving(pods: readonly Pod[]): number {
   return pods.filter((pod) => isPodActive(pod) && isPodReady(pod)).length;
 }
@@ -92,7 +92,7 @@ async function faultsOf({ maxSurge, maxUnavailable, startsMs, steps }: Scenario)
   return faults;
 }
 
-test("an update or a change of size never takes more pods away, nor makes more, than it may", async () => {
+test("updates and scaling stay within maxSurge and maxUnavailable", async () => {
   await fc.assert(
     fc.asyncProperty(scenarios, async (scenario) => {
       expect(await faultsOf(scenario)).toEqual([]);
@@ -101,7 +101,7 @@ test("an update or a change of size never takes more pods away, nor makes more, 
   );
 });
 
-test("going back to a former template takes its replica set up again, under the newest number", async () => {
+test("a rollback reuses the old ReplicaSet under a new revision", async () => {
   await using cluster = new TestCluster(nodes);
   await cluster.takeDuty();
   await cluster.clock.advanceAsync(50);

@@ -42,7 +42,7 @@ test("a pod of a dead node is replaced only once the node's session has ended, a
   expect(cluster.errors).toEqual([]);
 });
 
-test("deleting the pod by force does not have it run twice", async () => {
+test("a force-deleted pod does not run twice", async () => {
   await using cluster = new TestCluster(nodes);
   await start(cluster);
   await cluster.apply(statefulSet(1));
@@ -88,7 +88,7 @@ test("a deployment whose pods must not run twice is updated without a second cop
   const [before] = (await cluster.list<Pod>("Pod")) as readonly [Pod];
   await cluster.apply(annotated("work --faster"));
   await cluster.clock.advanceAsync(1_000);
-  // The agent has stopped the pod and deleted its object; the claim is what says that nothing of it is left.
+  // The object is gone, but only the release of the claim proves that the pod has stopped.
   const [waiting, ...others] = await cluster.list<Pod>("Pod");
   expect(others).toEqual([]);
   expect(waiting?.spec.nodeName).toBeUndefined();

@@ -91,7 +91,7 @@ describe("an ordered set", () => {
     expect(new Set(marks)).toEqual(new Set([status?.updateRevision]));
   });
 
-  test("whose pod never gets ready is helped by a corrected template", async () => {
+  test("with an unready pod recovers after its template is corrected", async () => {
     const isBroken = ({ spec }: Pod): boolean => spec.containers[0]?.command?.[0] === "broken";
     await using cluster = await started((pod) => (isBroken(pod) ? Number.POSITIVE_INFINITY : 50));
     await cluster.apply(statefulSet(3, { command: "broken" }));
@@ -101,7 +101,7 @@ describe("an ordered set", () => {
     await statesUntil(cluster, "db-0:right db-1:right db-2:right");
   });
 
-  test("leaves pods before the partition as they are, and makes them anew as they were", async () => {
+  test("keeps and recreates pods below the partition at the old revision", async () => {
     await using cluster = await started();
     const ordinals = { start: 5 };
     const updateStrategy = { type: "RollingUpdate" as const, rollingUpdate: { partition: 2 } };
@@ -133,7 +133,7 @@ describe("a parallel set", () => {
     expect((await statesUntil(cluster, "")).length).toBe(2);
   });
 
-  test("is updated by as many pods at once as may be missing", async () => {
+  test("updates up to maxUnavailable pods at once", async () => {
     await using cluster = await started();
     const spec = {
       podManagementPolicy: "Parallel" as const,

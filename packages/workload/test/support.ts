@@ -49,7 +49,6 @@ import {
   type StatefulSet,
 } from "@revoada/workload";
 
-/** A node of the test's cluster, as the test wants it. */
 export interface TestNode {
   readonly name: string;
   readonly zone?: string;
@@ -120,6 +119,10 @@ export class TestNodes implements ClusterNodes {
     return { self: "0".repeat(64) as NodeId, members: new Map() };
   }
 
+  leader(): undefined {
+    return undefined;
+  }
+
   list(): readonly ClusterNode[] {
     return [...this.#nodes.values()].map(({ node, id, isAlive }) => ({
       id,
@@ -140,19 +143,19 @@ export class TestNodes implements ClusterNodes {
   }
 }
 
-/** What stands for the agents of a test. */
+/** The behaviour of the fake agents. */
 export interface TestAgentOptions {
-  /** How long after it was bound a pod is ready; `Infinity` for never. 50 ms unless told. */
+  /** The delay from binding to readiness. Default: 50 ms. */
   readonly startMs?: (pod: Pod) => number;
   /** How long after its deletion began a pod is gone. */
   readonly stopMs?: number;
-  /** Leaves it to the test to say that programs which must not run twice have ended. */
+  /** Leaves releasing claims to the test. */
   readonly keepsClaims?: boolean;
 }
 
 const tokenAt = (index: number): FencingToken => ({ term: 1 as Term, index: index as LogIndex });
 
-/** A whole cluster in memory, without agents: the duty over a catalog, under a clock that moves only when told. */
+/** The controllers over a catalog in memory, with a virtual clock. */
 export class TestCluster implements AsyncDisposable {
   readonly clock: VirtualClock = virtualClock();
   readonly memory = memoryCatalog();
@@ -177,7 +180,7 @@ export class TestCluster implements AsyncDisposable {
     for (const one of this.#started.splice(0)) await one[Symbol.asyncDispose]();
   }
 
-  /** Has another master take the duty: whoever had it may write no more, and is not told. */
+  /** Starts the duty on another master. The previous holder is fenced but not notified. */
   async takeDuty(): Promise<AsyncDisposable> {
     const token = tokenAt(this.#holder.index + 1);
     this.#holder = token;
@@ -307,12 +310,12 @@ export class TestCluster implements AsyncDisposable {
     await this.keys.txn({ compare: [], then: [{ type: "put", key: sessionKey(node), value }], else: [] });
   }
 
-  /** Ends it, as its lease does. */
+  /** Simulates the expiry of a node's session. */
   async endSession(node: string): Promise<void> {
     await this.keys.txn({ compare: [], then: [{ type: "delete", key: sessionKey(node) }], else: [] });
   }
 
-  /** Says that a pod which must not run twice has ended, as its agent does once nothing of it is left. */
+  /** Releases a claim, as an agent does after the pod has stopped. */
   async endClaim(uid: string): Promise<void> {
     await this.keys.txn({ compare: [], then: [{ type: "delete", key: claimKey(uid) }], else: [] });
   }

@@ -5,7 +5,15 @@ import { jsonObjectCodec, memoryCatalog, memoryFaceContext } from "@revoada/fabr
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { defaultFormats } from "@revoada/format";
 import { until } from "@revoada/node/unstable/fleet";
-import { type Deployment, foundWorkloads, objectOf, refOf, valueOf, workloadDuty, workloadKeys } from "@revoada/workload";
+import {
+  type Deployment,
+  foundWorkloads,
+  objectOf,
+  refOf,
+  valueOf,
+  workloadDuty,
+  workloadKeys,
+} from "@revoada/workload";
 import { nodeAgent, processRuntime } from "@revoada/workload/agent";
 import { TemporaryDirectory } from "../leftovers.ts";
 import { workload } from "./manifests.ts";
@@ -29,14 +37,24 @@ async function startCluster(runtimes: readonly PodRuntime[], stack: AsyncDisposa
   const context = memoryFaceContext({ ...host, directory, catalog, nodes: names });
   const { objects, nodes, random } = context;
   await foundWorkloads(privateCatalog(catalog, workloadKeys));
-  const duty = workloadDuty({ codec: jsonObjectCodec(), nodes: () => nodes, random, placement: () => ({ policy: "spread" }) });
+  const duty = workloadDuty({
+    codec: jsonObjectCodec(),
+    nodes: () => nodes,
+    random,
+    placement: () => ({ policy: "spread" }),
+  });
   stack.use(await duty.start({ ...context, duty: duty.name, node: context.node.id, catalog, isHeld: () => true }));
   for (const [index, { id, name }] of nodes.list().entries()) {
     const node = { id, name, address: "127.0.0.1" };
     stack.use(nodeAgent({ node, objects, runtimes: runtimes.slice(index, index + 1), directory }));
   }
   return async (replicas) => {
-    const deployment = workload("Deployment", "idle", { containers: [{ name: "idle", command: ["sleep", "600"] }] }, replicas);
+    const deployment = workload(
+      "Deployment",
+      "idle",
+      { containers: [{ name: "idle", command: ["sleep", "600"] }] },
+      replicas,
+    );
     const ref = refOf(deployment);
     await objects.write({ writes: [{ type: "put", ref, value: valueOf(deployment) }] });
     await until(`${replicas} ready pods`, 120_000, async () => {
@@ -50,7 +68,10 @@ async function startCluster(runtimes: readonly PodRuntime[], stack: AsyncDisposa
 export async function measureScheduling(pods: number): Promise<number> {
   await using stack = new AsyncDisposableStack();
   const runs: RunStatus[] = [];
-  const scale = await startCluster(Array.from({ length: 10 }, () => recordingRuntime(runs)), stack);
+  const scale = await startCluster(
+    Array.from({ length: 10 }, () => recordingRuntime(runs)),
+    stack,
+  );
   const startedMs = performance.now();
   await scale(pods);
   if (runs.length !== pods) throw new Error(`${runs.length} starts for ${pods} pods`);

@@ -44,7 +44,7 @@ export async function measureFailover(
   await using fleet = new Fleet({
     directory: directory.path,
     size: nodes,
-    hostOf: (index) => ({ ...network.hostOf(index), program: [process.execPath, compiledDaemon] }),
+    hostOf: (index) => ({ ...network.hostOf(index), program: [process.execPath, compiledDaemon], detached: false }),
     extraArguments: ["--processes", "own-user"],
   });
   using notes = new DisposableStack();
@@ -67,7 +67,11 @@ async function runRound(
   const victim = fleet.daemons[round % nodes] as Daemon;
   const observer = fleet.daemons[(round + 1) % nodes] as Daemon;
   const { daemon: leader } = await fleet.whole({ alive: nodes, withinMs });
-  await until("ready nodes", withinMs, async () => (await list<Node>(observer, "Node")).filter(isSchedulable).length === nodes || undefined);
+  await until(
+    "ready nodes",
+    withinMs,
+    async () => (await list<Node>(observer, "Node")).filter(isSchedulable).length === nodes || undefined,
+  );
   const manifests = roundManifests(round, victim.name, observer.name, file);
   const body = Buffer.from(manifests.map((manifest) => JSON.stringify(manifest)).join("\n---\n"));
   const appliedMs = performance.now();
@@ -85,7 +89,8 @@ async function runRound(
 
   await fleet.whole({ alive: nodes, withinMs });
   const bystander = (await list<Pod>(observer, "Pod")).find(({ metadata }) => metadata.name.startsWith("bystander-"));
-  const isBystanderIntact = bystander !== undefined && isPodReady(bystander) && bystander.status?.containerStatuses?.[0]?.restartCount === 0;
+  const isBystanderIntact =
+    bystander !== undefined && isPodReady(bystander) && bystander.status?.containerStatuses?.[0]?.restartCount === 0;
   for (const manifest of manifests)
     await until("the deletion", withinMs, () => observer.ask(({ face }) => face.delete(refOf(manifest))));
   await until("the pods to go", withinMs, async () => (await list<Pod>(observer, "Pod")).length === 0 || undefined);
@@ -101,7 +106,9 @@ async function runRound(
 /** Throttled, because it is polled. */
 async function list<Type>(observer: Daemon, kind: string): Promise<readonly Type[]> {
   await sleep(35);
-  const { items } = await observer.ask(({ face }) => face.list({ group: "", kind }, { format: "json", consistency: "stale" }));
+  const { items } = await observer.ask(({ face }) =>
+    face.list({ group: "", kind }, { format: "json", consistency: "stale" }),
+  );
   return items.map(({ body }) => JSON.parse(Buffer.from(body).toString()) as Type);
 }
 

@@ -25,7 +25,12 @@ export function workload(kind: string, name: string, spec: PodSpec, replicas = 1
 }
 
 /** A web server and a singleton writer that both prefer `node`, and an idle singleton on `bystander`, which the fault must not affect. */
-export function roundManifests(round: number, node: string, bystander: string, file: string): readonly KubernetesObject[] {
+export function roundManifests(
+  round: number,
+  node: string,
+  bystander: string,
+  file: string,
+): readonly KubernetesObject[] {
   const preference = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [node] }] } as const;
   const affinity = { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] } };
   const shared = { affinity, terminationGracePeriodSeconds: 1 };
@@ -45,6 +50,9 @@ export function roundManifests(round: number, node: string, bystander: string, f
   return [
     workload("Deployment", `web-${round}`, { ...shared, containers: [web] }),
     workload("StatefulSet", `writer-${round}`, { ...shared, containers: [singleton] }),
- workload("StatefulSet", `bystander-${round}`, { nodeName: bystander, containers: [{ name: "idle", command: ["sleep", "600"] }] }),
+    workload("StatefulSet", `bystander-${round}`, {
+      nodeName: bystander,
+      containers: [{ name: "idle", command: ["sleep", "600"] }],
+    }),
   ];
 }

@@ -21,7 +21,7 @@ const failoverColumns = [
   "singleton replaced, p50 / p99 s",
   "old singleton ran on, min / max s",
   "rounds with stale writes (most writes)",
-"bystanders restarted",
+  "bystanders restarted",
 ] as const;
 
 function seconds(...valuesMs: readonly number[]): string {
@@ -41,7 +41,7 @@ function failoverRow(fault: FaultName, samples: readonly FailoverSample[]): read
     seconds(singleton.p50, singleton.p99),
     seconds(Math.min(...ranOn), Math.max(...ranOn)),
     `${stale.length} (${Math.max(0, ...stale)})`,
- String(samples.filter(({ isBystanderIntact }) => !isBystanderIntact).length),
+    String(samples.filter(({ isBystanderIntact }) => !isBystanderIntact).length),
   ];
 }
 
@@ -50,13 +50,21 @@ async function densityTable(): Promise<string> {
   if (process.platform === "linux") {
     const { supervisorKiB, programKiB, cpuMicroseconds } = await measureIdle(100);
     rows.push(
-      ["supervisor memory per idle pod", `${figure(supervisorKiB)} KiB`, `${ratio(supervisorKiB / programKiB)} a \`sleep\``],
+      [
+        "supervisor memory per idle pod",
+        `${figure(supervisorKiB)} KiB`,
+        `${ratio(supervisorKiB / programKiB)} a \`sleep\``,
+      ],
       ["CPU per idle pod", `${figure(cpuMicroseconds, 1)} µs/s`, ""],
     );
   }
   const hundredMs = await measureScheduling(100);
   const thousandMs = await measureScheduling(1_000);
-  rows.push(["1,000 pods scheduled and ready", `${seconds(thousandMs)} s`, `${ratio(thousandMs / hundredMs)} 100 pods`]);
+  rows.push([
+    "1,000 pods scheduled and ready",
+    `${seconds(thousandMs)} s`,
+    `${ratio(thousandMs / hundredMs)} 100 pods`,
+  ]);
   return markdownTable([{ heading: "measure", words: true }, "result", "ratio"], rows);
 }
 

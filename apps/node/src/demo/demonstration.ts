@@ -17,14 +17,14 @@ const writesInAll = 1000;
 const writerCount = 8;
 const withinMs = 60_000;
 
-/** What a run leaves behind for those who go on looking. */
+/** The result of the demonstration and its running cluster. */
 export interface Demonstration {
   readonly result: DemonstrationResult;
   readonly chainFile: string;
   readonly cluster: string;
 }
 
-/** Forms a cluster, breaks it while it is written to, and proves from what is left that nothing was lost. */
+/** Forms a cluster, injects failures under write load, and verifies that nothing was lost. */
 export async function demonstrate(fleet: Fleet, directory: string, progress: Progress): Promise<Demonstration> {
   const { formedMs, cluster } = await form(fleet, progress);
   const logBook = join(directory, "log-book");
@@ -77,7 +77,7 @@ async function form(
   const startMs = performance.now();
   progress.step(`starting ${fleet.daemons.length} daemons: one founds the cluster, the others join with its token`);
   await fleet.form();
-  progress.step("waiting for three masters that vote and two workers that stand by warm");
+  progress.step("waiting for three voting masters and two warm standbys");
   const { status } = await fleet.whole({ alive: fleet.daemons.length });
   const formedMs = performance.now() - startMs;
   progress.done(`formed: ${status.declaration}`);
@@ -90,7 +90,7 @@ async function form(
 }
 
 async function applyAndReadBack(fleet: Fleet, progress: Progress): Promise<number> {
-  progress.step("applying a directory of Kubernetes manifests through a node that does not lead");
+  progress.step("applying a directory of Kubernetes manifests through a follower");
   const leader = await fleet.leader();
   const other = fleet.daemons.find((daemon) => daemon !== leader.daemon) ?? leader.daemon;
   const refs = await applyManifests(other);
@@ -101,12 +101,10 @@ async function applyAndReadBack(fleet: Fleet, progress: Progress): Promise<numbe
 }
 
 async function startPrograms(programs: Programs, progress: Progress): Promise<void> {
-  progress.step(
-    "waiting for the programs of the manifests: three web servers, and a log book that must not be written twice",
-  );
+  progress.step("waiting for the pods: three web servers, and a log writer that must not run twice");
   for (const { metadata, spec } of await programs.untilReady()) progress.note(`${metadata.name} on ${spec.nodeName}`);
   programs.visit();
-  progress.done("they run, and the web servers are sent requests all the time");
+  progress.done("all pods are ready, and clients are sending requests to the web servers");
 }
 
 async function loseMachine(
@@ -132,7 +130,7 @@ async function killLeaderUnderLoad(fleet: Fleet, progress: Progress): Promise<Ki
   const before = await fleet.whole({ alive: fleet.daemons.length });
   const victim = before.daemon;
   const others = fleet.daemons.filter((daemon) => daemon !== victim);
-  // The leader is one of the three that are written to: its death is seen by its own clients too.
+  // Includes the leader, so that its own clients see it fail.
   const writers = new Writers([victim, ...others.slice(0, 2)]);
   progress.step(
     `${writerCount} writers write through ${[victim, ...others.slice(0, 2)].map(({ name }) => name).join(", ")}`,
@@ -167,7 +165,7 @@ async function killLeaderUnderLoad(fleet: Fleet, progress: Progress): Promise<Ki
 function promotedSince(before: Observed, after: Observed): string {
   const masters = new Set(before.status.members.filter((member) => member.role === "master").map(({ id }) => id));
   const promoted = after.status.members.find((member) => member.role === "master" && !masters.has(member.id));
-  if (promoted === undefined) throw new DemonstrationError("the formation is whole, but nobody was promoted");
+  if (promoted === undefined) throw new DemonstrationError("the formation recovered without a promotion");
   return promoted.id;
 }
 
@@ -188,7 +186,7 @@ async function catchUp(fleet: Fleet, victim: Daemon, progress: Progress): Promis
   return caughtUpMs;
 }
 
-/** Exports the chain, stops everybody, verifies the file with nothing running, and starts everybody again. */
+/** Exports the chain, stops all nodes, verifies the file offline, and restarts the nodes. */
 async function restartEverything(
   fleet: Fleet,
   names: { readonly chainFile: string; readonly cluster: string },
@@ -205,11 +203,11 @@ async function restartEverything(
   progress.step("starting every node again");
   await fleet.restartAll();
   await fleet.whole({ alive: fleet.daemons.length });
-  progress.done("everybody is back in the same formation");
+  progress.done("all nodes are back in the same formation");
   return { blocks: status.chain.height, sealed: status.chain.sealedHeight, verified };
 }
 
-/** As anybody would: by the command, in a process of its own, with nothing but the file and the cluster id. */
+/** Runs `revoada chain verify` in its own process, with only the file and the cluster id. */
 async function verifyOffline(file: string, cluster: string): Promise<boolean> {
   const entry = new URL("../main.ts", import.meta.url).pathname;
   const args = [...process.execArgv, entry, "chain", "verify", file, "--cluster", cluster, "-o", "json"];
@@ -234,7 +232,7 @@ async function countLost(fleet: Fleet, writers: Writers, progress: Progress): Pr
   return lost;
 }
 
-/** State hashes compare at one index only: asks until everybody stands at the same. */
+/** Polls until all replicas are at the same index, where state hashes are comparable. */
 async function levelHashes(fleet: Fleet, progress: Progress): Promise<readonly string[]> {
   return until("replicas at one index", withinMs, async () => {
     const states = await Promise.all(fleet.daemons.map((daemon) => daemon.ask((client) => client.stateHash())));

@@ -10,9 +10,10 @@ import { until } from "./waiting.ts";
 /** Names of the manifests: a web server that runs three times, and a program that must not run twice. */
 const [webServer, singleton, namespace] = ["lighthouse", "log-book", "harbour"];
 const replicas = 3;
+const observedMs = 200;
 const withinMs = 60_000;
 
-/** What became of the programs of one lost machine. */
+/** The failover times after one machine failure. */
 export type WorkloadResult = DemonstrationResult["workloads"];
 
 /** Takes a machine away, and resolves with when that was, on the monotonic clock. */
@@ -20,14 +21,14 @@ export type MachineLoss = (machine: Daemon) => Promise<number>;
 
 const cutPower: MachineLoss = (machine) => machine.cutPower();
 
-/** Has the program that must not run twice write to `file` every few milliseconds: when, and who it is. */
+/** Configures the file to which the singleton appends its time and pid. */
 export async function nameLogBook(fleet: Fleet, file: string): Promise<void> {
   const settings = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "log-book", namespace }, data: { file } };
   const body = new TextEncoder().encode(JSON.stringify(settings));
   await fleet.founder.ask(({ face }) => face.apply({ format: "json", body, source: "log-book" }));
 }
 
-/** The programs of the manifests, and the callers of one of them. */
+/** Observes the demonstration's pods and sends requests to its web server. */
 export class Programs implements AsyncDisposable {
   readonly #fleet: Fleet;
   #pods: PodWatch;
@@ -51,7 +52,7 @@ export class Programs implements AsyncDisposable {
     this.#visitors ??= new Visitors(() => this.#pods.ready(webServer));
   }
 
-  /** Loses the machine that runs the singleton, by its power unless told, and waits until everything that it ran is replaced. */
+  /** Kills the singleton's machine and waits until its pods are replaced. */
   async loseMachine(
     progress: Progress,
     lose: MachineLoss = cutPower,
@@ -62,7 +63,7 @@ export class Programs implements AsyncDisposable {
     const machine = this.#machineOf(writer);
     const visitors = this.#visitors;
     if (visitors === undefined || lost.length < 2)
-      throw new DemonstrationError("the machine of the log book runs no lighthouse that is visited");
+      throw new DemonstrationError("the machine of the singleton runs no web server");
     await this.#askOthersThan(machine);
     progress.step(
       `losing the machine ${machine.name}, with ${lost.map(({ metadata }) => metadata.name).join(" and ")} on it`,
@@ -108,12 +109,12 @@ export class Programs implements AsyncDisposable {
     return this.close();
   }
 
-  /** A machine that is cut off still tells what it knows, which is old. */
+  /** Moves the pod watch to the surviving nodes. */
   async #askOthersThan(machine: Daemon): Promise<void> {
     const others = { running: () => this.#fleet.running().filter((daemon) => daemon !== machine) };
     const [before, after] = [this.#pods, new PodWatch(others, namespace)];
     await until(
-      "the pods as others see them",
+      "the pod list of the surviving nodes",
       withinMs,
       async () => after.all().length >= before.all().length || undefined,
     );
@@ -127,12 +128,13 @@ export class Programs implements AsyncDisposable {
     return daemon;
   }
 
-  /** By what the programs wrote themselves: when somebody else began after the loss, and how long both wrote. */
+  /** Reads from the singleton's file when its replacement started and how long both copies wrote. */
   async #changeOfWriter(lostMs: number): Promise<{ readonly replacedMs: number; readonly overlapMs: number }> {
     return until("the log book to be written again", withinMs, async () => {
       const times = writingTimes(await readFile(this.#logBook, "utf8"));
       const next = times.find(({ firstMs }) => firstMs > lostMs);
-      if (next === undefined) return undefined;
+      // An overlap shows only after the replacement has been writing for a while.
+      if (next === undefined || next.lastMs - next.firstMs < observedMs) return undefined;
       const lastOfOthersMs = Math.max(...times.filter((one) => one !== next).map(({ lastMs }) => lastMs));
       return { replacedMs: next.firstMs - lostMs, overlapMs: round(Math.max(0, lastOfOthersMs - next.firstMs)) };
     });

@@ -61,7 +61,7 @@ async function whatNext(fleet: Fleet, { chainFile, cluster }: Demonstration): Pr
   ].join("\n");
 }
 
-/** Resolves at the first signal that asks to end. */
+/** Resolves on the first termination signal. */
 function interrupted(): Promise<void> {
   return new Promise((resolve) => {
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => resolve());
@@ -81,7 +81,7 @@ async function main(): Promise<void> {
     new Fleet({
       directory,
       size: 5,
-      // The programs of the demonstration run as whoever started it, on this machine alone.
+      // The demonstration's pods run as the current user.
       extraArguments: ["--processes", "own-user", "--face", "kubernetes?listen=127.0.0.1:0"],
     }),
   );

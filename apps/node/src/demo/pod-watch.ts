@@ -5,12 +5,12 @@ import { pause } from "./waiting.ts";
 
 const decoder = new TextDecoder();
 
-/** Nodes that answer at the moment. */
+/** The daemons that are currently running. */
 export interface RunningNodes {
   running(): readonly { ask<T>(work: (client: NodeClient) => Promise<T>): Promise<T> }[];
 }
 
-/** The pods of one namespace, as a living node tells them, whichever that is at the moment. */
+/** Watches the pods of one namespace, failing over between nodes. */
 export class PodWatch {
   readonly #nodes: RunningNodes;
   readonly #namespace: string;
@@ -54,7 +54,7 @@ export class PodWatch {
           for await (const event of events) take(this.#pods, event);
         });
       } catch {
-        // This node has ended or is not up yet: another one is asked.
+        // The node is down; try the next one.
       }
       if (!signal.aborted) await pause(10);
     }
@@ -75,7 +75,7 @@ function take(pods: Map<string, Pod>, event: ResourceWatchEvent): void {
   else pods.set(event.ref.name, podOf(event.body));
 }
 
-/** Where the first port of a pod answers. */
+/** The URL of a pod's first port. */
 export function addressOf(pod: Pod): string | undefined {
   const port = pod.spec.containers[0]?.ports?.[0]?.containerPort;
   const host = pod.status?.podIP;

@@ -1,4 +1,4 @@
-/** What the demonstration found, as `--json` prints it. Times in milliseconds of monotonic clocks. */
+/** The output of `--json`. Times are monotonic milliseconds. */
 export interface DemonstrationResult {
   readonly nodes: number;
   /** From the first process started to the whole formation. */
@@ -6,28 +6,28 @@ export interface DemonstrationResult {
   /** Resources of the manifests that were applied and read back from every node. */
   readonly applied: number;
   readonly acknowledgedWrites: number;
-  /** Acknowledged writes that a replica did not give back at the end. */
+  /** Acknowledged writes that were missing from a replica at the end. */
   readonly lostWrites: number;
   readonly unknownWrites: number;
   /** From the leader's SIGKILL to the first acknowledgement of a write that began after it. */
   readonly writeBackMs: number;
   /** From the leader's SIGKILL to three living masters that vote, sealed. */
   readonly reformedMs: number;
-  /** Who took the dead master's place. */
+  /** The node that replaced the dead master. */
   readonly promoted: string;
   /** From the victim's restart to its replica being level with the leader's. */
   readonly victimCaughtUpMs: number;
-  /** What became of the programs of a machine that lost its power. */
+  /** Failover after a simulated power loss. */
   readonly workloads: {
-    /** Copies of the web server that is visited all the time. */
+    /** The replicas of the web server. */
     readonly replicas: number;
-    /** From the loss to the copy counting as lost. */
+    /** From the loss until the replica was no longer listed as ready. */
     readonly noticedMs: number;
     /** From the loss to the first answer of its replacement. */
     readonly replacedMs: number;
-    /** Requests that got no answer between the loss and that. None is sent twice. */
+    /** Requests that failed during the failover. None is retried. */
     readonly failedRequests: number;
-    /** From the loss to the first sign of life of the program that must not run twice, on another machine. */
+    /** From the loss to the singleton's first write on another machine. */
     readonly singletonReplacedMs: number;
     /** How long two copies of it ran at once. */
     readonly singletonOverlapMs: number;
@@ -38,7 +38,7 @@ export interface DemonstrationResult {
   readonly ok: boolean;
 }
 
-/** Where progress goes: to people while it happens, or nowhere. */
+/** Receives progress messages. */
 export interface Progress {
   step(text: string): void;
   done(text: string): void;
@@ -50,7 +50,7 @@ interface TimelineEntry {
   readonly text: string;
 }
 
-/** What happened when, counted from the beginning. */
+/** Records the steps with their times since the start. */
 export class Timeline implements Progress {
   readonly entries: TimelineEntry[] = [];
   readonly #startMs = performance.now();
@@ -82,7 +82,7 @@ export class Timeline implements Progress {
   }
 }
 
-/** The whole story at the end, for people. */
+/** The final report as text. */
 export function summarize(result: DemonstrationResult, timeline: Timeline): string {
   const lines = ["", "What happened"];
   for (const { atMs, text } of timeline.entries) lines.push(`  ${(atMs / 1000).toFixed(2).padStart(6)} s  ${text}`);

@@ -7,7 +7,7 @@ const visitorCount = 4;
 const pauseMs = 10;
 const timeoutMs = 1_000;
 
-/** Callers who send requests to ready pods all the time, without a second attempt for any of them. */
+/** Clients that continuously send requests to ready pods, without retries. */
 export class Visitors {
   answered = 0;
   failed = 0;

@@ -1,6 +1,5 @@
 import { DemonstrationError } from "./failure.ts";
 
-/** How often a condition over processes is asked again: they cannot be waited for in any other way. */
 const pollMs = 15;
 
 export function pause(forMs: number): Promise<void> {
@@ -10,8 +9,8 @@ export function pause(forMs: number): Promise<void> {
 }
 
 /**
- * Asks until the answer is there, at most `withinMs`. An attempt that fails counts as "not yet"; the last failure is the cause of
- * the error at the end.
+ * Polls `attempt` until it returns a value or `withinMs` has passed. The last rejection becomes the cause of the
+ * timeout error.
  */
 export async function until<T>(what: string, withinMs: number, attempt: () => Promise<T | undefined>): Promise<T> {
   const deadline = performance.now() + withinMs;
@@ -26,7 +25,7 @@ export async function until<T>(what: string, withinMs: number, attempt: () => Pr
     await pause(pollMs);
   }
   throw new DemonstrationError(
-    `${what} did not come within ${withinMs} ms${cause instanceof Error ? ` (${cause.message})` : ""}`,
+    `timed out after ${withinMs} ms waiting for ${what}${cause instanceof Error ? ` (${cause.message})` : ""}`,
     { cause },
   );
 }

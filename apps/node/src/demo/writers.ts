@@ -2,7 +2,7 @@ import { isFabricError } from "@revoada/fabric";
 import type { Daemon } from "./process.ts";
 import { pause } from "./waiting.ts";
 
-/** Refusals that say for certain that nothing was written and nothing will be. */
+/** Error codes that guarantee that the write was not applied. */
 const definite = [
   "RAFT_NOT_LEADER",
   "RAFT_NO_QUORUM",
@@ -28,10 +28,10 @@ export interface Acknowledged {
 }
 
 const encoder = new TextEncoder();
-/** Where every entry is written. */
+/** The namespace of all written entries. */
 export const writtenNamespace = "log-book";
 
-/** Writers in closed loops; every write is of a resource of its own, so that each can be accounted for afterwards. */
+/** Closed-loop writers. Each write creates its own resource, so that it can be verified later. */
 export class Writers {
   readonly acknowledged: Acknowledged[] = [];
   readonly unknown: string[] = [];

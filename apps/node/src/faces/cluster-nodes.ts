@@ -10,10 +10,10 @@ import {
   type NodeId,
 } from "@revoada/fabric";
 
-/** The gossip key under which a node tells its name. */
+/** The gossip key of a node's name. */
 export const nameKey = "name";
 
-/** How often a node without a replica looks whether the formation that it follows has moved on. */
+/** How often a node without a replica polls for formation changes. */
 const pollMs = 500;
 const orderTimeoutMs = 30_000;
 
@@ -61,6 +61,11 @@ export class RunningNodes implements ClusterNodes, Disposable {
     return this.#cluster.running().membership.view();
   }
 
+  leader(): NodeId | undefined {
+    const running = this.#cluster.running();
+    return running.consensus.status().leader ?? running.likelyLeadership()?.leader;
+  }
+
   list(): readonly ClusterNode[] {
     const { members } = this.membership();
     const nodes = [...this.formation().nodes].map(([id, record]) => describe(id, record.zone, members.get(id)));
@@ -68,7 +73,7 @@ export class RunningNodes implements ClusterNodes, Disposable {
     return nodes
       .toSorted((one, other) => (one.id < other.id ? -1 : 1))
       .map((node) => {
-        // Two nodes that were given one name: the one with the higher id is told apart by it.
+        // If two nodes have the same name, the one with the higher id gets it as a suffix.
         const name = taken.has(node.name) ? `${node.name}-${node.id.slice(0, 6)}` : node.name;
         taken.add(name);
         return { ...node, name };

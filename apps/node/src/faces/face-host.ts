@@ -11,21 +11,21 @@ import {
 } from "@revoada/fabric";
 import { loadFace, type FaceSetting } from "./load.ts";
 
-/** How long to wait before a face is started again: doubled from the first to the second. */
+/** The back-off of failed starts. */
 const [firstRetryMs, maxRetryMs] = [500, 30_000];
 
-/** What `status` shows of a face. */
+/** A face's entry in `revoada status`. */
 export interface FaceReport {
   readonly package: string;
   readonly name?: string;
   readonly api?: string;
   readonly state: "starting" | "serving" | "loaded" | "failed";
   readonly endpoints: readonly string[];
-  /** Why it is not served; it is tried again. */
+  /** The cause of the last failed start. */
   readonly error?: string;
 }
 
-/** What the host gives to each face, but for what is the face's own. */
+/** The part of the context that all faces share. */
 export type FaceHostOptions = Omit<ServedFaceContext, "keys" | "node"> & {
   readonly node: Omit<ServedFaceContext["node"], "directory">;
   readonly catalog: PrivateCatalog;
@@ -35,7 +35,7 @@ export type FaceHostOptions = Omit<ServedFaceContext, "keys" | "node"> & {
   readonly onServing: (face: string, endpoint: string) => void;
 };
 
-/** Serves the faces that a node's settings name. A face that cannot be served is shown in the status and tried again; it never ends the node. */
+/** Serves the configured faces. A failed start is reported in the status and retried; it never stops the node. */
 export class FaceHost implements AsyncDisposable {
   readonly settings: readonly FaceSetting[];
   readonly #faces: readonly HostedFace[];
@@ -79,9 +79,9 @@ class HostedFace {
     this.#attempt = this.#serve().catch((error: unknown) => {
       if (this.#abort.signal.aborted) return;
       const message = error instanceof Error ? error.message : String(error);
-      // Each cause once: a face that waits for a quorum would fill the log otherwise.
+      // Logs each cause once, so that a face waiting for a quorum does not flood the log.
       if (message !== this.#error)
-        this.#options.logger.warn("a face is not served; trying again", {
+        this.#options.logger.warn("failed to start face; retrying", {
           face: this.#setting.package,
           code: isFabricError(error) ? error.code : undefined,
           error: message,

@@ -65,6 +65,7 @@ function fixedNodes(self: NodeId, nodes: readonly ClusterNode[]): ClusterNodes {
   return {
     formation: () => formation,
     membership: () => ({ self, members: new Map() }),
+    leader: () => self,
     list: () => nodes,
     onChange: () => () => undefined,
     order: unavailable,

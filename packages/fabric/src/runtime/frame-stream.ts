@@ -1,13 +1,13 @@
 import type { AgentFrame, AgentStream } from "../seams/agent.ts";
 
-/** Frames between a source and one consumer. A source waits until its frame was taken before it brings the next one. */
+/** A queue of frames with one consumer and backpressure. */
 export class FrameQueue {
   readonly #frames: { readonly frame: AgentFrame; readonly taken: () => void }[] = [];
   #isOver = false;
   #error: Error | undefined;
   #wake: () => void = () => undefined;
 
-  /** Resolves once the frame was taken, or nobody will take it any more. */
+  /** Resolves once the frame was consumed or the queue was cancelled. */
   push(frame: AgentFrame): Promise<void> {
     if (this.#isOver) return Promise.resolve();
     return new Promise((taken) => {
@@ -16,7 +16,7 @@ export class FrameQueue {
     });
   }
 
-  /** Ends the stream after the frames that wait; with an error, the consumer gets it. */
+  /** Ends the stream after the queued frames, optionally with an error. */
   end(error?: Error): void {
     if (this.#isOver) return;
     this.#isOver = true;
@@ -24,7 +24,7 @@ export class FrameQueue {
     this.#wake();
   }
 
-  /** Drops what waits: the consumer is gone. */
+  /** Discards the queued frames because the consumer is gone. */
   cancel(): void {
     this.end();
     for (const { taken } of this.#frames.splice(0)) taken();

@@ -16,7 +16,7 @@ export function logFilesOf(directory: string, run: number): readonly string[] {
     .map(({ name }) => join(directory, name));
 }
 
-/** Tells a reader that follows when the run is over, so that it can end. */
+/** Signals the end of a run to a following reader. */
 export interface RunEnd {
   isOver(): boolean;
   /** Calls `listener` when the run ends, until the returned function is called. */
@@ -36,7 +36,7 @@ const readBytes = 64 * 1024;
 const newline = 10;
 const space = 32;
 
-/** Reads one line without its line break; undefined for anything else than the format. */
+/** Parses one line without its line break. Returns undefined if it is malformed. */
 export function parseEntry(line: Buffer): LogEntry | undefined {
   const first = line.indexOf(space);
   const second = line.indexOf(space, first + 1);
@@ -44,7 +44,7 @@ export function parseEntry(line: Buffer): LogEntry | undefined {
   if (first < 0 || second < 0 || third < 0) return undefined;
   const stream = line.toString("latin1", first + 1, second);
   if (stream !== "stdout" && stream !== "stderr") return undefined;
-  // The tag may have further parts, apart by colons.
+  // The tag may have further colon-separated parts.
   const isWhole = line[second + 1] !== 80;
   return { time: line.toString("latin1", 0, first), stream, isWhole, text: line.subarray(third + 1) };
 }
@@ -81,7 +81,7 @@ class Changes implements Disposable {
   }
 }
 
-/** The file that follows the one with this inode, or the oldest where that was deleted meanwhile. */
+/** Opens the successor of the file with this inode, or the oldest file if it was deleted. */
 async function openNext(
   directory: string,
   run: number,
@@ -97,12 +97,12 @@ async function openNext(
     if (file === undefined) continue;
     const opened = (await file.stat()).ino;
     if (opened === next.inode) return { file, inode: opened };
-    // The files were shifted between the two looks.
+    // The files were rotated between `stat` and `open`.
     await file.close();
   }
 }
 
-/** The bytes of all files of a run, the oldest first, and what is written later where `end` is given. */
+/** Reads all files of a run, oldest first. With `end`, follows new output. */
 async function* readFiles(
   directory: string,
   run: number,
@@ -124,7 +124,7 @@ async function* readFiles(
         await current?.file.close();
         [current, next] = [next, undefined];
       } else {
-        // The file before was closed before this one was opened, so that one more read gets the rest of it.
+        // Once a successor exists, the current file is complete and only needs to be drained.
         next = await openNext(directory, run, current?.inode);
         if (next === undefined && wasOver) return;
         if (next === undefined) await changes?.next();
@@ -154,13 +154,13 @@ async function* readEntries(
   }
 }
 
-/** Which entries of a log are wanted, apart from `tailLines`. */
+/** Applies the `stream` and `sinceMs` filters. */
 function isWanted(entry: LogEntry, options: RunLogOptions): boolean {
   if (options.stream !== undefined && entry.stream !== options.stream) return false;
   return options.sinceMs === undefined || Date.parse(entry.time) >= options.sinceMs;
 }
 
-/** How many of the lines that are wanted a run has written up to now. */
+/** Counts the complete lines of a run that pass the filters. */
 export async function countLines(
   directory: string,
   run: number,
@@ -174,7 +174,7 @@ export async function countLines(
   return lines;
 }
 
-/** Puts the texts of entries together again, each stream for itself. */
+/** Joins partial entries into lines, per stream. */
 class LineWriter {
   readonly #timestamps: boolean;
   readonly #isInside = { stdout: false, stderr: false };
@@ -191,8 +191,8 @@ class LineWriter {
 }
 
 /**
- * The output of one run as it was written, from files in the CRI log format, without its first `skipLines` lines. With `follow` it goes on until the run is
- * over. Passes over `tailLines`: see {@link countLines}.
+ * Reads a run's output from CRI log files after `skipLines` lines. With `follow`, continues until the run ends. Ignores
+ * `tailLines`: see {@link countLines}.
  */
 export async function* readLog(
   directory: string,

@@ -18,7 +18,7 @@ function dial(host: string, port: number): Promise<Socket> {
   });
 }
 
-/** A connection to `port`, at the first of the hosts that takes it. Rejects with `RUNTIME_NOT_RUNNING`. */
+/** Connects to `port` on the first host that accepts. Rejects with `RUNTIME_NOT_RUNNING`. */
 export async function forwardTo(hosts: readonly string[], port: number): Promise<AgentStream> {
   let cause: unknown;
   for (const host of hosts) {
@@ -28,7 +28,7 @@ export async function forwardTo(hosts: readonly string[], port: number): Promise
       cause = error;
     }
   }
-  throw new PodRuntimeError("RUNTIME_NOT_RUNNING", `nothing answers on port ${port}: ${String(cause)}`, { cause });
+  throw new PodRuntimeError("RUNTIME_NOT_RUNNING", `failed to connect to port ${port}: ${String(cause)}`, { cause });
 }
 
 function streamOf(socket: Socket): AgentStream {

@@ -1,10 +1,10 @@
-/** Before the session ends, programs that must not run twice get SIGTERM and then SIGKILL this early. */
+/** Singletons get SIGTERM this long before the session ends. */
 export const termBeforeEndMs = 5_000;
 export const killBeforeEndMs = 3_000;
 
 const nanosecondsPerMs = 1_000_000n;
 
-/** Time as all processes of one machine share it. */
+/** A monotonic clock shared by all processes of a machine. */
 export interface SessionTime {
   /** `process.hrtime.bigint()`. */
   readonly nowNs: () => bigint;
@@ -22,9 +22,8 @@ export const machineTime: SessionTime = {
 };
 
 /**
- * The deadline up to which this node may run programs that must not run twice.
- *
- * It is an absolute `process.hrtime.bigint()`, which all processes of one machine share, so that a message that was held up does not move it.
+ * The deadline for this node's singletons. It is an absolute `process.hrtime.bigint()`, so a delayed message cannot
+ * extend it.
  */
 export class Session {
   readonly #time: SessionTime;
@@ -32,7 +31,7 @@ export class Session {
   #untilNs = 0n;
   #cancel: () => void = () => undefined;
 
-  /** Calls `onEnding` when the time has come to stop the programs, with what is left until they have to be killed. */
+  /** Calls `onEnding` with the remaining grace period when the singletons must stop. */
   constructor(time: SessionTime, onEnding: (graceMs: number) => void) {
     this.#time = time;
     this.#onEnding = onEnding;

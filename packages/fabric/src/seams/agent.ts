@@ -1,6 +1,6 @@
 import type { NodeId } from "../ids.ts";
 
-/** Who asks, as a face has authenticated them. */
+/** A user authenticated by a face. */
 export interface FaceUser {
   readonly name: string;
   readonly groups: readonly string[];
@@ -19,7 +19,7 @@ export type AgentCall =
       readonly verb: "logs";
       readonly pod: PodName;
       readonly container: string;
-      /** Goes on with what is written later, until the container ends. */
+      /** Streams new output until the container exits. */
       readonly follow?: boolean;
       /** The run before the current one. */
       readonly previous?: boolean;
@@ -27,7 +27,7 @@ export type AgentCall =
       readonly allRuns?: boolean;
       readonly timestamps?: boolean;
       readonly tailLines?: number;
-      /** Only what was written from this time on, in milliseconds since the Unix epoch. */
+      /** Only output since this Unix time in milliseconds. */
       readonly sinceMs?: number;
       readonly limitBytes?: number;
       /** Only this stream; both where absent. */

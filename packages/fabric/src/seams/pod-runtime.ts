@@ -6,28 +6,28 @@ export type * from "./pod-sandbox.ts";
 
 /** A port that a program listens on. */
 export interface RunPort {
-  /** The name that people gave it; the empty text where they gave none. */
+  /** Empty for an unnamed port. */
   readonly name: string;
-  /** The number by which others ask for it. */
+  /** The port number in the pod's spec. */
   readonly containerPort: number;
   readonly protocol: "TCP" | "UDP";
-  /** The port of the node that this program, and no other, must get. */
+  /** A node port reserved for this program. */
   readonly hostPort?: number;
 }
 
 /** A pod as a runtime knows it. */
 export interface RunPod {
-  /** The uid of the pod: 1 to 63 of `a-z`, `0-9` and `-`. No other pod has had it or will have it. */
+  /** The pod's uid: 1 to 63 of `a-z`, `0-9` and `-`. */
   readonly id: string;
   readonly namespace: string;
   readonly name: string;
   readonly ports: readonly RunPort[];
-  /** Runs with the addresses and ports of the node: each port is what the pod says. */
+  /** Uses the node's network without remapping ports. */
   readonly hostNetwork: boolean;
   readonly sandbox?: RunSandbox;
 }
 
-/** Where the ports of a pod answer. */
+/** The address and ports at which a pod is reached. */
 export interface PodNetwork {
   readonly address: string;
   /** The address of the node. Default: `address`. */
@@ -42,14 +42,14 @@ export interface RunUser {
   readonly groups: readonly number[];
 }
 
-/** What a program asks for; the runtime's default fills the rest. */
+/** The runtime's defaults apply to omitted fields. */
 export type RequestedUser = Partial<RunUser>;
 
 export interface RunLimits {
   readonly memoryBytes?: number;
-  /** Thousandths of a processor. */
+  /** The CPU limit in millicores. */
   readonly cpuMillis?: number;
-  /** Its share where processors are short, in thousandths of a processor. */
+  /** The CPU weight under contention, in millicores. */
   readonly cpuRequestMillis?: number;
   readonly processes?: number;
 }
@@ -59,7 +59,7 @@ export interface RunMount {
   readonly source: string;
   readonly path: string;
   readonly readOnly: boolean;
-  /** A path that somebody chose on the host. A program that shares the host's users sees only what its own user can reach. */
+  /** True for a `hostPath`. The process runtime mounts it only if the program's user can reach it. */
   readonly isOfHost: boolean;
 }
 
@@ -86,7 +86,7 @@ export interface RunSpec {
   /** Counts the runs of this program from 0. Each run has logs of its own. */
   readonly run: number;
   readonly image?: string;
-  /** Empty: what the image says. */
+  /** If empty, the image's entrypoint. */
   readonly command: readonly string[];
   readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -97,13 +97,13 @@ export interface RunSpec {
   readonly mounts: readonly RunMount[];
   /** Has an input that `attach` can write to. */
   readonly stdin: boolean;
-  /** Must not run twice: ended when {@link PodRuntime.extendSession} is not called in time. */
+  /** A singleton: stopped unless {@link PodRuntime.extendSession} is called in time. */
   readonly exclusive: boolean;
   readonly container?: RunContainer;
   readonly process?: RunProcess;
 }
 
-/** What became of a run. */
+/** The state of one run of a program. */
 export interface RunStatus {
   readonly pod: string;
   readonly program: string;
@@ -117,17 +117,17 @@ export interface RunStatus {
   readonly message?: string;
   readonly startedMs: number;
   readonly finishedMs?: number;
-  /** 128 and the signal's number where a signal ended it. */
+  /** 128 plus the signal number if a signal killed it. */
   readonly exitCode?: number;
   /** Such as `SIGKILL`. */
   readonly signal?: string;
-  /** Why it ended, where that was not its own doing. */
+  /** Set if the program did not exit by itself. */
   readonly cause?: "stopped" | "out-of-memory" | "session-ended";
-  /** How many processes it left behind when it ended by itself. They were killed. */
+  /** The number of processes killed after the main process exited. */
   readonly leftBehind?: number;
-  /** True once its oldest output was deleted, because it has written more than is kept. */
+  /** True once log rotation has deleted output. */
   readonly hasLostLogs?: boolean;
-  /** What was asked for and is not enforced here, in words for people. */
+  /** Messages about requested settings that are not enforced. */
   readonly notes: readonly string[];
 }
 
@@ -141,13 +141,13 @@ export interface HeldPod {
 export interface PodRuntimeManifest {
   /** `process` or `cri`, for example. */
   readonly name: string;
-  /** Runs images. One that does not runs commands that are installed on the node. */
+  /** True if it runs images, false if it runs commands installed on the node. */
   readonly images: boolean;
   /** Enforces `memoryBytes`. */
   readonly memoryLimits: boolean;
-  /** Has every process that a program started ended with it, also one that called `setsid`. */
+  /** Kills all descendants of a program with it, even after `setsid`. */
   readonly containment: boolean;
-  /** Ends exclusive programs at the deadline also while this process is dead. */
+  /** Enforces the session deadline even while the daemon is down. */
   readonly sessions: boolean;
 }
 
@@ -166,47 +166,47 @@ export interface RunStartOptions {
   readonly onEvent?: (reason: string, message: string) => void;
 }
 
-/** Which logs to read, and how: as an agent is asked. */
+/** Options of {@link PodRuntime.logs}. */
 export type RunLogOptions = Omit<Extract<AgentCall, { readonly verb: "logs" }>, "verb" | "pod" | "container">;
 
-/** How to run a command beside a program. */
+/** Options of {@link PodRuntime.exec}. */
 export type RunExecOptions = Pick<Extract<AgentCall, { readonly verb: "exec" }>, "command" | "stdin" | "tty">;
 
 /**
- * Runs the programs of pods on one node.
+ * Runs the programs of pods on one node. The agent decides when they start and restart.
  *
- * The programs outlive this object and the process that it is in: disposing of it ends none, and the next one finds them with `pods()`. Decisions (when to
- * start, whether to start again) are the agent's. Calls reject with `RUNTIME_UNAVAILABLE` while the runtime cannot be reached.
+ * Programs outlive this object and the daemon; the next instance finds them with `pods()`. Calls reject with
+ * `RUNTIME_UNAVAILABLE` while the runtime is unreachable.
  */
 export interface PodRuntime extends AsyncDisposable {
   readonly manifest: PodRuntimeManifest;
-  /** Why this runtime cannot run the program, and what would help; undefined where it can. */
+  /** Explains why this runtime cannot run the program. Returns undefined if it can. */
   refusal(program: Pick<RunSpec, "image" | "command">): string | undefined;
-  /** Makes the pod's network and room for its logs. Does nothing again for a pod that is held. Rejects with `RUNTIME_PORT_IN_USE` for a taken `hostPort`. */
+  /**
+   * Creates the pod's network and log directory. Idempotent. Rejects with `RUNTIME_PORT_IN_USE` for a taken `hostPort`.
+   */
   prepare(pod: RunPod, options?: { readonly signal?: AbortSignal }): Promise<PodNetwork>;
   /**
-   * Starts one run of a program and resolves once its process is there. Asked again for the same run, it starts nothing and tells what became of that.
-   *
-   * Rejects with `RUNTIME_COMMAND_NOT_FOUND`, `RUNTIME_FORBIDDEN_USER`, `RUNTIME_SESSION_ENDED`, `RUNTIME_ALREADY_RUNNING`, `RUNTIME_POD_NOT_FOUND`,
-   * `RUNTIME_IMAGE_NOT_FOUND` or `RUNTIME_START_FAILED`.
+   * Starts one run and resolves once its process exists. A repeated call for the same run returns its status. Rejects
+   * with a {@link PodRuntimeError}.
    */
   start(pod: string, spec: RunSpec, options?: RunStartOptions): Promise<RunStatus>;
-  /** Sends `signal` (SIGTERM unless told), and SIGKILL after `graceMs`. Resolves once no process of the program is left; at once where none runs. */
+  /** Sends `signal` (default: SIGTERM), then SIGKILL after `graceMs`. Resolves once the program has no processes. */
   stop(pod: string, program: string, options: { readonly graceMs: number; readonly signal?: string }): Promise<void>;
   /** Sends a signal such as `SIGHUP` to the main process. Rejects with `RUNTIME_NOT_RUNNING`. */
   signal(pod: string, program: string, signal: string): Promise<void>;
   /** Frees the ports and the address of a finished pod. Its logs remain until `remove`. */
   release(pod: string): Promise<void>;
-  /** Ends what still runs of the pod at once, and deletes its logs. Does nothing for one that is not held. */
+  /** Kills the pod's programs and deletes its logs. Ignores unknown pods. */
   remove(pod: string): Promise<void>;
-  /** Every pod that is held, also those that were started before this process. */
+  /** All pods, including those started before the daemon restarted. */
   pods(): Promise<readonly HeldPod[]>;
   /**
-   * Calls `listener` when a run has ended, and with undefined when ends may have been missed: ask for `pods()` then. `onNotice` gets what is new of a run that goes
-   * on, such as `hasLostLogs`; runtimes that notice nothing never call it.
+   * Calls `listener` when a run exits, and with undefined if exits may have been missed: call `pods()` then. `onNotice`
+   * reports changes of a running program, such as `hasLostLogs`.
    */
   onExit(listener: (status: RunStatus | undefined) => void, onNotice?: (status: RunStatus) => void): () => void;
-  /** The output of the newest run, or of the one before. Ends with it. Rejects with `RUNTIME_NOT_RUNNING` where there was no such run. */
+  /** The output of the latest or the previous run. Rejects with `RUNTIME_NOT_RUNNING` if there was no such run. */
   logs(pod: string, program: string, options: RunLogOptions, signal: AbortSignal): AsyncIterable<AgentFrame>;
   /** Runs a command beside the program: same user, environment, limits. It ends with the program, and when the stream is disposed of. */
   exec(pod: string, program: string, options: RunExecOptions): Promise<AgentStream>;
@@ -242,7 +242,7 @@ const retryableCodes: readonly PodRuntimeErrorCode[] = [
   "RUNTIME_SESSION_ENDED",
 ];
 
-/** A runtime could not do what it was asked for. */
+/** A call to a runtime failed. */
 export class PodRuntimeError extends FabricError {
   constructor(code: PodRuntimeErrorCode, message: string, options: { readonly cause?: unknown } = {}) {
     super(code, message, { ...options, retryable: retryableCodes.includes(code) });

@@ -46,10 +46,12 @@ export interface ClusterNode {
   readonly facts: ReadonlyMap<string, string>;
 }
 
-/** The cluster's nodes, and the orders that concern them. */
+/** The cluster's nodes and the operations on them. */
 export interface ClusterNodes {
   formation(): Formation;
   membership(): MembershipView;
+  /** The Raft leader as this node knows it. */
+  leader(): NodeId | undefined;
   /** Members of the formation, by name. */
   list(): readonly ClusterNode[];
   /** Calls `listener` after the formation or a node's liveness changed, until the returned function is called. */
@@ -88,7 +90,7 @@ export interface ClusterAccess {
   tokenKeys(): Promise<{ readonly keys: readonly Readonly<Record<string, unknown>>[] }>;
 }
 
-/** Everything that a served face is given. What it needs beyond that comes from its own settings. */
+/** The dependencies of a served face. */
 export interface ServedFaceContext {
   readonly node: FaceNode;
   /** The objects that all faces share. */
@@ -129,7 +131,7 @@ export interface ServedFace {
 /** The settings of one entry of `faces:`, without `package`. */
 export type ServedFaceSettings = Readonly<Record<string, unknown>>;
 
-/** What a package exports so that nodes can serve its face: `servedFace`, which throws `FABRIC_INVALID_VALUE` for settings that make no sense. */
+/** The main export of a face package. `servedFace` throws `FABRIC_INVALID_VALUE` for invalid settings. */
 export interface ServedFacePackage {
   servedFace(settings: ServedFaceSettings): ServedFace;
 }

@@ -1,10 +1,10 @@
 import type { Patch } from "../consensus/mutations.ts";
 
-/** A bug that is planted at its own line, to see that the world finds it. */
+/** A source patch that the simulator must detect. */
 export interface WorkloadBug {
   readonly number: number;
   readonly title: string;
-  /** The promises that it breaks: a run that fails for anything else has not found it. */
+  /** The invariants it violates. Other failures do not count as detection. */
   readonly breaks: readonly string[];
   /** Files are below `packages`. */
   readonly patches: readonly Patch[];
@@ -25,7 +25,7 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
     ],
   },
   {
-    title: "a session that is still there counts as ended",
+    title: "a live session counts as ended",
     breaks: twice,
     patches: [
       {
@@ -41,7 +41,7 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
     ],
   },
   {
-    title: "the claim of a pod that was deleted by force is given up while its node may run it",
+    title: "the claim of a force-deleted pod is released while its node may still run it",
     breaks: twice,
     patches: [
       {
@@ -68,7 +68,7 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
     ],
   },
   {
-    title: "claims that a restored backup brought back count at once",
+    title: "restored claims are valid at once",
     breaks: twice,
     patches: [
       {
@@ -79,7 +79,7 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
     ],
   },
   {
-    title: "after a restored backup nobody waits for what it does not know of",
+    title: "a restore does not wait for sessions that the backup lacks",
     breaks: twice,
     patches: [
       {
@@ -90,7 +90,7 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
     ],
   },
   {
-    title: "at the session's deadline programs get as long as they like",
+    title: "the session deadline does not kill programs",
     breaks: twice,
     patches: [
       {
@@ -101,7 +101,7 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
     ],
   },
   {
-    title: "a node takes its session for twice as long as it was granted",
+    title: "a node assumes twice the granted session length",
     breaks: twice,
     patches: [
       {
@@ -124,5 +124,5 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
   },
 ];
 
-/** The bugs that the world of workloads must find. */
+/** The planted bugs of the workload simulator. */
 export const workloadBugs: readonly WorkloadBug[] = bugs.map((bug, index) => ({ number: index + 1, ...bug }));

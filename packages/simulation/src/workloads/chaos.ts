@@ -3,14 +3,14 @@ import type { Machine } from "./machine.ts";
 import type { WorkloadEvent } from "./totals.ts";
 import type { WorkloadWorld } from "./world.ts";
 
-/** What a fault is done to, and how long it lasts. */
+/** The target and duration of a fault. */
 interface Strike {
   readonly world: WorkloadWorld;
   readonly machine: Machine;
   readonly durationMs: number;
 }
 
-/** Does one thing to a world; false if that makes no sense now. */
+/** Injects one fault. Returns false if it does not apply now. */
 type Fault = (strike: Strike) => boolean | Promise<boolean>;
 
 function powerLoss({ world, machine, durationMs }: Strike): boolean {
@@ -70,7 +70,7 @@ function slowNetwork({ world, machine, durationMs }: Strike): boolean {
   world.network.setSlow(machine.name, true);
   world.time.schedule(durationMs, () => {
     world.network.setSlow(machine.name, false);
-    // What came late was the last that came.
+    // A cut may follow the delayed messages.
     if (!world.isCalm && world.random.chance(0.5)) void cut({ world, machine, durationMs: 15_000 });
   });
   return true;
@@ -99,7 +99,7 @@ const asked =
     return true;
   };
 
-/** Each with its weight. */
+/** The faults with their weights. */
 const faults: readonly (readonly [event: WorkloadEvent, weight: number, fault: Fault])[] = [
   ["powerLosses", 4, powerLoss],
   ["daemonKills", 4, daemonKill],
@@ -127,7 +127,7 @@ function drawFault(random: SeededRandom): readonly [WorkloadEvent, Fault] {
   return ["cuts", cut];
 }
 
-/** Breaks things for so long. */
+/** Injects random faults for the given time. */
 export async function injectFaults(world: WorkloadWorld, durationMs: number): Promise<void> {
   const { random, time } = world;
   const endMs = time.monotonicMs() + durationMs;

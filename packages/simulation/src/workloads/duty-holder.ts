@@ -14,7 +14,6 @@ const ttlMs = 3_000;
 const renewMs = 1_000;
 const pollMs = 300;
 
-/** What a process needs to take part in the singleton duty. */
 export interface DutyHolderOptions {
   readonly id: NodeId;
   readonly clock: MachineClock;
@@ -24,7 +23,7 @@ export interface DutyHolderOptions {
   readonly onStart: () => void;
 }
 
-/** Takes the duty where it is free, and does it for as long as its lease holds by its own clock. */
+/** Acquires the workloads duty and runs it while its lease is valid by the local clock. */
 export class DutyHolder {
   readonly #options: DutyHolderOptions;
 
@@ -36,7 +35,7 @@ export class DutyHolder {
     return new Promise((resolve) => void this.#options.clock.schedule(delayMs, resolve));
   }
 
-  /** Goes on for as long as the process lives. */
+  /** Runs until the process dies. */
   async live(): Promise<void> {
     const { catalog, duty, id, logger } = this.#options;
     for (;;) {

@@ -30,7 +30,7 @@ function unsupported(): Promise<never> {
   return Promise.reject(new PodRuntimeError("RUNTIME_UNSUPPORTED", "simulated programs only run"));
 }
 
-/** The process runtime of one life of a daemon, over a supervisor that outlives it. */
+/** The runtime of one daemon process, connected to a supervisor that outlives it. */
 export class LocalRuntime implements PodRuntime {
   readonly manifest: PodRuntimeManifest = {
     name: "process",
@@ -122,7 +122,7 @@ export class LocalRuntime implements PodRuntime {
     this.#listeners.clear();
   }
 
-  /** Has the supervisor do something, which is another process: either may stand still meanwhile. */
+  /** Simulates a request to the supervisor. Either process may stall during it. */
   #call<T>(act: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#supervisor.clock.host.input(socketMs, () => {

@@ -1,7 +1,7 @@
 import type { Clock } from "@revoada/fabric";
 import type { VirtualHost } from "@revoada/fabric/memory";
 
-/** The clock of one process. All processes of a machine share a quartz that runs a little too fast or too slow. */
+/** The clock of one process. All processes of a machine drift at the same rate. */
 export class MachineClock implements Clock {
   readonly host: VirtualHost;
   readonly #rate: number;
@@ -28,7 +28,7 @@ export class MachineClock implements Clock {
     this.host.nextTurn(callback);
   }
 
-  /** What `process.hrtime.bigint()` is to the processes of a real machine. */
+  /** The simulated `process.hrtime.bigint()`. */
   hrtime(): bigint {
     return BigInt(Math.round(this.monotonicMs() * 1_000_000));
   }

@@ -15,7 +15,7 @@ import type { ExitBehaviour } from "./simulated-run.ts";
 import { SupervisorProcess } from "./supervisor-process.ts";
 import type { WorkloadTotals } from "./totals.ts";
 
-/** What all machines of a world share. */
+/** The dependencies shared by all simulated machines. */
 export interface MachineDependencies {
   readonly time: VirtualClock;
   readonly network: Network;
@@ -24,23 +24,23 @@ export interface MachineDependencies {
   readonly monitor: Monitor;
   readonly totals: WorkloadTotals;
   readonly random: SeededRandom;
-  /** True once nothing breaks any more. */
+  /** True after fault injection has ended. */
   readonly isCalm: () => boolean;
   /** Volumes of pods are made below it. */
   readonly directory: string;
   readonly logger?: Logger;
 }
 
-/** One life of a machine's daemon. */
+/** One daemon process. */
 interface Daemon {
   readonly host: VirtualHost;
   readonly agent: NodeAgent;
   readonly leader: Leader | undefined;
 }
 
-/** Some programs end at once when they are asked, others take their time, and some do not listen. */
+/** The delays between SIGTERM and exit. `Infinity` ignores the signal. */
 const termsMs = [0, 20, 1_000, 9_000, Number.POSITIVE_INFINITY];
-/** How long after a machine goes on its supervisor has ended what had to end meanwhile. */
+/** The time a resumed supervisor needs to kill expired programs. */
 const thawMs = 5;
 
 /** A machine with its supervisor, its daemon and the programs that it runs. */
@@ -62,7 +62,7 @@ export class Machine {
     this.id = id;
     this.#dependencies = dependencies;
     this.#random = dependencies.random.fork(name);
-    // Quartz is off by some hundred millionths; a hundred times that leaves the lease its margin.
+    // A hundred times the drift of a real quartz, which the lease margin must absorb.
     this.#rate = 1 + (this.#random.float() - 0.5) / 25;
   }
 
@@ -78,7 +78,7 @@ export class Machine {
     return this.#daemon !== undefined;
   }
 
-  /** True while the machine stands still as a whole. */
+  /** True while the whole machine is paused. */
   get isFrozen(): boolean {
     return this.#dependencies.time.monotonicMs() < this.#frozenUntilMs + thawMs;
   }
@@ -107,7 +107,7 @@ export class Machine {
     this.startDaemon();
   }
 
-  /** Every tenth program ends by itself, as long as things break. */
+  /** During fault injection, one program in ten exits by itself. */
   #exitBehaviour(): ExitBehaviour {
     const { isCalm } = this.#dependencies;
     const endsAfterMs = this.#random.chance(0.1) ? 1_000 + this.#random.below(60_000) : Number.POSITIVE_INFINITY;
@@ -181,7 +181,7 @@ export class Machine {
     this.#frozenUntilMs = time.monotonicMs() + durationMs;
     this.#daemon?.host.stall(durationMs);
     this.#supervisor?.clock.host.stall(durationMs);
-    // What had to end meanwhile ends as soon as the supervisor runs again.
+    // The supervisor kills expired programs as soon as it resumes.
     time.schedule(durationMs + thawMs, () => monitor.check());
   }
 

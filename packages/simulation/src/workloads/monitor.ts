@@ -9,24 +9,24 @@ interface Running {
   readonly run: string;
 }
 
-/** What the monitor is told of a program. */
+/** Identifies a running program. */
 export interface ProgramFacts {
   readonly machine: string;
   /** The pod's name. */
   readonly pod: string;
-  /** Tells this run from all others. */
+  /** A unique id of the run. */
   readonly run: string;
 }
 
-/** Of these programs any number may run. */
+/** Pods with this prefix are not singletons. */
 const plainPrefix = "web-";
 
-/** What must not run twice is known by the pod's name in a set, and by the Deployment's elsewhere. */
+/** A singleton is identified by its pod name in a StatefulSet, and otherwise by its Deployment. */
 function identityOf(pod: string): string {
   return pod.startsWith("db-") ? pod : (pod.split("-")[0] as string);
 }
 
-/** Sees every program of every machine, and that none which must not run twice ever does. */
+/** Checks that no singleton ever runs twice. */
 export class Monitor {
   readonly #trace: Trace;
   readonly #totals: WorkloadTotals;
@@ -35,14 +35,14 @@ export class Monitor {
   readonly #running = new Map<string, Running>();
   /** Machines that ran each program so far. */
   readonly #homes = new Map<string, string>();
-  /** The first promise that was broken. */
+  /** The first violated invariant. */
   violation: InvariantViolation | undefined;
 
   constructor(options: {
     readonly trace: Trace;
     readonly totals: WorkloadTotals;
     readonly nowMs: () => number;
-    /** True while a machine stands still as a whole: nothing runs there. */
+    /** True while a machine is paused. Its programs do not count as running. */
     readonly isFrozen: (machine: string) => boolean;
   }) {
     this.#trace = options.trace;
@@ -73,7 +73,7 @@ export class Monitor {
     for (const [key, one] of this.#running) if (one.machine === machine) this.#running.delete(key);
   }
 
-  /** A promise is broken. What comes first is kept: those who find out would take an error for theirs. */
+  /** Records the first violation. It is not thrown, because the code under test would catch it. */
   fail(invariant: string, message: string): void {
     this.violation ??= new InvariantViolation(invariant, message);
   }
@@ -84,7 +84,7 @@ export class Monitor {
     return running.map(({ pod }) => pod).toSorted();
   }
 
-  /** Looks whether a program runs twice that must not. */
+  /** Checks for duplicate singletons. */
   check(): void {
     const seen = new Map<string, Running>();
     for (const one of this.#running.values()) {

@@ -1,10 +1,10 @@
 import type { SeededRandom } from "@revoada/fabric/memory";
 
-/** Who reaches whom, and how fast. */
+/** Partitions and latency between machines. */
 export class Network {
   readonly masters: readonly string[];
   readonly #random: SeededRandom;
-  /** Machines of different sides do not hear each other; those that are not named are on side 0. */
+  /** The partition of each machine. Default: 0. */
   readonly #sides = new Map<string, number>();
   readonly #down = new Set<string>();
   readonly #slow = new Set<string>();
@@ -14,18 +14,18 @@ export class Network {
     this.#random = random;
   }
 
-  /** Puts machines on a side of their own; side 0 is where everybody belongs. */
+  /** Moves machines into a partition. Partition 0 is the main network. */
   cut(names: readonly string[], side: number): void {
     for (const name of names) this.#sides.set(name, side);
   }
 
-  /** The daemon of a machine answers, or it does not. */
+  /** Marks a machine's daemon as up or down. */
   setUp(name: string, isUp: boolean): void {
     if (isUp) this.#down.delete(name);
     else this.#down.add(name);
   }
 
-  /** What is sent to this machine takes up to seconds. */
+  /** Delays messages to this machine by up to seconds. */
   setSlow(name: string, isSlow: boolean): void {
     if (isSlow) this.#slow.add(name);
     else this.#slow.delete(name);

@@ -19,7 +19,7 @@ const defaultTimeoutMs = 5_000;
 /** How long one attempt to read may take before the next one. */
 const attemptMs = 1_000;
 const askAgainMs = 50;
-/** How old a read may be that asks nobody. */
+/** The maximum lag of a stale read. */
 const maxLagMs = 40;
 
 type Answer<T> = { readonly value: T } | { readonly error: unknown } | "lost" | "not sent";
@@ -92,11 +92,11 @@ export class NodeCatalog implements Omit<DutyCatalog, "compact"> {
     return this.#network.delayMs(this.#name, master);
   }
 
-  /** What the replica that is asked without waiting for anybody knows: a little old, and older while this machine is cut off. */
+  /** The revision of the local replica, which stops advancing during a partition. */
   #knownRevision(): Revision {
     const nowMs = this.clock.host.monotonicMs();
     if (this.#network.hasMajority(this.#name)) this.#connectedAtMs = nowMs;
-    // A restored backup takes the history of every replica away.
+    // A restore discards the history of every replica.
     const floor = this.#log.reader.compactedRevision();
     return Math.max(floor, this.#log.revisionAt(this.#connectedAtMs - maxLagMs)) as Revision;
   }
@@ -152,7 +152,7 @@ export class NodeCatalog implements Omit<DutyCatalog, "compact"> {
   }
 }
 
-/** The one that was asked does not lead any more, and has done nothing. */
+/** True if a deposed leader rejected the request without applying it. */
 function isFromFormerLeader(error: unknown): boolean {
   return error instanceof FabricError && error.code === "RAFT_NOT_LEADER";
 }

@@ -11,7 +11,7 @@ import {
 import type { VirtualHost } from "@revoada/fabric/memory";
 import type { Network } from "./network.ts";
 
-/** What a failure detector needs to know of the other machines. */
+/** The ground truth behind the simulated failure detector. */
 export interface Peers {
   readonly names: () => readonly string[];
   readonly idOf: (name: string) => NodeId;
@@ -19,12 +19,12 @@ export interface Peers {
   readonly isResponsive: (name: string) => boolean;
   /** True if the machine's kernel says that the daemon has gone. */
   readonly isClosed: (name: string) => boolean;
-  /** True while everybody is wrong about this one. */
+  /** True while the machine is falsely suspected. */
   readonly isMistaken: (name: string) => boolean;
 }
 
 const pollMs = 200;
-/** How long somebody may be silent. */
+/** The silence after which a machine counts as dead. */
 const suspicionMs = 3_000;
 
 /** The formation and the failure detector, as one process knows them. */
@@ -68,6 +68,10 @@ export class NodeWatch implements ClusterNodes {
     return { self: this.#peers.idOf(this.#self), members: new Map() };
   }
 
+  leader(): undefined {
+    return undefined;
+  }
+
   list(): readonly ClusterNode[] {
     return this.#peers.names().map((name) => ({
       id: this.#peers.idOf(name),
@@ -84,7 +88,7 @@ export class NodeWatch implements ClusterNodes {
   }
 
   async order(): Promise<void> {
-    throw new FabricError("FACE_UNAVAILABLE", "this world takes no orders");
+    throw new FabricError("FACE_UNAVAILABLE", "the simulator does not support node orders");
   }
 
   #isAlive(name: string): boolean {

@@ -28,14 +28,14 @@ function templateOf(name: string, version: number, annotations: Readonly<Record<
     spec: {
       terminationGracePeriodSeconds: 5,
       containers: [
-        // Settings are read between the look at the claim and the start.
+        // Reading the ConfigMap widens the window between the claim check and the start.
         { name: "main", command: [`${name}-${version}`], envFrom: [{ configMapRef: { name: "settings" } }] },
       ],
     },
   };
 }
 
-/** A person who keeps changing what runs: a set of pods with names, a Deployment whose pod must not run twice, and one whose pods may. */
+/** Keeps changing a StatefulSet, a singleton Deployment and a plain Deployment. */
 export class Operator {
   readonly catalog: NodeCatalog;
   readonly #objects: ObjectCatalog;
@@ -86,7 +86,7 @@ export class Operator {
       await this.#objects.write({ writes: [{ type: "put", ref: refOf(object), value: valueOf(object) }] });
   }
 
-  /** Has every pod made anew. */
+  /** Triggers a rolling update of all workloads. */
   async update(): Promise<void> {
     this.#version += 1;
     await this.apply();
@@ -112,7 +112,7 @@ export class Operator {
     });
   }
 
-  /** Every pod that the catalog has, and what it says of why it waits. */
+  /** Lists all pods with the reasons why they wait. */
   async describe(): Promise<readonly string[]> {
     const { items } = await this.#objects.list({ kind: "Pod" });
     return items.map((item) => {

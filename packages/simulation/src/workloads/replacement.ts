@@ -12,8 +12,8 @@ const lossMs = 60_000;
 const stepMs = 50;
 
 /**
- * Loses the machine that runs `db-0`, in a cluster where nothing else happens, and resolves with the virtual milliseconds until it runs elsewhere. Rejects where
- * that takes a minute, or where it runs twice.
+ * Fails the machine of `db-0` in a quiet cluster and resolves with the virtual failover time. Rejects after a minute or
+ * on overlap.
  */
 export async function measureReplacement(seed: number, loss: Loss): Promise<number> {
   const directory = mkdtempSync(join(tmpdir(), "revoada-workloads-"));

@@ -10,9 +10,9 @@ import { WorkloadWorld } from "./world.ts";
 
 export interface WorkloadRunOptions {
   readonly seed: number;
-  /** Virtual length of the chaos phase; 60 s unless told. */
+  /** The virtual duration of fault injection. Default: 60 s. */
   readonly chaosMs?: number;
-  /** Hears what the production code says. */
+  /** Receives the logs of the code under test. */
   readonly logger?: Logger;
 }
 
@@ -21,11 +21,11 @@ export interface WorkloadRunResult {
   readonly traceHash: string;
   readonly totals: WorkloadTotals;
   readonly virtualMs: number;
-  /** What broke, where something did. */
+  /** The violated invariant, if any. */
   readonly violation?: { readonly invariant: string; readonly message: string; readonly latest: readonly string[] };
 }
 
-/** One run from one seed: machines run programs, everything breaks, and all runs again once it is mended. Never throws for a broken promise. */
+/** Runs one seed: starts workloads, injects faults, heals, and checks recovery. Violations are returned, not thrown. */
 export async function runWorkloadSeed({
   seed,
   chaosMs = 60_000,

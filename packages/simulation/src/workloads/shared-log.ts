@@ -13,7 +13,7 @@ import type { Network } from "./network.ts";
 
 const clusterId = "0".repeat(64) as ClusterId;
 
-/** The process that leads, as callers reach it. */
+/** The current leader. */
 export interface Leader {
   readonly name: string;
   readonly host: VirtualHost;
@@ -21,17 +21,17 @@ export interface Leader {
 }
 
 /**
- * The replicated log, reduced to what leases and workloads depend on: a command is committed where the leader of the newest term has a majority, and every replica
- * has it then. What counts leases is the production code, on the leader's own clock.
+ * A model of the replicated log: a command commits on all replicas if the leader of the latest term has a majority.
+ * Leases use the production code on the leader's clock.
  */
 export class SharedLog {
   readonly #network: Network;
   readonly #store = memoryStore();
   readonly #machine = catalogMachine();
   readonly #listeners = new Set<() => void>();
-  /** The term that each master takes itself for the leader of. One that was cut off learns late that it is not. */
+  /** The term in which each master believes it leads. A partitioned one learns late that it was deposed. */
   readonly #believed = new Map<string, Term>();
-  /** Which revisions there were when, the newest last. */
+  /** The commit time of each revision, oldest first. */
   readonly #revisions: { readonly atMs: number; readonly revision: Revision }[] = [];
   readonly #time: Clock;
   #leader: Leader | undefined;
@@ -124,7 +124,7 @@ export class SharedLog {
     if (this.#leader?.name === name) this.#leader = undefined;
   }
 
-  /** A majority confirms that this master leads, or it does not. */
+  /** Simulates a quorum round that confirms leadership. */
   async #roundTrip(name: string, clock: Clock): Promise<void> {
     await new Promise<void>((resolve) => void clock.schedule(1, resolve));
     if (this.#leader?.name !== name) throw new LeaseNotLeaderError();

@@ -1,7 +1,7 @@
 import type { RunRecord, StartRun, SupervisedRun } from "@revoada/workload/testing";
 import type { MachineClock } from "./machine-clock.ts";
 
-/** How a program takes its end. */
+/** How a simulated program exits. */
 export interface ExitBehaviour {
   /** How long after SIGTERM it is gone; `Infinity` for one that ignores it. */
   readonly termMs: number;
@@ -14,7 +14,7 @@ export interface ExitBehaviour {
 /** How long after SIGKILL the last process has gone. */
 const killMs = 2;
 
-/** One run of a program that does nothing but be there. */
+/** A simulated run, which only starts and exits. */
 export class SimulatedRun implements SupervisedRun {
   readonly spec: StartRun;
   readonly #clock: MachineClock;
@@ -44,7 +44,7 @@ export class SimulatedRun implements SupervisedRun {
   }
 
   async begun(): Promise<void> {
-    // It runs from the first moment on.
+    // Simulated programs need no setup.
   }
 
   stop(graceMs: number, _signal: string, cause: "stopped" | "session-ended" = "stopped"): Promise<void> {

@@ -5,10 +5,10 @@ import type { Monitor } from "./monitor.ts";
 import type { SharedLog } from "./shared-log.ts";
 
 const windowMs = 5_000;
-/** Nothing that happens here gives a reason to write one object so often within one window. */
+/** More writes of one object within a window count as a write storm. */
 const maxWrites = 60;
 
-/** Sees that nobody writes the same object over and over again, as two do who contradict each other. */
+/** Detects controllers or agents that keep overwriting each other. */
 export async function watchForStorms(log: SharedLog, nowMs: () => number, monitor: Monitor): Promise<void> {
   const objects = objectCatalog(log.reader, jsonObjectCodec());
   let counts = new Map<string, number>();

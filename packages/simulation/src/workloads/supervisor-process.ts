@@ -4,18 +4,17 @@ import { RunKeeper, type RunRecord, type StartRun } from "@revoada/workload/test
 import { MachineClock } from "./machine-clock.ts";
 import { SimulatedRun, type ExitBehaviour } from "./simulated-run.ts";
 
-/** What a supervisor is started with. */
 export interface SupervisorDependencies {
   readonly host: VirtualHost;
   readonly rate: number;
-  /** Pods that the machine's disk knows of. */
+  /** The pods recorded on the machine's disk. */
   readonly held: Map<string, { readonly pod: RunPod; readonly network: PodNetwork }>;
   readonly exitBehaviourOf: (spec: StartRun) => ExitBehaviour;
   readonly onStart: (spec: StartRun) => void;
   readonly onEnd: (spec: StartRun, cause: RunRecord["cause"]) => void;
 }
 
-/** One life of a machine's supervisor: production code holds the runs, and ends them when the session ends. */
+/** A simulated supervisor process around the production `RunKeeper`. */
 export class SupervisorProcess {
   readonly clock: MachineClock;
   readonly keeper: RunKeeper;
@@ -40,7 +39,7 @@ export class SupervisorProcess {
     });
   }
 
-  /** The newest daemon is told of ends; those before it are dead. */
+  /** Reports exits to this daemon instead of the previous one. */
   connect(tell: (record: RunRecord) => void): void {
     this.#tell = tell;
   }

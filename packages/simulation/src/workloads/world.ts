@@ -14,13 +14,13 @@ import { watchForStorms } from "./storm-watch.ts";
 import type { WorkloadTotals } from "./totals.ts";
 
 const electionMs = 500;
-/** How often an operator tries something, and how long it is waited for. */
+/** The retry limit of operator actions. */
 const maxTries = 20;
 const waitMs = 500;
 const maxWaits = 200;
-/** A removed machine hears nobody any more. */
+/** The partition of removed machines. */
 const outcastSide = 99;
-/** How long it may take until everything runs again once all is mended. */
+/** The time allowed for recovery after all faults are healed. */
 const recoveryMs = 120_000;
 
 export interface WorldOptions {
@@ -30,7 +30,7 @@ export interface WorldOptions {
   readonly logger?: Logger;
 }
 
-/** Machines, the log between them, and everything that can happen to them. */
+/** The simulated cluster. */
 export class WorkloadWorld {
   readonly time: VirtualClock = virtualClock();
   readonly trace: Trace = new Trace();
@@ -43,7 +43,7 @@ export class WorkloadWorld {
   readonly #machines = new Map<string, Machine>();
   readonly #removed = new Set<string>();
   readonly #mistaken = new Set<string>();
-  /** True once nothing breaks any more. */
+  /** True after fault injection has ended. */
   isCalm = false;
   #backup: readonly Uint8Array[] | undefined;
 
@@ -88,7 +88,7 @@ export class WorkloadWorld {
     this.trace.record(this.time.monotonicMs(), machine, event);
   }
 
-  /** Switches everything on and has something to run applied. */
+  /** Boots all machines and applies the workloads. */
   async found(): Promise<void> {
     for (const machine of this.members) machine.boot();
     this.#holdElections();
@@ -97,7 +97,7 @@ export class WorkloadWorld {
     await this.do(() => this.operator.apply());
   }
 
-  /** Lets time pass. Throws as soon as a promise is broken. */
+  /** Advances virtual time. Throws on the first violation. */
   async pass(durationMs: number): Promise<void> {
     try {
       await this.time.runUntil(() => this.#monitor.violation !== undefined, { withinMs: durationMs });
@@ -107,7 +107,7 @@ export class WorkloadWorld {
     if (this.#monitor.violation !== undefined) throw this.#monitor.violation;
   }
 
-  /** Has an operator do something, who tries it again where the cluster does not answer. */
+  /** Runs an operator action with retries. */
   async do(act: () => Promise<unknown>): Promise<void> {
     const attempt = { isOver: false };
     const work = async (): Promise<void> => {
@@ -124,7 +124,7 @@ export class WorkloadWorld {
     for (let waits = 0; !attempt.isOver && waits < maxWaits; waits += 1) await this.pass(waitMs);
   }
 
-  /** Another master leads from now on, where one of them can. */
+  /** Elects another leader if possible. */
   elect(): void {
     const candidates = this.network.masters
       .map((name) => this.machine(name))
@@ -147,13 +147,13 @@ export class WorkloadWorld {
     this.time.schedule(electionMs + this.random.below(electionMs), () => this.#holdElections());
   }
 
-  /** Everybody takes a machine for dead that is not. */
+  /** Makes all nodes consider a live machine dead. */
   mistake(name: string, durationMs: number): void {
     this.#mistaken.add(name);
     this.time.schedule(durationMs, () => this.#mistaken.delete(name));
   }
 
-  /** Removes a machine for ever. It goes on as if nothing had happened. */
+  /** Removes a machine from the cluster without stopping it. */
   remove(name: string): void {
     this.#removed.add(name);
     this.network.cut([name], outcastSide);
@@ -165,7 +165,7 @@ export class WorkloadWorld {
     this.#backup = chunks;
   }
 
-  /** Puts the whole catalog back to where it was. */
+  /** Restores a backup of the catalog. */
   async restore(): Promise<void> {
     const backup = this.#backup ?? [];
     async function* chunks(): AsyncGenerator<Uint8Array> {
@@ -174,7 +174,7 @@ export class WorkloadWorld {
     await this.log.leader?.front.restore(chunks());
   }
 
-  /** Mends everything, and sees that what is wanted runs: each once, and for good. */
+  /** Heals all faults and checks that exactly the wanted pods run and stay running. */
   async heal(): Promise<void> {
     this.note("world", "is mended");
     const members = this.members;
@@ -191,12 +191,12 @@ export class WorkloadWorld {
       await this.pass(500);
       this.#switchOn();
     }
-    if (!this.#isWhole()) throw await this.#setupError("is not whole again");
+    if (!this.#isWhole()) throw await this.#setupError("did not recover");
     await this.pass(20_000);
-    if (!this.#isWhole()) throw await this.#setupError("does not stay whole");
+    if (!this.#isWhole()) throw await this.#setupError("did not stay healthy");
   }
 
-  /** What was about to end when everything was mended is switched on again, too. */
+  /** Also restarts machines that were shutting down when the faults were healed. */
   #switchOn(): void {
     for (const machine of this.members) {
       if (!machine.isOn) machine.boot();

@@ -53,7 +53,7 @@ export class EventWriter {
           return valueOf(countedEvent(known, record, atMs));
         });
       } catch (error) {
-        this.#logger.debug("an event could not be written", { reason: record.reason, error });
+        this.#logger.debug("failed to write event", { reason: record.reason, error });
         if (isFabricError(error) && error.retryable) {
           await new Promise<void>((resolve) => this.#clock.schedule(retryMs, resolve));
           continue;

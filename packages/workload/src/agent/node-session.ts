@@ -109,7 +109,7 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
       keys.get(claimKey(uid), { consistency: "linearizable" }),
       keys.get(epochKey, { consistency: "linearizable" }),
     ]);
-    if (claim === undefined) return { obstacle: "no claim says that this node may run the pod" };
+    if (claim === undefined) return { obstacle: "this node holds no claim for the pod" };
     if (claim.modRevision <= (epoch?.modRevision ?? 0))
       return { obstacle: "a backup was restored, and programs that it does not know of may still run" };
     const holder = parseClaim(claim.value).node;
@@ -166,7 +166,7 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
     this.#cancel = this.#options.clock.schedule(delayMs, () => {
       const startedMs = this.#options.clock.monotonicMs();
       this.#renewing = this.#renew()
-        .catch((error: unknown) => this.#options.logger.warn("the node's session could not be renewed", { error }))
+        .catch((error: unknown) => this.#options.logger.warn("failed to renew the node session", { error }))
         .then(() => this.#next(Math.max(0, sessionRenewMs - (this.#options.clock.monotonicMs() - startedMs))));
     });
   }

@@ -93,7 +93,7 @@ function socketPath(directory: string): string {
   const { uid, mode } = lstatSync(short);
   // Access to the socket allows starting programs.
   if (uid !== process.getuid?.() || (mode & 0o777) !== 0o700)
-    throw new PodRuntimeError("RUNTIME_UNAVAILABLE", `${short} is open to others`);
+    throw new PodRuntimeError("RUNTIME_UNAVAILABLE", `${short} is accessible to other users`);
   return join(short, "supervisor.sock");
 }
 
@@ -177,7 +177,8 @@ class SupervisedProcesses implements ProcessRuntime {
   }
 
   async prepare(pod: RunPod): Promise<PodNetwork> {
-    if (!idPattern.test(pod.id)) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `${JSON.stringify(pod.id)} is no id`);
+    if (!idPattern.test(pod.id))
+      throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `invalid pod id ${JSON.stringify(pod.id)}`);
     const held = this.#pods.get(pod.id);
     if (held !== undefined) return held.network;
     const before = this.#preparing.get(pod.id);
@@ -460,7 +461,7 @@ class SupervisedProcesses implements ProcessRuntime {
   async #running(id: string, program: string): Promise<RunRecord> {
     const record = await this.#record(id, program);
     if (record?.state === "running") return record;
-    throw new PodRuntimeError("RUNTIME_NOT_RUNNING", `${program} of pod ${id} does not run`);
+    throw new PodRuntimeError("RUNTIME_NOT_RUNNING", `${program} of pod ${id} is not running`);
   }
 }
 

@@ -117,7 +117,7 @@ class CallServer implements ServedAgentCalls {
       await this.#answer(remote, messages, opening.value);
     } catch (error) {
       // The caller disconnected or violated the protocol.
-      this.#logger.debug("a call of another node's face broke off", { peer: remote.peer, error });
+      this.#logger.debug("agent call aborted", { peer: remote.peer, error });
       remote.abort(error);
     } finally {
       cancel();

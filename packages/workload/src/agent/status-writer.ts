@@ -62,7 +62,7 @@ export class StatusWriter {
       try {
         await this.#write(batch);
       } catch (error) {
-        this.#logger.warn("statuses of pods could not be written", { pods: batch.length, error });
+        this.#logger.warn("failed to write pod statuses", { pods: batch.length, error });
         for (const uid of batch) this.#dirty.add(uid);
         await new Promise<void>((resolve) => this.#clock.schedule(retryMs, resolve));
       }

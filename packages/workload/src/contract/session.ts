@@ -90,7 +90,7 @@ function parseMap(bytes: Uint8Array, path: string): Readonly<Record<string, unkn
   } catch {
     // Reported below.
   }
-  throw new InvalidValueError(path, text, "a map as JSON");
+  throw new InvalidValueError(path, text, "a JSON object");
 }
 
 export function encodeSession(session: NodeSession): Uint8Array {

@@ -108,7 +108,7 @@ export class WorkloadDriver implements AsyncDisposable {
       } catch (error) {
         if (this.#signal.aborted || isFabricError(error, "CATALOG_FENCED", "DUTY_LOST")) return;
         metrics.count("revoada_workload_restarts_total");
-        logger.info("the catalog is read anew", { error: String(error) });
+        logger.info("controllers are resyncing from the catalog", { error: String(error) });
         await this.#pause(retryMs);
         retryMs = Math.min(maxRetryMs, 2 * retryMs);
       } finally {
@@ -163,7 +163,7 @@ export class WorkloadDriver implements AsyncDisposable {
         for (const { ref } of state.index.ofKind("Namespace")) engine.add({ controller: "namespace", ref });
         inbox.wake();
       } catch (error) {
-        this.#context.logger.debug("the authority's certificate is not there yet", { error: String(error) });
+        this.#context.logger.debug("the CA certificate is not available yet", { error: String(error) });
         await this.#pause(maxRetryMs);
       }
     }
@@ -185,7 +185,7 @@ export class WorkloadDriver implements AsyncDisposable {
     const waitMs = [...members.values()].every(isAnswering) ? restoredWaitMs : silentWaitMs;
     if (this.#context.clock.monotonicMs() < this.#restoredAtMs + waitMs) return;
     await beginEpoch(this.#keys, this.#epoch);
-    throw new Error("the time after a restored backup is over");
+    throw new Error("a new epoch began after a restore");
   }
 
   async #follow(session: Session): Promise<void> {
@@ -257,7 +257,7 @@ export class WorkloadDriver implements AsyncDisposable {
     for (const { task, error } of engine.failures.splice(0)) {
       const { controller, ref } = task;
       this.#context.metrics.count("revoada_workload_controller_failures_total", 1, { controller });
-      this.#context.logger.error("a controller failed, the object waits for its next change", {
+      this.#context.logger.error("controller failed; the object is retried when it changes", {
         controller,
         ref,
         error: error instanceof Error ? (error.stack ?? error.message) : String(error),
@@ -277,7 +277,7 @@ export class WorkloadDriver implements AsyncDisposable {
       if (!isFabricError(error, ...permanentErrors)) throw error;
       // Retries one task at a time to isolate the invalid write.
       engine.rollback({ isRetried: this.#maxWrites > 1 });
-      if (this.#maxWrites === 1) logger.error("a decision cannot be written", { error: error.message });
+      if (this.#maxWrites === 1) logger.error("dropping an invalid controller write", { error: error.message });
       this.#maxWrites = 1;
       return;
     }

@@ -27,7 +27,7 @@ const apiVersions: Readonly<Record<string, string>> = {
 /** The API version of a kind of this package, for example `apps/v1` for `Deployment`. Throws `TypeError` for any other kind. */
 export function apiVersionOf(kind: string): string {
   const version = apiVersions[kind];
-  if (version === undefined) throw new TypeError(`${JSON.stringify(kind)} is no kind of this package`);
+  if (version === undefined) throw new TypeError(`unknown kind ${JSON.stringify(kind)}`);
   return version;
 }
 

@@ -220,8 +220,8 @@ export class ControlGroups {
   }
 
   get directories(): readonly string[] {
- return this.#roots.map(({ directory }) => directory);
- }
+    return this.#roots.map(({ directory }) => directory);
+  }
 
   /** Moves the supervisor out of the daemon's group, in the tracking hierarchy only. */
   enter(pid: number): void {

@@ -56,9 +56,12 @@ function send(client: Socket, message: SupervisorMessage): void {
 function endWhenIdle(): void {
   clearTimeout(idleTimer);
   if (clients.size > 0) return;
-  idleTimer = setTimeout(() => {
-    if (clients.size === 0 && supervisor.isIdle()) end();
-  }, hasUnreportedExit ? unreportedIdleMs : idleMs);
+  idleTimer = setTimeout(
+    () => {
+      if (clients.size === 0 && supervisor.isIdle()) end();
+    },
+    hasUnreportedExit ? unreportedIdleMs : idleMs,
+  );
 }
 
 let socketInode: number | undefined;

@@ -97,7 +97,7 @@ export class ProgramRun implements SupervisedRun {
   async begun(): Promise<void> {
     if (await this.#entered) return;
     await this.stop(0, "SIGKILL");
-    throw new Error(this.#setupError || `it ended with code ${this.#record.exitCode} before it ran`);
+    throw new Error(this.#setupError || `setup exited with code ${this.#record.exitCode}`);
   }
 
   stop(graceMs: number, signal: NodeJS.Signals, cause: "stopped" | "session-ended" = "stopped"): Promise<void> {

@@ -111,7 +111,13 @@ export class Supervisor {
 
   #hello(): SupervisorHello {
     const tracking = this.#groups === undefined ? "session" : "control-group";
-    return { version: protocolVersion, pid: process.pid, tracking, limits: this.#groups?.limits() ?? [], groups: this.#groups?.directories ?? [] };
+    return {
+      version: protocolVersion,
+      pid: process.pid,
+      tracking,
+      limits: this.#groups?.limits() ?? [],
+      groups: this.#groups?.directories ?? [],
+    };
   }
 
   #begin(spec: StartRun): ProgramRun {

@@ -11,7 +11,7 @@ import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
 import { type Event, objectOf, type Pod, type PodSpec, refOf, valueOf, withDefaults } from "@revoada/workload";
 import { type NodeAgent, nodeAgent, type NodeAgentOptions } from "@revoada/workload/agent";
 
-/** A catalog in memory, one node's agent over it, and what tests wait for. */
+/** One agent over a catalog in memory, with helpers to wait for changes. */
 export class AgentFixture implements AsyncDisposable {
   readonly objects: ObjectCatalog = objectCatalog(memoryCatalog(), jsonObjectCodec());
   readonly #options: Omit<NodeAgentOptions, "objects">;
@@ -85,7 +85,7 @@ export class AgentFixture implements AsyncDisposable {
     return objectOf<Pod>(object as CatalogObject);
   }
 
-  /** Resolves once an event with this reason tells of an object of this name. */
+  /** Waits for an event with this reason about the named object. */
   async event(reason: string, name: string): Promise<Event> {
     const stop = new AbortController();
     try {

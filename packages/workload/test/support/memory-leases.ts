@@ -18,7 +18,7 @@ interface HeldLease {
 
 const textOf = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
 
-/** Leases over a catalog in memory, which end under the clock as those of a leader do: counted from when a renewal arrives. */
+/** Leases over a catalog in memory. As on a leader, they count from the arrival of a renewal. */
 export class MemoryLeases {
   readonly #memory: MemoryCatalog;
   readonly #clock: Clock;
@@ -69,7 +69,7 @@ export class MemoryLeases {
   }
 }
 
-/** How a node reaches the catalog: not at all while it is cut off. */
+/** A node's connection to the catalog, which can be cut. */
 export class CatalogLink {
   readonly #memory: MemoryCatalog;
   readonly #leases: MemoryLeases;
@@ -108,7 +108,7 @@ export class CatalogLink {
     return {
       revision: () => this.#memory.revision(),
       get: async (key, options) => {
-        // What a replica on the node itself holds can be read without the others.
+        // Stale reads work without a quorum.
         if (options?.consistency === "linearizable") await this.#reach();
         const entry = await this.#memory.get(key);
         return entry === undefined ? undefined : leased(entry);

@@ -13,7 +13,7 @@ import { type VirtualRun, VirtualRuntime } from "./virtual-runtime.ts";
 const goneMs = 1_000;
 const silentMs = 3_000;
 
-/** A machine with the agent that nodes have, under the cluster's clock. Its supervisor and its node are processes of their own. */
+/** A virtual machine with the production agent. Its daemon and supervisor fail independently. */
 export class VirtualMachine implements Disposable {
   readonly name: string;
   readonly #cluster: VirtualMachines;
@@ -64,7 +64,7 @@ export class VirtualMachine implements Disposable {
     this.#cluster.nodes.set(this.name, { isAlive: true });
   }
 
-  /** Others notice after a while, unless it answers again before. */
+  /** Marks the machine dead after a delay, unless it recovers first. */
   #falls(noticedAfterMs: number): void {
     this.#outages += 1;
     const outage = this.#outages;
@@ -115,7 +115,7 @@ export class VirtualMachine implements Disposable {
   }
 }
 
-/** A cluster whose nodes run real agents over virtual machines. Says when each program ran where. */
+/** A cluster of virtual machines that records when and where each program ran. */
 export class VirtualMachines extends TestCluster {
   readonly directory: string = mkdtempSync(join(tmpdir(), "revoada-machines-"));
   readonly leases: MemoryLeases = new MemoryLeases(this.memory, this.clock);
@@ -133,12 +133,12 @@ export class VirtualMachines extends TestCluster {
     return this.machines.get(name) as VirtualMachine;
   }
 
-  /** Runs of a pod's programs that go on. */
+  /** The current runs of a pod. */
   running(pod: string): readonly VirtualRun[] {
     return this.runs.filter((run) => run.pod === pod && run.toMs === undefined);
   }
 
-  /** Pairs of runs of one pod that were there at the same time. */
+  /** Pairs of overlapping runs of the same pod. */
   overlaps(): readonly (readonly [VirtualRun, VirtualRun])[] {
     return this.runs.flatMap((one, index) =>
       this.runs

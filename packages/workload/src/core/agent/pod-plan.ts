@@ -64,7 +64,11 @@ function outcomeOf(
 }
 
 /** Decides what to start, as kubelet does: init containers one after the other, then all others. */
-export function planPod(spec: PodSpec, progress: (container: string) => ContainerProgress, monotonicMs: number): PodPlan {
+export function planPod(
+  spec: PodSpec,
+  progress: (container: string) => ContainerProgress,
+  monotonicMs: number,
+): PodPlan {
   const start: string[] = [];
   let wakeAtMs = Number.POSITIVE_INFINITY;
   const offer = ({ name }: Container): void => {

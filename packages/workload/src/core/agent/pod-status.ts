@@ -37,8 +37,7 @@ function reasonOf({ cause, exitCode, reason }: ObservedRun): string {
 /** The termination message. */
 function messageOf({ message, cause, program, leftBehind = 0 }: ObservedRun, { spec }: Pod): string | undefined {
   if (message !== undefined) return message;
-  if (cause === "session-ended")
-    return "the node could not renew its session, so that another node may run this program";
+  if (cause === "session-ended") return "stopped because the node could not renew its session";
   if (cause === "out-of-memory") {
     const container = [...spec.containers, ...(spec.initContainers ?? [])].find(({ name }) => name === program);
     return `the program needed more than its memory limit of ${container?.resources?.limits?.["memory"] ?? "the pod"}`;

@@ -118,7 +118,8 @@ export function reconcileCronJob(cronJob: CronJob, jobs: readonly Job[], moment:
     const { dueMs, nextMs, missed } = times;
     if (nextMs !== undefined) plan.again(nextMs);
     if (missed > maxMissed) {
-      const message = `too many missed start times; only the newest is served. Set startingDeadlineSeconds or check the clock`;
+      const message =
+        "too many missed start times; only the latest is run. Set startingDeadlineSeconds or check the clock";
       plan.event({ about: cronJob, type: "Warning", reason: "TooManyMissedTimes", message, component });
     }
     const isMade =

@@ -63,7 +63,8 @@ export class ObjectIndex {
   /** Objects of a kind, optionally in one namespace. */
   ofKind<Type extends KubernetesObject>(kind: string, group?: string, namespace?: string): Iterable<Indexed<Type>> {
     const key = kindKey(group, kind);
-    const bucket = namespace === undefined ? this.#byKind.get(key) : this.#byKindAndNamespace.get(`${key} ${namespace}`);
+    const bucket =
+      namespace === undefined ? this.#byKind.get(key) : this.#byKindAndNamespace.get(`${key} ${namespace}`);
     return (bucket ?? nothing).values() as Iterable<Indexed<Type>>;
   }
 

@@ -29,7 +29,10 @@ function scalar(expected: string, accepts: (value: unknown) => boolean): Shape {
 
 export const text: Shape = scalar("a string", (value) => typeof value === "string");
 /** A pod's uid becomes a directory name on its node. */
-export const uid: Shape = scalar("letters, digits and hyphens", (value) => typeof value === "string" && /^[\w-]+$/.test(value));
+export const uid: Shape = scalar(
+  "letters, digits and hyphens",
+  (value) => typeof value === "string" && /^[\w-]+$/.test(value),
+);
 export const count: Shape = scalar(
   "a non-negative integer",
   (value) => Number.isSafeInteger(value) && (value as number) >= 0,

@@ -107,7 +107,9 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   // Status updates do not trigger the lost-pods controller: it would fight an agent that only this master considers
   // dead.
   const isNews =
-    former?.metadata.uid !== metadata.uid || former?.spec.nodeName !== node || next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp;
+    former?.metadata.uid !== metadata.uid ||
+    former?.spec.nodeName !== node ||
+    next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp;
   if (node !== undefined && (isOrphaned || (isNews && standingOf(view, node, 0) !== "alive")))
     tasks.push({ controller: "lost-pods", ref: { kind: "Node", name: node } });
   if (node !== undefined && isNews) tasks.push({ controller: "taint-eviction", ref: { kind: "Node", name: node } });

@@ -67,6 +67,6 @@ export class SingletonGroups {
       const until = untilSessionEnds(this.#view, node, plan);
       return `waiting for the end of the former pod ${name}: node ${node} does not answer and may still run it, until ${until}`;
     }
-    return `waiting: as many pods of ${group} as are wanted may be running`;
+    return `waiting: all claims of ${group} are held by pods that may still run`;
   }
 }

@@ -33,7 +33,8 @@ function countsOf({ current, old }: Rollout): Counts {
 }
 
 function availableCondition({ deployment }: Rollout, counts: Counts): Condition {
-  const isAvailable = counts.availableReplicas >= (deployment.spec.replicas ?? 1) - updateLimitsOf(deployment).maxUnavailable;
+  const isAvailable =
+    counts.availableReplicas >= (deployment.spec.replicas ?? 1) - updateLimitsOf(deployment).maxUnavailable;
   return {
     type: "Available",
     status: isAvailable ? "True" : "False",

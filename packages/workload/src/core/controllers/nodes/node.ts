@@ -78,7 +78,7 @@ function readyCondition(standing: NodeStanding): Condition {
       type: "Ready",
       status: "Unknown",
       reason: "NodeRestarting",
-      message: "the node's daemon restarts, and its pods run on",
+      message: "the daemon is restarting; its pods keep running",
     };
   return { type: "Ready", status: "Unknown", reason: "NodeStatusUnknown", message: "the node does not answer" };
 }
