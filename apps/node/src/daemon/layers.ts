@@ -58,6 +58,7 @@ export interface LayerOptions {
 const raftLimits = {
   // A snapshot flushes the store, which rewrites every leaf that was touched since the last one.
   minSnapshotIntervalMs: 1_000,
+  commitNoticeDelayMs: 3,
   // Entries that stay cached for long are promoted by the garbage collector. Followers that lag further are served from the log's files.
   cacheBytes: 256 * 1024,
 };

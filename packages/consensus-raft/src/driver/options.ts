@@ -53,6 +53,11 @@ export interface RaftLimits extends CoreLimits {
    * all entries since the previous one.
    */
   readonly minSnapshotIntervalMs?: number;
+  /**
+   * How long a leader waits for further entries to carry its commit index before it sends an empty append; default 0. A few milliseconds halve the
+   * messages of sequential writes, and followers apply that much later. Commits of forwarded proposals are never delayed.
+   */
+  readonly commitNoticeDelayMs?: number;
   readonly snapshotChunkBytes: number;
   readonly maxSnapshotBytes: number;
   readonly snapshotRequestTimeoutMs: number;
@@ -178,6 +183,8 @@ function checkPositive(path: string, value: number): void {
   if (!Number.isFinite(value) || value <= 0) throw new InvalidValueError(path, value, "a number above 0");
 }
 
+const mayBeZero = ["trailingEntries", "minSnapshotIntervalMs", "commitNoticeDelayMs"];
+
 function limitsFor(electionTimeoutMs: number, snapshotIntervalEntries: number, given: Partial<RaftLimits>): RaftLimits {
   const limits: RaftLimits = {
     ...defaultCoreLimits,
@@ -202,7 +209,7 @@ function limitsFor(electionTimeoutMs: number, snapshotIntervalEntries: number, g
     ...given,
   };
   for (const [name, value] of Object.entries(limits)) {
-    if (name !== "trailingEntries" && name !== "minSnapshotIntervalMs")
+    if (!mayBeZero.includes(name))
       checkPositive(`limits.${name}`, value as number);
   }
   for (const name of ["maxCommandBytes", "maxForwardBytes"] as const) {

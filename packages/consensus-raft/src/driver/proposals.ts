@@ -94,6 +94,8 @@ export class Proposals<Result> {
   /** Handed to the core, until it says what became of them. */
   readonly #offered = new Map<number, readonly Proposal<Result>[]>();
   #nextOffer = 1;
+  /** Index of the last entry that another replica forwarded to this one. */
+  lastForwardedIndex = 0;
   /** Sent to a leader, until it answers. */
   readonly #forwards = new Set<Forwarded<Result>>();
   readonly #aborts = new Map<AbortSignal, Listening<Result>>();
@@ -256,6 +258,7 @@ export class Proposals<Result> {
       const proposal = batch[at] as Proposal<Result>;
       const index = effect.firstIndex + at;
       proposal.term = effect.term;
+      if (proposal.localOnly === "at once") this.lastForwardedIndex = index;
       const overwritten = this.#appended.get(index);
       if (overwritten !== undefined) this.#fail(overwritten, new RaftOutcomeUnknownError(overtaken(index)));
       this.#appended.set(index, proposal);

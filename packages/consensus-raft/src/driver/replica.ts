@@ -19,6 +19,7 @@ import { RaftBadFrameError, RaftNotLeaderError, RaftStoppedError } from "../erro
 import { ForeignFrameError } from "../wire/cbor.ts";
 import { decodeMessages } from "../wire/messages.ts";
 import { ClockWatch } from "./clock-watch.ts";
+import { CommitNotice } from "./commit-notice.ts";
 import { Control } from "./control.ts";
 import { ReplicaGauges } from "./gauges.ts";
 import { answerForward, askForwarded, askReadIndex, forwardProtocol } from "./forwarding.ts";
@@ -72,7 +73,7 @@ export class Replica<Command, Result> {
   #inbox: Event[] = [];
   #dispatching = false;
   #changed = false;
-  #announceAsked = false;
+  readonly #commitNotice: CommitNotice;
   #stopped = false;
   #quorum = { value: false, sinceMs: 0 };
 
@@ -106,6 +107,10 @@ export class Replica<Command, Result> {
       appliedIndex: () => this.#core.appliedIndex,
       checkClocks: () => this.#checkClocks(),
       forwardRead: (to, timeoutMs) => askReadIndex(this.#options, to, timeoutMs),
+    });
+    this.#commitNotice = new CommitNotice(clock, limits.commitNoticeDelayMs ?? 0, () => {
+      this.proposals.flush();
+      this.dispatch({ type: "announce" });
     });
     this.control = new Control(shared);
     this.#gauges = new ReplicaGauges({
@@ -381,7 +386,8 @@ export class Replica<Command, Result> {
         if (!this.proposals.onRejected(effect) && !this.reads.onRejected(effect)) this.control.onRejected(effect);
         return;
       case "committed":
-        return this.#askAnnounce();
+        if (this.#core.isLeader) this.#commitNotice.schedule(this.proposals.lastForwardedIndex > this.#core.appliedIndex);
+        return;
       case "read-ready":
         return this.reads.onReady(effect);
       case "change-done":
@@ -426,18 +432,6 @@ export class Replica<Command, Result> {
   #markRefilled(): void {
     const store = this.#store as LogStore & { markRefilled(): Promise<void> };
     this.#queue.task(() => store.markRefilled());
-  }
-
-  /** Tells followers of a commit with the next entries, or in an empty message in the next turn. */
-  #askAnnounce(): void {
-    if (this.#announceAsked || !this.#core.isLeader) return;
-    this.#announceAsked = true;
-    this.#options.clock.nextTurn(() => {
-      this.#announceAsked = false;
-      if (this.#stopped) return;
-      this.proposals.flush();
-      this.dispatch({ type: "announce" });
-    });
   }
 
   #apply(effect: Extract<Effect, { readonly type: "apply" }>): void {

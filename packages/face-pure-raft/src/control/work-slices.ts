@@ -1,7 +1,7 @@
 import type { Clock } from "@revoada/fabric";
 
 /** How long calls may keep the event loop before timers and other input are served. One step may take longer. */
-const sliceMs = 5;
+const sliceMs = 10;
 
 /**
  * Runs the work of all connections in slices, one step of each in turn: heartbeats and elections need the event loop too, however much is asked at

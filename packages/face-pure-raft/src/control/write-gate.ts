@@ -21,7 +21,7 @@ export interface WriteGateLimits {
 }
 
 const defaultLimits: WriteGateLimits = {
-  running: 256,
+  running: 1_024,
   waiting: 10_000,
   waitMs: 30_000,
   bytes: 64 * 1024 * 1024,
@@ -67,7 +67,7 @@ export class WriteGate {
     void write.start().then(() => {
       this.#running -= 1;
       this.#bytes -= write.bytes;
-      this.#slices.add(() => this.#next());
+      if (this.#waiting > 0) this.#slices.add(() => this.#next());
     });
   }
 
