@@ -48,42 +48,45 @@ import { restoreCommands } from "./restore.ts";
 import { loadSnapshot, writeSnapshot } from "./snapshot.ts";
 import { WatchHub, type WatchLimits } from "./watch-hub.ts";
 
-/** What the serving half of a catalog is made of. */
+/** Options of {@link catalog}. */
 export interface CatalogOptions {
-  /** The deterministic half; it applies to the same store. */
+  /** The state machine that applies commands to `store`. */
   readonly machine: CatalogMachine;
   readonly store: MachineStore;
-  /** Has a command committed and applied, and brings back what the machine answered. Rejects as `Consensus.propose` does. */
+  /** Commits and applies a command, and returns the machine's result. Rejects like `Consensus.propose`. */
   readonly propose: (
     command: Uint8Array,
     options: {
       readonly signal?: AbortSignal;
       readonly timeoutMs?: number;
-      /** What a replica has to know of to apply the command; absent where every release does. */
+      /** The feature that a replica must support to apply the command. */
       readonly needs?: "leases";
     },
   ) => Promise<Uint8Array>;
-  /** Resolves once the store holds all that was acknowledged before the call. */
+  /** Resolves once the store has every write that was acknowledged before the call. */
   readonly readBarrier: (options: { readonly signal?: AbortSignal }) => Promise<unknown>;
   readonly clock: Clock;
-  /** Who counts the time of leases; without it the catalog has no leases and takes no fences. */
+  /** Tells which node expires leases. Without it, leases and fences are unsupported. */
   readonly leadership?: Leadership;
-  /** Milliseconds since this replica last knew itself current; 0 where it is not told. */
+  /** Milliseconds since this replica was last known to be current. Default: 0. */
   readonly ageMs?: () => number;
-  /** Written into snapshots, for those who find one. */
+  /** Recorded in snapshot headers. */
   readonly clusterId?: ClusterId;
   readonly watch?: WatchLimits;
-  /** Largest snapshot that `restore` takes into memory to check it; 512 MiB unless told. */
+  /** Largest snapshot that `restore` loads into memory. Default: 512 MiB. */
   readonly maxSnapshotBytes?: number;
   readonly logger?: Logger;
   readonly metrics?: Metrics;
 }
 
-/** A catalog that can be let go of. */
+/** The catalog API of one replica. */
 export interface CatalogFront extends Catalog, Disposable {
-  /** Ends every watch and its timer, and the counting of leases. What is in the store stays. */
+  /** Stops all watches and lease timers. The store stays open. */
   close(): void;
-  /** Answers what another replica's `Leadership.ask` brought here. Rejects with `CATALOG_LEASES_UNSUPPORTED` where there are no leases. */
+  /**
+   * Handles a request that another replica sent with `Leadership.ask`. Rejects with `CATALOG_LEASES_UNSUPPORTED`
+   * without leases.
+   */
   answerLease(
     request: Uint8Array,
     options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
@@ -255,7 +258,7 @@ class LocalFront implements CatalogFront {
     checkRange(request.start, request.end);
     checkCounter("fromRevision", request.fromRevision);
     const range = { start: request.start, end: request.end };
-    // Where it starts is decided now, not when somebody begins to listen.
+    // The start revision is fixed at the call, not at the first iteration.
     const from = request.fromRevision ?? this.#state.revision + 1;
     return { [Symbol.asyncIterator]: () => this.#hub.watch(range, from, request.signal) };
   }
@@ -332,7 +335,7 @@ class LocalFront implements CatalogFront {
     return this.#hub.state;
   }
 
-  /** A transaction that writes nothing needs no place in the log. */
+  /** Evaluates a read-only transaction locally, without a log entry. */
   async #read(transaction: CatalogTransaction, signal: AbortSignal | undefined): Promise<TransactionResult> {
     await this.#barrier(signalOf(signal));
     const evaluation = evaluate(this.#store, this.#state, transaction);

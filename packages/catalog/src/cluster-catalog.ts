@@ -4,7 +4,7 @@ import { serveCatalog } from "./peers/serve-catalog.ts";
 
 export interface ClusterCatalogOptions {
   readonly transport: Transport;
-  /** The catalog over this node's own replica, which is used and served while there is one. */
+  /** The catalog of this node's replica, used and served while it has one. */
   readonly local: Catalog;
   /** Other nodes that hold a replica, the likely leader first. */
   readonly replicas: () => readonly NodeId[];
@@ -16,16 +16,16 @@ export interface ClusterCatalogOptions {
   readonly logger?: Logger;
 }
 
-/** One catalog for the whole life of a node. */
+/** A catalog that stays valid when the node's role changes. */
 export interface ClusterCatalog extends Catalog, Disposable {
   /** Ends every watch and stops serving. The local catalog stays open. */
   close(): void;
 }
 
 /**
- * Makes the catalog that a node uses whatever its role: its own replica where it holds one, that of another node elsewhere.
+ * Creates a catalog that uses the local replica if there is one, and a remote replica otherwise.
  *
- * Switches by itself when the role changes; watches continue at the next revision. Also serves the local catalog to nodes without a replica.
+ * Watches continue at the next revision when it switches. Also serves the local catalog to nodes without a replica.
  */
 export function clusterCatalog(options: ClusterCatalogOptions): ClusterCatalog {
   return new SwitchingCatalog(options);
@@ -41,7 +41,7 @@ class SwitchingCatalog implements ClusterCatalog {
   constructor(options: ClusterCatalogOptions) {
     const { transport, local, replicas, holdsReplica, onReplicaChange, clock, logger } = options;
     this.#options = options;
-    // A node with a replica asks nobody else, not even who holds which duty.
+    // A node with a replica makes no remote calls, not even to follow duties.
     this.#remote = remoteCatalog({ transport, clock, replicas: () => (holdsReplica() ? [] : replicas()) });
     this.#withdraw = serveCatalog({
       ...{ transport, catalog: local, holdsReplica, onReplicaChange, clock },
@@ -87,7 +87,7 @@ class SwitchingCatalog implements ClusterCatalog {
   }
 
   watch(request: Parameters<Catalog["watch"]>[0]): AsyncIterable<WatchBatch> {
-    // Begun at once, so that it starts at the revision of this moment.
+    // Opened now to fix the start revision.
     const first = this.#begin(request);
     return { [Symbol.asyncIterator]: () => this.#watch(request, first) };
   }
@@ -164,7 +164,7 @@ class SwitchingCatalog implements ClusterCatalog {
   }
 }
 
-/** What a watch gets from one catalog, until the role of the node changes. */
+/** The part of a watch that one catalog serves. */
 interface Section {
   readonly catalog: Catalog;
   readonly switched: AbortController;

@@ -1,6 +1,6 @@
 import { FabricError } from "@revoada/fabric";
 
-/** The cluster does not take writes now: it is still forming. Retryable. */
+/** The cluster is still forming and rejects writes. Retryable. */
 export class CatalogReadOnlyError extends FabricError {
   constructor() {
     super("CATALOG_READ_ONLY", "the cluster is still forming: start the other nodes", { retryable: true });
@@ -14,14 +14,14 @@ export class CatalogTooLargeError extends FabricError {
   }
 }
 
-/** A transaction contradicts itself: one key written twice, an empty key. */
+/** A transaction writes a key twice or has an empty key. */
 export class CatalogInvalidTransactionError extends FabricError {
   constructor(message: string) {
     super("CATALOG_INVALID_TRANSACTION", message);
   }
 }
 
-/** What was asked for lies below the revision up to which history was dropped. */
+/** The requested revision was compacted. */
 export class CatalogCompactedError extends FabricError {
   readonly revision: number;
   readonly compactedRevision: number;
@@ -33,7 +33,7 @@ export class CatalogCompactedError extends FabricError {
   }
 }
 
-/** What was asked for has not happened yet, as far as this replica knows. Retryable: it may be behind. */
+/** This replica has not reached the requested revision. Retryable. */
 export class CatalogFutureRevisionError extends FabricError {
   readonly revision: number;
   readonly newest: number;
@@ -45,56 +45,56 @@ export class CatalogFutureRevisionError extends FabricError {
   }
 }
 
-/** The lease has ended, or there has never been one of this id. */
+/** The lease has ended or never existed. */
 export class CatalogLeaseNotFoundError extends FabricError {
   constructor(message: string) {
     super("CATALOG_LEASE_NOT_FOUND", message);
   }
 }
 
-/** More leases, more keys of one, or another duration than there may be. */
+/** The number of leases, the keys of a lease or its TTL exceed the limits. */
 export class CatalogLeaseLimitError extends FabricError {
   constructor(message: string) {
     super("CATALOG_LEASE_LIMIT", message);
   }
 }
 
-/** Somebody else holds the duty. Retryable: it becomes free when its lease ends. */
+/** Another lease holds the duty. Retryable. */
 export class CatalogDutyHeldError extends FabricError {
   constructor(message: string) {
     super("CATALOG_DUTY_HELD", message, { retryable: true });
   }
 }
 
-/** The duty is not held under the token that the write came with: somebody else may have taken over. Nothing was written. */
+/** The write's fencing token is stale. Nothing was written. */
 export class CatalogFencedError extends FabricError {
   constructor(message: string) {
     super("CATALOG_FENCED", message);
   }
 }
 
-/** The lease is over and its end is not committed yet: nobody can say whether it will be. Retryable. */
+/** The lease has expired, but its expiry is not committed yet. Retryable. */
 export class LeaseUndecidedError extends FabricError {
   constructor(id: number) {
     super("RAFT_NO_QUORUM", `whether lease ${id} has ended is not decided yet`, { retryable: true });
   }
 }
 
-/** Another node leads than the one that was asked to count time. Retryable. */
+/** A lease request reached a node that is not the leader. Retryable. */
 export class LeaseNotLeaderError extends FabricError {
   constructor(message = "this node does not lead: it counts no leases") {
     super("RAFT_NOT_LEADER", message, { retryable: true });
   }
 }
 
-/** Bytes that are not a command of the catalog, or that are out of place. */
+/** A command is malformed or out of sequence. */
 export class CatalogInvalidCommandError extends FabricError {
   constructor(message: string) {
     super("CATALOG_INVALID_COMMAND", message);
   }
 }
 
-/** What came back for a command is no result of the catalog: somebody else answered. */
+/** The result of a command is malformed or of the wrong type. */
 export class CatalogInvalidResultError extends FabricError {
   constructor(message: string) {
     super("CATALOG_INVALID_RESULT", message);
@@ -108,10 +108,10 @@ export class CatalogRestoreSupersededError extends FabricError {
   }
 }
 
-/** The reason for a file that is something else. */
+/** The reason given for a file that is not a snapshot. */
 export const noSnapshot = "this is not a snapshot";
 
-/** A snapshot that is cut off, altered or not one at all; nothing was restored. */
+/** A snapshot is truncated, corrupt or of another format. Nothing was restored. */
 export class CatalogSnapshotInvalidError extends FabricError {
   constructor(reason: string, options: { readonly cause?: unknown } = {}) {
     super("CATALOG_SNAPSHOT_INVALID", reason === noSnapshot ? reason : `the snapshot is damaged: ${reason}`, options);
@@ -130,7 +130,7 @@ export class CatalogNewerFormatError extends FabricError {
   }
 }
 
-/** Stored bytes fail their check, or the files are no store of ours. */
+/** The store fails a checksum, or the file is not a store. */
 export class CatalogStoreCorruptError extends FabricError {
   constructor(message: string, options: { readonly cause?: unknown } = {}) {
     super("CATALOG_STORE_CORRUPT", message, options);
@@ -138,8 +138,8 @@ export class CatalogStoreCorruptError extends FabricError {
 }
 
 /**
- * The disk does not take what was committed. Retryable: the state before it stays in force, and the next flush writes all of it. Where it is not, the
- * thread that writes has ended and the store has to be opened again.
+ * A flush failed. If retryable, the previous state is intact and the next flush writes everything. Otherwise the writer
+ * thread has exited and the store must be reopened.
  */
 export class CatalogStoreFailedError extends FabricError {
   constructor(message: string, options: { readonly cause?: unknown; readonly retryable?: boolean } = {}) {
@@ -147,7 +147,7 @@ export class CatalogStoreFailedError extends FabricError {
   }
 }
 
-/** More is waiting to be flushed than memory is allowed for. Retryable once the disk has caught up. */
+/** Too much data is waiting to be flushed. Retryable. */
 export class CatalogStoreBackpressureError extends FabricError {
   constructor(waitingBytes: number, limitBytes: number) {
     super("CATALOG_STORE_BACKPRESSURE", `${waitingBytes} bytes wait to be flushed, more than ${limitBytes}`, {
@@ -163,14 +163,14 @@ export class CatalogStoreClosedError extends FabricError {
   }
 }
 
-/** None of the nodes that hold a replica could be asked, or the node that was asked holds none. Nothing was done. Retryable. */
+/** No replica could be reached. The request had no effect. Retryable. */
 export class CatalogNoReplicaError extends FabricError {
   constructor(message: string, options: { readonly cause?: unknown } = {}) {
     super("CATALOG_NO_REPLICA", message, { ...options, retryable: true });
   }
 }
 
-/** Another node sent what the catalog protocol does not know. */
+/** A peer violated the catalog protocol. */
 export class CatalogProtocolError extends FabricError {
   constructor(reason: string) {
     super("CATALOG_PROTOCOL", `invalid message of the catalog protocol: ${reason}`);
@@ -184,7 +184,7 @@ export class CatalogOutcomeUnknownError extends FabricError {
   }
 }
 
-/** A call of another node failed here, for a reason that only the log of this node tells. Retryable: another replica may answer. */
+/** A peer's request failed; the serving node logs the cause. Retryable. */
 export class CatalogInternalError extends FabricError {
   constructor() {
     super("CATALOG_INTERNAL", "the call failed: see the log of the node that was asked", { retryable: true });

@@ -1,5 +1,5 @@
 /**
- * The durable store of the one machine, in a file.
+ * The durable, file-backed store of the state machine.
  *
  * @packageDocumentation
  */

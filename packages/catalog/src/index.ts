@@ -1,8 +1,8 @@
 /**
  * The replicated resource catalog: MVCC revisions, compare-and-swap, watch and snapshots.
  *
- * `catalogMachine` is the half that every replica runs, deterministically, over a `MachineStore`; `catalog` is the half that
- * serves callers on one node. `memoryStore` keeps everything in memory; the durable store is under `@revoada/catalog/file`.
+ * `catalogMachine` is the deterministic state machine that every replica runs over a `MachineStore`. `catalog` is the
+ * API of one replica. `memoryStore` keeps the state in memory; the durable store is in `@revoada/catalog/file`.
  *
  * @packageDocumentation
  */

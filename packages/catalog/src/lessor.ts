@@ -19,19 +19,19 @@ export interface LessorOptions {
   readonly machine: CatalogMachine;
   readonly clock: Clock;
   readonly leadership: Leadership;
-  /** Has these leases ended by a command that holds in this term only; resolves with those that did end. */
+  /** Proposes an expiry that is valid only in this term, and returns the leases that ended. */
   readonly expire: (term: Term, leases: readonly LeaseId[]) => Promise<readonly LeaseId[]>;
   readonly logger: Logger;
   readonly metrics: Metrics;
 }
 
-/** Leases are looked through no more often than this: what is over is over a little later. */
+/** Minimum interval between expiry checks. */
 const minTickMs = 100;
-/** And no less often, so that a mistake about the next deadline is no more than this. */
+/** Maximum interval between expiry checks. */
 const maxTickMs = 5_000;
-/** A tick that is later than this shows that the process stood still, and renewals may be waiting to be read. */
+/** A tick this late means that the process was paused, and renewals may be unread. */
 const stallMs = 250;
-/** How soon an expiry that was not committed is tried again. */
+/** Delay before a failed expiry is retried. */
 const retryMs = 1_000;
 /** How long a renewal waits for a lease whose end is being committed. */
 const defaultWaitMs = 5_000;
@@ -42,12 +42,12 @@ interface Countdown {
 }
 
 /**
- * Counts leases down, on the node that leads and nowhere else.
+ * Expires leases. Active only on the leader.
  *
- * A new leader gives every lease its full time again, from a moment at which it has applied all that was committed before. Renewals are
- * kept in memory only. That is safe because a renewal is granted only after a majority has confirmed, later than the request came,
- * that this node leads: whoever leads next begins to count later than that. Between the finding that a lease is over and the commit
- * of its end it cannot be renewed, and the command is refused in any other term.
+ * A new leader restarts every TTL once it has applied all earlier entries. Renewals are kept only in memory. This is
+ * safe because each renewal first confirms leadership with a majority, so any later leader restarts the TTL after the
+ * renewal. An expired lease cannot be renewed while its expiry is being committed, and the expiry is refused in any
+ * other term.
  */
 export class Lessor {
   readonly #options: LessorOptions;
@@ -55,7 +55,7 @@ export class Lessor {
   /** Leases whose end is being committed. */
   readonly #ending = new Map<number, Promise<void>>();
   readonly #unsubscribe: readonly (() => void)[];
-  /** The term that is being counted in; undefined where this node does not lead, or not yet. */
+  /** The term in which this node expires leases, or undefined if it does not lead. */
   #term: Term | undefined;
   #beginning: { readonly term: Term; readonly done: Promise<void> } | undefined;
   #cancelTick: (() => void) | undefined;
@@ -82,7 +82,10 @@ export class Lessor {
     this.#stop();
   }
 
-  /** Begins the lease anew, or only says how long it has; in milliseconds. Rejects with `RAFT_NOT_LEADER` where this node does not lead. */
+  /**
+   * Returns the remaining milliseconds of a lease, optionally renewing it first. Rejects with `RAFT_NOT_LEADER` on
+   * other nodes.
+   */
   async count(
     id: LeaseId,
     act: "renew" | "look",
@@ -103,7 +106,7 @@ export class Lessor {
     return Math.max(0, Math.floor(countdown.deadlineMs - nowMs));
   }
 
-  /** Resolves with `work`, or without it once the time is up. */
+  /** Waits for `work` or the timeout, whichever comes first. */
   async #within(
     work: Promise<void> | undefined,
     { signal, timeoutMs = defaultWaitMs }: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
@@ -127,7 +130,7 @@ export class Lessor {
     if (this.#closed || term === this.#term || term === this.#beginning?.term) return;
     this.#stop();
     const { promise, resolve } = Promise.withResolvers<void>();
-    // Known before it begins: whatever it waits for, it looks whether it is still wanted.
+    // Set before the start, which checks after each wait that it was not superseded.
     this.#beginning = { term, done: promise };
     void this.#begin(term).then(resolve);
   }
@@ -141,7 +144,7 @@ export class Lessor {
     this.#ending.clear();
   }
 
-  /** Once leadership is confirmed, everything that was committed before it is applied: every lease of then is there to be read. */
+  /** Confirms leadership, which applies all earlier entries, and then loads the leases. */
   async #begin(term: Term): Promise<void> {
     const { leadership, clock, logger } = this.#options;
     const wanted = (): boolean => !this.#closed && this.#beginning?.term === term && leadership.term() === term;
@@ -203,7 +206,7 @@ export class Lessor {
     const nowMs = clock.monotonicMs();
     const lateMs = nowMs - this.#plannedMs;
     if (lateMs > stallMs) {
-      // The holders did not stand still: what they sent meanwhile has not been read yet.
+      // The holders kept running, and their renewals have not been read yet.
       logger.info("the process stood still, leases begin anew", { lateMs: Math.round(lateMs) });
       for (const countdown of this.#countdowns.values()) countdown.deadlineMs = nowMs + countdown.ttlMs;
     }
@@ -215,7 +218,7 @@ export class Lessor {
       else nextMs = Math.min(nextMs, deadlineMs);
     }
     if (over.length > 0) this.#end(term, over);
-    // What is being ended may be left over: a command takes only so much.
+    // One command expires a limited number of leases, so some may remain.
     if (this.#countdowns.size > 0) this.#schedule(nextMs - nowMs);
   }
 
@@ -229,8 +232,8 @@ export class Lessor {
   }
 
   /**
-   * Goes on until it is known what became of them. A command of this term whose outcome is unknown may still be in the log, and a lease
-   * must not be renewed before it; the one that is proposed after it settles both.
+   * Retries until the outcome is known. An expiry with an unknown outcome may still commit, so renewals stay blocked
+   * until a later one settles both.
    */
   async #commitEnd(term: Term, leases: readonly LeaseId[]): Promise<void> {
     const { expire, clock, logger, metrics } = this.#options;

@@ -6,23 +6,23 @@ import { catalogMachine } from "./machine.ts";
 import { memoryStore } from "./store/memory-store.ts";
 import type { WatchLimits } from "./watch-hub.ts";
 
-/** How a catalog without a cluster is made. */
+/** Options of {@link localCatalog}. */
 export interface LocalCatalogOptions {
-  /** In memory unless told; it stays the caller's to close. */
+  /** Default: a memory store. The caller closes it. */
   readonly store?: MachineStore;
   readonly clock?: Clock;
-  /** Asked at each write; a function that says false makes it read-only. */
+  /** Called for each write. Returning false rejects it as read-only. */
   readonly writable?: () => boolean;
   readonly watch?: WatchLimits;
   readonly logger?: Logger;
 }
 
-/** Stands for the cluster that there is none. */
+/** Placeholder cluster id. */
 const noCluster = "0".repeat(64) as ClusterId;
 
 const onlyTerm = 1 as Term;
 
-/** One process leads always, and nobody has to be asked. */
+/** A single process is always the leader. */
 const alone: Leadership = {
   term: () => onlyTerm,
   onChange: () => () => undefined,

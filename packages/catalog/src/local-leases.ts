@@ -37,14 +37,14 @@ export interface LocalLeasesOptions {
 
 type Act = "renew" | "look";
 
-/** What one replica asks of the one that leads: version, act, lease. */
+/** A request to the leader is [version, action, lease]. */
 const requestVersion = 1;
 const acts: readonly Act[] = ["renew", "look"];
 
 const defaultTimeoutMs = 5_000;
 const askAgainMs = 50;
 
-/** The leases of a replicated catalog, as callers of one node see them. */
+/** The lease API of one replica. */
 export class LocalLeases implements Leases {
   readonly supported = true;
   readonly #options: LocalLeasesOptions;
@@ -120,7 +120,7 @@ export class LocalLeases implements Leases {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Answers another replica that takes this node for the leader. A refusal is an answer too. */
+  /** Handles another replica's request to the leader. Refusals are encoded in the response. */
   async answer(request: Uint8Array, options: LeaseOptions): Promise<Uint8Array> {
     const [version, act, id] = (decodeCanonical(request) as readonly unknown[] | undefined) ?? [];
     const wanted = version === requestVersion && isCounter(act) ? acts[act] : undefined;
@@ -142,7 +142,7 @@ export class LocalLeases implements Leases {
     return lease;
   }
 
-  /** Here where this node leads, and by asking the one that does elsewhere; again, within bounds, while that is changing. */
+  /** Runs locally on the leader and forwards otherwise. Retries for a bounded time during elections. */
   async #count(id: LeaseId, act: Act, { signal, timeoutMs = defaultTimeoutMs }: LeaseOptions): Promise<number> {
     parseLeaseId(id);
     const { clock } = this.#options;

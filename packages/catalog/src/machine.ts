@@ -23,7 +23,7 @@ import { encodeOutcome, type CommandOutcome, type Refusal } from "./core/result.
 import { allTrees, historyKey, metaTree, slotTrees, stateKey, versionKey } from "./core/store-keys.ts";
 import type { RevisionEvents } from "./recent-revisions.ts";
 
-/** Hears of what happened to the catalog's trees, after it is committed. */
+/** Notified after changes to the catalog are committed. */
 export interface CatalogMachineListener {
   /** A batch of commands was committed. Events carry `previous` only if the command had to read it. */
   committed(revisions?: readonly RevisionEvents[]): void;
@@ -33,13 +33,13 @@ export interface CatalogMachineListener {
   leasesChanged?(change: LeaseChange): void;
 }
 
-/** What became of leases in one committed batch. */
+/** The leases that one batch granted and ended. */
 export interface LeaseChange {
   readonly granted: readonly Lease[];
   readonly ended: readonly Lease[];
 }
 
-/** The half of the catalog that every replica runs, deterministically, plus the wire to the half that serves callers. */
+/** The catalog's deterministic state machine. */
 export interface CatalogMachine extends SubMachine {
   readonly name: "catalog";
   /** Calls the listener until the returned function is called. */
@@ -106,7 +106,7 @@ function eventOf(state: CatalogState, change: Change): CatalogEvent {
   return previous === undefined ? { type: "put", entry } : { type: "put", entry, previous };
 }
 
-/** What the commands of one batch did. Listeners are told once the batch is committed. */
+/** Collects the effects of one batch, for the listeners. */
 class BatchEffects {
   readonly granted: Lease[] = [];
   readonly ended: Lease[] = [];
@@ -136,7 +136,7 @@ function applyTransaction(
   return { type: "txn", result: { succeeded, revision, results } };
 }
 
-/** A floor that holds already is no error: what was asked for is so. */
+/** Compacting to a revision at or below the floor succeeds. */
 function applyCompaction(
   transaction: StoreTransaction,
   state: CatalogState,
@@ -220,9 +220,9 @@ function applyCommand(
 }
 
 /**
- * Makes the deterministic half of the catalog: what applies commands to the store.
+ * Creates the state machine that applies catalog commands to the store.
  *
- * A command that cannot be carried out, or cannot be read, has a refusal as its result and changes nothing.
+ * An invalid or malformed command changes nothing and has a refusal as its result.
  */
 export function catalogMachine(): CatalogMachine {
   const listeners = new Set<CatalogMachineListener>();

@@ -15,7 +15,7 @@ import {
   LeaseNotLeaderError,
 } from "./errors.ts";
 
-/** The error that callers get for a refusal. A code that this release does not know stays what it is. */
+/** Converts a refusal to an error. Unknown codes are passed through. */
 export function errorOf({ code, message, numbers = [0, 0] }: Refusal): FabricError {
   switch (code) {
     case "CATALOG_READ_ONLY":

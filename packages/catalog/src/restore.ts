@@ -19,10 +19,10 @@ function* chunksOf(entries: readonly StagedEntry[]): Generator<Uint8Array, void,
   if (pending.length > 0) yield encodeChunk(pending);
 }
 
-/** The commands that put checked entries in the place of all that there is: each small, the last one decisive. */
+/** The commands of a restore: begin, bounded chunks, commit. */
 export function* restoreCommands(entries: readonly StagedEntry[]): Generator<CatalogCommand, void, undefined> {
   const id = new Uint8Array(randomBytes(stageIdBytes));
-  // The digest is announced before the chunks, which are therefore made twice rather than held.
+  // The digest precedes the chunks. Encoding them twice avoids holding them all.
   let digest: Uint8Array = new Uint8Array(digestBytes);
   for (const chunk of chunksOf(entries)) digest = nextDigest(digest, chunk);
   yield { type: "restore-begin", id, digest, entries: entries.length };

@@ -90,7 +90,7 @@ export function* writeSnapshot(
   yield frame(kinds.end, encodeCanonical([count, new Uint8Array(hash.digest())]));
 }
 
-/** Takes a stream apart, frame by frame, within bounds. */
+/** Parses a snapshot stream frame by frame. */
 class FrameParser {
   readonly #hash: Hash = createHash("sha256");
   readonly #entries: StagedEntry[] = [];
@@ -188,7 +188,7 @@ function readEntryRow(row: unknown): StagedEntry | undefined {
 }
 
 /**
- * Reads a whole snapshot and checks every byte of it before anything is given back.
+ * Reads and verifies a whole snapshot.
  *
  * Throws `CATALOG_SNAPSHOT_INVALID`, `CATALOG_NEWER_FORMAT`, and `CATALOG_TOO_LARGE` beyond `maxBytes`.
  */
@@ -204,7 +204,7 @@ export async function loadSnapshot(
     bytes += chunk.length;
     if (bytes > options.maxBytes)
       throw new CatalogTooLargeError(`the snapshot is larger than ${options.maxBytes} bytes`);
-    // Slices, so that one huge chunk costs no second copy of itself per frame.
+    // Slicing avoids copying the rest of a huge chunk for every frame.
     for (let at = 0; at < chunk.length; at += frameTargetBytes) parser.push(chunk.subarray(at, at + frameTargetBytes));
   }
   return parser.finish();

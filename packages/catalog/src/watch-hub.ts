@@ -7,15 +7,15 @@ import { inTurns } from "./in-turns.ts";
 import { keyOf, RecentRevisions, type RevisionEvents, sizeOf } from "./recent-revisions.ts";
 import { type KeySpan, Watcher, type WatchSource } from "./watcher.ts";
 
-/** Bounds of watching. None of them grows with the number of slow watchers: whoever lags reads from the store. */
+/** Limits of watches. Slow watchers read from the store, so they hold no memory. */
 export interface WatchLimits {
-  /** Revisions kept decoded for all watchers together; 1,024 unless told. */
+  /** Revisions cached for all watchers together. Default: 1,024. */
   readonly recentRevisions?: number;
-  /** Bytes of them; 8 MiB unless told. */
+  /** Size of that cache. Default: 8 MiB. */
   readonly recentBytes?: number;
-  /** How far a watcher that was up to date may fall behind before it gets a reset; 65,536 revisions unless told. */
+  /** Revisions that a synced watcher may fall behind before it gets a reset. Default: 65,536. */
   readonly lagRevisions?: number;
-  /** How often a watcher is told that nothing has happened; 5,000 ms unless told. */
+  /** Interval of progress notifications. Default: 5,000 ms. */
   readonly progressIntervalMs?: number;
 }
 
@@ -26,11 +26,11 @@ export interface WatchHubOptions {
   readonly limits?: WatchLimits | undefined;
 }
 
-/** Records, and bytes of them, looked through in one go before other work gets its turn. */
+/** Records and bytes scanned before yielding to the event loop. */
 const scanRecords = 4_096;
 const scanBytes = 1_048_576;
 
-/** Where watchers get their batches from: the newest revisions in memory, older ones from the store's history. */
+/** Serves watchers: recent revisions from memory, older ones from the store. */
 export class WatchHub implements WatchSource {
   readonly clock: Clock;
   readonly lagRevisions: number;
@@ -66,7 +66,7 @@ export class WatchHub implements WatchSource {
     return this.#watchers.size;
   }
 
-  /** Commands have been committed: takes in what they changed and wakes those whom it concerns. */
+  /** Caches the committed revisions and wakes the affected watchers. */
   committed(revisions: readonly RevisionEvents[]): void {
     const before = this.#state;
     this.#state = readState(this.#store);
@@ -75,7 +75,7 @@ export class WatchHub implements WatchSource {
     for (const watcher of this.#watchers) watcher.advance();
   }
 
-  /** The store was replaced: what was decoded may be void, and history may have gone back. */
+  /** The store was replaced, possibly with an older revision. */
   restored(): void {
     const before = this.#state;
     this.#state = readState(this.#store);
@@ -116,8 +116,7 @@ export class WatchHub implements WatchSource {
   }
 
   /**
-   * Looks for the next changes in a range from a revision on. Without any, says how far it has looked: the newest revision, or
-   * less where it stopped to let others work.
+   * Finds the next batch of a range from a revision on, with bounded work. `next` is the revision at which to continue.
    */
   scan(range: KeyRange, from: number): { readonly batch?: WatchBatch; readonly next: number } {
     const { revision } = this.#state;
@@ -161,7 +160,7 @@ export class WatchHub implements WatchSource {
     };
   }
 
-  /** Adds the values that changes replaced, as long as they stay within bounds. */
+  /** Adds previous values, up to `previousBytes`. */
   #withPrevious(events: readonly CatalogEvent[], revision: number): readonly CatalogEvent[] {
     let bytes = 0;
     return events.map((event) => {

@@ -2,7 +2,6 @@ import type { CatalogEntry, Clock, Revision, WatchBatch } from "@revoada/fabric"
 import { boundsOf, compareBytes, type KeyRange } from "./core/bytes.ts";
 import type { CatalogState } from "./core/records.ts";
 
-/** What a watcher needs of the hub. */
 export interface WatchSource {
   readonly clock: Clock;
   readonly state: CatalogState;
@@ -21,10 +20,9 @@ type Step = IteratorResult<WatchBatch, undefined>;
 const ended: Step = { done: true, value: undefined };
 
 /**
- * One consumer of changes: a position in history, and nothing that is queued.
+ * A watch: a cursor in history, without a queue.
  *
- * Batches are made when they are asked for, so that a consumer that does not ask costs nothing; one that was up to date and
- * then fell too far behind gets a reset instead of a long history.
+ * Batches are built on demand. A synced watcher that falls too far behind gets a reset.
  */
 export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   readonly #source: WatchSource;
@@ -33,9 +31,9 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   readonly #onEnd: () => void;
   /** The next revision to look at. */
   #next: number;
-  /** Up to where the consumer knows what happened. */
+  /** The last revision that the consumer was informed of. */
   #delivered: number;
-  /** True once it has seen all that there was: from then on it may not lag. */
+  /** True once it has caught up. The lag limit applies from then on. */
   #live = false;
   #replaced = false;
   #progressDue = false;
@@ -85,10 +83,10 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     return ended;
   }
 
-  /** History has moved on: wakes the consumer where that concerns it, and else moves along with it. */
+  /** After a commit, wakes a waiting consumer if its range changed, and otherwise advances the cursor. */
   advance(): void {
     if (this.#wake === undefined) return;
-    // A change that matters is found again when the batch is made: looking is cheap, as it is in memory.
+    // The batch is scanned again on delivery, which is cheap because it is cached.
     if (this.#resetReason() !== undefined) this.#wake();
     else {
       const { batch, next } = this.#source.scan(this.#range, this.#next);
@@ -102,7 +100,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     if (this.#next > this.#source.state.revision + 1) this.#replaced = true;
   }
 
-  /** Lets a consumer that waits know how far nothing has happened. */
+  /** Sends a waiting consumer a progress notification. */
   requestProgress(): void {
     if (this.#wake === undefined || this.#next - 1 <= this.#delivered) return;
     this.#progressDue = true;
@@ -153,7 +151,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   #resetReason(): Extract<WatchBatch, { type: "reset" }>["reason"] | undefined {
     const { base, floor, revision } = this.#source.state;
     if (this.#replaced) return "restored";
-    // A restore's own revision has no events: it can only be told as a whole.
+    // A restore has no events, so it is delivered as a reset.
     if (base > 0 && this.#next <= base) return "restored";
     if (this.#next < floor) return "compacted";
     return this.#live && revision - this.#next >= this.#source.lagRevisions ? "overflow" : undefined;

@@ -18,7 +18,7 @@ import type { BodyReader } from "./body-reader.ts";
 import { FaceConflictError } from "./errors.ts";
 import type { WantedResource } from "./read-body.ts";
 
-/** How often an apply is tried while others change the same resources. */
+/** Attempts of an apply under concurrent changes. */
 const maxAttempts = 8;
 const readBatch = 256;
 
@@ -73,7 +73,7 @@ export async function applyBody(
   });
 }
 
-/** What the catalog holds of them, some hundred at a time, so that other events are handled in between. */
+/** Reads the current entries, yielding to the event loop between batches. */
 async function readCurrent(
   { catalog, clock }: { readonly catalog: Catalog; readonly clock: Clock },
   wanted: readonly WantedResource[],

@@ -10,7 +10,7 @@ import { carriedError } from "./wire/failure.ts";
 const largestHereBytes = 32 * 1024;
 const idleMs = 30_000;
 
-/** Sources run as they are, compiled files under their own name. */
+/** The worker's extension follows this file's: `.ts` from sources, `.js` when compiled. */
 const threadUrl = import.meta.url.endsWith(".ts")
   ? new URL("./reading-thread.ts", import.meta.url)
   : new URL("./reading-thread.js", import.meta.url);
@@ -46,7 +46,7 @@ export class BodyReader {
     });
   }
 
-  /** Ends the thread; what it was reading rejects. */
+  /** Stops the thread and rejects its pending reads. */
   close(): void {
     this.#cancelEnd?.();
     const thread = this.#thread;

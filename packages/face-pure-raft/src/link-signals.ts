@@ -1,6 +1,6 @@
 /**
- * A signal that aborts as soon as one of the others does. `release` takes the listeners off again: a face lives long, and each of its
- * watches would otherwise stay known to the signal of its whole life.
+ * Returns a signal that aborts with any of the given ones. `release` removes the listeners, which would otherwise
+ * accumulate on a long-lived signal.
  */
 export function linkSignals(...signals: readonly (AbortSignal | undefined)[]): {
   readonly signal: AbortSignal;

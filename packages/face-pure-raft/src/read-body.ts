@@ -2,7 +2,7 @@ import { type Face, type FormatRegistry, resourceKey, type ResourceRef } from "@
 import { encodeStored } from "@revoada/format";
 import { FaceDuplicateResourceError } from "./errors.ts";
 
-/** What an apply is given, as far as reading it goes. */
+/** The fields of an apply that decoding needs. */
 export type BodyInput = Pick<Parameters<Face["apply"]>[0], "format" | "body" | "source">;
 
 /** A resource of a body, as it is written to the catalog. */

@@ -3,13 +3,13 @@ import { defaultFormats } from "@revoada/format";
 import { readBody, type BodyInput, type WantedResource } from "./read-body.ts";
 import { failureOf, type Failure } from "./wire/failure.ts";
 
-/** What the thread answers to a body. An error that is none of ours ends the thread. */
+/** The thread's response. Unexpected errors terminate the thread. */
 export type ReadingAnswer = { readonly resources: readonly WantedResource[] } | { readonly failure: Failure };
 
 function answer(input: BodyInput): ReadingAnswer {
   try {
     const resources = readBody(defaultFormats(), input);
-    // Copies: a view would be sent with all of the memory that it is a part of.
+    // Copied, because cloning a view would send its whole buffer.
     return {
       resources: resources.map(({ ref, key, value }) => ({
         ref,

@@ -4,8 +4,8 @@ import { maxDepth, PlainFault } from "./plain.ts";
 const maxEnvelopeDepth = maxDepth + 1;
 
 /**
- * Where the CBOR item that begins at `offset` ends. Walks heads only, without recursion and without allocating by what they claim, and refuses
- * deep nesting, tags and indefinite lengths: the decoder proper recurses.
+ * Returns the end of the CBOR item at `offset`. Rejects deep nesting, tags and indefinite lengths before the recursive
+ * decoder runs.
  */
 export function envelopeEnd(bytes: Uint8Array, offset: number): number {
   const expected = [1];

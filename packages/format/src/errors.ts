@@ -1,6 +1,6 @@
 import { describeValue, FabricError, formatResourceRef, isFabricError, type ResourceRef } from "@revoada/fabric";
 
-/** Where in a text something stands; lines and columns count from 1, columns in UTF-16 units. */
+/** A position in a text. Lines and columns start at 1; columns count UTF-16 units. */
 export interface TextPosition {
   readonly line: number;
   readonly column: number;
@@ -34,7 +34,7 @@ export class FormatEmptyError extends FormatInvalidError {
   }
 }
 
-/** True where a body was refused only because it holds no resource: among several files such a one can be passed over. */
+/** True if a body was rejected only because it has no resources. Callers with several files can skip it. */
 export function isEmptyBody(error: unknown): boolean {
   return isFabricError(error, "FORMAT_INVALID") && "isEmpty" in error;
 }
@@ -54,7 +54,7 @@ export class FormatUnsupportedError extends FabricError {
   }
 }
 
-/** A stored value that no release up to this one can have written. */
+/** A stored value is malformed. */
 export class StoredInvalidError extends FabricError {
   constructor(ref: ResourceRef, reason: string) {
     super("FACE_STORED_INVALID", `the stored value of ${formatResourceRef(ref)} cannot be read: ${reason}`);

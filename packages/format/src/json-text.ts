@@ -18,8 +18,8 @@ const words: ReadonlyMap<string, PlainValue> = new Map<string, PlainValue>([
 ]);
 
 /**
- * Reads JSON (RFC 8259). Other than `JSON.parse` it keeps whole numbers beyond 2^53 - 1 as they are, refuses keys that are given twice and deep nesting,
- * and names line and column where it refuses.
+ * Reads JSON (RFC 8259). Unlike `JSON.parse`, it keeps 64-bit integers exact, rejects duplicate keys and deep nesting,
+ * and reports line and column.
  */
 export class JsonReader {
   readonly #text: string;
@@ -59,7 +59,7 @@ export class JsonReader {
     return this.#list(0);
   }
 
-  /** Refuses with the position of `offset`, by default where the reader stands. */
+  /** Throws with the position of `offset`, by default the current one. */
   #refuse(reason: string, offset = this.#offset): never {
     throw new FormatInvalidError(this.#source, reason, positionOf(this.#text, offset));
   }

@@ -10,8 +10,8 @@ import { decodeText, positionOf } from "./text.ts";
 const { rawJSON } = JSON as typeof JSON & { readonly rawJSON: (text: string) => unknown };
 
 /**
- * JSON: one object, several one after another, a list of them, or a `List` of Kubernetes. One document is written as an object, several as a list, by two
- * spaces.
+ * JSON: an object, concatenated objects, an array, or a Kubernetes `List`. Writes one document as an object and several
+ * as an array, indented by two spaces.
  */
 export function jsonFormat(): FormatAdapter {
   return { format: "json", decode, encode };

@@ -22,10 +22,10 @@ const decodeOptions = {
 } as const;
 
 /**
- * The native format: CBOR envelopes ["revoada/resource/1", reference, value], one after another. A value may be or hold bytes.
+ * The native format: concatenated CBOR envelopes ["revoada/resource/1", reference, value]. Values may contain bytes.
  *
- * What was decoded comes back byte for byte: the exact bytes of each document are kept, and written again where the document still says the
- * same. Other documents are written with sorted keys and shortest numbers.
+ * A decoded document that is unchanged is encoded to its original bytes. Others are written with sorted keys and
+ * shortest numbers.
  */
 export function nativeFormat(): FormatAdapter {
   return { format: "native", decode, encode };
@@ -83,7 +83,7 @@ function openRef(value: PlainValue): ResourceRef {
   }
 }
 
-/** A value that names itself as Kubernetes does must not be filed under another name than the one that people read in it. */
+/** The reference must match the value's own `apiVersion`, `kind` and `metadata`. */
 function checkAgreement(ref: ResourceRef, value: PlainValue): void {
   if (!isKubernetesShape(value)) return;
   const own = resourceOf(value);
@@ -119,7 +119,7 @@ function seal(ref: ResourceRef, value: PlainValue): Uint8Array {
   return new Uint8Array(encodeCbor([envelopeMark, ref, value]));
 }
 
-/** True where the kept bytes are an envelope of this very reference and value: another adapter may have kept bytes of its own. */
+/** True if `exact` encodes the same reference and value as `fresh`. It may come from another adapter. */
 function stillSays(exact: Uint8Array | undefined, fresh: Uint8Array): exact is Uint8Array {
   if (exact === undefined) return false;
   try {

@@ -12,7 +12,7 @@ const minInt64 = -(2n ** 63n);
 const maxInt64 = 2n ** 63n - 1n;
 const maxUint64 = 2n ** 64n - 1n;
 
-/** Why a text cannot stand in a document, undefined where it can. */
+/** Returns why a string is invalid in a document, or undefined. */
 export function textFault(text: string): string | undefined {
   return text.isWellFormed() ? undefined : `${describeValue(text)} holds half of a surrogate pair`;
 }
@@ -50,7 +50,7 @@ export function checkCount(documents: readonly unknown[]): void {
   if (documents.length > maxDocuments) throw new PlainFault(`more than ${maxDocuments} resources`);
 }
 
-/** What a format can say beyond what JSON can. */
+/** The types that a format supports beyond JSON's. */
 export interface PlainOptions {
   readonly bytes: boolean;
 }

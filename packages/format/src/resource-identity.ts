@@ -6,7 +6,7 @@ type Fields = Readonly<Record<string, PlainValue>>;
 
 const versionPattern = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 
-/** What a document calls the parts of a reference, for messages. */
+/** The field names of a reference's parts, for error messages. */
 type PartNames = Readonly<Record<"group" | "kind" | "name" | "namespace", string>>;
 
 const plainNames: PartNames = { group: "group", kind: "kind", name: "name", namespace: "namespace" };
@@ -17,7 +17,7 @@ const kubernetesNames: PartNames = {
   namespace: "metadata.namespace",
 };
 
-/** True where a value names itself as Kubernetes resources do. */
+/** True if a value has an `apiVersion`. */
 export function isKubernetesShape(value: PlainValue): value is Fields {
   return isPlainObject(value) && Object.hasOwn(value, "apiVersion");
 }
@@ -39,7 +39,7 @@ export function resourcesOf(value: PlainValue): readonly ResourceDocument[] {
   });
 }
 
-/** The items of a list; those of a typed one (`ConfigMapList`) may leave out what the list says of them. */
+/** The items of a list. Those of a typed list (`ConfigMapList`) inherit its `apiVersion` and kind. */
 function itemsOf(value: PlainValue): readonly PlainValue[] | undefined {
   if (!isKubernetesShape(value)) return undefined;
   const { apiVersion, kind, items } = value;
@@ -122,7 +122,7 @@ function checkedRef(parts: Readonly<Record<string, PlainValue | undefined>>, nam
   }
 }
 
-/** What a document that is refused calls itself, for messages. */
+/** Kind and name of a rejected document, for error messages. */
 function labelOf(value: Fields): string {
   const metadata = isPlainObject(value["metadata"]) ? value["metadata"] : {};
   const words = [value["kind"], metadata["name"] ?? value["name"]].filter(

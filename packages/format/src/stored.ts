@@ -82,7 +82,7 @@ function inflate([, length, deflated]: readonly unknown[], ref: ResourceRef): Ui
   if (!isLength || !(deflated instanceof Uint8Array))
     throw new StoredInvalidError(ref, "expected [2, length, deflated]");
   try {
-    // What does not fit into these bytes is cut off, and is no CBOR then.
+    // Excess output is truncated and then fails to decode.
     return inflateSync(deflated, { out: new Uint8Array(length) });
   } catch (error) {
     throw new StoredInvalidError(ref, error instanceof Error ? error.message : "it cannot be decompressed");

@@ -7,7 +7,7 @@ const lenientDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const encoder = new TextEncoder();
 const replacement = "\ufffd";
 
-/** Marks at the start of a file, and how `TextDecoder` calls the encoding that they tell. */
+/** Byte-order marks and their `TextDecoder` encodings. */
 const utf16Marks = [
   { mark: [0xff, 0xfe], encoding: "utf-16le" },
   { mark: [0xfe, 0xff], encoding: "utf-16be" },
@@ -34,7 +34,7 @@ export function checkSize(bytes: Uint8Array, source: string): void {
   throw new FormatInvalidError(source, `${bytes.length} bytes, expected at most ${maxDocumentBytes}`);
 }
 
-/** Where the first bytes stand that are not UTF-8. */
+/** The position of the first invalid UTF-8 sequence. */
 function placeOfFault(bytes: Uint8Array): TextPosition {
   const text = lenientDecoder.decode(bytes);
   let checked = 0;
@@ -42,7 +42,7 @@ function placeOfFault(bytes: Uint8Array): TextPosition {
   for (let at = text.indexOf(replacement); at !== -1; at = text.indexOf(replacement, at + 1)) {
     byteOffset += encoder.encode(text.slice(checked, at)).length;
     checked = at;
-    // The character itself may stand in a text too.
+    // The text may contain a literal U+FFFD.
     if (bytes[byteOffset] !== 0xef || bytes[byteOffset + 1] !== 0xbf) return positionOf(text, at);
   }
   return positionOf(text, text.length);

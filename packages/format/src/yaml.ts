@@ -11,8 +11,8 @@ import { writeYaml } from "./yaml/writer.ts";
 const encoder = new TextEncoder();
 
 /**
- * YAML as kubectl reads it: `yes` is a boolean and `0755` octal, merge keys are resolved, a `List` is its items, and empty documents are passed over.
- * Refused are keys that are given twice, and aliases that enlarge a text by more than 1 MiB.
+ * YAML as kubectl reads it: `yes` is a boolean, `0755` is octal, merge keys are resolved, a `List` is its items, and
+ * empty documents are skipped. Rejects duplicate keys and aliases that expand to more than 1 MiB.
  */
 export function yamlFormat(): FormatAdapter {
   return { format: "yaml", decode, encode };

@@ -1,4 +1,4 @@
-/** Compares byte strings in lexicographic order, shorter first where one begins with the other. */
+/** Compares byte strings in lexicographic order. */
 export function compareBytes(left: Uint8Array, right: Uint8Array): number {
   const length = Math.min(left.length, right.length);
   for (let index = 0; index < length; index++) {
@@ -31,7 +31,7 @@ export interface KeyRange {
   readonly end?: Uint8Array | undefined;
 }
 
-/** The same range with an explicit end, as stores want it. */
+/** The same range with an explicit end. */
 export function boundsOf(range: KeyRange): { readonly start: Uint8Array; readonly end: Uint8Array } {
   return { start: range.start, end: range.end ?? successor(range.start) };
 }
@@ -51,7 +51,7 @@ export function writeUint32(bytes: Uint8Array, offset: number, value: number): v
   bytes[offset + 3] = value;
 }
 
-/** Reads 4 bytes; those behind the end count as 0, so that lengths are checked beforehand. */
+/** Reads 4 big-endian bytes. Missing bytes count as 0, so callers check the length. */
 export function readUint32(bytes: Uint8Array, offset: number): number {
   const rest = ((bytes[offset + 1] ?? 0) << 16) | ((bytes[offset + 2] ?? 0) << 8) | (bytes[offset + 3] ?? 0);
   return (bytes[offset] ?? 0) * 0x100_0000 + rest;

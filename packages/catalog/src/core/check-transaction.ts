@@ -36,7 +36,7 @@ function isLeaseId(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 1;
 }
 
-/** A fence that could not be granted to anybody would be read back from the log as no command. */
+/** A malformed fence would make the command undecodable. */
 function checkFence({ fence }: CatalogTransaction): Refusal | undefined {
   if (fence === undefined) return undefined;
   try {
@@ -66,7 +66,7 @@ function sizeOf(item: Compare | CatalogOperation): number {
   return item.key.length + (item.end?.length ?? 0);
 }
 
-/** A key may be put once, and not where it is deleted too: the order of operations would then decide. */
+/** Rejects a key that is put twice, or both put and deleted. */
 function checkDuplicates(operations: readonly CatalogOperation[]): Refusal | undefined {
   if (operations.length < 2) return undefined;
   const puts = operations
@@ -80,7 +80,7 @@ function checkDuplicates(operations: readonly CatalogOperation[]): Refusal | und
   for (const one of operations) {
     if (one.type !== "delete") continue;
     const range = { start: one.key, end: one.end };
-    // The first put at or behind the start is in the range if any is.
+    // If any put is in the range, the first one at or after its start is.
     let low = 0;
     let high = puts.length;
     while (low < high) {
@@ -94,7 +94,7 @@ function checkDuplicates(operations: readonly CatalogOperation[]): Refusal | und
   return undefined;
 }
 
-/** What forbids a transaction whatever the state, or undefined: the same answer before it is proposed and when it is applied. */
+/** Validates a transaction independently of the state. Runs both before proposing and when applying. */
 export function checkTransaction(transaction: CatalogTransaction): Refusal | undefined {
   const { compare, then, else: otherwise } = transaction;
   for (const list of [compare, then, otherwise]) {

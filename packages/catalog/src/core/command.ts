@@ -1,7 +1,7 @@
 import type { CatalogOperation, CatalogTransaction, Compare, Fence, LeaseId, LogIndex, Term } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
 
-/** A change of the catalog as it stands in the replicated log. */
+/** A catalog command in the replicated log. */
 export type CatalogCommand =
   | { readonly type: "txn"; readonly transaction: CatalogTransaction }
   /** Raises the floor and sweeps up to `sweep` records out of history. */
@@ -12,12 +12,12 @@ export type CatalogCommand =
       readonly digest: Uint8Array;
       readonly entries: number;
     }
-  /** `chunk` is a canonical list of [key, value], keys rising within it and from one chunk to the next. */
+  /** `chunk` is a CBOR list of [key, value]. Keys ascend within and across chunks. */
   | { readonly type: "restore-chunk"; readonly id: Uint8Array; readonly sequence: number; readonly chunk: Uint8Array }
   | { readonly type: "restore-commit"; readonly id: Uint8Array }
   | { readonly type: "grant"; readonly ttlMs: number; readonly duty?: string; readonly holder?: string }
   | { readonly type: "revoke"; readonly lease: LeaseId }
-  /** Of the leader of `term`, for leases whose time is up by its clock. */
+  /** Proposed by the leader of `term` for leases that expired by its clock. */
   | { readonly type: "expire"; readonly term: number; readonly leases: readonly LeaseId[] };
 
 /** The numbers are the wire format and never change their meaning. */
@@ -36,7 +36,7 @@ const operationKinds = { put: 0, delete: 1, get: 2 } as const;
 const targets = ["createRevision", "modRevision", "version", "value"] as const;
 const relations = ["=", "!=", "<", ">"] as const;
 
-/** Length of the identity of a restore. */
+/** Length of a restore's id. */
 export const stageIdBytes = 16;
 export const digestBytes = 32;
 
@@ -54,7 +54,7 @@ function operationFields(operation: CatalogOperation): readonly unknown[] {
   }
 }
 
-/** What follows the other fields of a command under a fence; nothing without one. */
+/** The optional trailing fence of a command. */
 function fenceFields(fence: Fence | undefined): readonly unknown[] {
   return fence === undefined ? [] : [[fence.duty, fence.token.term, fence.token.index]];
 }
@@ -147,7 +147,7 @@ function decodeOperation(value: unknown): CatalogOperation | undefined {
   return { type: "get", key, ...end, ...(third === null ? {} : { limit: third }) };
 }
 
-/** Decodes each item of a list; undefined where one of them is not what it should be. */
+/** Returns undefined if any item is malformed. */
 function decodeList<T>(value: unknown, decodeItem: (item: unknown) => T | undefined): readonly T[] | undefined {
   if (!Array.isArray(value)) return undefined;
   const items: T[] = [];
@@ -209,7 +209,7 @@ function isBytesOf(value: unknown, length: number): value is Uint8Array {
   return isBytes(value) && value.length === length;
 }
 
-/** Reads the bytes of a command; undefined where they are none that this release knows. Limits are not checked here. */
+/** Returns undefined for malformed or unknown commands. Does not check limits. */
 export function decodeCommand(bytes: Uint8Array): CatalogCommand | undefined {
   const all = decodeCanonical(bytes);
   if (!Array.isArray(all) || all[0] !== commandVersion) return undefined;

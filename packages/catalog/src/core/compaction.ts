@@ -15,11 +15,11 @@ function dropPredecessor(transaction: StoreTransaction, state: CatalogState, key
 }
 
 /**
- * Sweeps up to `limit` changes on the way to the floor and returns the state with its progress.
+ * Compacts up to `limit` changes below the floor and returns the state with its progress.
  *
- * All that must stay readable is each key's newest version at the floor. What an earlier sweep has kept can become superfluous
- * only through a change since then, so that looking at the changes between the old floor and the new one is enough: each of them
- * makes the version before it superfluous, and a deletion below the floor itself as well.
+ * Only each key's newest version at the floor must stay readable. A version becomes obsolete only through a later
+ * change, so it is enough to visit the changes between the old and the new floor: each drops its predecessor, and a
+ * deletion below the floor also drops itself.
  */
 export function sweep(transaction: StoreTransaction, state: CatalogState, limit: number): CatalogState {
   if (state.swept >= state.floor) return state;

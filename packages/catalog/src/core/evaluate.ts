@@ -50,7 +50,7 @@ function relates(left: number, is: Compare["is"], right: number): boolean {
   }
 }
 
-/** A missing key has number 0 and no value: a condition on its value never holds, as in etcd. */
+/** As in etcd, a missing key has revisions and version 0, and every comparison of its value fails. */
 function holds(reader: StoreReader, state: CatalogState, compare: Compare): boolean {
   if (compare.target === "value") {
     const entry = readEntry(reader, state, compare.key);
@@ -61,14 +61,14 @@ function holds(reader: StoreReader, state: CatalogState, compare: Compare): bool
   return relates(entry?.[compare.target] ?? 0, compare.is, compare.value);
 }
 
-/** Runs a branch in order against the store and what the branch itself has changed, and collects the changes. */
+/** Runs the operations of one branch in order and collects their changes. Each operation sees the earlier ones. */
 class BranchRun {
   readonly #reader: StoreReader;
   readonly #state: CatalogState;
   #sortedChanges: SortedMap<Change> | undefined;
   readonly #changes: Change[] = [];
   readonly #results: OperationResult[] = [];
-  /** How many keys each lease gets; those that it loses are not set off. */
+  /** Keys attached to each lease. Detached keys are not subtracted. */
   #attached: Map<number, number> | undefined;
   #resultBytes = 0;
   #previousBytes = 0;
@@ -202,7 +202,7 @@ class BranchRun {
   }
 }
 
-/** Decides what a checked transaction answers and changes, without changing anything. */
+/** Computes the results and changes of a validated transaction without writing. */
 export function evaluate(
   reader: StoreReader,
   state: CatalogState,
@@ -219,7 +219,7 @@ export function evaluate(
   return { succeeded, results: run.results, changes: run.changes };
 }
 
-/** The revision after an evaluation: one step where anything changed. */
+/** The revision increases by one if anything changed. */
 export function revisionAfter(state: CatalogState, { changes }: Evaluation): Revision {
   return (changes.length === 0 ? state.revision : state.revision + 1) as Revision;
 }

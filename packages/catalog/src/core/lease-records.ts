@@ -29,7 +29,7 @@ function idKey(id: number): Uint8Array {
   return key;
 }
 
-/** What is known of all leases together. `newest` is the token of the last grant, whether or not its lease still exists. */
+/** Totals over all leases. `newest` is the token of the last grant, even if that lease has ended. */
 export interface LeaseTotals {
   readonly count: number;
   readonly newest: { readonly term: number; readonly index: number };
@@ -84,7 +84,7 @@ function leaseKey(id: number, key: Uint8Array): Uint8Array {
 
 const present = Uint8Array.of(recordVersion);
 
-/** Moves a key from the lease that it was attached to, if any, to the one that it is attached to now, if any. */
+/** Moves a key from one lease to another. Either may be undefined. */
 export function attachKey(
   transaction: StoreTransaction,
   key: Uint8Array,
@@ -103,13 +103,13 @@ export function* readLeaseKeys(reader: StoreReader, id: number): Generator<Uint8
   }
 }
 
-/** A restore brings keys without leases: all that there are keep their duties and lose their keys. */
+/** Restored keys have no leases. Existing leases keep their duties. */
 export function detachAllKeys(transaction: StoreTransaction): void {
   transaction.clear(leaseKeysTree);
   for (const lease of [...readLeases(transaction)]) if (lease.keys > 0) writeLease(transaction, { ...lease, keys: 0 });
 }
 
-/** The lease that holds a duty; undefined where nobody does. */
+/** The lease that holds a duty, if any. */
 export function readHolder(reader: StoreReader, duty: string): Lease | undefined {
   const bytes = reader.get(dutiesTree, encoder.encode(duty));
   if (bytes === undefined) return undefined;
@@ -123,7 +123,7 @@ export function writeHolder(transaction: StoreTransaction, duty: string, id: Lea
   transaction.put(dutiesTree, encoder.encode(duty), idKey(id));
 }
 
-/** Every duty that somebody holds, sorted. */
+/** All held duties, sorted. */
 export function readDuties(reader: StoreReader): readonly HeldDuty[] {
   return [...reader.range(dutiesTree)].flatMap(({ key }) => {
     const duty = decoder.decode(key);
@@ -140,11 +140,11 @@ function show({ term, index }: FencingToken): string {
   return `${term}/${index}`;
 }
 
-/** Why a fence does not hold; undefined where it does, or where there is none. */
+/** Returns a refusal if the fence is stale. */
 export function fenceRefusal(reader: StoreReader, fence: Fence | undefined): Refusal | undefined {
   if (fence === undefined) return undefined;
   const { duty, token } = fence;
-  // What could not be a key of the store is no duty that anybody holds.
+  // A name that is not a valid store key cannot be held.
   const held = duty.length === 0 || duty.length > 63 ? undefined : readHolder(reader, duty);
   if (held?.token.term === token.term && held.token.index === token.index) return undefined;
   const now = held === undefined ? "nobody holds it" : `it is held under ${show(held.token)}`;

@@ -25,7 +25,7 @@ import { catalogLimits } from "./limits.ts";
 import type { CatalogState } from "./records.ts";
 import type { Refusal } from "./result.ts";
 
-/** What forbids a grant whatever the state, or undefined: the same answer before it is proposed and when it is applied. */
+/** Validates a grant independently of the state. Runs both before proposing and when applying. */
 export function checkGrant(request: {
   readonly ttlMs: number;
   readonly duty?: string | undefined;
@@ -72,7 +72,7 @@ export function grantLease(
     return { refusal: { code: "CATALOG_DUTY_HELD", message } };
   }
   const { newest } = totals;
-  // In a log both are above what they were. A catalog without one counts on from what its store holds.
+  // With a log, term and index always increase. Without one, tokens continue from the stored one.
   const token = {
     term: Math.max(context.term, newest.term) as Term,
     index: Math.max(context.index, newest.index + 1) as LogIndex,
@@ -98,7 +98,7 @@ export type WriteChanges = (
   changes: readonly Change[],
 ) => CatalogState;
 
-/** Ends a lease: its keys go, in one revision, and then the lease itself. */
+/** Deletes a lease's keys in one revision, then the lease. */
 function endLease(
   transaction: StoreTransaction,
   state: CatalogState,
@@ -117,7 +117,7 @@ function endLease(
   return after;
 }
 
-/** What ending leases did. */
+/** The result of ending leases. */
 export interface LeaseEnd {
   readonly state: CatalogState;
   readonly ended: readonly Lease[];
@@ -135,11 +135,11 @@ export function revokeLease(
 }
 
 /**
- * Ends the leases that the leader of a term found to be over.
+ * Ends leases that a leader found expired.
  *
- * Refused where the entry stands in another term than the one it was made in: a leader that has been replaced may have been
- * overtaken by renewals that its successor granted. Within the term, the leader itself sees to it that nothing is renewed between
- * its finding and the entry. Leases that do not fit into one command any more are left for the next.
+ * Refused if the entry was committed in another term, because a later leader may have renewed them. Within the term,
+ * the leader blocks renewals until the entry is applied. Leases that exceed the limits of one command are left for the
+ * next.
  */
 export function expireLeases(
   transaction: StoreTransaction,

@@ -31,7 +31,7 @@ export function readState(reader: StoreReader): CatalogState {
   return decodeState(reader.get(metaTree, stateKey));
 }
 
-/** Where a version of a key stands; the stored revision 0 is still a 0 here. */
+/** The position of a version in history. Restored records have revision 0. */
 interface Place {
   readonly key: Uint8Array;
   readonly revision: number;
@@ -40,7 +40,7 @@ interface Place {
   readonly record?: CurrentRecord;
 }
 
-/** Records of a restore bear revision 0. */
+/** Restored records are stored with revision 0, which means `base`. */
 function effectiveRevision(state: CatalogState, revision: number): Revision {
   return (revision === 0 ? state.base : revision) as Revision;
 }
@@ -104,7 +104,7 @@ export function* currentKeys(
   }
 }
 
-/** The version of a key that was in force at a revision; undefined where it did not exist or was deleted then. */
+/** The version of a key at a revision, or undefined if it did not exist then. */
 function placeAt(reader: StoreReader, state: CatalogState, key: Uint8Array, revision: number): Place | undefined {
   const range = { start: versionKey(key, 0), end: versionKey(key, revision + 1), reverse: true, limit: 1 };
   for (const found of reader.range(slotTrees[state.slot].versions, range)) {
@@ -188,11 +188,11 @@ export interface RangeQuery extends KeyRange {
   readonly limit?: number | undefined;
   readonly maxBytes?: number | undefined;
   readonly keysOnly?: boolean | undefined;
-  /** False where `count` may be that of the entries. */
+  /** If false, `count` may be the number of returned entries. */
   readonly count?: boolean | undefined;
 }
 
-/** What is read between two yields of {@link rangeSteps}: it takes a few milliseconds. */
+/** Work between two yields of {@link rangeSteps}: a few milliseconds. */
 const stepKeys = 256;
 const stepBytes = 1_048_576;
 
@@ -261,7 +261,7 @@ function readPlace(reader: StoreReader, state: CatalogState, place: Place, isKey
   return { ...loadEntry(reader, state, place), value: noValue };
 }
 
-/** The version before a change of a key, where history still has it. */
+/** The version before a change, unless it was compacted. */
 export function readPrevious(
   reader: StoreReader,
   state: CatalogState,
@@ -280,7 +280,7 @@ export interface HistoryItem {
   readonly event: CatalogEvent;
 }
 
-/** What changed from a revision on, in order. Changes made by a restore are not events and are not among them. */
+/** Yields the changes from a revision on, in order. Restores produce no events. */
 export function* readHistory(
   reader: StoreReader,
   state: CatalogState,

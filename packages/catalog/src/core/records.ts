@@ -4,21 +4,21 @@ import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./cbor.ts"
 import type { Slot } from "./store-keys.ts";
 
 const recordVersion = 1;
-/** Records of keys that are attached to a lease carry its id as well. All others are written as they always were. */
+/** Record version that adds a lease id. Keys without a lease use version 1. */
 const leasedVersion = 2;
 const leaseBytes = 8;
 
-/** What the catalog knows of itself, stored under one key and changed by every command. */
+/** The catalog's counters, stored under one key. */
 export interface CatalogState {
   readonly slot: Slot;
   readonly revision: number;
-  /** History below this revision is gone or going. */
+  /** The compaction floor: older revisions cannot be read. */
   readonly floor: number;
-  /** The revision that the last restore made; records of a restore bear revision 0 and mean this one. */
+  /** The revision of the last restore. Restored records are stored with revision 0, which means this one. */
   readonly base: number;
   /** Live keys. */
   readonly keys: number;
-  /** Where sweeping goes on below the floor; the floor itself once it is done. */
+  /** The revision at which compaction continues. Equals `floor` when it is complete. */
   readonly swept: number;
 }
 
@@ -51,7 +51,7 @@ export function decodeState(bytes: Uint8Array | undefined): CatalogState {
   return { slot: slot as Slot, revision, floor, base, keys, swept };
 }
 
-/** A restore under way: chunks arrive in order, and `digest` has taken in each of them. */
+/** A restore in progress. `digest` covers the chunks received so far. */
 export interface StageRecord {
   readonly id: Uint8Array;
   readonly expectedDigest: Uint8Array;
@@ -78,7 +78,7 @@ export function decodeStage(bytes: Uint8Array): StageRecord {
   return { id, expectedDigest, expectedEntries, next, entries, digest, lastKey };
 }
 
-/** Where the newest value of a live key stands. Revision 0 means the base. */
+/** Points to the newest value of a live key. Revision 0 means `base`. */
 export interface CurrentRecord {
   readonly createRevision: number;
   readonly modRevision: number;
@@ -165,7 +165,7 @@ export function decodeHistory(bytes: Uint8Array): HistoryRecord {
   return { type: "put", key, createRevision, version, value: bytes.subarray(keyEnd), lease };
 }
 
-/** What (key, revision) points to. */
+/** The value of the versions tree. */
 export interface VersionRecord {
   readonly place: number;
   readonly deleted: boolean;

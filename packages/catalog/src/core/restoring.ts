@@ -21,7 +21,7 @@ function refused(code: Refusal["code"], message: string): CommandOutcome {
   return { type: "refused", refusal: { code, message } };
 }
 
-/** The digest of no chunks, and then of each further one: a chain, so that order counts as well. */
+/** The start of the hash chain over the chunks. */
 export function firstDigest(): Uint8Array {
   return new Uint8Array(digestBytes);
 }
@@ -40,7 +40,7 @@ function spare(state: CatalogState): Slot {
   return state.slot === 0 ? 1 : 0;
 }
 
-/** Empties the spare slot, whatever an earlier restore may have left in it, and opens a new stage. */
+/** Clears the spare slot and starts staging a restore. */
 export function beginStage(
   transaction: StoreTransaction,
   state: CatalogState,
@@ -77,7 +77,7 @@ function checkEntries(entries: readonly StagedEntry[], lastKey: Uint8Array): str
   return undefined;
 }
 
-/** Takes the next chunk into the spare slot, in its final form: records of a restore bear revision 0. */
+/** Writes the next chunk into the spare slot, with revision 0. */
 export function stageChunk(
   transaction: StoreTransaction,
   state: CatalogState,
@@ -114,7 +114,7 @@ export function stageChunk(
   return { type: "staged" };
 }
 
-/** Puts the spare slot in force at one new revision, all at once; nothing changes unless every entry has arrived. */
+/** Atomically switches to the spare slot at a new revision. Refused unless every entry has arrived. */
 export function commitStage(
   transaction: StoreTransaction,
   state: CatalogState,

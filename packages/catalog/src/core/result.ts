@@ -10,7 +10,7 @@ import type {
 } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
 
-/** Why a command was not carried out. `numbers` are those of the message, for the error that callers get. */
+/** Why a command was refused. `numbers` are the arguments of the caller's error. */
 export interface Refusal {
   readonly code:
     | "CATALOG_READ_ONLY"
@@ -39,7 +39,7 @@ export type CommandOutcome =
   | { readonly type: "granted"; readonly lease: Lease }
   /** These leases have ended. */
   | { readonly type: "ended"; readonly leases: readonly LeaseId[]; readonly revision: number }
-  /** What a leader answers, without an entry of the log: how long the lease has. */
+  /** The remaining time of a lease, which the leader answers without a log entry. */
   | { readonly type: "counted"; readonly remainingMs: number };
 
 const resultVersion = 1;
@@ -165,7 +165,7 @@ function decodeRefusal(fields: readonly unknown[]): CommandOutcome | undefined {
   return { type: "refused", refusal };
 }
 
-/** Reads the bytes of a result; undefined where they are none. */
+/** Returns undefined for malformed bytes. */
 export function decodeOutcome(bytes: Uint8Array): CommandOutcome | undefined {
   const all = decodeCanonical(bytes);
   if (!Array.isArray(all) || all[0] !== resultVersion) return undefined;

@@ -1,6 +1,6 @@
 import { compareBytes } from "./bytes.ts";
 
-/** Nodes may be changed in place only by the map whose token they bear; every other map copies them first. */
+/** Only the map that owns a node may mutate it. Other maps copy it first. */
 type Owner = object;
 
 interface Leaf<V> {
@@ -36,10 +36,10 @@ export interface SortedRange {
 }
 
 /**
- * An ordered map of byte keys: a B+ tree that is copied on write.
+ * An ordered map of byte keys: a copy-on-write B+ tree.
  *
- * `clone` costs nothing: both maps share their nodes and copy what they change. Keys and values are held as they are given and
- * must not be changed afterwards. A walk survives changes that are made while it goes on: it continues behind its last key.
+ * `clone` is O(1). Keys and values are not copied and must not be mutated. An iterator survives concurrent changes and
+ * continues after its last key.
  */
 export class SortedMap<V> {
   #root: Node<V>;
@@ -73,7 +73,7 @@ export class SortedMap<V> {
     return found !== undefined && compareBytes(found, key) === 0 ? node.values[index] : undefined;
   }
 
-  /** Returns what was there before. */
+  /** Returns the replaced value. */
   put(key: Uint8Array, value: V): V | undefined {
     this.#changes++;
     const before = this.#size;
@@ -229,7 +229,7 @@ export class SortedMap<V> {
     const left = this.#own(parent.children[at] as Node<V>);
     const right = this.#own(parent.children[at + 1] as Node<V>);
     parent.children[at] = left;
-    // The first key of a branch is no bound by itself; the parent's is.
+    // The first key of a branch is not a valid bound, so take the parent's.
     if (!right.leaf) right.keys[0] = parent.keys[at + 1] as Uint8Array;
     moveAll(right, left);
     if (left.keys.length <= maxKeys) {

@@ -2,20 +2,20 @@ import { allocateBytes, copyBytes } from "@revoada/fabric";
 import { countZeros, readCounter, readUint32, writeCounter, writeUint32 } from "./bytes.ts";
 
 /**
- * Where the catalog keeps what, in the one store.
+ * The names of the catalog's trees.
  *
- * Everything but `meta` exists twice: a restore fills the slot that is not in use and is put in force by changing one number.
+ * The data trees exist in two slots. A restore fills the spare slot and then switches the slot number.
  */
 export const metaTree = "catalog/meta";
 
 export type Slot = 0 | 1;
 
 export interface SlotTrees {
-  /** Live keys → where their newest value stands. */
+  /** Live key → position of its newest value. */
   readonly current: string;
-  /** (revision, place) → what was written. */
+  /** (revision, place) → history record. */
   readonly history: string;
-  /** (key, revision) → place, so that a key can be read as it was. */
+  /** (key, revision) → place, for reads at past revisions. */
   readonly versions: string;
 }
 
@@ -76,10 +76,10 @@ export function versionKey(key: Uint8Array, revision: number): Uint8Array {
   return encoded;
 }
 
-/** The range start that stands before all versions of keys from `key` on; `key` may be empty. */
+/** A lower bound of all versions of `key` and of larger keys. `key` may be empty. */
 export function versionBound(key: Uint8Array): Uint8Array {
   const whole = versionKey(key, 0);
-  // Without terminator and revision what is left is a lower bound of the key itself and of all that follow it.
+  // Strips the terminator and the revision.
   return whole.subarray(0, whole.length - 10);
 }
 

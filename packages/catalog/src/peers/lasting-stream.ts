@@ -8,14 +8,14 @@ export interface LastingStreamOptions {
   readonly pool: ReplicaPool;
   readonly clock: Clock;
   readonly verb: string;
-  /** What the next replica is asked for: where the last one has stopped. */
+  /** The parameters with which the stream resumes at the next replica. */
   readonly parameters: () => Promise<readonly unknown[]>;
   /** Called before the first item of each replica. */
   readonly onStart?: () => void;
   readonly signal: AbortSignal;
 }
 
-/** Yields the items of a stream, and goes on at another replica when one is lost or gives it up. Ends when the signal aborts. */
+/** Yields the items of a stream, failing over to another replica when it breaks. Ends when the signal aborts. */
 export async function* lastingStream(options: LastingStreamOptions): AsyncGenerator<unknown, void, undefined> {
   const { pool, clock, verb, parameters, onStart, signal } = options;
   let pauseMs = firstPauseMs;

@@ -15,13 +15,13 @@ import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "../core/cb
 import { decodeEntry, entryFields } from "../core/result.ts";
 import { CatalogInternalError, CatalogProtocolError } from "../errors.ts";
 
-/** How nodes without a replica ask those that have one. Requests are `[verb, ...parameters]`. */
+/** The protocol by which nodes without a replica reach one. Requests are `[verb, ...parameters]`. */
 export const catalogProtocol: Protocol = { name: "/revoada/catalog/1", channel: "bulk" };
 
-/** What a message holds at most, roughly: long results travel in several. */
+/** Approximate size limit of a message. Larger results are split. */
 export const messageBytes = 1_048_576;
 
-/** What the catalog of a replica says of itself with each answer: revision, compacted revision, keys, history. */
+/** Counters sent with every response: revision, compacted revision, keys, history. */
 export interface CatalogFigures {
   readonly revision: number;
   readonly compactedRevision: number;
@@ -29,7 +29,7 @@ export interface CatalogFigures {
   readonly history: number;
 }
 
-/** The first field of every message that answers. */
+/** The first field of every response. */
 const kinds = { answer: 0, error: 1, item: 2, end: 3 } as const;
 
 export type Reply =
@@ -43,7 +43,7 @@ export function encodeReply(type: "answer" | "item" | "end", figures: CatalogFig
 
 const longestMessage = 4_096;
 
-/** An error as peers may see it; what is none of ours stays in the log of the node where it happened. */
+/** Encodes an error for a peer. Unexpected errors are only logged locally. */
 export function encodeFailure(error: unknown): Uint8Array {
   const known = isFabricError(error) ? error : new CatalogInternalError();
   return encodeCanonical([kinds.error, known.code, known.message.slice(0, longestMessage), known.retryable]);
@@ -90,7 +90,7 @@ export function bytesOf(value: unknown): Uint8Array {
   throw new CatalogProtocolError("a byte string is missing");
 }
 
-/** What `read` makes of a field, or undefined where the field is null. */
+/** Decodes a nullable field. */
 export function optional<T>(value: unknown, read: (value: unknown) => T): T | undefined {
   return value === null || value === undefined ? undefined : read(value);
 }
@@ -146,11 +146,11 @@ export function* batchItems(batch: WatchBatch): Generator<readonly unknown[], vo
   yield [batchKinds.indexOf(batch.type), batch.revision, reason];
 }
 
-/** Puts batches together again. */
+/** Reassembles watch batches from stream items. */
 export class BatchReader {
   #parts: unknown[] = [];
 
-  /** The batch that an item completes, or undefined where more of it is to come. */
+  /** Returns the batch once its last item has arrived. */
   take(item: unknown): WatchBatch | undefined {
     const fields = listOf(item);
     if (Array.isArray(fields[0])) {

@@ -45,7 +45,7 @@ export interface RemoteCatalogOptions {
   readonly transport: Transport;
   /** Nodes that hold a replica, the likely leader first. Asked before each call. */
   readonly replicas: () => readonly NodeId[];
-  /** The clock of the pauses between attempts; the system's unless given. */
+  /** Times retries. Default: the system clock. */
   readonly clock?: Clock;
 }
 
@@ -55,7 +55,7 @@ export interface RemoteCatalog extends Catalog, Disposable {
   close(): void;
 }
 
-/** How long a replica that refuses to be followed is left alone. */
+/** Delay before a refused `follow` stream is retried. */
 const followAgainMs = 5_000;
 
 /**
@@ -128,7 +128,7 @@ class AskedCatalog implements RemoteCatalog {
         rest,
         options,
       );
-      // The first entry of a page comes whatever its size: here it has to fit as well.
+      // A page always includes its first entry, so the size limit is checked again here.
       const [next] = page.entries;
       if (next !== undefined && bytes + sizeOf([next]) > maxBytes) break;
       for (const entry of page.entries) entries.push(entry);
@@ -160,7 +160,8 @@ class AskedCatalog implements RemoteCatalog {
 
   watch(request: Parameters<Catalog["watch"]>[0]): AsyncIterable<WatchBatch> {
     const { start, end, fromRevision, signal } = request;
-    // Where it starts is decided now. Where no replica has answered yet, writes wait for that too, so that none of them can come before.
+    // Fixes the start revision now. Before the first response, writes wait for it too, so the watch misses none of
+    // them.
     const from = fromRevision ?? (this.#hasAnswer ? this.revision() + 1 : undefined);
     return { [Symbol.asyncIterator]: () => this.#watch([start, end ?? null], from, signal) };
   }
@@ -171,7 +172,7 @@ class AskedCatalog implements RemoteCatalog {
   ): Promise<void> {
     const fence = options.fence === undefined ? null : parseFence(options.fence);
     const fields = fence === null ? null : [fence.duty, fence.token.term, fence.token.index];
-    // Compacting again does no harm, so that a lost answer is no unknown outcome.
+    // Compaction is idempotent, so it is retried like a read.
     await this.#read("compact", [revision, fields], options.signal);
   }
 
@@ -195,7 +196,7 @@ class AskedCatalog implements RemoteCatalog {
       return counterOf((await answer).value) as Revision;
     } catch (error) {
       stream.abort(error);
-      // The replica begins once it has all.
+      // The replica starts the restore only after the last chunk.
       if (isSent && isLoss(error)) throw new CatalogOutcomeUnknownError("restore", { cause: error });
       throw error;
     }
@@ -209,7 +210,7 @@ class AskedCatalog implements RemoteCatalog {
     this.close();
   }
 
-  /** Keeps up with what `revision`, `counts` and `leases.duties` say. */
+  /** Keeps `revision`, `counts` and `leases.duties` up to date. */
   async #follow(): Promise<void> {
     const { signal } = this.#life;
     const parameters = async (): Promise<readonly unknown[]> => [];
@@ -218,21 +219,21 @@ class AskedCatalog implements RemoteCatalog {
       try {
         for await (const duties of lastingStream(stream)) if (duties !== null) this.#leases.learnDuties(duties);
       } catch {
-        // A replica that refuses this may be replaced by one that does not; until then what was said last stays.
+        // Keep the last known values and retry, perhaps at another replica.
         await pause(this.#clock, followAgainMs, signal);
       }
     }
   }
 
   #learn(figures: CatalogFigures): void {
-    // Replicas are not equally far: what is known here does not go back.
+    // Replicas lag differently, and the known revision must not decrease.
     if (figures.revision >= this.#figures.revision) this.#figures = figures;
     if (this.#hasAnswer) return;
     this.#hasAnswer = true;
     this.#firstRevision.resolve(figures.revision);
   }
 
-  /** Has a replica say what its newest revision is, where none has answered yet. */
+  /** Fetches the newest revision if no replica has responded yet. */
   async #greet(signal?: AbortSignal): Promise<void> {
     while (!this.#hasAnswer) {
       signal?.throwIfAborted();
@@ -291,7 +292,7 @@ class AskedCatalog implements RemoteCatalog {
       }
       return [...range, next];
     };
-    // A batch of which a replica has told a part comes whole from the next one.
+    // The next replica resends a partly received batch.
     const onStart = (): void => void (reader = new BatchReader());
     this.#watchers += 1;
     try {

@@ -15,7 +15,7 @@ import { bytesOf, counterOf, dutyOf, listOf } from "./messages.ts";
 import type { ReplicaPool } from "./replica-pool.ts";
 import { transitMs, writeTimeoutMs } from "./timeouts.ts";
 
-/** The leases of a catalog elsewhere. */
+/** The lease API of a remote catalog. */
 export class RemoteLeases implements Leases {
   readonly supported = true;
   readonly #pool: ReplicaPool;
@@ -26,7 +26,7 @@ export class RemoteLeases implements Leases {
     this.#pool = pool;
   }
 
-  /** Takes note of what a replica says about who holds which duty. */
+  /** Records the duty holders that a replica reported. */
   learnDuties(value: unknown): void {
     const duties = listOf(value).map(dutyOf);
     if (JSON.stringify(duties) === JSON.stringify(this.#duties)) return;
@@ -41,7 +41,7 @@ export class RemoteLeases implements Leases {
   }
 
   async keepAlive(id: LeaseId, options?: LeaseOptions): Promise<{ readonly ttlMs: number }> {
-    // Renewing twice does no harm.
+    // Renewals are idempotent.
     return { ttlMs: counterOf(await this.#ask("keepAlive", [parseLeaseId(id)], false, options)) };
   }
 
@@ -64,7 +64,7 @@ export class RemoteLeases implements Leases {
     return listOf(await this.#ask("leases", [], false, options)).map(leaseOf);
   }
 
-  /** What a replica said last; nothing until one has answered. */
+  /** The last reported duties. Empty before the first response. */
   duties(): readonly HeldDuty[] {
     return this.#duties;
   }

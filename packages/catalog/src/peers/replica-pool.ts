@@ -3,7 +3,7 @@ import { encodeCanonical } from "../core/cbor.ts";
 import { CatalogNoReplicaError, CatalogOutcomeUnknownError, CatalogProtocolError } from "../errors.ts";
 import { type CatalogFigures, catalogProtocol, decodeReply, type Reply } from "./messages.ts";
 
-/** With these the transport says that the peer has received nothing. */
+/** Transport errors that guarantee that the peer received nothing. */
 const unsentCodes: readonly string[] = [
   "TRANSPORT_NO_ADDRESS",
   "TRANSPORT_UNREACHABLE",
@@ -14,13 +14,13 @@ const unsentCodes: readonly string[] = [
   "TRANSPORT_SELF_DIAL",
 ];
 
-/** With these a replica refuses a write that another one may take; nothing has happened. */
+/** Refusals without effect, after which a write can go to another replica. */
 const refusedHereCodes: readonly string[] = ["CATALOG_NO_REPLICA", "RAFT_NO_QUORUM", "RAFT_NOT_LEADER"];
 
 export interface ReplicaPoolOptions {
   readonly transport: Transport;
   readonly replicas: () => readonly NodeId[];
-  /** Called with what a replica says of its catalog. */
+  /** Called with the counters of each response. */
   readonly onFigures: (figures: CatalogFigures) => void;
 }
 
@@ -32,7 +32,7 @@ export interface Question {
   readonly timeoutMs: number;
 }
 
-/** Asks the nodes that hold a replica, one after the other; those that could not be reached last time come last. */
+/** Tries replicas in order, recently unreachable ones last. */
 export class ReplicaPool {
   readonly #options: ReplicaPoolOptions;
   readonly #failing = new Set<NodeId>();
@@ -42,8 +42,8 @@ export class ReplicaPool {
   }
 
   /**
-   * Resolves with the first answer. A read goes on to the next replica where one could not be reached or says that it may be tried again. A write
-   * goes on only where nothing can have happened, and rejects with `RAFT_OUTCOME_UNKNOWN` where its answer was lost.
+   * Returns the first response. A read fails over after any transport or retryable error. A write fails over only if it
+   * cannot have had an effect, and rejects with `RAFT_OUTCOME_UNKNOWN` if its response is lost.
    */
   async ask(question: Question): Promise<unknown> {
     const { verb, parameters, isWrite = false, signal, timeoutMs } = question;
@@ -99,7 +99,10 @@ export class ReplicaPool {
     throw noReplica(peers.length, cause);
   }
 
-  /** Yields the items of a stream and returns what it ends with. Breaks the stream off where the consumer leaves or the signal aborts. */
+  /**
+   * Yields the items of a stream and returns its final value. Aborts the stream if the consumer stops or the signal
+   * aborts.
+   */
   async *items(stream: Duplex, signal: AbortSignal | undefined): AsyncGenerator<unknown, unknown, undefined> {
     const onAbort = (): void => stream.abort(signal?.reason);
     if (signal?.aborted === true) onAbort();
@@ -149,7 +152,7 @@ function noReplica(tried: number, cause: unknown): CatalogNoReplicaError {
   return new CatalogNoReplicaError(what, { cause });
 }
 
-/** True where a question or its answer was lost on the way, as opposed to an error that the other side answered with. */
+/** True for a transport failure, false for an error that the peer returned. */
 export function isLoss(error: unknown): boolean {
   if (!isFabricError(error)) return false;
   return (

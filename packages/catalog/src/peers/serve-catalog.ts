@@ -31,7 +31,7 @@ import { verbs } from "./verbs.ts";
 export interface ServeCatalogOptions {
   readonly transport: Transport;
   readonly catalog: Catalog;
-  /** False while this node holds no replica: callers are then sent to another one. True unless given. */
+  /** While false, callers are sent to another replica. Default: always true. */
   readonly holdsReplica?: () => boolean;
   /** Calls the listener when `holdsReplica` may have changed, until the returned function is called. */
   readonly onReplicaChange?: (listener: () => void) => () => void;
@@ -40,9 +40,9 @@ export interface ServeCatalogOptions {
   readonly logger?: Logger;
 }
 
-/** How often a follower is told the newest revision, where it has changed. */
+/** Interval of revision updates on a `follow` stream. */
 const figuresIntervalMs = 1_000;
-/** Watches, snapshots and restores of one peer at a time. */
+/** Concurrent watches, snapshots and restores per peer. */
 const maxStreamsPerPeer = 256;
 
 /**
@@ -186,7 +186,7 @@ async function* watchItems(
   for await (const batch of catalog.watch(request)) yield* batchItems(batch);
 }
 
-/** Who holds which duty, now and after each change; `null` where only the newest revision has changed. */
+/** Yields the duty holders now and after each change, and `null` if only the revision changed. */
 async function* followItems(
   catalog: Catalog,
   clock: Clock,
@@ -224,7 +224,7 @@ async function* followItems(
   }
 }
 
-/** Cuts chunks of any size into such as fit into messages. */
+/** Splits chunks to fit into messages. */
 export async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
   for await (const chunk of chunks) {
     for (let at = 0; at < chunk.length; at += messageBytes) yield chunk.subarray(at, at + messageBytes);

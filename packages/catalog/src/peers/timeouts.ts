@@ -1,6 +1,6 @@
-/** How long one replica may take for a read. */
+/** Timeout of a read, per replica. */
 export const readTimeoutMs = 15_000;
-/** How long a write may take where the caller does not say. */
+/** Default timeout of a write. */
 export const writeTimeoutMs = 10_000;
-/** What an answer may take on its way, beyond the time that the replica has for it. */
+/** Allowance for network delay, added to the replica's timeout. */
 export const transitMs = 2_000;

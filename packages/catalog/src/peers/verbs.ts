@@ -12,7 +12,7 @@ import { encodeOutcome, entryFields, leaseFields } from "../core/result.ts";
 import { CatalogProtocolError } from "../errors.ts";
 import { bytesOf, counterOf, dutyFields, listOf, messageBytes, optional } from "./messages.ts";
 
-/** Runs one question on the catalog of a replica. Resolves with plain fields. */
+/** Handles one request and returns the fields of the response. */
 type Verb = (catalog: Catalog, parameters: readonly unknown[], signal: AbortSignal) => Promise<unknown>;
 
 function consistencyOf(value: unknown): Consistency {
@@ -44,9 +44,9 @@ async function range(catalog: Catalog, parameters: readonly unknown[], signal: A
   return [found.revision, entries.map(entryFields), more, found.count, Math.round(ageMs), changedRevision ?? null];
 }
 
-/** The questions that have one answer, by name. */
+/** The unary requests by name. */
 export const verbs: Readonly<Record<string, Verb>> = {
-  /** For what every answer carries. */
+  /** Fetches only the counters that every response carries. */
   hello: async () => null,
   get: async (catalog, [key, consistency], signal) => {
     const entry = await catalog.get(bytesOf(key), { consistency: consistencyOf(consistency), signal });

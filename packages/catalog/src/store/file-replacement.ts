@@ -3,7 +3,6 @@ import { CatalogStoreClosedError } from "../errors.ts";
 import { checkStoreKey, checkTreeName } from "./check-key.ts";
 import { Memtable, type MemtableImage } from "./memtable.ts";
 
-/** What a replacement needs of its store. */
 export interface ReplacementDependencies {
   /** Throws where the store is closed. */
   check(): void;
@@ -17,7 +16,7 @@ export interface ReplacementDependencies {
 /** Bytes that are held before they are written. */
 const heldBytes = 4 * 1_048_576;
 
-/** Fills new trees beside those in force, portion by portion; one header puts them in force in the end. */
+/** Writes new trees next to the current ones, then switches to them with one header write. */
 export class FileReplacement implements StoreReplacement {
   readonly #store: ReplacementDependencies;
   #table = new Memtable();
@@ -61,7 +60,7 @@ export class FileReplacement implements StoreReplacement {
     try {
       await this.#store.fill(image);
     } catch (error) {
-      // What is there now is not all that was put.
+      // The replacement is now incomplete.
       await this.abandon();
       throw error;
     }

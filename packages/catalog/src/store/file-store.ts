@@ -32,46 +32,46 @@ import { createStoreFile, syncDirectory, SystemFile } from "./tree/system-file.t
 import { WritingThread } from "./tree/thread-client.ts";
 import { CopyingReader } from "./view.ts";
 
-/** How a store in a file is opened. */
+/** Options of {@link fileStore}. */
 export interface FileStoreOptions {
-  /** A directory of its own, made where it does not exist. */
+  /** A directory for this store alone. Created if missing. */
   readonly directory: string;
   /**
-   * What to do with a store that is damaged: `reject` with `CATALOG_STORE_CORRUPT`, which is the default, or `replace` it by an empty one, for a replica
-   * that others can fill again. The damaged file is kept beside it as `data.mdb.damaged`. A file of an earlier release is never replaced: all replicas may
-   * be upgraded at once.
+   * How to open a corrupt store: `reject` with `CATALOG_STORE_CORRUPT` (default), or `replace` it with an empty one,
+   * for a replica that others can refill. The corrupt file is kept as `data.mdb.damaged`. An LMDB file is never
+   * replaced, because all replicas may be upgrading at once.
    */
   readonly damaged?: "reject" | "replace";
-  /** Called once when damage is found while the store is in use: it has to be closed and opened again. */
+  /** Called once if corruption is found while the store is open. It must then be reopened. */
   readonly onDamage?: (damage: FabricError) => void;
-  /** Committed bytes in memory at which a flush begins by itself; 4 MiB unless given. */
+  /** Unflushed bytes that trigger a flush. Default: 4 MiB. */
   readonly flushBytes?: number;
-  /** Committed bytes in memory beyond which transactions are refused; 256 MiB unless given. */
+  /** Unflushed bytes above which transactions are rejected. Default: 256 MiB. */
   readonly waitingBytes?: number;
-  /** Bytes of the file that are kept in memory once they were read and checked; 8 MiB unless given. */
+  /** Size of the cache of verified tree nodes. Default: 8 MiB. */
   readonly cacheBytes?: number;
   readonly logger?: Logger;
   readonly metrics?: Metrics;
 }
 
 const mebibyte = 1_048_576;
-/** Files up to this size are checked as a whole before they are used, larger ones while they are. */
+/** Files up to this size are verified before use, larger ones in the background. */
 const checkedAtOnceBytes = 128 * mebibyte;
-/** What is checked in one go of the writing thread: a flush has to wait for no more than that. */
+/** Bytes verified per request to the writer thread, which bounds how long a flush waits. */
 const checkedBytes = 4 * mebibyte;
 
 /**
- * Opens a durable store in a file and holds it alone until it is closed.
+ * Opens a durable store and locks its directory until it is closed.
  *
- * Transactions commit to memory, in order, and cost no system call. `flush` (and the store by itself, beyond `flushBytes`) writes what has been committed
- * since as one new state of the file, in a thread of its own. The state before it stays in force until the new one is on the disk, so that a crash or a
- * failed write at any moment loses no transaction that a flush has promised, and a flush that failed can be repeated.
+ * Transactions commit to a memtable. A flush writes it as a new generation of the file, in a worker thread. The
+ * previous generation stays valid until the new one is synced, so a crash loses no flushed transaction and a failed
+ * flush can be retried.
  *
- * Every node of the trees is checked against a sum that its parent holds whenever it is read from the file. Damage is found before it is served and
- * throws `CATALOG_STORE_CORRUPT`; no transaction is taken from then on, and the next opening checks all of the file before it uses it.
+ * Every tree node is verified against a checksum in its parent when it is read. A mismatch throws
+ * `CATALOG_STORE_CORRUPT` and stops all transactions; the next open verifies the whole file first.
  *
- * Rejects with `DISK_LOCKED` where another process holds the directory, `CATALOG_NEWER_FORMAT`, `CATALOG_STORE_CORRUPT`. Takes over the LMDB files of
- * earlier releases.
+ * Migrates the LMDB files of earlier releases. Rejects with `DISK_LOCKED`, `CATALOG_NEWER_FORMAT` or
+ * `CATALOG_STORE_CORRUPT`.
  */
 export async function fileStore(options: FileStoreOptions): Promise<MachineStore> {
   for (const name of ["flushBytes", "waitingBytes", "cacheBytes"] as const) {
@@ -97,7 +97,7 @@ export async function fileStore(options: FileStoreOptions): Promise<MachineStore
   }
 }
 
-/** Makes the names of new directories durable, from the one that holds the first of them down to the last. */
+/** Syncs every directory from `to` up to its ancestor `from`. */
 function syncNames(from: string, to: string): void {
   for (let path = to; path.length >= from.length; path = dirname(path)) {
     syncDirectory(path);
@@ -105,7 +105,7 @@ function syncNames(from: string, to: string): void {
   }
 }
 
-/** Leaves an intact file at `path`. Gives the thread that was needed for that. */
+/** Creates, migrates or verifies the file. Returns the writer thread if one was started. */
 async function openFile(path: string, options: FileStoreOptions): Promise<WritingThread | undefined> {
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
   if (size === 0) {
@@ -119,7 +119,7 @@ async function openFile(path: string, options: FileStoreOptions): Promise<Writin
     isOurs = true;
     const isSuspect = existsSync(markOf(path));
     if (isSuspect || size <= checkedAtOnceBytes) while (await thread.ask({ type: "verify", bytes: checkedBytes }));
-    // What could not be read for a moment is no damage.
+    // The earlier read error was transient.
     if (isSuspect) rmSync(markOf(path));
     return thread;
   } catch (error) {
@@ -134,7 +134,7 @@ async function openFile(path: string, options: FileStoreOptions): Promise<Writin
   }
 }
 
-/** True for a file of an earlier release that was not taken over. */
+/** True for an LMDB file that has not been migrated. */
 function isEarlierStore(path: string): boolean {
   const file = new SystemFile(path, "r");
   try {
@@ -144,7 +144,7 @@ function isEarlierStore(path: string): boolean {
   }
 }
 
-/** A file that says that the store was found to be damaged, and has to be checked before it is used again. */
+/** The marker file that forces a full verification at the next open. */
 function markOf(path: string): string {
   return `${path}.is-damaged`;
 }
@@ -161,21 +161,21 @@ class FileStore implements MachineStore {
   readonly #logger: Logger;
   readonly #metrics: Metrics;
   readonly #views = new Set<StoreView>();
-  /** How many readers there are of each generation of the file. */
+  /** Open views per generation of the file. */
   readonly #readers = new Map<number, number>();
   /** Started when there is something to write. */
   #thread: WritingThread | undefined;
   #stored: StoredTrees;
   #active = new Memtable();
-  /** What the flush under way writes, or what the one that failed did not. */
+  /** The memtable that is being flushed, or whose flush failed. */
   #frozen: Memtable | undefined;
   /** Reads what has been committed. */
   #committed: LayeredReader;
   #flushing: Promise<void> | undefined;
-  /** The flush that is about to begin: everybody who asks meanwhile shares it. */
+  /** The queued flush, shared by all callers until it starts. */
   #nextFlush: Promise<void> | undefined;
   #damage: CatalogStoreCorruptError | undefined;
-  /** The last flush failed: that is said once. */
+  /** The last flush failed. Suppresses repeated log lines. */
   #isFailing = false;
   #isReplacing = false;
   #transacting = false;
@@ -294,7 +294,7 @@ class FileStore implements MachineStore {
     }
   }
 
-  /** All that had been committed when this was called is durable once it resolves. */
+  /** Resolves once all transactions before the call are durable. */
   #flush(): Promise<void> {
     if (this.#damage !== undefined) return Promise.reject(this.#damage);
     this.#nextFlush ??= this.#flushNext();
@@ -302,7 +302,7 @@ class FileStore implements MachineStore {
   }
 
   async #flushNext(): Promise<void> {
-    // Callers that were all waiting for the last flush commit one after the other now: one more flush is enough for them.
+    // Lets the callers that the last flush woke commit first, so that they share the next one.
     await nextTurn();
     await this.#idle();
     this.#nextFlush = undefined;
@@ -313,7 +313,7 @@ class FileStore implements MachineStore {
     while (this.#flushing !== undefined) await this.#flushing.catch(() => undefined);
   }
 
-  /** Changes what is in force on the disk, while nobody else does. */
+  /** Runs the only operation that may change the file's generation. */
   #alone(work: () => Promise<void>): Promise<void> {
     this.#flushing = work().finally(() => {
       this.#flushing = undefined;
@@ -321,7 +321,7 @@ class FileStore implements MachineStore {
     return this.#flushing;
   }
 
-  /** Puts a replacement that was filled in force, and drops everything that was committed before. */
+  /** Switches to the filled replacement and drops all earlier transactions. */
   async #replaceAll(): Promise<void> {
     await this.#idle();
     await this.#alone(async () => {
@@ -330,7 +330,7 @@ class FileStore implements MachineStore {
       this.#active = new Memtable();
       this.#frozen = undefined;
       this.#committed = this.#snapshot();
-      // Whatever was damaged is not in force any more.
+      // Any corrupt nodes belonged to the old trees.
       this.#damage = undefined;
       rmSync(markOf(this.#path), { force: true });
     });
@@ -343,13 +343,13 @@ class FileStore implements MachineStore {
 
   #flushInBackground(): void {
     if (this.#flushing !== undefined) return;
-    // It is logged, and whoever flushes next is told; until then the log has everything.
+    // The failure is logged and the next flush retries. The Raft log still has the entries.
     this.#flush().catch(() => undefined);
   }
 
   async #write(): Promise<void> {
     if (this.#damage !== undefined) throw this.#damage;
-    // What an earlier flush could not write comes first.
+    // Retry a failed flush first.
     const isRepeated = this.#frozen !== undefined;
     if (!isRepeated) {
       if (this.#active.isEmpty) return;
@@ -381,7 +381,7 @@ class FileStore implements MachineStore {
     this.#isFailing = true;
   }
 
-  /** Reads the file from one end to the other while it is in use. */
+  /** Verifies the whole file in the background. */
   async #verify(): Promise<void> {
     const view = this.view();
     try {
@@ -403,7 +403,7 @@ class FileStore implements MachineStore {
     } catch (error) {
       this.#logger.warn("the damage could not be noted for the next start", { error });
     }
-    // Not from within whatever was reading.
+    // Deferred, so that the callback does not run inside a read.
     queueMicrotask(() => this.#onDamage(damage));
     return this.#damage;
   }

@@ -6,23 +6,23 @@ import { type CallOptions, connectControl, type ControlConnection } from "./conn
 import { verbPrefix } from "./registry.ts";
 
 export interface ControlClientOptions {
-  /** Gives up connecting. */
+  /** Aborts the connection attempt. */
   readonly signal?: AbortSignal;
-  /** How long an answer may take unless a call says otherwise; 60,000 ms unless told. Streams and restores take as long as they take. */
+  /** Default timeout of a call: 60,000 ms. Streams and restores have none. */
   readonly timeoutMs?: number;
-  /** The host's unless told. */
+  /** Default: the system clock. */
   readonly clock?: Clock;
 }
 
 /**
- * A node, asked over its control socket. Calls and streams run side by side on one connection.
+ * A client of a node's control socket. Calls and streams are multiplexed on one connection.
  *
- * The verbs are those of a face. Errors come with the code that the node raised. Where the connection ends first, reads and methods reject
- * with `CONTROL_CLOSED` (or `CONTROL_TIMEOUT` at their deadline), and writes with `RAFT_OUTCOME_UNKNOWN`.
+ * Errors keep the node's code. If the connection ends or times out, reads and methods reject with `CONTROL_CLOSED` or
+ * `CONTROL_TIMEOUT`, and writes with `RAFT_OUTCOME_UNKNOWN`.
  */
 export interface ControlClient extends FaceVerbs, AsyncDisposable {
   call(method: string, parameters?: PlainValue, options?: CallOptions): Promise<PlainValue>;
-  /** Asks at the first step; leaving the loop or aborting the signal cancels. */
+  /** Sends the request at the first iteration. Leaving the loop or aborting the signal cancels it. */
   stream(
     method: string,
     parameters?: PlainValue,
@@ -69,7 +69,7 @@ function verbsOver(connection: ControlConnection, timeoutMs: number): FaceVerbs 
           yield parseAnswer("watch", () => parseWatchEvent(item));
         }
       } catch (error) {
-        // The consumer's own abort is an end and no failure, here as in the node itself.
+        // An abort by the consumer ends the watch without an error.
         if (!signal.aborted) throw error;
       }
     },

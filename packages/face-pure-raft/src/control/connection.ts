@@ -10,7 +10,7 @@ import { Inbox } from "./inbox.ts";
 import { verbPrefix } from "./registry.ts";
 import { checkSocketPath, systemCode } from "./socket-path.ts";
 
-/** Something that waits for frames of one call. */
+/** The frame handlers of one call. */
 interface Waiting {
   readonly onAnswer?: (value: unknown) => void;
   readonly onItem?: (value: unknown) => boolean;
@@ -21,13 +21,13 @@ interface Waiting {
 
 export interface CallOptions {
   readonly signal?: AbortSignal;
-  /** How long the answer may take. Infinity waits as long as the connection stands. */
+  /** `Infinity` waits until the connection closes. */
   readonly timeoutMs?: number;
 }
 
 const greetingTimeoutMs = 5_000;
 
-/** The asking side of a control socket: calls side by side over one connection. */
+/** The client side of a control connection. */
 export class ControlConnection {
   readonly #clock: Clock;
   readonly #socket: FramedSocket;
@@ -57,7 +57,7 @@ export class ControlConnection {
     });
   }
 
-  /** One call, one answer. */
+  /** A unary call. */
   call(method: string, parameters: unknown, options: CallOptions): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const call = this.#begin(method, options, reject, {
@@ -70,7 +70,7 @@ export class ControlConnection {
     });
   }
 
-  /** One call, a stream of answers. Nothing is asked before the first is awaited; leaving the loop cancels. */
+  /** A streaming call. It is sent at the first iteration; leaving the loop cancels it. */
   async *stream(
     method: string,
     parameters: unknown,
@@ -111,14 +111,14 @@ export class ControlConnection {
     }
   }
 
-  /** One call that sends bytes along, as fast as the other side takes them. */
+  /** A call that uploads chunks, with flow control. */
   async upload(method: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal | undefined): Promise<unknown> {
     const credit = new Credit(0);
     let sentAll = false;
     const answer = new Promise<unknown>((resolve, reject) => {
       const fail = (error: unknown): void => {
         credit.end(error);
-        // Before the end was sent, the other side cannot have had all that it needs to begin.
+        // The server does not act before it has received the end of the upload.
         reject(
           error instanceof OutcomeUnknownError && !sentAll
             ? closedError("the connection to the node ended before all was sent", this.#ended, true)
@@ -211,7 +211,7 @@ export class ControlConnection {
 
   #take({ type, id, rest }: Frame): void {
     const waiting = this.#calls.get(id);
-    // Frames of a call that was given up may still be under way.
+    // Frames of a cancelled call may still arrive.
     if (waiting === undefined) return;
     switch (type) {
       case "answer":
@@ -235,7 +235,7 @@ export class ControlConnection {
   }
 }
 
-/** A write may have happened although its answer never came; of another method only its caller knows what that means. */
+/** Maps a lost response to `RAFT_OUTCOME_UNKNOWN` for writes, and to a retryable error for reads. */
 function lostAnswer(method: string, error: Error): Error {
   if (!method.startsWith(verbPrefix)) return error;
   const verb = method.slice(verbPrefix.length);

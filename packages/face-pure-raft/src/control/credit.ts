@@ -1,4 +1,4 @@
-/** How many items a sender may still send; waiters go on as credit comes, or end with the reason for which it never will. */
+/** Flow control: the number of items that a sender may still send. */
 export class Credit {
   #left: number;
   #ended: { readonly reason: unknown } | undefined;
@@ -8,7 +8,7 @@ export class Credit {
     this.#left = initial;
   }
 
-  /** Adds credit; no more than `most` can ever be open, whatever is granted. */
+  /** Adds credit, capped at `most`. */
   grant(count: number, most: number): void {
     this.#left = Math.min(most, this.#left + count);
     this.#wake?.();
@@ -19,7 +19,7 @@ export class Credit {
     this.#wake?.();
   }
 
-  /** Takes one; one caller at a time. Rejects with the reason given to {@link Credit.end}. */
+  /** Waits for one credit. Only one caller may wait. Rejects with the reason given to {@link Credit.end}. */
   async take(): Promise<void> {
     while (this.#left === 0 && this.#ended === undefined) {
       await new Promise<void>((resolve) => {
@@ -31,10 +31,10 @@ export class Credit {
   }
 }
 
-/** How many items of one stream travel unasked. */
+/** Unacknowledged items per stream. */
 export const streamWindow = 16;
 
-/** Whether an untrusted grant of credit is one. */
+/** Validates an untrusted credit count. */
 export function isGrant(value: unknown): value is number {
   return typeof value === "number" && Number.isSafeInteger(value) && value >= 1 && value <= streamWindow;
 }

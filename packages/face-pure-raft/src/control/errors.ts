@@ -30,14 +30,14 @@ export class ControlInUseError extends FabricError {
   }
 }
 
-/** Something else than a socket stands at the path, or the path cannot be used. */
+/** The path is unusable, or holds a file that is not a socket. */
 export class ControlPathUnusableError extends FabricError {
   constructor(path: string, reason: string, options: { readonly cause?: unknown } = {}) {
     super("CONTROL_PATH_UNUSABLE", `${JSON.stringify(path)} cannot become a socket: ${reason}`, options);
   }
 }
 
-/** The connection ended. Where a call waited for its answer, whether it was done is not known. */
+/** The connection closed. The outcome of pending calls is unknown. */
 export class ControlClosedError extends FabricError {
   constructor(what: string, options: { readonly retryable?: boolean; readonly cause?: unknown } = {}) {
     super("CONTROL_CLOSED", what, options);
@@ -51,28 +51,28 @@ export class ControlTimeoutError extends FabricError {
   }
 }
 
-/** A method that is not there. */
+/** The method is not registered. */
 export class ControlUnknownMethodError extends FabricError {
   constructor(method: string, known: readonly string[]) {
     super("CONTROL_UNKNOWN_METHOD", `no method ${describeValue(method)}, there are ${known.join(", ")}`);
   }
 }
 
-/** A method name that is taken. */
+/** The method is already registered. */
 export class ControlDuplicateMethodError extends FabricError {
   constructor(method: string) {
     super("CONTROL_DUPLICATE_METHOD", `method ${describeValue(method)} is registered already`);
   }
 }
 
-/** A method that answers with a stream was called for one answer. */
+/** A streaming method was called as a unary one. */
 export class ControlStreamingMethodError extends FabricError {
   constructor(method: string) {
     super("CONTROL_STREAMING_METHOD", `method ${describeValue(method)} answers with a stream`);
   }
 }
 
-/** The node has as many connections, calls or waiting writes as it takes. Nothing was done: the call can be repeated. */
+/** The limit of connections, calls or queued writes is reached. The call had no effect and can be retried. */
 export class ControlBusyError extends FabricError {
   constructor(what: string, limit: number) {
     super("CONTROL_BUSY", `the node is busy, try again: at most ${limit} ${what} at a time`, { retryable: true });
@@ -93,7 +93,7 @@ export class ControlProtocolError extends FabricError {
   }
 }
 
-/** A method failed for a reason that is not for callers to see; the node's log has it. */
+/** A method failed unexpectedly. The node logs the cause. */
 export class ControlInternalError extends FabricError {
   constructor(method: string) {
     super("CONTROL_INTERNAL", `method ${describeValue(method)} failed, the log of the node says why`);

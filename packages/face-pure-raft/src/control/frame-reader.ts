@@ -1,6 +1,6 @@
 import { ControlProtocolError } from "./errors.ts";
 
-/** Both sides begin with it: the protocol's name and its version. */
+/** Magic and version, sent first by both sides. */
 export const preface: Uint8Array = Uint8Array.of(0x52, 0x56, 0x44, 0x43, 1);
 const versionAt = preface.length - 1;
 
@@ -16,8 +16,8 @@ export function frameHead(length: number): Uint8Array {
 }
 
 /**
- * Cuts an untrusted stream of bytes into frames. Holds no more than one frame and what came with it, and allocates by what came, never by
- * what a head claims. Throws `CONTROL_PROTOCOL`.
+ * Splits an untrusted byte stream into frames. Allocates only for bytes received, never by a declared length. Throws
+ * `CONTROL_PROTOCOL`.
  */
 export class FrameReader {
   #pieces: Uint8Array[] = [];
@@ -33,7 +33,7 @@ export class FrameReader {
     return this.#greeted;
   }
 
-  /** The frames that are complete with these bytes. */
+  /** Yields the frames that these bytes complete. */
   *push(bytes: Uint8Array): Generator<Uint8Array, void, undefined> {
     this.#pieces.push(bytes);
     this.#held += bytes.length;

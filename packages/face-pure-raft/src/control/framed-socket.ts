@@ -5,21 +5,21 @@ import { ControlClosedError, ControlProtocolError, ControlTooLargeError } from "
 import { frameHead, FrameReader, maxFrameBytes, preface } from "./frame-reader.ts";
 import type { WorkSlices } from "./work-slices.ts";
 
-/** A message of the protocol: what it is, which call it is about, and the rest, still unchecked. */
+/** A protocol message: type, call id and unvalidated fields. */
 export interface Frame {
   readonly type: string;
   readonly id: number;
   readonly rest: readonly unknown[];
-  /** Its size. */
+  /** Encoded size. */
   readonly bytes: number;
 }
 
 export interface FramedSocketEvents {
   /** The other side's preface has come. */
   readonly onGreeting?: () => void;
-  /** Throws where the frame breaks the protocol; the connection ends then. */
+  /** Throwing closes the connection. */
   readonly onFrame: (frame: Frame) => void;
-  /** Called once; the error is undefined where the other side ended in order. */
+  /** Called once, without an error after a clean close. */
   readonly onClosed: (error: Error | undefined) => void;
 }
 
@@ -36,7 +36,7 @@ export class FramedSocket {
   #fault: Error | undefined;
   #drains: (() => void)[] = [];
 
-  /** With `slices`, frames are handled one at a time in turn with those of other sockets, and nothing is read meanwhile. */
+  /** With `slices`, frames are handled round-robin with those of other sockets, and reading pauses meanwhile. */
   constructor(socket: Socket, events: FramedSocketEvents, slices?: WorkSlices) {
     this.#socket = socket;
     this.#events = events;
@@ -88,13 +88,13 @@ export class FramedSocket {
     if (this.#socket.writable) this.#socket.write(bytes);
   }
 
-  /** Ends in order: what was sent still arrives. */
+  /** Closes after sending the queued frames. */
   end(): void {
     this.#flush();
     this.#socket.end();
   }
 
-  /** Cuts the connection off. */
+  /** Closes immediately. */
   destroy(error?: Error): void {
     this.#fault ??= error;
     this.#socket.destroy();
@@ -143,7 +143,7 @@ function openFrame(bytes: Uint8Array): Frame {
   return { type, id, rest, bytes: bytes.length };
 }
 
-/** What calls that wait on a connection are told when it ends. */
+/** The error of calls that are pending when the connection closes. */
 export function closedError(what: string, cause: Error | undefined, retryable: boolean): ControlClosedError {
   return new ControlClosedError(what, { retryable, ...(cause === undefined ? {} : { cause }) });
 }

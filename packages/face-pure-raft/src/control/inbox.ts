@@ -1,8 +1,6 @@
 import { Credit } from "./credit.ts";
 
-/**
- * Items that came for one consumer. Bounded by the credit that its sender was given; `push` tells whether the sender kept to it.
- */
+/** A queue for one consumer, bounded by the sender's credit. */
 export class Inbox<T> {
   readonly #items: T[] = [];
   readonly #arrived = new Credit(0);
@@ -14,7 +12,7 @@ export class Inbox<T> {
     this.#window = window;
   }
 
-  /** False where the sender has sent more than it may. */
+  /** Returns false if the sender exceeded its credit. */
   push(item: T): boolean {
     if (this.#complete || this.#failure !== undefined) return true;
     if (this.#items.length >= this.#window) return false;
@@ -23,23 +21,23 @@ export class Inbox<T> {
     return true;
   }
 
-  /** No more come. */
+  /** Ends the stream. */
   end(): void {
     this.#complete = true;
     this.#arrived.grant(1, Number.MAX_SAFE_INTEGER);
   }
 
-  /** No more come, for this reason. What came before is still given, unless the consumer itself wants no more. */
+  /** Fails the stream after the queued items, or at once with `drop`. */
   fail(error: unknown, options: { readonly drop: boolean }): void {
     this.#failure ??= { error };
     if (options.drop) this.#items.length = 0;
     this.#arrived.grant(1, Number.MAX_SAFE_INTEGER);
   }
 
-  /** Yields what comes; calls `onTaken` for each, so that the sender is given credit for another. */
+  /** Yields the items and calls `onTaken` for each, to return its credit. */
   async *take(onTaken: () => void): AsyncGenerator<T, void, undefined> {
     for (;;) {
-      // One arrival for each item and one more for the end; what was dropped leaves arrivals without items.
+      // There is one arrival per item and one for the end. Dropped items leave their arrivals.
       await this.#arrived.take();
       if (this.#items.length > 0) {
         const item = this.#items.shift() as T;

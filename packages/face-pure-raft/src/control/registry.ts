@@ -1,7 +1,7 @@
 import { type Control, type ControlHandler, InvalidValueError } from "@revoada/fabric";
 import { ControlDuplicateMethodError } from "./errors.ts";
 
-/** Verbs of the face stand under this prefix on the socket. */
+/** The prefix of the face's methods. */
 export const verbPrefix = "face.";
 const methodPattern = /^[A-Za-z][A-Za-z0-9.-]{0,62}$/;
 

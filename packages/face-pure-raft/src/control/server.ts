@@ -10,22 +10,22 @@ import { WorkSlices } from "./work-slices.ts";
 import { WriteGate } from "./write-gate.ts";
 
 export interface ControlServerOptions {
-  /** Where the socket stands. Its directory is the caller's and best readable by its owner alone. */
+  /** The socket's path. Its directory must exist and should be private. */
   readonly path: string;
-  /** The face that answers now; what it throws reaches the caller. */
+  /** Returns the current face. Its errors are passed to the caller. */
   readonly face: () => Face;
   readonly control: ControlRegistry;
   readonly logger: Logger;
-  /** The host's unless told. */
+  /** Default: the system clock. */
   readonly clock?: Clock;
 }
 
-/** A control socket that is served. */
+/** A listening control socket. */
 export interface ControlServer extends AsyncDisposable {
   readonly path: string;
   /** Connections that are open. */
   connections(): number;
-  /** Takes no more, ends streams, lets calls under way be answered for a second, and removes the socket. */
+  /** Stops accepting, ends streams, waits up to a second for pending calls, and removes the socket. */
   shutdown(): Promise<void>;
 }
 
@@ -114,7 +114,7 @@ class SocketServer implements ControlServer {
   async #finish(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     const answered = Promise.all([...this.#open].map(([framed, session]) => this.#finishOne(framed, session)));
-    // A method that never answers must not keep the node from going down.
+    // A hanging method must not block the shutdown.
     await this.#within(graceMs, Promise.all([answered, closed]));
     for (const framed of this.#open.keys()) framed.destroy();
     await closed;

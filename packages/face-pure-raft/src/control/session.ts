@@ -16,30 +16,30 @@ import { Inbox } from "./inbox.ts";
 import { type ControlRegistry, verbPrefix } from "./registry.ts";
 import type { WriteGate } from "./write-gate.ts";
 
-/** Calls and streams under way on one connection. */
+/** Concurrent calls and streams per connection. */
 const maxCalls = 256;
 const maxMethodLength = 64;
 
-/** What the connections of a control server reach. */
+/** Dependencies of a session. */
 export interface SessionHost {
   readonly face: () => Face;
   readonly control: ControlRegistry;
   readonly logger: Logger;
 }
 
-/** One call under way. */
+/** A call in progress. */
 interface Call {
   readonly id: number;
   readonly method: string;
   readonly streams: boolean;
   readonly controller: AbortController;
   readonly credit: Credit;
-  /** What the caller sends along, for the one verb that takes a stream. */
+  /** The chunks of a restore. */
   readonly upload: Inbox<Uint8Array>;
 }
 
 const streamVerbs = ["watch", "snapshot", "restore"] as const;
-/** Writes of one frame. Everything else, operators' methods above all, is served however many writes wait. */
+/** Unary writes pass the write gate. Other methods are never queued behind them. */
 const gatedMethods: ReadonlySet<string> = new Set(
   [...writeVerbs].filter((verb) => verb !== "restore").map((verb) => `${verbPrefix}${verb}`),
 );
@@ -179,7 +179,7 @@ export class Session {
   async #answer(call: Call, parameters: PlainValue): Promise<unknown> {
     const { method } = call;
     const { signal } = call.controller;
-    // It may have waited for its turn.
+    // It may have been cancelled while queued.
     signal.throwIfAborted();
     const verb = verbOf(method);
     if (verb === undefined) {
@@ -236,7 +236,7 @@ export class Session {
         await this.#socket.send("item", call.id, step.value);
       }
     } finally {
-      // One that does not heed the signal must not hold up the end of its call.
+      // Not awaited: an iterator that ignores the signal must not block the call.
       iterator.return?.().catch((error: unknown) => {
         this.#host.logger.debug("a control stream failed as it ended", { method: call.method, error });
       });

@@ -17,8 +17,8 @@ export function systemCode(error: unknown): string | undefined {
 }
 
 /**
- * Listens at a path with mode 0600. A socket that nobody serves any more is replaced; one that is served is `CONTROL_IN_USE`, and what is no
- * socket is left alone with `CONTROL_PATH_UNUSABLE`.
+ * Listens with mode 0600, replacing a stale socket. Rejects with `CONTROL_IN_USE` for a live socket and
+ * `CONTROL_PATH_UNUSABLE` for other files.
  */
 export async function listenAt(server: Server, path: string): Promise<void> {
   checkSocketPath(path);
@@ -40,7 +40,8 @@ function listening(server: Server, path: string): Promise<void> {
       server.off("error", reject);
       resolve();
     });
-    // The socket is made within this call: no moment passes in which others may connect. Worker threads may not set the mask.
+    // The socket is created synchronously under this umask, so other users can never connect. Worker threads cannot set
+    // a umask.
     const mask = setMask(0o177);
     try {
       server.listen(path);
@@ -83,7 +84,7 @@ function isServed(path: string): Promise<boolean> {
     socket.once("error", (error) => {
       const code = systemCode(error);
       if (code === "ECONNREFUSED" || code === "ENOENT") resolve(false);
-      // A full queue of connections is somebody's.
+      // A full backlog means that a server is listening.
       else if (code === "EAGAIN") resolve(true);
       else reject(unusable(path, error));
     });

@@ -3,10 +3,7 @@ import type { Clock } from "@revoada/fabric";
 /** How long calls may keep the event loop before timers and other input are served. One step may take longer. */
 const sliceMs = 10;
 
-/**
- * Runs the work of all connections in slices, one step of each in turn: heartbeats and elections need the event loop too, however much is asked at
- * once.
- */
+/** Runs the work of all connections round-robin in time slices, so that load cannot delay heartbeats. */
 export class WorkSlices {
   readonly #clock: Clock;
   readonly #steps: (() => boolean)[] = [];

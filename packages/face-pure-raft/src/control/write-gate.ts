@@ -2,7 +2,7 @@ import type { Clock } from "@revoada/fabric";
 import { ControlBusyError } from "./errors.ts";
 import type { WorkSlices } from "./work-slices.ts";
 
-/** A write that a connection has asked for. */
+/** A write waiting for admission. */
 export interface PendingWrite {
   readonly bytes: number;
   /** Runs it; resolves when it is answered and never rejects. */
@@ -13,10 +13,10 @@ export interface PendingWrite {
 export interface WriteGateLimits {
   /** Writes that run at once. */
   readonly running: number;
-  /** Writes that wait, and how long each may. */
+  /** Maximum number of queued writes, and their maximum wait. */
   readonly waiting: number;
   readonly waitMs: number;
-  /** Of all that run or wait. */
+  /** Total size of running and queued writes. */
   readonly bytes: number;
 }
 
@@ -28,8 +28,8 @@ const defaultLimits: WriteGateLimits = {
 };
 
 /**
- * Lets a bounded number of writes run at once, so that each is committed soon after it was proposed. The others wait, connections in turn, and
- * are refused with `CONTROL_BUSY` where there are too many or it takes too long: nothing of them was proposed by then.
+ * Limits concurrent writes, so that each commits soon after it is proposed. Others queue fairly per connection, and are
+ * rejected with `CONTROL_BUSY`, before being proposed, if the queue is full or they wait too long.
  */
 export class WriteGate {
   readonly #clock: Clock;

@@ -3,10 +3,10 @@ import { FaceProtocolError } from "../errors.ts";
 import { decodeWire } from "../wire/cbor.ts";
 import { WireFault } from "../wire/shape.ts";
 
-/** How nodes ask each other's faces. */
+/** The protocol by which nodes call each other's faces. */
 export const faceProtocol: Protocol = { name: "/revoada/face/1", channel: "bulk" };
 
-/** What a message says, and the rest of it, still unchecked. Throws `FACE_PROTOCOL`. */
+/** Splits a message into its type and unvalidated fields. Throws `FACE_PROTOCOL`. */
 export function openMessage(bytes: Uint8Array): { readonly type: string; readonly rest: readonly unknown[] } {
   let value: unknown;
   try {

@@ -26,14 +26,14 @@ export interface RemoteFaceOptions {
   readonly transport: Transport;
   /** Nodes that hold a replica, the likely leader first. */
   readonly replicas: () => readonly NodeId[];
-  /** What this face says of itself; the raw face with YAML, JSON and native bodies unless told. */
+  /** Default: the native face with YAML, JSON and native bodies. */
   readonly manifest?: FaceManifest;
-  /** How long one replica may take for an answer, 30,000 ms unless told. */
+  /** Timeout per replica. Default: 30,000 ms. */
   readonly timeoutMs?: number;
 }
 
 const defaultTimeoutMs = 30_000;
-/** How often a watch looks for another replica without having heard anything in between. */
+/** Consecutive streams without an event after which a watch fails. */
 const maxFruitlessStreams = 8;
 
 const rawManifest: FaceManifest = {
@@ -43,11 +43,11 @@ const rawManifest: FaceManifest = {
 };
 
 /**
- * The face of a node that holds no replica: asks those that do, over the transport.
+ * Creates the face of a node without a replica, which forwards to nodes that have one.
  *
- * Where none can be asked, verbs reject with `FACE_NO_REPLICA`. A read goes on to the next replica whatever happened; a write only where
- * nothing was sent, and is `RAFT_OUTCOME_UNKNOWN` where its answer was lost. A watch whose replica goes away goes on at another, with
- * nothing lost and nothing told twice. `counts().resources` is what a replica said last.
+ * Rejects with `FACE_NO_REPLICA` if none is reachable. A read always fails over. A write fails over only if it was not
+ * sent, and rejects with `RAFT_OUTCOME_UNKNOWN` if its response is lost. A watch resumes at another replica without
+ * gaps or duplicates. `counts().resources` is the last reported count.
  */
 export function remoteFace(options: RemoteFaceOptions): Face {
   return new RemoteFace(options);
@@ -153,7 +153,7 @@ class RemoteFace implements Face {
     return { resources: this.#pool.resources, subscribers: this.#subscribers };
   }
 
-  /** The state is read page by page, so that its revision is known; from there on, streams follow each other. */
+  /** Lists the state first, then streams from its revision. */
   async *#follow(
     selector: ResourceSelector,
     from: Revision | undefined,
@@ -199,7 +199,7 @@ function mayGoOn(error: unknown): boolean {
   return isLoss(error) || isFabricError(error, "FACE_NOT_RUNNING", "FACE_BUSY");
 }
 
-/** A snapshot on its way to a replica, which may refuse it at any moment. */
+/** A snapshot upload, which the replica may reject at any point. */
 class Upload {
   readonly #stream: Duplex;
   readonly #answer: Promise<unknown>;
@@ -229,7 +229,7 @@ class Upload {
       return parseAnswer("restore", () => parseRevision(answer));
     } catch (error) {
       this.#stream.abort(error);
-      // The replica begins only once it has all.
+      // The replica starts the restore only after the last chunk.
       if (this.#sentAll && isLoss(error)) throw new OutcomeUnknownError("restore", { cause: error });
       throw error;
     }

@@ -4,7 +4,7 @@ import { encodeWire } from "../wire/cbor.ts";
 import { carriedError } from "../wire/failure.ts";
 import { faceProtocol, openMessage } from "./messages.ts";
 
-/** With these, the transport says that nothing has reached the peer's face. */
+/** Transport errors that guarantee that the peer received nothing. */
 const unsentCodes: readonly string[] = [
   "TRANSPORT_NO_ADDRESS",
   "TRANSPORT_UNREACHABLE",
@@ -21,13 +21,13 @@ export interface ReplicaPoolOptions {
   readonly timeoutMs: number;
 }
 
-/** What an answer brought. */
+/** A decoded response. */
 type Told = { readonly answer: unknown } | { readonly error: CarriedError };
 
-/** Asks nodes that hold a replica, one after the other, those that failed last. */
+/** Tries replicas in order, recently unreachable ones last. */
 export class ReplicaPool {
   readonly #options: ReplicaPoolOptions;
-  /** They did not answer when they were asked last. */
+  /** Replicas whose last request failed. */
   readonly #failing = new Set<NodeId>();
   #resources = 0;
 
@@ -35,14 +35,14 @@ export class ReplicaPool {
     this.#options = options;
   }
 
-  /** How many resources there were when a replica answered last. */
+  /** The resource count of the last response. */
   get resources(): number {
     return this.#resources;
   }
 
   /**
-   * One question, one answer. A read goes on to the next replica whatever became of the question. A write does so only where it was not
-   * sent or its face was not running; where its answer was lost, it is `RAFT_OUTCOME_UNKNOWN`.
+   * A unary call. A read always fails over. A write fails over only if it was not sent or the face was not running; a
+   * lost response is `RAFT_OUTCOME_UNKNOWN`.
    */
   async ask(
     verb: string,
@@ -74,7 +74,7 @@ export class ReplicaPool {
     throw refusal ?? new FaceNoReplicaError(peers.length, { cause });
   }
 
-  /** Opens a stream to the first replica that takes one, and sends the question. */
+  /** Opens a stream to the first reachable replica and sends the request. */
   async open(verb: string, parameters: unknown, signal: AbortSignal | undefined): Promise<Duplex> {
     const { transport } = this.#options;
     const peers = this.#candidates();
@@ -94,7 +94,10 @@ export class ReplicaPool {
     throw new FaceNoReplicaError(peers.length, { cause });
   }
 
-  /** The items of a stream and, at last, what it ended with. Breaks off where the consumer leaves or the signal aborts. */
+  /**
+   * Yields the items of a stream and returns its final value. Aborts the stream if the consumer stops or the signal
+   * aborts.
+   */
   async *items(stream: Duplex, signal: AbortSignal | undefined): AsyncGenerator<unknown, unknown, undefined> {
     const onAbort = (): void => stream.abort(signal?.reason);
     if (signal?.aborted === true) onAbort();
@@ -157,7 +160,7 @@ export class ReplicaPool {
   }
 }
 
-/** True where a question or its answer did not get through, in contrast to what the other face says or what is wrong with the question. */
+/** True for a transport failure, false for an invalid request or an error that the peer returned. */
 export function isLoss(error: unknown): boolean {
   if (!isFabricError(error)) return false;
   return (

@@ -22,13 +22,13 @@ export interface ServeFaceOptions {
   readonly logger?: Logger;
 }
 
-/** Watches, snapshots and restores of one peer at a time. */
+/** Concurrent watches, snapshots and restores per peer. */
 const maxStreamsPerPeer = 256;
 
 /**
- * Serves a face to the peers that the transport admits, under the protocol `/revoada/face/1`; the returned function withdraws it.
+ * Serves a face to admitted peers under `/revoada/face/1`, until the returned function is called.
  *
- * What the face refuses travels in answers and not as the transport's errors: a caller can tell what was refused from what was lost.
+ * The face's errors are sent as responses, so that callers can tell a refusal from a transport failure.
  */
 export function serveFace(options: ServeFaceOptions): () => void {
   const { transport, faceFor = () => options.face, logger = silentLogger } = options;
@@ -82,7 +82,7 @@ async function serveStream(face: Face, stream: Duplex, context: PeerContext): Pr
   }
   const gone = new AbortController();
   const { signal, release } = linkSignals(context.signal, gone.signal);
-  // Nothing more is expected of the peer: whatever comes, an end above all, means that it wants no more.
+  // Any further message, or the end of the stream, cancels the call.
   const leave = (): void => gone.abort(new FaceProtocolError("the stream was given up"));
   messages.next().then(leave, leave);
   try {

@@ -18,7 +18,7 @@ export function decodeWire(bytes: Uint8Array): unknown {
   }
 }
 
-/** An object without its undefined fields: CBOR would carry them, and no reader takes them. */
+/** Omits undefined fields, which the receiver would reject. */
 export function compact(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const defined: Record<string, unknown> = {};
   for (const name in fields) if (fields[name] !== undefined) defined[name] = fields[name];

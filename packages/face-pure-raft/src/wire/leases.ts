@@ -28,21 +28,21 @@ export const leaseVerbNames = [
   "lease.resources",
 ] as const;
 
-/** What can be asked about leases, each with one answer. */
+/** The lease verbs. All are unary. */
 export type LeaseVerb = (typeof leaseVerbNames)[number];
 
 export function isLeaseVerb(verb: string): verb is LeaseVerb {
   return (leaseVerbNames as readonly string[]).includes(verb);
 }
 
-/** Carries a question to a face elsewhere and brings its answer, still unchecked. */
+/** Sends a request to a remote face and returns the unvalidated response. */
 type Ask = (verb: LeaseVerb, parameters: unknown, signal: AbortSignal | undefined) => Promise<unknown>;
 
-/** The most that a question may have the other side wait. */
+/** The largest timeout that a request may ask for. */
 const maxTimeoutMs = 300_000;
 const maxHolderLength = 128;
 
-/** The leases of a face elsewhere. Whether it has any is for it to say. */
+/** The lease API of a remote face, which rejects the calls if it has no leases. */
 export function leaseVerbs(ask: Ask): FaceLeases {
   const asked = async <T>(
     verb: LeaseVerb,
@@ -76,7 +76,7 @@ export function leaseVerbs(ask: Ask): FaceLeases {
   };
 }
 
-/** Asks about leases with untrusted parameters. Throws `FABRIC_INVALID_VALUE`. */
+/** Runs a lease verb with untrusted parameters. Throws `FABRIC_INVALID_VALUE`. */
 export function runLease(
   leases: FaceLeases,
   verb: LeaseVerb,
@@ -121,7 +121,7 @@ function takeId(fields: FieldReader): LeaseId {
   return parseLeaseId(fields.take("lease"), fields.at("lease"));
 }
 
-/** What a lease may be is for the catalog to say. */
+/** The catalog checks the limits. */
 function takeRequest(fields: FieldReader): LeaseRequest {
   const ttlMs = fields.number("ttlMs");
   const duty = fields.take("duty");

@@ -1,18 +1,18 @@
-/** Deepest nesting of what travels: a document has 64 levels, and stands in an answer, an item and a frame. */
+/** A document's 64 levels plus those of the response and the frame. */
 const maxDepth = 72;
 
-/** Why bytes are not what travels here. */
+/** A malformed message. */
 export class WireFault extends Error {}
 
-/** Items that a list or map still lacks; of a map, keys and values count one each. */
+/** An open list or map. Keys and values count as one item each. */
 interface Open {
   left: number;
   readonly isMap: boolean;
 }
 
 /**
- * Throws {@link WireFault} unless the bytes are exactly one CBOR item of plain data: definite lengths, text keys, no tags, no whole numbers
- * beyond 2^53 - 1, bounded depth. Walks heads only, without recursion and without allocating by what they claim; the decoder proper does both.
+ * Throws {@link WireFault} unless the bytes are exactly one CBOR item of plain data: definite lengths, text keys, no
+ * tags, safe integers, bounded depth. Runs before the decoder, which recurses and allocates by declared lengths.
  */
 export function checkShape(bytes: Uint8Array): void {
   const open: Open[] = [{ left: 1, isMap: false }];

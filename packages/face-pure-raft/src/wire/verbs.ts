@@ -23,7 +23,7 @@ import { isLeaseVerb, leaseVerbNames, leaseVerbs, runLease, type LeaseVerb } fro
 
 /** Verbs with one answer. */
 export type UnaryVerb = (typeof resourceVerbs)[number] | LeaseVerb;
-/** The part of a face that can be asked from elsewhere. */
+/** The methods of a face that can be called remotely. */
 export type FaceVerbs = Pick<Face, "apply" | "get" | "list" | "delete" | "watch" | "snapshot" | "restore" | "leases">;
 
 const resourceVerbs = ["apply", "get", "list", "delete"] as const;
@@ -35,10 +35,10 @@ export function isUnaryVerb(verb: string): verb is UnaryVerb {
   return (unaryVerbNames as readonly string[]).includes(verb);
 }
 
-/** Carries a verb to a face elsewhere and brings its answer, still unchecked. */
+/** Sends a request to a remote face and returns the unvalidated response. */
 export type AskVerb = (verb: UnaryVerb, parameters: unknown, signal: AbortSignal | undefined) => Promise<unknown>;
 
-/** The verbs with one answer, over whatever carries them. */
+/** Implements the unary verbs over `ask`. */
 export function unaryVerbs(ask: AskVerb): Pick<Face, (typeof resourceVerbs)[number] | "leases"> {
   return {
     leases: leaseVerbs(ask),
@@ -68,7 +68,7 @@ export function unaryVerbs(ask: AskVerb): Pick<Face, (typeof resourceVerbs)[numb
   };
 }
 
-/** What a watch is asked for, as it travels. */
+/** The wire form of a watch request. */
 export function watchParameters(
   selector: Parameters<Face["watch"]>[0],
   options: Omit<Parameters<Face["watch"]>[1], "signal">,
@@ -78,8 +78,8 @@ export function watchParameters(
 }
 
 /**
- * Runs a verb with untrusted parameters. Fields that nobody knows are refused: an option of a newer release that is not understood here must
- * not be left out silently. Throws `FABRIC_INVALID_VALUE`.
+ * Runs a verb with untrusted parameters. Rejects unknown fields, so that an option of a newer release is not ignored.
+ * Throws `FABRIC_INVALID_VALUE`.
  */
 export function runUnary(face: Face, verb: UnaryVerb, parameters: unknown, signal: AbortSignal): Promise<unknown> {
   if (isLeaseVerb(verb)) return runLease(face.leases, verb, parameters, signal);
@@ -139,7 +139,7 @@ const maxFormatLength = 64;
 const maxSourceLength = 4_096;
 const maxTokenLength = 1_024;
 
-/** Which formats there are is for the face's registry to say. */
+/** The face checks whether the format exists. */
 function takeFormat(fields: FieldReader): ResourceFormat | undefined {
   if (fields.take("format") === undefined) return undefined;
   return fields.string("format", { maxLength: maxFormatLength }) as ResourceFormat;
@@ -225,7 +225,7 @@ function parseStored(value: unknown, path: string): StoredResource {
     ref: parseResourceRef(fields.take("ref"), fields.at("ref")),
     revision: parseRevision(fields.take("revision"), fields.at("revision")),
     format: fields.string("format", { maxLength: maxFormatLength }) as ResourceFormat,
-    // A view keeps the whole frame, in which many others stand, alive, and may be a Buffer: neither is the caller's business.
+    // A view would keep the whole frame alive, and might be a Buffer.
     body: copyBytes(body),
     ...given("lease", takeLease(fields)),
     ...takeAge(fields),

@@ -1,6 +1,6 @@
 import { PlainFault } from "../plain.ts";
 
-/** A refusal with the offset in the text that it is about. */
+/** A syntax error and its offset. */
 export class YamlFault extends PlainFault {
   readonly offset: number;
 

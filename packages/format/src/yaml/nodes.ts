@@ -5,7 +5,7 @@ import { YamlFault } from "./fault.ts";
 import { valueOfPlain } from "./scalar-value.ts";
 import type { YamlToken } from "./tokens.ts";
 
-/** A value with what an alias to it costs. */
+/** A value and its expanded size. */
 export interface Weighed {
   readonly value: PlainValue;
   /** Characters and nodes, aliases written out. */
@@ -18,7 +18,7 @@ export interface Weighed {
 export interface YamlKey {
   readonly text: string;
   readonly offset: number;
-  /** True for `<<`, which takes over the fields of other maps. */
+  /** True for the merge key `<<`. */
   readonly merges?: boolean;
 }
 
@@ -74,7 +74,7 @@ export function listOf(items: readonly Weighed[]): Weighed {
   };
 }
 
-/** Collects the fields of a map, and those that it takes over from others by `<<`. */
+/** Collects the fields of a map, including merged ones. */
 export class MapBuilder {
   readonly #map: Record<string, PlainValue> = {};
   /** The keys that only `<<` has given so far. */
@@ -96,7 +96,7 @@ export class MapBuilder {
     return { value: this.#map, weight: this.#weight, height: this.#height + 1 };
   }
 
-  /** As in kubectl, fields that are taken over replace those before them; of several maps the first one wins. */
+  /** As in kubectl, merged fields replace earlier ones. Among several merged maps the first wins. */
   #merge(value: PlainValue, offset: number): void {
     const sources = Array.isArray(value) ? (value as readonly PlainValue[]).toReversed() : [value];
     for (const source of sources) {

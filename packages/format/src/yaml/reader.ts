@@ -7,7 +7,7 @@ import { keyOfPlain } from "./scalar-value.ts";
 import { YamlScanner } from "./scanner.ts";
 import type { YamlToken, YamlTokenType } from "./tokens.ts";
 
-/** How much larger aliases may make a text, in characters and nodes: a few lines of them can ask for more than any machine holds. */
+/** Limit of alias expansion, in characters and nodes, against "billion laughs" input. */
 const maxAliasGrowth: number = 1024 * 1024;
 
 interface Properties {
@@ -18,11 +18,11 @@ interface Properties {
 /** One document of a text. */
 export interface YamlDocument {
   readonly value: PlainValue;
-  /** Where its first token stands. */
+  /** Offset of its first token. */
   readonly offset: number;
 }
 
-/** What no YAML text may hold as it is: escapes in double quotes stand for it. */
+/** Characters that must be escaped in YAML. */
 const unprintable = /[^\t\n\r\x20-\x7e\x85\xa0-\ufffd]/;
 
 const noProperties: Properties = {};
@@ -43,14 +43,14 @@ export function* readYaml(text: string): Generator<YamlDocument, void, undefined
   }
 }
 
-/** Takes what stands between documents. False where nothing does. */
+/** Skips markers and directives between documents. Returns false if there are none. */
 function skipToDocument(scanner: YamlScanner): boolean {
   let isSeparated = false;
   let isDirected = false;
   for (;;) {
     const { type, text, offset } = scanner.peek();
     if (type === "directive") {
-      // There is one set of rules for all versions, and tags of applications are passed over.
+      // `%YAML` and `%TAG` directives are ignored.
       if (/^%YAML\b/.test(text) && !/^%YAML\s+1\.[0-9]+\s*(?:#.*)?$/.test(text))
         throw new YamlFault(`${describeValue(text)} is not supported, expected YAML 1.1 or 1.2`, offset);
       isDirected = true;
@@ -87,13 +87,13 @@ function unexpected(token: YamlToken, expected: string): YamlFault {
   return new YamlFault(`expected ${expected}, got ${names[token.type] ?? `'${token.type}'`}`, token.offset);
 }
 
-/** Where a node stands: it tells whether a list may begin at the column of its key. */
+/** The context of a node, which decides whether a list may start at its key's column. */
 type Place = "root" | "entry" | "value" | "flow";
 
 /** Reads one document into a value. */
 class DocumentReader {
   readonly #scanner: YamlScanner;
-  /** The values of anchors. A name may be given anew: an alias means the last one before it. */
+  /** Anchored values. An alias refers to the latest anchor of its name. */
   readonly #anchors = new Map<string, Weighed>();
   #growth = 0;
 
@@ -148,7 +148,7 @@ class DocumentReader {
 
   #alias({ text, offset }: YamlToken, depth: number): Weighed {
     const target = this.#anchors.get(text);
-    // Also where the alias stands within what it names: that is kept only once it is whole.
+    // Also rejects recursive aliases: an anchor is recorded only when its node is complete.
     if (target === undefined)
       throw new YamlFault(`no anchor &${text} before this; put a text that begins with '*' in quotes`, offset);
     this.#growth += target.weight;
@@ -217,7 +217,7 @@ class DocumentReader {
     return this.#node("flow", depth);
   }
 
-  /** Takes the comma behind an item in brackets, which may be left out before the closing one. */
+  /** Consumes the comma after a flow item, which is optional before the closing bracket. */
   #separate(closing: "]" | "}", openedAt: number): void {
     if (this.#isNext(",")) this.#scanner.take();
     else if (this.#isNext("end", "document-start", "document-end"))
@@ -230,7 +230,7 @@ class DocumentReader {
     this.#scanner.take();
   }
 
-  /** Reads a key and, behind ':', its value. */
+  /** Reads a key, ':' and a value. */
   #pair(map: MapBuilder, place: "value" | "flow", depth: number): void {
     const key = this.#key(depth);
     if (!this.#isNext("value")) return map.add(key, empty);

@@ -29,7 +29,7 @@ export function valueOfPlain(text: string): PlainValue {
   return integerOfDigits(digits) ?? doubleOfDigits(digits) ?? text;
 }
 
-/** The key that a plain scalar is; undefined for null, which is none. */
+/** Converts a plain scalar to a key. Returns undefined for null. */
 export function keyOfPlain(text: string): string | undefined {
   const word = words.get(text);
   if (typeof word === "number") return text.toLowerCase().replace("+", "");

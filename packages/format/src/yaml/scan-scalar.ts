@@ -8,7 +8,7 @@ function fold(first: string, further: string): string {
   return further === "" ? " " : further;
 }
 
-/** Reads the white space between two parts of a plain or quoted scalar. Gives what it means, and whether it spans lines. */
+/** Reads the white space inside a plain or quoted scalar. Returns its folded text and whether it spans lines. */
 function readGap(source: YamlSource): { readonly text: string; readonly spansLines: boolean } {
   const start = source.offset;
   source.skipBlanks();
@@ -68,7 +68,7 @@ function checkIndentation(source: YamlSource, indent: number): void {
   if (tab !== -1) throw new YamlFault("a tab cannot indent, use spaces", source.lineStart + tab);
 }
 
-/** Scans a scalar in quotes. Its further lines may stand at any column. */
+/** Scans a quoted scalar. Continuation lines may start at any column. */
 export function scanQuoted(source: YamlSource): string {
   const start = source.offset;
   const quote = source.peek();
@@ -150,7 +150,7 @@ function readEscape(source: YamlSource): string {
 interface BlockHeader {
   readonly folded: boolean;
   readonly chomping: "strip" | "clip" | "keep";
-  /** Spaces beyond the parent's indentation, 0 where the first line tells. */
+  /** The explicit indentation indicator, or 0 to detect it from the first line. */
   readonly indentation: number;
 }
 

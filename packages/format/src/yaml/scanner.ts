@@ -7,7 +7,7 @@ import type { YamlToken, YamlTokenType } from "./tokens.ts";
 /** Longest key without `?` before it, as YAML 1.1 has it (section 9.3): the scanner has to look that far ahead. */
 const maxKeyLength = 1024;
 
-/** Something that is a key if a `:` follows. */
+/** A token that becomes a key if `:` follows. */
 interface KeyCandidate {
   readonly token: YamlToken;
   readonly offset: number;
@@ -15,10 +15,7 @@ interface KeyCandidate {
   readonly column: number;
 }
 
-/**
- * Splits YAML into tokens, each when it is asked for. It takes what libyaml takes, on which kubectl is built, where YAML 1.2 is stricter, and reads
- * each character once.
- */
+/** A lazy, single-pass YAML tokenizer. Where YAML 1.2 is stricter, it follows libyaml, as kubectl does. */
 export class YamlScanner {
   readonly #source: YamlSource;
   readonly #queue: YamlToken[] = [];
@@ -35,7 +32,7 @@ export class YamlScanner {
     this.#source = new YamlSource(text);
   }
 
-  /** The next token, which stays. */
+  /** Returns the next token without consuming it. */
   peek(): YamlToken {
     for (;;) {
       const token = this.#queue[this.#next];
@@ -137,7 +134,7 @@ export class YamlScanner {
 
   // Keys
 
-  /** Notes that a key may begin here: only the `:` behind it tells. */
+  /** Records a possible start of a key. */
   #noteCandidate(): void {
     if (!this.#mayBeginEntry) return;
     const { offset, line, column } = this.#source;
@@ -151,7 +148,7 @@ export class YamlScanner {
     this.#candidates[this.#candidates.length - 1] = undefined;
   }
 
-  /** Gives up the outermost candidates that can be no keys any more, so that they do not hold up the tokens behind them. */
+  /** Drops the outermost candidates that can no longer be keys, which releases the tokens after them. */
   #expireCandidate(): void {
     const { offset, line } = this.#source;
     for (let depth = 0; depth < this.#candidates.length; depth += 1) {

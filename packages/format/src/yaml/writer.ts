@@ -95,7 +95,7 @@ function isPlainText(text: string): boolean {
   );
 }
 
-/** Text of several lines whose first one tells the indentation. */
+/** True for multi-line text whose indentation can be detected from its first line. */
 function isBlockText(text: string): boolean {
   return text.includes("\n") && /^\S/.test(text) && printableLines.test(text);
 }

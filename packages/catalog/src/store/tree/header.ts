@@ -3,9 +3,10 @@ import { NodeDraft } from "./node-draft.ts";
 import type { ReadableFile } from "./node-file.ts";
 import type { TreeRoot } from "./read-tree.ts";
 
-/*
- * A file begins with two headers, which are written in turn: while one is written the other one stands. Each of them is there twice, in blocks of their
- * own, so that one bad sector loses none. A header is magic (8 bytes), format (2), generation (6), the reference of the directory (26), a CRC-32 of all that (4).
+/**
+ * A file starts with two headers that are written alternately, so one is always intact. Each has two copies in separate
+ * blocks, to survive a bad sector. Layout: magic (8 bytes), format (2), generation (6), directory reference (26),
+ * CRC-32 (4).
  */
 
 const magic = Buffer.from("RVDTREE1");
@@ -19,12 +20,12 @@ const copiesOf = [
   [blockBytes, 3 * blockBytes],
 ] as const;
 
-/** Where nodes begin. */
+/** Offset of the first node. */
 export const firstNodeAt: number = 4 * blockBytes;
 
-/** Everything that is in force at one time. */
+/** The root of one generation of the file. */
 export interface Header {
-  /** One above that of the state before it. */
+  /** Increases by one with each flush. */
   readonly generation: number;
   readonly directory: NodeRef;
 }
@@ -40,7 +41,7 @@ export class NewerFileError extends Error {
   }
 }
 
-/** The bytes of a header, and the places that they belong to. */
+/** Returns the bytes of a header and the offsets of its copies. */
 export function encodeHeader({ generation, directory }: Header): {
   readonly places: readonly number[];
   readonly bytes: Buffer;
@@ -81,7 +82,7 @@ export function readHeader(file: ReadableFile): Header {
   return newest;
 }
 
-/** The trees of a store by their names. Empty ones are not among them. */
+/** The roots of all non-empty trees, by name. */
 export type Directory = ReadonlyMap<string, TreeRoot>;
 
 /** Makes the node that holds a directory. */

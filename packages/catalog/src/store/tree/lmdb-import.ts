@@ -5,16 +5,18 @@ import { DamagedNodeError, type NodeRecord } from "./node.ts";
 import type { ReadableFile } from "./node-file.ts";
 import type { TreeChange, TreeChanges } from "./update-tree.ts";
 
-/*
- * Reads stores of earlier releases, which were LMDB files, without LMDB: it maps a file into memory, and an unreadable sector ends the process then.
+/**
+ * Reads the LMDB files of earlier releases. LMDB itself is not used, because with a memory map an unreadable sector
+ * kills the process.
  *
- * LMDB's data format 2 (liblmdb/mdb.c, MDB_page, MDB_node and MDB_meta), little endian. A page begins with a header of 24 bytes: number at 0, flags at
- * 18, end of its pointers at 20. Pages 0 and 1 hold a root record each; the one with the higher transaction is in force.
+ * LMDB data format 2 (liblmdb/mdb.c: MDB_page, MDB_node, MDB_meta), little endian. A page has a header of 24 bytes:
+ * number at 0, flags at 18, end of pointers at 20. Pages 0 and 1 are meta pages; the one with the higher transaction id
+ * is current.
  */
 const pageHeadBytes = 24;
 const flags = { branch: 0x01, leaf: 0x02, meta: 0x08 } as const;
 const nodeHeadBytes = 8;
-/** The value lies on pages of its own. */
+/** The value is on overflow pages. */
 const isLarge = 0x01;
 const lmdbMagic = 0xbeef_c0de;
 const dataVersion = 2;
@@ -123,7 +125,7 @@ class LmdbReader {
   }
 }
 
-/** The value of a record that passes its check: stores began each with the CRC-32 of its key and value. */
+/** Verifies and strips the CRC-32 of key and value that precedes each value. */
 function checkedValue({ key, value }: NodeRecord): Uint8Array {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
   const rest = bytes.subarray(4);
@@ -135,7 +137,7 @@ function checkedValue({ key, value }: NodeRecord): Uint8Array {
 const storeMagic = Buffer.from("RVDSTORE");
 const newestStoreFormat = 2;
 
-/** What the keys in force begin with. A store that was replaced as a whole has a number there. */
+/** The prefix of live keys. It is a number if the store was ever replaced. */
 function spacePrefix(header: NodeRecord | undefined): Buffer {
   const bytes =
     header === undefined || !Buffer.of(0, 1).equals(header.key) ? undefined : Buffer.from(checkedValue(header));
@@ -152,7 +154,7 @@ function* treesOf(records: Iterator<NodeRecord>): Generator<TreeChanges, void, u
   const prefix = spacePrefix(header.done === true ? undefined : header.value);
   let tree: string | undefined;
   let step = records.next();
-  /** The tree that a record in force belongs to; undefined for all others. */
+  /** The tree of a live record, or undefined for other records. */
   const treeOf = (key: Uint8Array): string | undefined => {
     const isInForce = prefix.length === 0 ? key[0] !== 0 : prefix.equals(key.subarray(0, prefix.length));
     const nameAt = prefix.length + 1;
@@ -174,8 +176,8 @@ function* treesOf(records: Iterator<NodeRecord>): Generator<TreeChanges, void, u
 }
 
 /**
- * The trees of an earlier release's store, in its newest state: where a root record was not written whole, that is the state before. What comes throws a
- * {@link DamagedNodeError} where anything is damaged.
+ * Yields the trees of an LMDB store, from the newest intact meta page. Iteration throws {@link DamagedNodeError} on
+ * corruption.
  */
 export function importLmdb(file: ReadableFile): Iterable<TreeChanges> {
   const [root] = rootsOf(file);

@@ -2,21 +2,21 @@ import { headBytes, keyHeadBytes, type TreeNode } from "./node.ts";
 
 const firstBytes = 8_192;
 
-/** Collects the records of one node, as the bytes that they are going to be. */
+/** Builds one node in its stored encoding. */
 export class NodeDraft {
-  /** Records of level 0 in it and below it. */
+  /** Number of leaf records in this subtree. */
   count = 0;
   #records: Buffer = Buffer.allocUnsafeSlow(firstBytes);
   #used = 0;
   /** Where each record ends, counted from the beginning of the first one. */
   #ends: number[] = [];
 
-  /** How many records there are. */
+  /** Number of records. */
   get size(): number {
     return this.#ends.length;
   }
 
-  /** Of the whole node, as it is stored. */
+  /** Stored size in bytes. */
   get length(): number {
     return headBytes + 4 * this.#ends.length + this.#used;
   }
@@ -34,7 +34,7 @@ export class NodeDraft {
     this.count += count;
   }
 
-  /** Takes over records of a stored node as they are, from one up to another. */
+  /** Copies the records `[from, to)` of a stored node. */
   addRecords(node: TreeNode, from: number, to: number): void {
     if (from >= to) return;
     const start = node.startAt(from);

@@ -1,6 +1,6 @@
 import { checkOf, DamagedNodeError, type NodeRef, TreeNode } from "./node.ts";
 
-/** The file of a store, as far as it is read. */
+/** Read access to a store's file. */
 export interface ReadableFile {
   /** Fills `target` from `at` on and returns how many bytes there were. */
   read(target: Uint8Array, at: number): number;
@@ -12,11 +12,11 @@ interface Cached {
   used: boolean;
 }
 
-/** Reads nodes, and checks each of them against the reference that led to it. Keeps those that were used lately. */
+/** Reads nodes, verifies each against its reference, and caches them. */
 export class NodeFile {
   readonly #file: ReadableFile;
   readonly #cacheBytes: number;
-  /** By place in the file; the one that was read first comes first. */
+  /** By file offset, oldest first. */
   readonly #cached = new Map<number, Cached>();
   #bytes = 0;
   readonly #onDamage: (damage: DamagedNodeError) => Error;
@@ -28,7 +28,7 @@ export class NodeFile {
     this.#cacheBytes = cacheBytes;
   }
 
-  /** Throws a {@link DamagedNodeError} where the file does not hold what was written. */
+  /** Throws if the node is unreadable or fails its checksum. */
   read(ref: NodeRef): TreeNode {
     const found = this.#cached.get(ref.at);
     if (found !== undefined && found.born === ref.born) {
@@ -40,7 +40,7 @@ export class NodeFile {
     return node;
   }
 
-  /** Takes a node that was read, or is about to be written, in the place of what was there. */
+  /** Caches a node, replacing any other at its offset. */
   keep({ at, born }: Pick<NodeRef, "at" | "born">, node: TreeNode): void {
     this.forget(at);
     this.#cached.set(at, { node, born, used: false });
@@ -48,7 +48,7 @@ export class NodeFile {
     if (this.#bytes > this.#cacheBytes) this.#evict();
   }
 
-  /** The place is about to be written. */
+  /** Invalidates an offset that is about to be overwritten. */
   forget(at: number): void {
     const found = this.#cached.get(at);
     if (found !== undefined) this.#drop(at, found);
@@ -70,7 +70,7 @@ export class NodeFile {
     return new TreeNode(bytes);
   }
 
-  /** Second chance: what was used since it was last looked at goes to the end of the line. */
+  /** Second-chance eviction. */
   #evict(): void {
     // Evicts in bulk, because each new iterator of a Map has to skip the deleted entries at its start.
     const targetBytes = 0.95 * this.#cacheBytes;

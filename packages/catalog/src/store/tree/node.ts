@@ -8,18 +8,18 @@ import { readUint32 } from "../../core/bytes.ts";
  * (2 bytes), key, value. Numbers are big endian. Level 0 holds what was put; the values of higher levels are references to nodes of the level below.
  */
 
-/** Stored bytes are not what was written, or cannot be read. */
+/** A node is unreadable or fails its checksum. */
 export class DamagedNodeError extends Error {}
 
 export interface NodeRef {
-  /** Where in the file it begins. */
+  /** File offset. */
   readonly at: number;
   readonly length: number;
-  /** The generation that wrote it: a place is used again by later ones. */
+  /** The generation that wrote it. Later generations reuse offsets. */
   readonly born: number;
   /** CRC-32 of its bytes. */
   readonly check: number;
-  /** Records of level 0 in it and below it. */
+  /** Number of leaf records in this subtree. */
   readonly count: number;
 }
 
@@ -73,7 +73,7 @@ export class TreeNode {
   readonly #bytes: Uint8Array;
   readonly #first: number;
 
-  /** Takes bytes whose sum was checked. */
+  /** `bytes` must have been verified. */
   constructor(bytes: Buffer) {
     // `subarray` of a plain array is faster than that of a Buffer.
     this.#bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -100,12 +100,12 @@ export class TreeNode {
     return readRef(this.#bytes, this.startAt(index + 1) - refBytes);
   }
 
-  /** Records of level 0 that a record stands for. */
+  /** Number of leaf records under a record. */
   countAt(index: number): number {
     return this.level === 0 ? 1 : readUint48(this.#bytes, this.startAt(index + 1) - refBytes + refCountAt);
   }
 
-  /** Copies records as they are stored, from one up to another. */
+  /** Copies the stored bytes of the records `[from, to)`. */
   copyRecords(target: Uint8Array, at: number, from: number, to: number): void {
     target.set(this.#bytes.subarray(this.startAt(from), this.startAt(to)), at);
   }

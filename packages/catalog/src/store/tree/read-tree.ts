@@ -2,7 +2,7 @@ import { compareBytes } from "../../core/bytes.ts";
 import type { NodeFile } from "./node-file.ts";
 import type { NodeRecord, NodeRef, TreeNode } from "./node.ts";
 
-/** The top of a tree. Its level says how far up it is. */
+/** The root node of a tree and its height. */
 export interface TreeRoot {
   readonly level: number;
   readonly ref: NodeRef;
@@ -23,7 +23,7 @@ export function getRecord(nodes: NodeFile, root: TreeRoot | undefined, key: Uint
   return index < node.count && node.compareKey(index, key) === 0 ? node.valueAt(index) : undefined;
 }
 
-/** Records in the order of their keys, or against it. */
+/** Yields records in ascending or descending key order. */
 export function* walkRecords(
   nodes: NodeFile,
   root: TreeRoot | undefined,
@@ -61,7 +61,7 @@ function* walkBack(nodes: NodeFile, node: TreeNode, { start, end }: KeyBounds): 
   }
 }
 
-/** How many keys there are below `key`; all of them without one. */
+/** Counts the keys below `key`, or all keys. */
 function countBelow(nodes: NodeFile, root: TreeRoot, key: Uint8Array | undefined): number {
   if (key === undefined) return root.ref.count;
   let node = nodes.read(root.ref);
@@ -74,7 +74,7 @@ function countBelow(nodes: NodeFile, root: TreeRoot, key: Uint8Array | undefined
   return count + node.lowerBound(key);
 }
 
-/** How many keys there are in a range, by reading the two ways down to its ends. */
+/** Counts the keys of a range in O(log n). */
 export function countRecords(nodes: NodeFile, root: TreeRoot | undefined, { start, end }: KeyBounds): number {
   if (root === undefined) return 0;
   return Math.max(0, countBelow(nodes, root, end) - (start === undefined ? 0 : countBelow(nodes, root, start)));

@@ -1,23 +1,23 @@
-/** A piece of the file. */
+/** A byte range of the file. */
 export interface Extent {
   readonly at: number;
   readonly length: number;
 }
 
-/** Pieces begin at multiples of this: what the smallest sector holds. */
+/** Extents are aligned to the smallest sector size. */
 const unitBytes = 512;
-/** Pieces above this look for room without passing over what smaller ones can use. */
+/** Larger allocations do not advance the cursor, so they skip no extents that small ones can use. */
 const largeBytes = 65_536;
-/** How many free pieces a large one looks at. */
+/** Free extents that a large allocation tries. */
 const largeTries = 256;
 
 function roundUp(length: number): number {
   return Math.ceil(length / unitBytes) * unitBytes;
 }
 
-/** Says where in the file there is room. Room that was too small is looked at again after the next release. */
+/** A next-fit allocator of file space. Each release resets the cursor. */
 export class Space {
-  /** By place, none next to another. */
+  /** Sorted by offset and coalesced. */
   #free: { at: number; length: number }[] = [];
   #cursor = 0;
   #end: number;
@@ -26,12 +26,12 @@ export class Space {
     this.#end = roundUp(end);
   }
 
-  /** Behind everything that was given out. */
+  /** The end of the last allocated extent. */
   get end(): number {
     return this.#end;
   }
 
-  /** Makes the room of everything up to `end` that is not used. */
+  /** Builds the free list from the extents in use. */
   static around(used: Extent[], start: number): Space {
     const space = new Space(start);
     for (const { at, length } of used.toSorted((one, other) => one.at - other.at)) {

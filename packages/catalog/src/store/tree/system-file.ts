@@ -13,7 +13,7 @@ import {
 import { dirname } from "node:path";
 import { type TreeWriter as Writer, TreeWriter, type WritableFile } from "./tree-writer.ts";
 
-/** A file of the operating system. It is read by calls and not mapped, so that a sector that cannot be read is an error and no signal. */
+/** A file read with system calls instead of a memory map, so that an unreadable sector is an error and not SIGBUS. */
 export class SystemFile implements WritableFile {
   readonly #descriptor: number;
 
@@ -63,7 +63,7 @@ export function syncDirectory(path: string): void {
   }
 }
 
-/** Puts a new store in the place of a file, whole or not at all. `fill` writes what it is to hold. */
+/** Atomically creates or replaces a store file. `fill` writes its content. */
 export function createStoreFile(path: string, fill: (writer: Writer) => void = () => undefined): void {
   const draft = `${path}.new`;
   const file = new SystemFile(draft, "w+");

@@ -5,7 +5,7 @@ import { CatalogNewerFormatError, CatalogStoreCorruptError, CatalogStoreFailedEr
 import type { Header } from "./header.ts";
 import type { Answer, Order } from "./thread.ts";
 
-/** Sources run as they are, compiled files under their own name. */
+/** The worker's extension follows this file's: `.ts` from sources, `.js` when compiled. */
 const threadUrl = import.meta.url.endsWith(".ts")
   ? new URL("./thread.ts", import.meta.url)
   : new URL("./thread.js", import.meta.url);
@@ -13,7 +13,7 @@ const threadUrl = import.meta.url.endsWith(".ts")
 /** The newest format of a store's file that this release writes. */
 const knownFormat = 1;
 
-/** The main thread's side of the thread that writes. Orders are carried out one after the other. */
+/** Sends requests to the writer thread, one at a time. */
 export class WritingThread {
   readonly #path: string;
   readonly #worker: Worker;
@@ -29,7 +29,7 @@ export class WritingThread {
       name: "revoada-store",
       resourceLimits: { maxYoungGenerationSizeMb: 3 },
     });
-    // A store that nobody closed must not keep its process from ending.
+    // An open store must not keep the process alive.
     this.#worker.unref();
     this.#exited = once(this.#worker, "exit").catch(() => undefined);
     this.#worker.on("message", (answer: Answer) => {
@@ -42,7 +42,7 @@ export class WritingThread {
     this.#worker.on("exit", () => this.#end("its thread has ended"));
   }
 
-  /** Resolves with what the order brings. Rejects with `CATALOG_STORE_CORRUPT`, `CATALOG_NEWER_FORMAT` or `CATALOG_STORE_FAILED`. */
+  /** Rejects with `CATALOG_STORE_CORRUPT`, `CATALOG_NEWER_FORMAT` or `CATALOG_STORE_FAILED`. */
   ask(order: Order): Promise<Header | boolean | undefined> {
     const turn = this.#turn.then(async () => {
       const answer = await this.#send(order);

@@ -1,6 +1,4 @@
-/*
- * The thread that writes: merging thousands of changes into a tree takes longer than an event loop that answers heartbeats may be held up.
- */
+/** The writer thread. Merging thousands of changes into a tree on the main thread would delay heartbeats. */
 import { rmSync } from "node:fs";
 import { parentPort, workerData } from "node:worker_threads";
 import { Memtable, type MemtableImage } from "../memtable.ts";
@@ -10,14 +8,14 @@ import { DamagedNodeError } from "./node.ts";
 import { createStoreFile, SystemFile } from "./system-file.ts";
 import { TreeWriter } from "./tree-writer.ts";
 
-/** What the thread is asked for. `oldest` is the first generation that the other side still reads. */
+/** A request to the writer thread. `oldest` is the oldest generation that is still being read. */
 export type Order =
-  /** Takes over the file of an earlier release. */
+  /** Opens the file, migrating it from LMDB if necessary. */
   | { readonly type: "open" }
   | { readonly type: "write" | "fill"; readonly image: MemtableImage; readonly oldest: number }
   | { readonly type: "replace"; readonly oldest: number }
   | { readonly type: "abandon" }
-  /** Checks so many bytes of the state in force, and then the next ones. The answer is false once all are checked. */
+  /** Verifies the next `bytes` of the current generation. Returns false when done. */
   | { readonly type: "verify"; readonly bytes: number }
   | { readonly type: "close" };
 

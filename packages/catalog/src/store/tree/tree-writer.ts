@@ -14,45 +14,46 @@ import type { TreeRoot } from "./read-tree.ts";
 import { type Extent, Space } from "./space.ts";
 import { type NodeSpace, releaseTree, type TreeChanges, updateTree } from "./update-tree.ts";
 
-/** The file of a store, as its only writer sees it. */
+/** Write access to a store's file. */
 export interface WritableFile extends ReadableFile {
   write(bytes: Uint8Array, at: number): void;
-  /** Makes what was written durable. After a failure nobody can say what is. */
+  /** After a failure it is unknown which writes are durable. */
   sync(): void;
   truncate(length: number): void;
 }
 
-/** Trees that are to take the place of all others, and where their nodes are. */
+/** Trees that will replace all others, and their extents. */
 interface Replacement {
   readonly directory: Directory;
-  /** Lengths by place. */
+  /** Lengths by offset. */
   readonly pieces: Map<number, number>;
 }
 
-/** Room at the end of the file from which on it is given back. */
+/** Free space at the end of the file above which it is truncated. */
 const spareBytes = 1_048_576;
-/** Nodes of a transaction that are next to each other are written together, up to so much. */
+/** Adjacent nodes are written together, up to this size. */
 const runBytes = 262_144;
-/** Leaves up to this size are read into the same room, one after the other. */
+/** Leaves up to this size are read into a reused buffer. */
 const roomBytes = 16_384;
 const cacheBytes = 2_097_152;
 
 /**
- * Writes the states of a store, one after the other.
+ * Writes the generations of a store, copy-on-write.
  *
- * A state consists of nodes that were written to free places and synced before the header that names them was written. A failure at any moment leaves the
- * state before it in force, and the same changes can be written again. What a state does not need any more is used again once nobody reads it.
+ * New nodes go to free space and are synced before the header that refers to them. A failure at any point leaves the
+ * previous generation intact, and the write can be retried. Obsolete nodes are reused once no reader needs their
+ * generation.
  */
 export class TreeWriter {
   readonly #file: WritableFile;
   readonly #nodes: NodeFile;
   #header: Header;
   #directory: Directory;
-  /** Known once everything was looked through, before the first write. */
+  /** Built from the trees before the first write. */
   #space: Space | undefined;
-  /** What the states up to a generation were the last to use. */
+  /** Obsolete extents, by the last generation that used them. */
   #retired: { readonly generation: number; readonly pieces: readonly Extent[] }[] = [];
-  /** Places of a state whose header may or may not have reached the disk. */
+  /** Extents of a generation whose header may or may not be on disk. */
   #doubtful: Extent[] = [];
   /** A replacement of all trees that is being filled. */
   #replacement: Replacement | undefined;
@@ -89,7 +90,7 @@ export class TreeWriter {
     return this.#header;
   }
 
-  /** Writes changes as one state. `oldest` is the first generation that somebody still reads. */
+  /** Writes changes as one generation. `oldest` is the oldest generation that is still being read. */
   write(changes: Iterable<TreeChanges>, oldest: number): Header {
     const draft = this.#begin(oldest);
     return this.#attempt(draft, () => {
@@ -98,7 +99,7 @@ export class TreeWriter {
     });
   }
 
-  /** Adds changes to a replacement of everything, which nobody sees yet. */
+  /** Adds changes to the pending replacement. */
   fill(changes: Iterable<TreeChanges>, oldest: number): void {
     const { directory, pieces } = this.#replacement ?? { directory: new Map(), pieces: new Map<number, number>() };
     const draft = this.#begin(oldest);
@@ -113,7 +114,7 @@ export class TreeWriter {
     });
   }
 
-  /** Puts the replacement in force. Whether it succeeds or not, the replacement is over. */
+  /** Switches to the replacement. It is discarded on failure. */
   replace(oldest: number): Header {
     const { directory, pieces } = this.#replacement ?? { directory: new Map(), pieces: new Map<number, number>() };
     this.#replacement = undefined;
@@ -128,14 +129,14 @@ export class TreeWriter {
     if (pieces.length > 0) this.#spaceOf().release(pieces.map(([at, length]) => ({ at, length })));
   }
 
-  /** Reads every node of the state in force from the file. Yields how many bytes it has read; throws where one is damaged. */
+  /** Verifies every node of the current generation, yielding the size of each. */
   *verify(): Generator<number, void, undefined> {
     for (const root of this.#directory.values()) yield* verifyTree(this.#nodes, root, this.#room);
   }
 
   #begin(oldest: number): Draft {
     const space = this.#spaceOf();
-    // The state before the one in force stays whole as well, until there is a newer one.
+    // The previous generation is kept as a fallback.
     const usable = Math.min(oldest, this.#header.generation - 1);
     this.#length = Math.max(this.#length, space.end);
     const [free, held] = [
@@ -185,13 +186,16 @@ export class TreeWriter {
     return header;
   }
 
-  /** Looks through the branches of every tree: what they do not lead to is free. */
+  /** Space that no tree refers to is free. */
   #spaceOf(): Space {
     this.#space ??= Space.around([...this.#usedBy(this.#directory), this.#header.directory], firstNodeAt);
     return this.#space;
   }
 
-  /** What trees consist of. Where damage is of no interest, what lies below it is left out, and free again once the file is opened anew. */
+  /**
+   * The extents of these trees. With `passDamage`, corrupt subtrees are skipped; their space is reclaimed at the next
+   * open.
+   */
   #usedBy(directory: Directory, passDamage = false): Extent[] {
     const used: Extent[] = [];
     const collect = {
@@ -226,14 +230,14 @@ interface DraftParts {
   readonly room: Buffer;
 }
 
-/** What one transaction takes and gives back. */
+/** The extents that one write allocates and releases. */
 class Draft implements NodeSpace {
   readonly taken: Extent[] = [];
   readonly released: Extent[] = [];
-  /** True once a header was written that names what was taken. */
+  /** True once a header may refer to the allocated extents. */
   isDoubtful = false;
   readonly #parts: DraftParts;
-  /** Where the nodes belong that lie one behind the other and are not written yet. */
+  /** File offset of the buffered run of adjacent nodes. */
   #runAt = 0;
   #runLength = 0;
 
@@ -256,7 +260,7 @@ class Draft implements NodeSpace {
     node.writeTo(bytes, level);
     const check = checkOf(bytes);
     if (bytes.length > this.#parts.run.length) this.#parts.file.write(bytes, at);
-    // Branches are on the way of the next changes too.
+    // The next flush will read these branches again.
     if (level === 0) nodes.forget(at);
     else nodes.keep({ at, born }, new TreeNode(Buffer.from(bytes)));
     return { at, length, check, count, born };
@@ -272,7 +276,7 @@ class Draft implements NodeSpace {
     this.#runLength = 0;
   }
 
-  /** Where a node is to be put together: behind the last one, if it comes behind it in the file as well. */
+  /** The buffer to encode a node into. Extends the current run if the node is adjacent to it. */
   #place(at: number, length: number): Buffer {
     const { run } = this.#parts;
     if (length > run.length) return Buffer.allocUnsafeSlow(length);

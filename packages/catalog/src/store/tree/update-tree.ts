@@ -3,13 +3,13 @@ import { NodeDraft } from "./node-draft.ts";
 import { decodeRef, encodeRef, type NodeRef, type TreeNode } from "./node.ts";
 import type { TreeRoot } from "./read-tree.ts";
 
-/** What an update needs of the file. Nodes that are in force are never changed. */
+/** Node storage for an update. Existing nodes are never modified. */
 export interface NodeSpace {
-  /** A node of level 0 is there until the next one is read. */
+  /** A leaf is valid only until the next read. */
   read(ref: NodeRef, level: number): TreeNode;
-  /** Puts a node where there is room, and says where. */
+  /** Writes a node to free space. */
   write(node: NodeDraft, level: number): NodeRef;
-  /** The node is no part of the new tree. */
+  /** Marks a node as obsolete. */
   release(ref: NodeRef): void;
 }
 
@@ -27,16 +27,16 @@ export interface TreeChanges {
   readonly changes: Iterable<TreeChange>;
 }
 
-/** A node is full from here on. A record that is larger has a node of its own. */
+/** Target size of a leaf. A larger record gets its own leaf. */
 const leafBytes = 4_096;
-/** A branch costs one node on each way down, and holds little beside keys. */
+/** Larger than leaves, to keep the tree shallow. */
 const branchBytes = 8_192;
-/** Nodes below this are joined with what follows them. */
+/** Smaller nodes are merged with their successor. */
 const smallestBytes = leafBytes / 4;
 
 const fullBytes = (level: number): number => (level === 0 ? leafBytes : branchBytes);
 
-/** Makes a tree out of records and of whole subtrees, which come in the order of their keys. */
+/** Builds a tree from records and whole subtrees, given in key order. */
 class TreeBuilder {
   readonly #space: NodeSpace;
   /** The node that is being filled, by level. */
@@ -52,7 +52,7 @@ class TreeBuilder {
     open.add(key, value, count);
   }
 
-  /** Takes over records of a stored node, from one up to another. */
+  /** Copies the records `[from, to)` of a stored node. */
   addRecords(level: number, node: TreeNode, from: number, to: number): void {
     const open = this.#level(level);
     for (let index = from; index < to;) {
@@ -68,14 +68,14 @@ class TreeBuilder {
     }
   }
 
-  /** Takes over what is below a branch, from one child up to another, whose nodes are of this level. */
+  /** Reuses the children `[from, to)` of a branch. `level` is that of the children. */
   addSubtrees(level: number, branch: TreeNode, from: number, to: number): void {
     let index = from;
     while (index < to && this.#isOpen(level)) this.#addSubtree(level, branch, index++);
     this.addRecords(level + 1, branch, index, to);
   }
 
-  /** Closes what is open. Undefined where nothing was added. */
+  /** Writes the open nodes and returns the root, or undefined for an empty tree. */
   finish(): TreeRoot | undefined {
     for (let level = 0; level < this.#open.length; level++) {
       const open = this.#level(level);
@@ -87,7 +87,7 @@ class TreeBuilder {
     return undefined;
   }
 
-  /** A node is taken over with everything below it, unless it has to be joined with the small one before it. */
+  /** Reuses a subtree, unless it must be merged with a small predecessor. */
   #addSubtree(level: number, branch: TreeNode, index: number): void {
     const ref = branch.refAt(index);
     const open = this.#open.slice(0, level + 1);
@@ -124,7 +124,7 @@ class TreeBuilder {
   }
 }
 
-/** Carries out changes, which come in the order of their keys, in one pass: a node that several of them touch is written once. */
+/** Applies sorted changes in one pass, writing each affected node once. */
 class TreeUpdate {
   readonly #space: NodeSpace;
   readonly #builder: TreeBuilder;
@@ -190,7 +190,7 @@ class TreeUpdate {
   }
 }
 
-/** Makes the tree that `root` becomes by the changes. What is not touched is shared by both; undefined where nothing is left. */
+/** Returns the root after the changes, or undefined if the tree is empty. Unchanged nodes are shared. */
 export function updateTree(
   space: NodeSpace,
   root: TreeRoot | undefined,
