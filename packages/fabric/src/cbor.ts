@@ -7,7 +7,7 @@ import { compareBytes } from "./compare-bytes.ts";
 import { InvalidValueError } from "./errors.ts";
 
 const major = { unsigned: 0, negative: 1, bytes: 2, text: 3, array: 4, map: 5 } as const;
-const simple = { false: 0xf4, true: 0xf5, null: 0xf6, float64: 0xfb } as const;
+const simple = { false: 0xf4, true: 0xf5, null: 0xf6, float16: 0xf9, float32: 0xfa, float64: 0xfb } as const;
 const maxDepth = 1_000;
 const maxHeadBytes = 9;
 const scratchBytes = 65_536;
@@ -194,10 +194,20 @@ class Reader {
   #simple(initial: number): boolean | number | null {
     if (initial === simple.null) return null;
     if (initial === simple.true || initial === simple.false) return initial === simple.true;
-    if (initial !== simple.float64) this.#fail("plain data");
-    this.#take(8);
-    const value = this.#lastWord().getFloat64(0);
+    const value = this.#float(initial);
     return Number.isFinite(value) ? value : this.#fail("a finite number");
+  }
+
+  #float(initial: number): number {
+    if (initial < simple.float16 || initial > simple.float64) this.#fail("plain data");
+    const width = 2 << (initial - simple.float16);
+    this.#take(width);
+    const bits = this.#lastWord(width);
+    if (initial !== simple.float16) return initial === simple.float32 ? bits.getFloat32(0) : bits.getFloat64(0);
+    const half = bits.getUint16(0);
+    const [exponent, fraction] = [(half >> 10) & 31, half & 1023];
+    if (exponent === 31) return Number.NaN;
+    return (half >> 15 === 1 ? -1 : 1) * (exponent === 0 ? 2 * fraction : 1024 + fraction) * 2 ** (exponent - 25);
   }
 
   /** Inexact above 2^53. */
@@ -211,8 +221,9 @@ class Reader {
     return value >= least ? value : this.#fail("the shortest form of an integer");
   }
 
-  #lastWord(): DataView {
-    for (let index = 0; index < 8; index++) word.setUint8(index, this.#bytes[this.#offset - 8 + index] as number);
+  #lastWord(width = 8): DataView {
+    for (let index = 0; index < width; index++)
+      word.setUint8(index, this.#bytes[this.#offset - width + index] as number);
     return word;
   }
 
@@ -231,7 +242,7 @@ class Reader {
 
 /**
  * Decodes one untrusted CBOR item; the result shares no bytes with the input. Throws `FABRIC_INVALID_VALUE` for tags, indefinite lengths, overlong
- * integers, short or non-finite floats, duplicate or non-text keys, and trailing bytes. The order of keys is not checked.
+ * integers, non-finite floats, duplicate or non-text keys, and trailing bytes. The order of keys is not checked.
  */
 export function decodeCbor(bytes: Uint8Array): unknown {
   return new Reader(bytes).document();

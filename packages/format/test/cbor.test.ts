@@ -70,6 +70,11 @@ test("encoding rejects values that could not be decoded", () => {
     expect(() => encodeCbor(value)).toThrow(expect.objectContaining({ code: "FABRIC_INVALID_VALUE" }));
 });
 
+test("16-bit and 32-bit floats of other encoders are decoded", () => {
+  const floats = [1.5, -0.25, 2 ** -24, 100_000.5];
+  expect(decodeCbor(encode(floats))).toEqual(floats);
+});
+
 test("undefined fields are omitted", () => {
   expect(encodeCbor({ a: 1, b: undefined })).toEqual(encodeCbor({ a: 1 }));
 });
