@@ -2,7 +2,7 @@ import { FabricError, type NodeId, shortId, type StoreId } from "@revoada/fabric
 
 /** This replica does not lead. Nothing was appended. */
 export class RaftNotLeaderError extends FabricError {
-  /** Who leads, where that is known. */
+  /** The leader, if known. */
   readonly leader: NodeId | undefined;
 
   constructor(leader: NodeId | undefined) {
@@ -48,7 +48,7 @@ export class RaftTooLargeError extends FabricError {
   }
 }
 
-/** The codec could not turn the command into bytes, or the leader's could make nothing of them. Nothing was appended. */
+/** The command could not be encoded, or the leader could not decode it. Nothing was appended. */
 export class RaftBadCommandError extends FabricError {
   constructor(why: string, cause?: unknown) {
     super("RAFT_BAD_COMMAND", `invalid command: ${why}`, cause === undefined ? {} : { cause });
@@ -98,7 +98,7 @@ export class RaftLogCorruptError extends FabricError {
   }
 }
 
-/** The log that was opened anew is of another store than the one that failed: another disk stands in its place, or none. */
+/** After a failure, the reopened log belongs to another store: the disk was replaced or unmounted. */
 export class RaftOtherStoreError extends FabricError {
   constructor(own: StoreId, found: StoreId) {
     super(
@@ -121,7 +121,7 @@ export class RaftMachineBehindError extends FabricError {
   }
 }
 
-/** The newest snapshot file fails its check, and the log does not lead on from any other. */
+/** The newest snapshot is corrupt, and the log does not continue from an older one. */
 export class RaftSnapshotDamagedError extends FabricError {
   constructor(path: string, fallbackIndex: number, baseIndex: number) {
     super(
@@ -132,14 +132,14 @@ export class RaftSnapshotDamagedError extends FabricError {
   }
 }
 
-/** The log holds what a later release has written: a replica stops rather than skip it. */
+/** The log has a command of a newer release. The replica stops instead of skipping it. */
 export class RaftNewerCommandError extends FabricError {
   constructor(what: string) {
     super("RAFT_NEWER_COMMAND", `${what} was written by a later release`);
   }
 }
 
-/** The session is not there any more: closed, or expired by the log. This command was not applied. */
+/** The session was closed or has expired. The command was not applied. */
 export class RaftSessionExpiredError extends FabricError {
   readonly session: number;
 
@@ -174,7 +174,7 @@ export class RaftMachineFailedError extends FabricError {
   }
 }
 
-/** A peer asked for a group that does not take part here: not yet, or not any more. Nothing was done. */
+/** A peer addressed a group that is not running on this host. The request had no effect. */
 export class RaftUnknownGroupError extends FabricError {
   constructor(groupId: string) {
     super("RAFT_UNKNOWN_GROUP", `this host has no replica of group ${groupId}`, { retryable: true });
@@ -188,7 +188,7 @@ export class RaftDuplicateGroupError extends FabricError {
   }
 }
 
-/** Bytes of a peer or a file are not what they should be. */
+/** A frame is malformed. */
 export class RaftBadFrameError extends FabricError {
   constructor(what: string) {
     super("RAFT_BAD_FRAME", what);

@@ -1,9 +1,7 @@
 /**
  * The replicated log: a pure Raft core, a write-ahead log and a driver with group commit.
  *
- * {@link raft} makes a replica: it elects, replicates, forwards, reads, changes its voters and drives a state machine, over the
- * transport, the disk and the clock that it is given. {@link walLogStore} is the log on a disk, which `raft` uses unless told
- * otherwise.
+ * {@link raft} creates a replica over a given transport, disk and clock. {@link walLogStore} is its default log store.
  *
  * @packageDocumentation
  */

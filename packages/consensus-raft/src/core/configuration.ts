@@ -5,7 +5,7 @@ import type { IndexedConfiguration } from "./types.ts";
 /** The most replicas that one configuration may name. */
 export const maxReplicas = 1024;
 
-/** Calls `visit` for each replica of a configuration; one that stands in two lists is visited twice. */
+/** Calls `visit` for each replica of a configuration, once per list that it is in. */
 function eachReplica(configuration: Configuration, visit: (replica: ReplicaId) => void): void {
   for (const replica of configuration.outgoing ?? []) visit(replica);
   for (const replica of configuration.voters) visit(replica);
@@ -13,8 +13,8 @@ function eachReplica(configuration: Configuration, visit: (replica: ReplicaId) =
 }
 
 /**
- * All nodes of a configuration with the store to talk to. Where a node stands in it with two, its disk was wiped and the newer
- * one counts: the outgoing half is the oldest, a learner is about to replace a voter.
+ * Maps each node of a configuration to its store. A node listed with two stores had its disk wiped, and the newer one
+ * wins: learners over voters over outgoing voters.
  */
 export function replicasOf(configuration: Configuration): ReadonlyMap<NodeId, StoreId> {
   const replicas = new Map<NodeId, StoreId>();
@@ -36,7 +36,7 @@ export function isLearner(configuration: Configuration, id: NodeId, storeId: Sto
   return !isVoter(configuration, id, storeId) && holds(configuration.learners, id, storeId);
 }
 
-/** The largest value that a majority of `voters` has reached. An empty half decides nothing: Infinity. */
+/** The largest value that a majority of `voters` has reached, or Infinity if there are none. */
 function majorityValue(voters: readonly ReplicaId[], valueOf: (replica: ReplicaId) => number): number {
   if (voters.length === 0) return Infinity;
   if (voters.length === 1) return valueOf(voters[0] as ReplicaId);
@@ -76,7 +76,7 @@ function majorityVote(voters: readonly ReplicaId[], voteOf: VoteOf): VoteResult 
   return granted + open >= needed ? "pending" : "lost";
 }
 
-/** How an election stands. In a joint configuration both halves must be won. */
+/** The state of an election. A joint configuration needs a majority of both halves. */
 export function voteResult(configuration: Configuration, voteOf: VoteOf): VoteResult {
   const incoming = majorityVote(configuration.voters, voteOf);
   const outgoing = configuration.outgoing === undefined ? "won" : majorityVote(configuration.outgoing, voteOf);
@@ -105,7 +105,7 @@ export function sameConfiguration(left: Configuration, right: Configuration): bo
   );
 }
 
-/** The configuration that stands alone once a joint one is left. */
+/** The configuration that follows a joint one. */
 export function leaveJoint(configuration: Configuration): Configuration {
   return { voters: configuration.voters, learners: configuration.learners, generation: configuration.generation };
 }
@@ -146,8 +146,8 @@ function checkDistinct(replicas: readonly ReplicaId[], path: string): void {
 }
 
 /**
- * The configurations that the log has brought, oldest first. The last one is in force, committed or not: a configuration is
- * active from its append on (dissertation §4.1), and one whose entry is truncated was never in force.
+ * The configurations in the log, oldest first. The last one is active as soon as it is appended, committed or not
+ * (dissertation §4.1).
  */
 export class ConfigurationHistory {
   #known: IndexedConfiguration[];
@@ -160,12 +160,12 @@ export class ConfigurationHistory {
     return this.#known.at(-1)?.configuration;
   }
 
-  /** The index of the entry that brought the current one; 0 where none did. */
+  /** Index of the active configuration's entry, or 0. */
   get currentIndex(): number {
     return this.#known.at(-1)?.index ?? 0;
   }
 
-  /** The one that the current one superseded, as far as it is remembered. */
+  /** The previous configuration, unless it was compacted. */
   get previous(): Configuration | undefined {
     return this.#known.at(-2)?.configuration;
   }
@@ -178,7 +178,7 @@ export class ConfigurationHistory {
     this.#known.push({ index, configuration });
   }
 
-  /** Undoes what came with entries from `index` on. True where that changed the current one. */
+  /** Drops the configurations from `index` on. Returns true if the active one changed. */
   truncate(index: number): boolean {
     const before = this.#known.length;
     while (this.#known.length > 0 && (this.#known.at(-1) as IndexedConfiguration).index >= index) this.#known.pop();

@@ -5,15 +5,15 @@ import { becomeFollower, giveUpLeader, restartElectionTimer } from "./roles.ts";
 import type { CoreState } from "./state.ts";
 import type { Message } from "./types.ts";
 
-/** True where an election could be won and its vote kept. */
+/** True if this replica may start an election. */
 export function mayCampaign(core: CoreState): boolean {
   if (core.isLeader || !core.mayStand || core.storage !== "ok" || core.installing !== undefined) return false;
-  // A disk that hangs could not keep the promise that a vote is.
+  // A stalled disk could not persist the vote.
   const oldest = core.log.oldestWriteMs;
   return oldest === undefined || core.nowMs - oldest < core.limits.storageStallMs;
 }
 
-/** Starts a pre-vote (dissertation §9.6): an election follows only where it could be won, so that no leader is disturbed in vain. */
+/** Starts a pre-vote (dissertation §9.6), so that an election that cannot be won does not disrupt the leader. */
 export function preCampaign(core: CoreState): void {
   if (!mayCampaign(core)) return restartElectionTimer(core);
   core.role = "pre-candidate";
@@ -29,7 +29,7 @@ export function preCampaign(core: CoreState): void {
 export function campaign(core: CoreState, transfer: boolean): void {
   if (!mayCampaign(core)) return restartElectionTimer(core);
   core.role = "candidate";
-  // Only who was asked to take over still follows a leader here.
+  // A leader is still set here only during a leadership transfer.
   giveUpLeader(core, "leadership was transferred");
   core.setTerm(core.term + 1, core.self.id);
   core.votes = new Map();
@@ -79,7 +79,7 @@ function decide(core: CoreState): void {
 export function handleVoteRequest(core: CoreState, message: Message & { readonly type: "vote-request" }): void {
   const { pre } = message;
   const candidate: ReplicaId = { id: message.from, storeId: message.fromStore };
-  // A corrupt log may have lost a vote, and a failing disk cannot keep one: silence is the only safe answer.
+  // A corrupt log may have lost a vote and a failed disk cannot persist one, so do not respond.
   if (core.storage !== "ok") return;
   const free = core.vote === candidate.id || (core.vote === undefined && core.leader === undefined);
   const granted = (pre ? message.term > core.term : free) && core.log.isUpToDate(message.lastIndex, message.lastTerm);

@@ -7,15 +7,15 @@ import { commitTo, maybeApply } from "./replication.ts";
 import type { CoreState } from "./state.ts";
 import type { Message, RepairState } from "./types.ts";
 
-/** What the leader of the current term has proven about this log. */
+/** Follower state for the current term. */
 export interface Following {
   /** Equal to the leader's log up to here. */
   matchedIndex: number;
-  /** The term in which a corrupt log was refilled; its leader hears of it until the term ends. */
+  /** The term in which a corrupt log was repaired. Reported to the leader for the rest of that term. */
   repairedTerm: number;
 }
 
-/** What this replica's answers say of its log. */
+/** The log's repair state, as reported in responses. */
 export function repairState(core: CoreState, following: Following): RepairState {
   if (core.storage === "corrupt") return "corrupt";
   return following.repairedTerm === core.term ? "refilled" : "sound";
@@ -53,14 +53,14 @@ export function handleAppend(
     core.sendAfterLog(leaderOf(message), body);
   };
   const { prevIndex, prevTerm, entries } = message;
-  // What is committed here equals the leader's log, compacted or not: it goes on behind that.
+  // Committed entries match the leader's log, so it can continue after the commit index.
   if (prevIndex < core.commitIndex) return accept(core.commitIndex);
   if (!core.log.matches(prevIndex, prevTerm)) return refuse(core, message, repair);
   const configurations = configurationsIn(entries);
-  // Nothing that a correct leader sends: not accepting it is all that can be done.
+  // A correct leader never sends this, so ignore it.
   if (configurations === undefined) return;
   const fresh = entries.findIndex((entry) => !core.log.matches(entry.index, entry.term));
-  // A disk that does not keep up is given no more to hold: what is not taken is not acknowledged, and sent again.
+  // Backpressure: entries beyond the write backlog are dropped, and the leader resends them.
   if (fresh >= 0 && core.log.writingBytes >= core.limits.maxBacklogBytes) return;
   if (fresh >= 0) appendFrom(core, entries, fresh, configurations);
   const last = prevIndex + entries.length;
@@ -117,7 +117,8 @@ export function handleHeartbeat(
   following: Following,
   message: Message & { readonly type: "heartbeat" },
 ): void {
-  // The leader speaks of what was acknowledged. A corrupt log may have lost that, and hold in its place what had been overwritten.
+  // The leader's commit index assumes earlier acknowledgements. A corrupt log may have lost those entries and hold
+  // overwritten ones instead.
   const known = core.storage === "corrupt" ? following.matchedIndex : core.log.lastIndex;
   if (core.installing === undefined) commitTo(core, Math.min(message.commit, known));
   const { repairIndex } = message;
@@ -125,7 +126,7 @@ export function handleHeartbeat(
   if (core.storage === "corrupt" && repairIndex > 0 && refilled >= repairIndex) {
     core.storage = "ok";
     following.repairedTerm = core.term;
-    // A vote of this term may be among what was lost; standing by its leader contradicts none.
+    // A vote of this term may have been lost. Recording one for the elected leader is safe.
     core.setTerm(core.term, message.from);
     core.effect({ type: "role-changed" });
   }
@@ -133,12 +134,12 @@ export function handleHeartbeat(
   core.sendAfterTerm(leaderOf(message), body);
 }
 
-/** The leader hands over: campaign at once, and say that its lease does not matter. */
+/** Leadership transfer: campaigns immediately, overriding the leader's lease. */
 export function handleTimeoutNow(core: CoreState): void {
   if (core.role === "follower" && core.isVoter) campaign(core, true);
 }
 
-/** A whole snapshot has arrived and been verified. It is installed only where it brings something. */
+/** Installs a received and verified snapshot, unless the log already covers it. */
 export function handleSnapshotReceived(core: CoreState, following: Following, leader: ReplicaId, base: LogBase): void {
   if (core.installing !== undefined) return;
   const repair = repairState(core, following);
@@ -154,7 +155,7 @@ export function handleSnapshotReceived(core: CoreState, following: Following, le
   core.effect({ type: "snapshot-install", base });
 }
 
-/** The machine was restored and the log begins behind the snapshot, or neither. */
+/** On success, the machine was restored and the log starts after the snapshot. */
 export function handleSnapshotInstalled(core: CoreState, following: Following, base: LogBase, success: boolean): void {
   core.installing = undefined;
   if (success) {

@@ -12,7 +12,7 @@ import { entryOverheadBytes, type Message, type RejectReason, type RepairState }
 
 const empty = new Uint8Array(0);
 
-/** An election was won. The no-op makes the own term commit something, and all that came before with it (§8). */
+/** Becomes leader and appends a no-op, whose commit also commits all earlier entries (§8). */
 export function becomeLeader(core: CoreState): void {
   core.role = "leader";
   core.leader = core.self.id;
@@ -77,7 +77,7 @@ export function resumeLeader(core: CoreState): void {
   broadcastHeartbeat(core);
 }
 
-/** The clock that leases are counted on may have stood still. */
+/** The monotonic clock may have paused, so leases are invalid. */
 export function clockJumped(core: CoreState): void {
   if (!core.isLeader || core.lease === undefined) return;
   voidLease(core);
@@ -86,7 +86,7 @@ export function clockJumped(core: CoreState): void {
 
 function refusal(core: CoreState): RejectReason | undefined {
   if (!core.isLeader) return "not-leader";
-  // Voted out, it only sees its own removal through; who wants to write waits for the successor.
+  // A removed leader only commits its own removal. Proposals wait for its successor.
   return core.transfer !== undefined || !core.isVoter ? "transferring" : undefined;
 }
 
@@ -113,14 +113,14 @@ export function handlePropose(core: CoreState, id: number, payloads: readonly Ui
   if (count > 0) broadcastAppend(core);
 }
 
-/** Tells followers of commits that no entry carries to them. */
+/** Sends an empty append to followers that do not know the commit index yet. */
 export function announceCommit(core: CoreState): void {
   for (const peer of core.progress.values()) {
     if (peer.toldCommit < core.commitIndex && peer.state === "replicate") sendAppend(core, peer, true);
   }
 }
 
-/** The peer that answers, where it is one of ours and its answer may be believed. */
+/** Records a response and returns its sender's progress, or undefined if the response must be ignored. */
 function answering(core: CoreState, message: Message, repair: RepairState): Progress | undefined {
   const peer = core.progress.get(message.from);
   if (!core.isLeader || peer === undefined || peer.storeId !== message.fromStore) return undefined;
@@ -129,7 +129,7 @@ function answering(core: CoreState, message: Message, repair: RepairState): Prog
   peer.linked = true;
   peer.active = true;
   if (repair === "corrupt" && !peer.corrupt) peer.becomeCorrupt();
-  // An answer from before its log broke may still be under way: it says that all was well.
+  // A delayed response from before the corruption.
   if (peer.corrupt && repair === "sound") return undefined;
   if (peer.corrupt && repair === "refilled" && peer.repairIndex > 0) peer.corrupt = false;
   return peer;
@@ -189,7 +189,7 @@ export function handleHeartbeatResponse(
   if (hasDeparted(core, peer)) forgetPeer(core, peer);
 }
 
-/** Nothing was acknowledged between two heartbeats although something is out: it may have been lost, so ask. */
+/** Probes again if in-flight entries made no progress between two heartbeats. */
 function recoverLost(core: CoreState, peer: Progress): void {
   if (peer.state !== "replicate") return;
   if (

@@ -2,17 +2,17 @@ import { quorumValue } from "./configuration.ts";
 import type { CoreState } from "./state.ts";
 
 /**
- * When heartbeat rounds were sent, and since when a quorum is known to stand by this leader.
+ * Tracks the send times of heartbeat rounds, for lease reads.
  *
- * A voter that hears a leader votes for nobody else for T. So from the *send* of a round that a quorum has answered, for T less a
- * margin for clocks that run at different speeds, nobody else can lead, and a read needs no round of its own. When the answers
- * came says nothing: they may have been under way for longer than that.
+ * A voter that hears a leader grants no vote for one election timeout T. So for T minus a clock drift margin after
+ * *sending* a round that a quorum answered, no other leader can exist. The arrival time of responses is irrelevant,
+ * because they may be delayed arbitrarily.
  */
 export class Lease {
   readonly durationMs: number;
-  /** A successor was told to campaign, and will win whatever anyone heard: that message may arrive as long as the term lasts. */
+  /** TimeoutNow was sent. It overrides the lease and may arrive at any time in this term. */
   givenAway = false;
-  /** Rounds before this one count no more. */
+  /** Earlier rounds are invalid. */
   #floor = 0;
   #first = 1;
   #sentMs: number[] = [];
@@ -21,7 +21,7 @@ export class Lease {
     this.durationMs = durationMs;
   }
 
-  /** Takes a round that is sent now. Rounds are begun one after another. */
+  /** Records the send time of the next round. */
   begin(round: number, nowMs: number): void {
     if (this.#sentMs.length === 0) this.#first = round;
     this.#sentMs.push(nowMs);
@@ -44,7 +44,7 @@ export class Lease {
   }
 }
 
-/** True while nobody else can lead, so that the commit index answers a read at once. */
+/** True while no other leader can exist, so that reads need no round. */
 export function holdsLease(core: CoreState): boolean {
   const { lease, configuration, nowMs } = core;
   if (lease === undefined || configuration === undefined || !core.isLeader) return false;
@@ -58,7 +58,7 @@ export function holdsLease(core: CoreState): boolean {
   return nowMs - sinceMs < lease.durationMs;
 }
 
-/** Nothing that was confirmed so far counts: only a round that begins from now on does. */
+/** Invalidates the lease until a new round is confirmed. */
 export function voidLease(core: CoreState): void {
   if (core.lease === undefined) return;
   core.lease.voidUpTo(core.round);

@@ -2,7 +2,7 @@ import type { LogEntry } from "@revoada/fabric";
 import { InvariantError } from "@revoada/fabric";
 import { entryOverheadBytes, type CoreLogState } from "./types.ts";
 
-/** A write that is under way: once it is durable, so are all entries up to `upTo`. */
+/** A write in flight, which makes the entries up to `upTo` durable. */
 interface PendingWrite {
   readonly seq: number;
   sinceMs: number;
@@ -21,13 +21,13 @@ export function entryBytes(entry: LogEntry): number {
  */
 export class CoreLog {
   readonly #storedTerm: (index: number) => number | undefined;
-  /** Those before `#head` have left it, and their places are empty: what was large is not held until the places go. */
+  /** Slots before `#head` are cleared, so that evicted payloads can be collected. */
   #entries: (LogEntry | undefined)[] = [];
   #head = 0;
   #firstCached: number;
   #cachedBytes = 0;
   #writes: PendingWrite[] = [];
-  /** What unfinished writes hold in memory. */
+  /** Bytes held by writes in flight. */
   writingBytes = 0;
   baseIndex: number;
   baseTerm: number;
@@ -78,8 +78,8 @@ export class CoreLog {
   }
 
   /**
-   * Drops entries from `index` on. A write that is under way then no longer proves anything about them, even if the very same
-   * (index, term) is appended again before it completes: on the disk, the truncation follows it.
+   * Drops entries from `index` on. Writes in flight no longer make them durable, even if the same (index, term) is
+   * appended again, because the truncation reaches the disk after them.
    */
   truncate(index: number): void {
     if (index <= this.baseIndex)
@@ -125,7 +125,7 @@ export class CoreLog {
     this.writingBytes += bytes;
   }
 
-  /** Takes a completion, and with it those of all earlier writes. */
+  /** Completes a write and all earlier ones. */
   finishWrite(seq: number): void {
     let done = 0;
     for (const write of this.#writes) {
@@ -155,7 +155,7 @@ export class CoreLog {
     return this.#writes.length;
   }
 
-  /** Lets durable entries up to `index` go from memory, oldest first, down to `maxBytes`. */
+  /** Evicts durable entries up to `index`, oldest first, down to `maxBytes`. */
   trimCache(index: number, maxBytes: number): void {
     const limit = Math.min(index, this.durableIndex);
     while (this.#cachedBytes > maxBytes && this.#firstCached <= limit) this.#dropFirst();

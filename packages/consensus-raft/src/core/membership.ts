@@ -7,7 +7,7 @@ import { appendOwn, broadcastAppend, maybeCommit } from "./replication.ts";
 import { becomeFollower } from "./roles.ts";
 import type { CoreState } from "./state.ts";
 
-/** How many election timeouts a replica that left is still told of it. */
+/** Election timeouts for which the leader keeps replicating to a removed replica. */
 const farewellTimeouts = 10;
 
 /** Updates the leader's progress table to the active configuration. New members start at `nextIndex`. */
@@ -39,7 +39,7 @@ function appendConfiguration(core: CoreState, configuration: Configuration): num
   return index;
 }
 
-/** Takes a change of configuration from its caller (dissertation §4.3; joint whenever voters change). */
+/** Starts a configuration change. Changes of voters use joint consensus (dissertation §4.3). */
 export function handleChange(
   core: CoreState,
   id: number,
@@ -66,7 +66,7 @@ export function handleChange(
   maybeCommit(core);
 }
 
-/** What a leader does because something has committed. */
+/** The leader's follow-up to a commit. */
 export function afterCommit(core: CoreState): void {
   core.commitUnseen = false;
   if (!core.isLeader || core.commitIndex < core.termStartIndex) return;
@@ -119,7 +119,7 @@ function bestSuccessor(core: CoreState): Progress | undefined {
   return best;
 }
 
-/** True once a replica that left has been told so, or was given time enough: it is forgotten then. */
+/** True once a removed replica has learned of its removal, or has timed out. */
 export function hasDeparted(core: CoreState, peer: Progress): boolean {
   if (peer.departingUntilMs === Infinity) return false;
   if (core.nowMs >= peer.departingUntilMs) return true;

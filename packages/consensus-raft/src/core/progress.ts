@@ -1,6 +1,6 @@
 import type { NodeId, StoreId } from "@revoada/fabric";
 
-/** What a leader knows of one other replica, and what it has on the way to it. */
+/** The leader's replication state for one peer. */
 export class Progress {
   readonly id: NodeId;
   readonly storeId: StoreId;
@@ -18,25 +18,25 @@ export class Progress {
   /** Heard from at least once in this term. */
   active = false;
   lastHeardMs: number;
-  /** Its connection has stood since then. */
+  /** Its connection has stayed open since it was last heard. */
   linked = false;
   /** The longest time between two of its messages lately. */
   gapMs = 0;
   /** The last heartbeat round that it answered. */
   round: number = 0;
-  /** When the latest round that it answered, and that still counts, was sent. Kept where there are leases only. */
+  /** Send time of the latest valid round that it answered. Only with lease reads. */
   confirmedMs: number = -Infinity;
-  /** The commit index that it was last told of. */
+  /** The last commit index sent to it. */
   toldCommit = 0;
   /** `matchIndex` at the last heartbeat answer: without progress since, something was lost on the way. */
   matchAtHeartbeat: number = -1;
-  /** Its log failed its check: what it acknowledges does not count. */
+  /** Its log is corrupt, so its acknowledgements do not count. */
   corrupt = false;
   /** The round that must be answered by every other voter before it may count again; 0 where none was begun. */
   repairRound = 0;
-  /** From here on it may count again; 0 where that is not established. */
+  /** The index from which it counts again, or 0 if not yet known. */
   repairIndex = 0;
-  /** Left the configuration: it still learns of that, until then. */
+  /** Set for a removed replica: replication to it continues until this time. */
   departingUntilMs: number = Infinity;
   #inFlightLast: number[] = [];
   #inFlightBytes: number[] = [];
@@ -65,7 +65,7 @@ export class Progress {
     this.nextIndex = lastIndex + 1;
   }
 
-  /** Takes an acknowledgement. True where it told something new. */
+  /** Handles an acknowledgement. Returns true if it advanced `matchIndex`. */
   acknowledged(index: number): boolean {
     while (this.#head < this.#inFlightLast.length && (this.#inFlightLast[this.#head] as number) <= index) {
       this.#bytes -= this.#inFlightBytes[this.#head] as number;
@@ -99,10 +99,7 @@ export class Progress {
     this.snapshotDeadlineMs = deadlineMs;
   }
 
-  /**
-   * Takes a refusal of the message that followed `rejected`. False where it is stale: what it refuses was sent in another state
-   * or has been acknowledged since.
-   */
+  /** Handles the rejection of the append after `rejected`. Returns false if it is stale. */
   refused(rejected: number, hintIndex: number): boolean {
     if (this.state === "snapshot" || rejected <= this.matchIndex) return false;
     if (this.state === "replicate") {
@@ -115,7 +112,7 @@ export class Progress {
     return true;
   }
 
-  /** Its log turned out to be corrupt: nothing that it acknowledged may be relied on any more. */
+  /** Discards its acknowledgements, because its log is corrupt. */
   becomeCorrupt(): void {
     this.corrupt = true;
     this.matchIndex = 0;

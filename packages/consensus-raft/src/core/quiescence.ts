@@ -12,14 +12,11 @@ import type { CoreState } from "./state.ts";
  * configurations change by messages of the group alone.
  */
 
-/** What the beats of other hosts tell about their replicas. */
+/** Liveness of other replicas, derived from their hosts' beats. */
 export interface Presence {
-  /**
-   * When the host of `peer` last stood by this group as both sides know it: for a leader, to lead it in this term; for a follower,
-   * to follow this leader in this term. -Infinity where it does not.
-   */
+  /** When the host of `peer` last confirmed this group's leader and term, or -Infinity. */
   heardMs(peer: NodeId): number;
-  /** True where the host of `peer` has agreed to take its word for heartbeats to that replica, and is being heard. */
+  /** True if the host of `peer` is alive and accepts beats in place of this group's heartbeats. */
   covers(peer: NodeId): boolean;
   /** True where the host of `peer` has been silent for so long that waiting for its replica is of no use. */
   isGone(peer: NodeId): boolean;
@@ -74,10 +71,11 @@ export function isQuiescent(core: CoreState): boolean {
 }
 
 /**
- * Called when a leader's heartbeats are due. True where none are needed: the group became quiescent, or the round before that was sent.
+ * Called when heartbeats are due. Returns true if none are needed, because the group became quiescent or its final
+ * round was sent.
  *
- * That an append told a follower of a commit does not mean that it arrived. An answer to a round that began after everything had
- * committed does: with it a follower has said that it holds the log to its end, and follows.
+ * An append with the commit index may have been lost. Only a response to a round that started after the last commit
+ * proves that a follower is up to date.
  */
 export function quiesceInstead(core: CoreState): boolean {
   const { presence, leader } = core;

@@ -55,11 +55,11 @@ const lossReasons = {
 } as const;
 
 /**
- * Raft without time, disk, network or chance of its own: `step(event, nowMs)` returns what is to be done about it.
+ * The Raft algorithm without I/O, clock or randomness: `step(event, nowMs)` returns effects.
  *
- * Effects of one step are carried out in their order, steps one after another. Whatever takes time comes back as an event:
- * `persisted`, `applied`, `log-read`, `snapshot-…`. Nothing that rests on a record leaves before that record is durable: it is
- * in the `release` of its `persist`.
+ * The driver runs the effects in order and reports completions as events (`persisted`, `applied`, `log-read`,
+ * `snapshot-…`). A message that depends on a record is in the `release` list of that record's `persist`, and is sent
+ * only once it is durable.
  */
 export class RaftCore {
   readonly #state: CoreState;
@@ -71,9 +71,9 @@ export class RaftCore {
     restartElectionTimer(this.#state);
     const voters = this.#state.configuration?.voters;
     const alone = voters?.length === 1 && this.#state.configuration?.outgoing === undefined && this.#state.isVoter;
-    // There is nobody to wait for.
+    // A single voter campaigns immediately.
     if (alone) this.#state.electionDeadlineMs = options.nowMs;
-    // Whom it heard in its earlier life is forgotten, the lease that counts on its vote perhaps not run out.
+    // A lease from before the restart may still rely on this voter.
     else if (options.leaseReads !== undefined && this.#state.term > 0) this.#state.leaderHeardMs = options.nowMs;
   }
 
@@ -122,7 +122,7 @@ export class RaftCore {
   get uncommittedBytes(): number {
     return this.#state.uncommittedBytes;
   }
-  /** Why the last leader that this replica followed, or was, is its leader no longer. */
+  /** Why the last leader was lost. */
   get leaderLossReason(): string {
     return this.#state.leaderLossReason;
   }
@@ -135,7 +135,7 @@ export class RaftCore {
     return this.#state.isLeader && this.#state.commitIndex >= this.#state.termStartIndex;
   }
 
-  /** True while reads are answered at once, because nobody else can lead. */
+  /** True while the leader holds a read lease. */
   holdsLease(nowMs: number): boolean {
     this.#state.nowMs = Math.max(this.#state.nowMs, nowMs);
     return holdsLease(this.#state);
@@ -160,17 +160,17 @@ export class RaftCore {
     return this.#state.log.term(index);
   }
 
-  /** The configuration that was in force at `index`, for a base or a snapshot there. */
+  /** The configuration that was active at `index`. */
   configurationAt(index: number): Configuration | undefined {
     return this.#state.configurations.at(index);
   }
 
-  /** Term, vote and commit index as they stand now, durable or not. */
+  /** The current term, vote and commit index, durable or not. */
   hardState(): ReturnType<CoreState["hardState"]> {
     return this.#state.hardState();
   }
 
-  /** Since when, if at all, a quorum is out of reach: the last time that it was known to be there. */
+  /** The last time at which a quorum was known to be reachable. */
   quorumSeenMs(nowMs: number): number {
     this.#refresh(nowMs);
     if (!this.#state.isLeader) return this.#state.leader === undefined ? -Infinity : this.#state.leaderHeardMs;
@@ -197,22 +197,22 @@ export class RaftCore {
     return seen;
   }
 
-  /** Bytes that are out to followers and not acknowledged. */
+  /** Bytes sent to followers and not yet acknowledged. */
   get inFlightBytes(): number {
     let bytes = 0;
     for (const peer of this.#state.progress.values()) bytes += peer.inFlightBytes;
     return bytes;
   }
 
-  /** Takes one event. Time never goes back: an earlier `nowMs` counts as the latest one seen. */
+  /** Handles one event. A `nowMs` in the past is treated as the latest one seen. */
   step(event: Event, nowMs: number): Effect[] {
     const core = this.#state;
     core.nowMs = Math.max(core.nowMs, nowMs);
     if (core.quiescence !== undefined) refreshPresence(core);
-    // What a failed disk holds is unknown: only its being opened anew, in a new core, ends that.
+    // After a storage failure the log's content is unknown until a new core reopens it.
     if (core.storage !== "failed" && !core.retired) this.#dispatch(core, event);
     else if ("id" in event) core.reject(event.id, "not-leader");
-    // What follows from a commit may commit more, in a cluster of one.
+    // With a single voter, handling a commit can commit more.
     while (core.commitUnseen) afterCommit(core);
     endQuiescence(core);
     return core.takeEffects();
@@ -240,7 +240,7 @@ export class RaftCore {
       case "forget-leader":
         return forgetLeader(core);
       case "campaign":
-        // Its own vote is one that a leader who was heard just now may count on.
+        // A recently heard leader's lease may rely on this voter.
         return hasLiveLeader(core) ? undefined : preCampaign(core);
       case "propose":
         return handlePropose(core, event.id, event.payloads);
@@ -286,7 +286,7 @@ export class RaftCore {
       case "snapshot-received":
         return this.#snapshotReceived(core, { id: event.from, storeId: event.fromStore }, event.term, event.base);
       case "snapshot-installed":
-        // Of an earlier core, whose log failed meanwhile: this one has begun with what was found.
+        // Belongs to an earlier core whose log failed.
         if (core.installing?.index !== event.base.index || core.installing.term !== event.base.term) return;
         handleSnapshotInstalled(core, this.#following, event.base, event.success);
         return this.#acknowledgeInstalled(core, event.success);
@@ -323,11 +323,11 @@ export class RaftCore {
   }
 
   #receive(core: CoreState, message: Message): void {
-    // Meant for a store that this one is not: a disk was wiped, or an address is another's now.
+    // Addressed to another store: the disk was wiped or the address was reused.
     if (message.to !== core.self.id || message.toStore !== core.self.storeId || message.from === core.self.id) return;
-    // Somebody lost sight of this leader: it shows itself.
+    // A peer has lost contact, so resume heartbeats.
     if (message.type === "vote-request" && core.isLeader) wake(core);
-    // A disk that hangs cannot back what would be answered: what else comes is lost, as on a network.
+    // The disk is stalled. Drop the message, as the network might.
     if (!core.isLeader && core.log.unfinishedWrites >= core.limits.maxBacklogWrites) return;
     if (message.term > core.term && !this.#meetLaterTerm(core, message)) return;
     if (message.term < core.term) return this.#meetEarlierTerm(core, message);
@@ -354,7 +354,7 @@ export class RaftCore {
   /** False where the message is to be ignored or has been dealt with. */
   #meetLaterTerm(core: CoreState, message: Message): boolean {
     if (message.type === "vote-request") {
-      // A live leader is not deposed by one that merely lost sight of it (dissertation §4.2.3), whatever its term.
+      // Leader stickiness (dissertation §4.2.3): ignore candidates while the leader is alive.
       if (!message.transfer && hasLiveLeader(core)) return false;
       if (message.pre) {
         handleVoteRequest(core, message);
@@ -371,7 +371,7 @@ export class RaftCore {
     return true;
   }
 
-  /** Whoever is behind must learn of it, or it would go on for ever (etcd#8243); answers to an earlier self mean nothing. */
+  /** Answers requests of an earlier term, so that the sender catches up (etcd#8243). Stale responses are ignored. */
   #meetEarlierTerm(core: CoreState, message: Message): void {
     const to: ReplicaId = { id: message.from, storeId: message.fromStore };
     if (message.type === "append" || message.type === "heartbeat") {
@@ -382,7 +382,7 @@ export class RaftCore {
         index: lastIndex,
         hintIndex: lastIndex,
         hintTerm: lastTerm,
-        // Whoever asked may lead in this term by the time that it is answered.
+        // The sender may be the leader of this term by the time the response arrives.
         repair: repairState(core, this.#following),
       } as const;
       return core.sendAfterTerm(to, body);
@@ -407,7 +407,7 @@ export class RaftCore {
     if (peer?.state !== "snapshot") return;
     if (success) peer.snapshotIndex = index;
     peer.becomeProbe();
-    // The receiver still has to install it: probing goes on with its next sign of life.
+    // The receiver is still installing it. Probing resumes with its next message.
     peer.probePaused = true;
   }
 

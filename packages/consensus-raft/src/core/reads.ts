@@ -3,7 +3,7 @@ import { holdsLease } from "./lease.ts";
 import type { Progress } from "./progress.ts";
 import type { CoreState } from "./state.ts";
 
-/** Begins a round that the next heartbeat bears. */
+/** Starts the round that the next heartbeat carries. */
 export function beginRound(core: CoreState): number {
   core.round += 1;
   core.lease?.begin(core.round, core.nowMs);
@@ -12,11 +12,11 @@ export function beginRound(core: CoreState): number {
 
 /** Sends every follower a heartbeat, of a round that has just begun or of the latest one. */
 export function broadcastHeartbeat(core: CoreState, fresh = false): void {
-  // A lease counts from the send of what was answered, so no two sends may look alike.
+  // A lease starts at a round's send time, so each send needs its own round.
   if (!fresh && core.lease !== undefined) beginRound(core);
   core.heartbeatDueMs = core.nowMs + core.heartbeatMs;
   for (const peer of core.progress.values()) {
-    // A follower is told of no more than it is known to have: its own log beyond may be another.
+    // Capped at `matchIndex`, because the follower's log may diverge after it.
     const commit = Math.min(peer.matchIndex, core.commitIndex);
     peer.toldCommit = Math.max(peer.toldCommit, commit);
     core.send(peer, { type: "heartbeat", round: core.round, commit, repairIndex: peer.repairIndex });
@@ -33,10 +33,11 @@ export function handleRead(core: CoreState, id: number): void {
 }
 
 /**
- * Starts one round for every read that waits (§8 of the extended paper; dissertation §6.4).
+ * Starts one round for all queued reads (§8; dissertation §6.4).
  *
- * Not before an entry of the own term has committed: the commit index may lag until then (etcd#7331). Rounds are counted up for
- * as long as the process lives and answers bear the term, so that no late answer is taken for another's (etcd#20418).
+ * Waits until an entry of this term has committed, because the commit index may lag before (etcd#7331). Round numbers
+ * never repeat within a process and responses carry the term, so a late response cannot confirm another round
+ * (etcd#20418).
  */
 export function startRound(core: CoreState): void {
   const { reads } = core;
@@ -65,9 +66,8 @@ export function finishRound(core: CoreState): void {
 }
 
 /**
- * Begins the repair of a voter that lost part of its log, and with it perhaps a vote. Once every other voter has confirmed this
- * term in a round that began afterwards, no candidate with that lost vote can have been in a later one; what has committed by
- * then is what the voter must hold before it counts again.
+ * Repairs a voter that lost entries and perhaps a vote. Once all other voters confirm this term in a new round, the
+ * lost vote cannot belong to a later term. The voter counts again when it has everything that was committed by then.
  */
 export function advanceRepairs(core: CoreState): void {
   const configuration = core.configuration;

@@ -67,7 +67,7 @@ function sendMessage(core: CoreState, peer: Progress, entries: readonly LogEntry
 }
 
 function startSnapshot(core: CoreState, peer: Progress): void {
-  // Streaming to one who does not answer would only hold the snapshot open.
+  // Do not hold a snapshot open for an unresponsive peer.
   if (!peer.active) return;
   peer.becomeSnapshot(core.nowMs + core.limits.snapshotStallMs);
   core.effect({ type: "snapshot-send", to: { id: peer.id, storeId: peer.storeId }, term: core.term });
@@ -80,14 +80,14 @@ export function handleLogRead(core: CoreState, to: Progress, from: number, entri
   if (entries.length > 0 && usable) {
     sendMessage(core, to, entries);
   } else if (entries.length === 0 && core.log.term(from - 1) !== undefined) {
-    // They should have been readable: asking again at once would spin. The next heartbeat's answer tries anew.
+    // The read failed. Retry at the next heartbeat response instead of spinning.
     to.probePaused = to.state === "probe";
     return;
   }
   sendEntries(core, to);
 }
 
-/** How far this store has the log: what is durable here, what is acknowledged elsewhere. */
+/** The durable index for this replica, and `matchIndex` for peers. */
 function matchOf(core: CoreState, id: string, storeId: string): number {
   if (id === core.self.id) return storeId === core.self.storeId ? core.log.durableIndex : 0;
   const peer = core.progress.get(id as Progress["id"]);
@@ -102,7 +102,7 @@ export function maybeCommit(core: CoreState): void {
   if (index > core.commitIndex && core.log.term(index) === core.term) commitTo(core, index);
 }
 
-/** Takes a commit index as decided: by the quorum on a leader, by the leader's word on a follower. */
+/** Advances the commit index. */
 export function commitTo(core: CoreState, index: number): void {
   if (index <= core.commitIndex) return;
   const before = core.commitIndex;
@@ -144,10 +144,10 @@ export function handleApplied(core: CoreState, index: number): void {
   maybeApply(core);
 }
 
-/** A write became durable: the own acknowledgement counts from now on, and what waited for durability may be applied. */
+/** Counts the local write towards the quorum, and applies entries that waited for it. */
 export function handlePersisted(core: CoreState): void {
   maybeCommit(core);
   maybeApply(core);
-  // A machine that does not keep up must not fill the memory: it gets from the disk what is let go here.
+  // Bounds the cache if the machine lags. Evicted entries are read back from disk.
   core.log.trimCache(core.commitIndex, core.limits.maxBacklogBytes);
 }

@@ -6,7 +6,7 @@ export function restartElectionTimer(core: CoreState): void {
   core.electionDeadlineMs = core.nowMs + core.electionTimeoutMs * (1 + core.random());
 }
 
-/** A longest gap counts for half as much after some 7 s. */
+/** The longest gap decays with a half-life of about 7 s. */
 const gapDecayMs = 10_000;
 
 /** The longest time between two messages of a peer, older ones counting less. */
@@ -15,9 +15,9 @@ export function longestGapMs(beforeMs: number, gapMs: number): number {
 }
 
 /**
- * How long a peer may be silent. The kernel closes the connections of a process that ends. One whose connection is open is busy, stopped or
- * out of reach, and gets the stall tolerance, so that load alone does not cause an election. One that was slow lately gets four times its
- * longest gap, at most four times the tolerance.
+ * How long a peer may be silent. A dead process closes its connections, so a peer with an open connection may just be
+ * busy and gets the stall tolerance. A recently slow peer gets four times its longest gap, up to four times the
+ * tolerance.
  */
 export function patienceMs(core: CoreState, linked: boolean, gapMs: number): number {
   if (!linked || core.stallToleranceMs <= core.electionTimeoutMs) return core.electionTimeoutMs;
@@ -38,8 +38,8 @@ export function heardLeader(core: CoreState): void {
 }
 
 /**
- * True while this voter may vote for nobody else (dissertation §4.2.3): it leads, or heard a leader within {@link patienceMs}. This also holds
- * once a later term was seen, because the leader's lease may count on this voter.
+ * True while this voter must reject candidates (dissertation §4.2.3): it leads, or heard a leader within {@link
+ * patienceMs}. Also holds after a later term was seen, because the leader's lease may rely on it.
  */
 export function hasLiveLeader(core: CoreState): boolean {
   return core.isLeader || core.nowMs - core.leaderHeardMs < leaderPatienceMs(core);
@@ -53,7 +53,7 @@ export function waitsForLeader(core: CoreState): boolean {
   return true;
 }
 
-/** Stops following a leader, `why` unless it was silent for too long. */
+/** Stops following the leader. `why` defaults to a timeout. */
 export function giveUpLeader(core: CoreState, why?: string): void {
   if (core.leader === undefined) return;
   const silence = core.leaderLinked
@@ -74,8 +74,8 @@ export function linkLost(core: CoreState, peer: NodeId): void {
 }
 
 /**
- * Gives the leader up although it was heard a moment ago, so that others may be voted for. Not where leases are in use: its own
- * would count on this voter for what is left of it.
+ * Forgets a recently heard leader, so that votes can be granted. Ignored with lease reads, because the lease may rely
+ * on this voter.
  */
 export function forgetLeader(core: CoreState): void {
   if (core.role !== "follower" || core.leader === undefined || core.lease !== undefined) return;
@@ -85,10 +85,7 @@ export function forgetLeader(core: CoreState): void {
   core.effect({ type: "role-changed" });
 }
 
-/**
- * Follows `leader`, or nobody yet, in `term`. A leader that steps down rejects the reads and changes that wait for it. `why` the last leader
- * is followed no longer is logged.
- */
+/** Becomes a follower in `term`. A leader that steps down rejects its pending reads and changes. `why` is logged. */
 export function becomeFollower(
   core: CoreState,
   term: number,
@@ -117,6 +114,6 @@ function stopLeading(core: CoreState): void {
   core.reads = { queued: [], inRound: [], index: 0, round: 0 };
   if (core.change !== undefined) core.reject(core.change.id, "lost-leadership");
   core.change = undefined;
-  // Whether a transfer went through shows in who leads next; only its caller can wait for that.
+  // The driver learns the result of a transfer from who leads next.
   core.transfer = undefined;
 }

@@ -19,7 +19,7 @@ export interface Run {
   readonly id: string;
 }
 
-/** What a replica says of itself when it asks to take part, and regularly while it does. */
+/** What a replica reports when it requests admission, and periodically afterwards. */
 export interface RunClaim {
   readonly storeId: StoreId;
   readonly run: Run;
@@ -29,13 +29,13 @@ export interface RunClaim {
   readonly lastIndex: number;
   /** Entries that are durable there and known to be committed: no later run may have fewer. */
   readonly heldIndex: number;
-  /** `asking`: it does not take part yet. `refilling`: neither, and it knows that its directory is old. `admitted`: it takes part. */
+  /** `asking`: not yet admitted. `refilling`: not admitted, and known to be outdated. `admitted`: participating. */
   readonly stage: "asking" | "refilling" | "admitted";
 }
 
 export type RunAnswer =
   | { readonly verdict: "granted"; readonly byLeader: boolean }
-  /** The directory is older than what this replica is remembered for. A later claim needs a run above `newestRun`. */
+  /** The data directory is older than the replica's last known state. A new claim needs a run above `newestRun`. */
   | { readonly verdict: "outdated"; readonly newestRun: number }
   /** Another process runs under the same identity. */
   | { readonly verdict: "duplicate" }
@@ -43,7 +43,7 @@ export type RunAnswer =
   | { readonly verdict: "wait" }
   | { readonly verdict: "ask"; readonly leader: NodeId };
 
-/** What is kept of a replica across restarts of the one that remembers. */
+/** The persisted record of a peer's run. */
 export interface RememberedRun {
   readonly id: NodeId;
   readonly storeId: StoreId;
@@ -51,7 +51,7 @@ export interface RememberedRun {
   readonly heldIndex: number;
 }
 
-/** What the replica that is asked knows at that moment. */
+/** The state of the replica that answers a claim. */
 export interface RunWitness {
   readonly nowMs: number;
   readonly isLeader: boolean;
@@ -70,7 +70,7 @@ interface Known {
   heardMs: number;
   /** Its connection was closed from there since it was heard: its process has probably ended. */
   closed: boolean;
-  /** Sessions after which another one was let in. */
+  /** Sessions that a later one has replaced. */
   retired: readonly string[];
   asking: { readonly session: string; readonly sinceMs: number } | undefined;
 }
@@ -78,14 +78,14 @@ interface Known {
 /** Most replicas that are remembered, so that made-up stores cannot fill the memory. */
 const maxKnown = 4096;
 const maxRetired = 16;
-/** Election timeouts without a word after which a session counts as ended, where it would have been heard by now. */
+/** Election timeouts of silence after which a session counts as ended. */
 const aliveTimeouts = 4;
 /** How often, in election timeouts, a replica that takes part repeats its claim. */
 export const renewTimeouts = 20;
-/** Election timeouts after which a peer that says nothing of its runs is believed again: a release that does not know of them. */
+/** Election timeouts after which a peer that sends no claims is accepted again, as an older release. */
 const forgetTimeouts = 400;
 
-/** What this replica knows of the runs of others. */
+/** Tracks the runs of the other replicas. */
 export class RunRegister {
   readonly #aliveMs: number;
   readonly #renewedMs: number;
@@ -102,14 +102,14 @@ export class RunRegister {
     }
   }
 
-  /** What is worth keeping on the disk. */
+  /** The records to persist. */
   remembered(): readonly RememberedRun[] {
     return [...this.#known.values()].flatMap(({ id, storeId, run, heldIndex }) =>
       run === undefined ? [] : [{ id, storeId, run, heldIndex }],
     );
   }
 
-  /** Takes note of a message. False where it is to be dropped: another process of that replica was let in. */
+  /** Records a message. Returns false if it must be dropped, because another process of that replica is admitted. */
   hear(from: NodeId, storeId: StoreId, session: string | undefined, nowMs: number): boolean {
     if (session === undefined) return true;
     const known = this.#find(from, storeId);
@@ -155,7 +155,10 @@ export class RunRegister {
     return granted;
   }
 
-  /** Both are there where the first one is still heard long after the second one has asked; before, it may have just ended. */
+  /**
+   * The second process is a duplicate only if the first is still heard well after its claim. Before that, it may be a
+   * restart.
+   */
   #meetSecond(known: Known, session: string, nowMs: number): RunAnswer {
     if (known.asking?.session !== session) known.asking = { session, sinceMs: nowMs };
     return { verdict: known.heardMs - known.asking.sinceMs > this.#aliveMs ? "duplicate" : "wait" };
@@ -174,7 +177,7 @@ export class RunRegister {
   }
 }
 
-/** True where the directory that a replica started from is older than what it is remembered for. */
+/** True if a replica started from a data directory older than its last known state. */
 function isOutdated(known: Known, claim: RunClaim, { matchIndex }: RunWitness): boolean {
   const { run, stage } = claim;
   const newest = known.run;

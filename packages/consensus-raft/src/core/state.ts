@@ -21,7 +21,7 @@ import {
 /** A change of configuration that a caller waits for. */
 export interface PendingChange {
   readonly id: number;
-  /** The entry after whose commit the target stands alone; 0 until it is appended. */
+  /** Index of the entry with the final configuration, or 0 until it is appended. */
   finalIndex: number;
 }
 
@@ -29,23 +29,20 @@ export interface PendingTransfer {
   readonly id: number;
   readonly to: NodeId;
   readonly deadlineMs: number;
-  /** The target was told to campaign. */
+  /** TimeoutNow was sent to the target. */
   told: boolean;
 }
 
 interface PendingReads {
   /** Wait for the next round. */
   queued: number[];
-  /** Wait for answers to `round`, at the commit index that stood when it began. */
+  /** Reads that wait for `round`, at the commit index of its start. */
   inRound: number[];
   index: number;
   round: number;
 }
 
-/**
- * All that a replica's core remembers, and the collecting of effects. Rules live in the modules around it; here is only what
- * every rule needs: who to send to, and what must be durable before something may leave.
- */
+/** The state of a Raft core and its pending effects. The rules are in the other modules of this folder. */
 export class CoreState {
   readonly self: ReplicaId;
   readonly electionTimeoutMs: number;
@@ -56,7 +53,7 @@ export class CoreState {
   readonly random: () => number;
   readonly log: CoreLog;
   readonly configurations: ConfigurationHistory;
-  /** Present where reads go by lease. */
+  /** Set if lease reads are enabled. */
   readonly lease: Lease | undefined;
 
   nowMs = 0;
@@ -65,7 +62,7 @@ export class CoreState {
   commitIndex: number;
   appliedIndex: number;
   role: CoreRole = "follower";
-  /** Why the last leader that this replica followed, or was, is its leader no longer. */
+  /** Why the last leader was lost. */
   leaderLossReason = "";
   leader: NodeId | undefined;
   storage: "ok" | "corrupt" | "failed";
@@ -73,30 +70,30 @@ export class CoreState {
   retired = false;
 
   electionDeadlineMs = 0;
-  /** When a leader was last heard, of whatever term: nobody else gets this vote for T. */
+  /** When a leader of any term was last heard. No vote is granted for an election timeout after it. */
   leaderHeardMs: number = -Infinity;
-  /** Its connection has stood since then. */
+  /** The leader's connection has stayed open since then. */
   leaderLinked = false;
   /** The longest time between two of its messages lately. */
   leaderGapMs = 0;
-  /** What voters answered in the election under way, by node. */
+  /** Votes received in the current election. */
   votes: Map<NodeId, { readonly storeId: string; readonly granted: boolean }> = new Map();
   /** The write that holds the own vote: it counts only once that is durable. */
   ownVoteSeq = 0;
 
   progress: Map<NodeId, Progress> = new Map();
   heartbeatDueMs = 0;
-  /** The first index of the own term: nothing is decided before it has committed. */
+  /** The first index of this leader's term. Reads and changes wait until it commits. */
   termStartIndex = 0;
   uncommittedBytes = 0;
   round = 0;
   reads: PendingReads = { queued: [], inRound: [], index: 0, round: 0 };
   change: PendingChange | undefined;
   transfer: PendingTransfer | undefined;
-  /** Something committed in this step, and what a leader does about that is still to be done. */
+  /** The commit index advanced in this step and `afterCommit` has not run yet. */
   commitUnseen = false;
 
-  /** What hosts know of each other; absent where this replica is alone in its process. */
+  /** Set if this replica shares a host with other groups. */
   readonly presence: Presence | undefined;
   quiescence: Quiescence | undefined;
   quiesceRound: QuiesceRound | undefined;
@@ -134,7 +131,7 @@ export class CoreState {
     this.configurations = new ConfigurationHistory([...known, ...log.configurations]);
     this.term = log.hardState.term;
     this.vote = log.hardState.vote as NodeId | undefined;
-    // A commit index is only ever a hint on disk: what is applied is committed, and what is gone is not counted.
+    // The stored commit index is only a hint. Clamp it between the applied and the last index.
     const committed = Math.max(log.hardState.commitIndex, options.appliedIndex, log.base.index);
     this.commitIndex = Math.min(committed, log.lastIndex);
     this.appliedIndex = options.appliedIndex;
@@ -146,17 +143,17 @@ export class CoreState {
     return this.configurations.current;
   }
 
-  /** True where this store votes in the configuration in force. */
+  /** True if this store is a voter of the active configuration. */
   get isVoter(): boolean {
     const configuration = this.configurations.current;
     return configuration !== undefined && isVoter(configuration, this.self.id, this.self.storeId);
   }
 
   /**
-   * True where this store may stand for election: it votes, or it is voted out by an entry that it does not know to be committed.
+   * True if this store may campaign: it is a voter, or its removal is not known to be committed.
    *
-   * In the latter case it may be the only one that holds that entry, and without it nobody else can win (dissertation §4.2.2).
-   * It does not count its own vote then.
+   * In the second case it may be the only holder of that entry, so no other replica could win (dissertation §4.2.2). It
+   * does not count its own vote then.
    */
   get mayStand(): boolean {
     if (this.isVoter) return true;
@@ -177,7 +174,7 @@ export class CoreState {
     this.#effects.push({ type: "reject", id, from, reason });
   }
 
-  /** Sends at once, in parallel with whatever is being written: for what rests on records that are durable already. */
+  /** Sends without waiting for the disk. Only for messages that depend on no pending record. */
   send(to: ReplicaId, body: MessageBody, term: number = this.term): void {
     this.#effects.push({ type: "send", message: this.#message(to, body, term) });
   }
@@ -218,7 +215,7 @@ export class CoreState {
     this.#truncateFrom = Math.min(this.#truncateFrom ?? from, from);
   }
 
-  /** The seq that the write of this step will bear. */
+  /** The sequence number of this step's write. */
   get nextSeq(): number {
     return this.#seq + 1;
   }
@@ -228,7 +225,7 @@ export class CoreState {
     this.log.finishWrite(seq);
   }
 
-  /** Ends a step: what it changed becomes one write, and what waits for that goes with it. */
+  /** Ends a step: combines its changes and the messages that depend on them into one write. */
   takeEffects(): Effect[] {
     const changesLog = this.#entries.length > 0 || this.#truncateFrom !== undefined;
     if (this.#hardStateDirty || changesLog || this.#release.length > 0) this.#writeOut(changesLog);

@@ -12,7 +12,7 @@ import type {
 } from "@revoada/fabric";
 import type { Presence } from "./quiescence.ts";
 
-/** What a core may hold and send at once. Every field is a bound; none is a target. */
+/** Upper bounds of a core's memory and messages. */
 export interface CoreLimits {
   /** Largest payload of one command. */
   readonly maxCommandBytes: number;
@@ -23,23 +23,20 @@ export interface CoreLimits {
   /** Sent to one follower and not yet acknowledged. */
   readonly maxInFlightBytes: number;
   readonly maxInFlightMessages: number;
-  /**
-   * Entries that are durable and applied stay in memory up to this, to serve followers without reading the disk. Those that wait
-   * for a slow machine stay up to `maxBacklogBytes`, and are read from the disk beyond.
-   */
+  /** Cache of applied entries, for followers. Unapplied entries are cached up to `maxBacklogBytes`. */
   readonly cacheBytes: number;
   /** Handed to the machine in one step. */
   readonly maxApplyBytes: number;
   readonly maxApplyEntries: number;
   /** Reads that wait for a round. */
   readonly maxPendingReads: number;
-  /** Handed to the disk and not durable yet. More is refused as backpressure on a leader, and left to be sent again elsewhere. */
+  /** Bytes being written to disk. Beyond it a leader rejects proposals and a follower drops appends. */
   readonly maxBacklogBytes: number;
-  /** Writes that are not durable yet; one that does not lead takes no message beyond them. */
+  /** Writes in flight beyond which a non-leader drops messages. */
   readonly maxBacklogWrites: number;
   /** A write that takes longer makes a leader step down: its disk hangs. */
   readonly storageStallMs: number;
-  /** Without progress for so long, a snapshot transfer is given up and the follower probed again. */
+  /** A snapshot transfer without progress for this long is aborted. */
   readonly snapshotStallMs: number;
 }
 
@@ -64,27 +61,24 @@ export interface CoreOptions {
   readonly id: NodeId;
   readonly storeId: StoreId;
   readonly electionTimeoutMs: number;
-  /**
-   * How long a peer may be silent while its connection stands, where that is longer than the election timeout: its process is busy then rather
-   * than gone. The election timeout unless told.
-   */
+  /** How long a peer with an open connection may be silent. Default and minimum: the election timeout. */
   readonly stallToleranceMs?: number;
   /** Uniform in [0, 1). */
   readonly random: () => number;
   readonly log: CoreLogState;
-  /** What the machine holds already. */
+  /** The last index that the machine has applied. */
   readonly appliedIndex: number;
   /** Applied entries between two snapshots. */
   readonly snapshotIntervalEntries: number;
   readonly limits?: Partial<CoreLimits>;
-  /** Where this replica shares its host with others: what hosts know of each other, so that groups can rest. */
+  /** Host-level liveness, which lets idle groups quiesce. */
   readonly presence?: Presence;
   /**
-   * Reads by lease. Every replica of a group must be given it or none: a voter that was restarted keeps the promise of its
-   * earlier life, to vote for nobody within T of having heard a leader, only where it knows that somebody counts on it.
+   * Enables lease reads. All replicas of a group must agree, because only then does a restarted voter withhold its vote
+   * for an election timeout.
    */
   readonly leaseReads?: {
-    /** A lease lasts T less this: clocks may differ in speed by so much of T. */
+    /** Subtracted from the election timeout to allow for clock drift. */
     readonly marginMs: number;
   };
 }
@@ -102,7 +96,7 @@ export type MessageBody =
   | {
       readonly type: "vote-request";
       readonly pre: boolean;
-      /** The old leader asked for this election, so its lease does not stand against it. */
+      /** A leadership transfer, which overrides the old leader's lease. */
       readonly transfer: boolean;
       readonly lastIndex: number;
       readonly lastTerm: number;
@@ -135,31 +129,31 @@ export type MessageBody =
   | { readonly type: "heartbeat-response"; readonly round: number; readonly repair: RepairState }
   | { readonly type: "timeout-now" };
 
-/** What a follower says of its log: sound; corrupt; or refilled by order of the leader that it answers. */
+/** The state of a follower's log: sound, corrupt, or refilled by the current leader. */
 export type RepairState = "sound" | "corrupt" | "refilled";
 
 export type Message = MessageHeader & MessageBody;
 
 export type Event =
-  /** The log is open: what is known to be committed may be applied. */
+  /** The log is open, and committed entries can be applied. */
   | { readonly type: "start" }
   | { readonly type: "tick" }
-  /** The process did not run for a while: timers start again, and what rests on recent contact is void. */
+  /** The process was paused. Restarts timers and invalidates leases. */
   | { readonly type: "stalled"; readonly pausedMs?: number }
-  /** The wall clock jumped against the monotonic one, which may have stood still: leases are void. */
+  /** The wall clock jumped relative to the monotonic clock. Invalidates leases. */
   | { readonly type: "clock-jumped" }
-  /** The connection to a peer has ended: its silence is no longer put down to a busy process. */
+  /** A peer's connection closed, so the stall tolerance no longer applies to it. */
   | { readonly type: "link-lost"; readonly peer: NodeId }
-  /** Gives the leader up before its silence has lasted an election timeout: its connections were closed, say. */
+  /** Forgets the leader without waiting for the election timeout. */
   | { readonly type: "forget-leader" }
   | { readonly type: "message"; readonly message: Message }
   | { readonly type: "campaign" }
-  /** The host of `leader` speaks for it from now on: no election timer runs while it stands by `term`. */
+  /** Host beats replace the heartbeats of `leader` in `term`, and the election timer stops. */
   | { readonly type: "quiesce"; readonly leader: NodeId; readonly term: number }
-  /** Nobody speaks for anybody any more: heartbeats and timers go on. */
+  /** Resumes heartbeats and timers. */
   | { readonly type: "wake" }
   | { readonly type: "propose"; readonly id: number; readonly payloads: readonly Uint8Array[] }
-  /** Tells followers of a commit that no append has told them of. */
+  /** Sends the commit index to followers that lack it. */
   | { readonly type: "announce" }
   | { readonly type: "read"; readonly id: number }
   | {
@@ -192,9 +186,9 @@ export type Event =
   | { readonly type: "snapshot-installed"; readonly base: LogBase; readonly success: boolean }
   | { readonly type: "snapshot-saved"; readonly base?: LogBase }
   | { readonly type: "storage-failed" }
-  /** The log was put back as it was at an earlier time: what it has forgotten is treated as what a damaged log has lost. */
+  /** The log was restored from an old copy. It is treated as corrupt. */
   | { readonly type: "log-outdated" }
-  /** Another process takes part under this identity: nothing may leave this core any more. */
+  /** Another process has this identity. The core stops sending. */
   | { readonly type: "retire" };
 
 /** Why a request was refused. All but `lost-leadership` are definite: nothing was appended. */
@@ -208,7 +202,7 @@ export type RejectReason =
   | "lost-leadership";
 
 export type Effect =
-  /** Makes one batch durable, in order of `seq`; then lets `release` go and answers `persisted`. May be empty of records. */
+  /** Persist a batch in `seq` order, then send `release` and report `persisted`. The batch may be empty. */
   | {
       readonly type: "persist";
       readonly seq: number;
@@ -228,7 +222,7 @@ export type Effect =
       readonly upTo: number;
       readonly maxBytes: number;
     }
-  /** `count` payloads of proposal `id` stand in the log from `firstIndex` on. */
+  /** `count` payloads of proposal `id` were appended at `firstIndex`. */
   | {
       readonly type: "proposed";
       readonly id: number;
@@ -247,7 +241,7 @@ export type Effect =
   | { readonly type: "snapshot-cancel"; readonly to: NodeId }
   | { readonly type: "snapshot-install"; readonly base: LogBase }
   | { readonly type: "role-changed" }
-  /** Nothing happens here: this leader would leave out its heartbeats to these, if hosts spoke for it in this term. */
+  /** The group is idle, and host beats could replace its heartbeats to these peers. */
   | { readonly type: "quiesce-asked"; readonly term: number; readonly peers: readonly ReplicaId[] };
 
 export type CoreRole = "leader" | "candidate" | "pre-candidate" | "follower";

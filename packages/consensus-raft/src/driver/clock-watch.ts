@@ -1,8 +1,8 @@
 import type { Clock } from "@revoada/fabric";
 
 /**
- * Compares the wall clock with the monotonic one. Where they part, the monotonic one may have stood still, as it does in suspend
- * on some systems: what was counted on it is void then. Small steps add up within a window, so that none of them goes unseen.
+ * Detects drift between the wall clock and the monotonic clock, which pauses during suspend on some systems. Drift
+ * accumulates over a window, so small steps are detected too.
  */
 export class ClockWatch {
   readonly #clock: Clock;
@@ -19,7 +19,7 @@ export class ClockWatch {
     this.#offsetMs = clock.wallMs() - this.#sinceMs;
   }
 
-  /** True where the clocks have parted since the last question. */
+  /** True if the clocks have diverged since the last call. */
   jumped(): boolean {
     const nowMs = this.#clock.monotonicMs();
     const offsetMs = this.#clock.wallMs() - nowMs;

@@ -22,7 +22,7 @@ export interface ControlDependencies {
   notLeader(): Error;
 }
 
-/** Ids of these never meet those of proposals and reads. */
+/** Disjoint from the ids of proposals and reads. */
 const firstControlId: number = 2 ** 41;
 const maxRequests = 64;
 
@@ -132,7 +132,7 @@ export class Control {
     }
   }
 
-  /** The core that was asked is gone. */
+  /** Rejects pending requests, because their core was replaced. */
   abandon(cause: unknown): void {
     for (const [id, { to }] of this.#requests) {
       const why = "the log failed";

@@ -15,14 +15,14 @@ import type { ResolvedOptions } from "./options.ts";
 import type { Proposals } from "./proposals.ts";
 import type { Reads } from "./reads.ts";
 
-/** Asks the leader, at most once. */
+/** Requests to the leader, delivered at most once. */
 export const forwardProtocol: Protocol = { name: "/revoada/raft-forward/1", channel: "consensus" };
 
 type AnyOptions<Command, Result> = Pick<ResolvedOptions<Command, Result>, "groupId" | "limits" | "mayPropose"> & {
   readonly codec: { encodeResult(result: Result): Uint8Array; decodeCommand(bytes: Uint8Array): Command };
 };
 
-/** Forwards commands to `to` and resolves with what became of each. */
+/** Forwards commands to `to` and returns the outcome of each. */
 export async function askForwarded(
   options: Pick<ResolvedOptions<never, never>, "transport" | "groupId">,
   to: NodeId,
@@ -35,7 +35,7 @@ export async function askForwarded(
   try {
     return decodeOutcomes(answer, groupId, commands.length);
   } catch (error) {
-    // The leader acted, whatever it then said.
+    // The leader may have appended them, although its response is malformed.
     throw new RaftOutcomeUnknownError("the leader's answer could not be read", error);
   }
 }
@@ -109,7 +109,7 @@ function whyBad<Command>(
 ): Error | undefined {
   let command: Command;
   try {
-    // What no codec can read would stop every replica once it is in the log.
+    // An undecodable command in the log would stop every replica.
     command = codec.decodeCommand(bytes);
   } catch (error) {
     return new RaftBadCommandError(describe(error), error);
@@ -119,7 +119,7 @@ function whyBad<Command>(
     : undefined;
 }
 
-/** It took effect, whatever can be told of it. */
+/** The command was applied, even if its result cannot be encoded. */
 function successOf<Result>(
   options: { readonly codec: { encodeResult(result: Result): Uint8Array } },
   index: number,

@@ -1,7 +1,7 @@
 import { silentMetrics, type Metrics, type NodeId } from "@revoada/fabric";
 import type { RaftCore } from "../core/raft-core.ts";
 
-/** What gauges show beside the core. */
+/** Gauge values that do not come from the core. */
 export interface GaugeSources {
   readonly metrics: Metrics;
   readonly leaseReads: boolean;
@@ -10,10 +10,7 @@ export interface GaugeSources {
   waitingProposals(): number;
 }
 
-/**
- * Tells metrics what changed, as it changes: a follower of a healthy leader has no ticks of its own, and a backlog comes and goes
- * between two of a leader's.
- */
+/** Updates gauges on every change. Ticks would not do: followers have none, and backlogs are shorter than one. */
 export class ReplicaGauges {
   readonly #sources: GaugeSources;
   readonly #told = new Map<string, number>();

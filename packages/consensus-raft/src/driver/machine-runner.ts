@@ -33,10 +33,7 @@ export class MachineRunner<Command, Result> {
     this.#failed = failed;
   }
 
-  /**
-   * Applies entries and hands over their results. A machine that answers at once is served at once, where nothing else has the
-   * machine: no promise stands between a commit and its callers.
-   */
+  /** Applies entries and passes their results to `done`, synchronously if the machine is idle and synchronous. */
   apply(entries: readonly LogEntry[], done: (results: readonly (Result | undefined)[]) => void): void {
     if (this.#busy) {
       this.#enqueue(async () => this.#finish(entries, await this.#applyNow(entries), done));
@@ -53,8 +50,8 @@ export class MachineRunner<Command, Result> {
   }
 
   /**
-   * Applies entries that have yet to be read, in turn with all else that the machine does: a snapshot that is restored meanwhile is not
-   * followed by what it holds already. Nothing is applied where `read`, which must not reject, resolves with nothing.
+   * Reads and applies entries as one task, so that no restore can come in between. `read` must not reject; if it
+   * returns undefined, nothing is applied.
    */
   applyRead(
     read: () => Promise<readonly LogEntry[] | undefined>,

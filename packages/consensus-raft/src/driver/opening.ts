@@ -21,7 +21,7 @@ import {
 import type { ResolvedOptions } from "./options.ts";
 import { latestSnapshot, readSnapshot } from "./snapshot-files.ts";
 
-/** A log that is open, and meets its machine. */
+/** An open log that is consistent with its machine. */
 export interface OpenedLog {
   readonly store: LogStore;
   readonly storeId: StoreId;
@@ -31,13 +31,14 @@ export interface OpenedLog {
 const scanBytes = 4 * 1024 * 1024;
 
 /**
- * Opens the log and brings machine and log together, whatever a crash has left.
+ * Opens the log and reconciles it with the machine after a crash.
  *
- * The snapshot of a machine that does not survive restarts is loaded; a log that ends before the machine's position, or tells
- * another story there, is begun anew behind it: a snapshot was being installed. So is one that begins behind the machine's position, where other
- * voters can refill it. `failed` names the store whose log has failed in
- * this process: no other one takes its place, because a disk that is not mounted looks like an empty one. Rejects with
- * `RAFT_MACHINE_BEHIND`, `RAFT_SNAPSHOT_DAMAGED`, `RAFT_LOG_CORRUPT`, `RAFT_OTHER_STORE`, and with what the log store rejects with.
+ * Loads the snapshot of a non-durable machine. Resets a log that ends before the machine's position or conflicts with
+ * it (an interrupted snapshot install), and one that starts after it if other voters can refill it.
+ *
+ * `failed` is the store whose log failed in this process. No other store may replace it, because an unmounted disk
+ * looks like an empty one. Rejects with `RAFT_MACHINE_BEHIND`, `RAFT_SNAPSHOT_DAMAGED`, `RAFT_LOG_CORRUPT`,
+ * `RAFT_OTHER_STORE`, or the log store's errors.
  */
 export async function openLog<Command, Result>(
   options: ResolvedOptions<Command, Result>,
@@ -51,7 +52,7 @@ export async function openLog<Command, Result>(
     const recovered = await bootstrap(options, store, found);
     await loadSnapshot(options, machine, recovered);
     const scanned = await scanConfigurations(store, recovered);
-    // Before anything is changed: an operator must find what was there.
+    // Checked first, to leave the files untouched for the operator.
     refuseLoneCorruption(options, recovered, scanned);
     const log = await align(options, store, recovered, scanned, machine);
     const state: CoreLogState = {
@@ -69,7 +70,7 @@ export async function openLog<Command, Result>(
   }
 }
 
-/** The first configuration goes into the base of an empty log, where it is as durable as anything. */
+/** Stores the first configuration in the base of an empty log. */
 async function bootstrap<Command, Result>(
   options: ResolvedOptions<Command, Result>,
   store: LogStore,
@@ -86,7 +87,7 @@ async function bootstrap<Command, Result>(
   return { ...log, base };
 }
 
-/** Where the newest snapshot is damaged, an older one does as well, if the log leads on from it. */
+/** Loads the newest intact snapshot from which the log continues. */
 async function loadSnapshot<Command, Result>(
   options: ResolvedOptions<Command, Result>,
   machine: StateMachine<Command, Result>,
@@ -147,8 +148,8 @@ async function align<Command, Result>(
 }
 
 /**
- * The machine has lost entries that the log does not hold any more, as after damage to its store: the log begins anew where the machine stands, and a
- * leader sends the rest. Until then this replica counts as one whose log is corrupt. After a crash in between, the others remember that it had more.
+ * Resets the log to the machine's position after the machine lost compacted entries. The replica counts as corrupt
+ * until a leader refills it; if it crashes before that, its peers still know that it had more.
  */
 async function beginAnew<Command, Result>(
   options: ResolvedOptions<Command, Result>,
@@ -166,7 +167,7 @@ async function beginAnew<Command, Result>(
   return { ...log, base, hardState, lastIndex: index, integrity: "corrupt" };
 }
 
-/** Others could refill a corrupt log; where there are none, going on would be to forget what was acknowledged. */
+/** A single voter cannot be refilled, and continuing would lose acknowledged entries. */
 function refuseLoneCorruption<Command, Result>(
   options: ResolvedOptions<Command, Result>,
   log: RecoveredLog,

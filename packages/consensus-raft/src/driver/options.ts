@@ -21,11 +21,10 @@ import { maxChunkBytes } from "./snapshot-files.ts";
 import { maxGroupBytes } from "../wire/cbor.ts";
 
 /**
- * How commands and results become bytes. Decoding gets bytes of other replicas and checks them.
+ * Encodes commands and results. Decoders must validate their input, which comes from other replicas.
  *
- * What `encodeCommand` returns belongs to the log from then on and must not change any more: it is being written and sent while
- * `propose` waits. A command that `decodeCommand` throws at is refused with `RAFT_BAD_COMMAND` before it is appended, where it
- * was forwarded; one that stands in the log already stops the replica.
+ * The bytes from `encodeCommand` must not be modified afterwards. If `decodeCommand` throws, a forwarded command is
+ * rejected with `RAFT_BAD_COMMAND`, and one that is already in the log stops the replica.
  */
 export interface RaftCodec<Command, Result> {
   encodeCommand(command: Command): Uint8Array;
@@ -44,7 +43,7 @@ export interface RaftLimits extends CoreLimits {
   /** Payload of one forwarded request, and how many of them may be out at once. */
   readonly maxForwardBytes: number;
   readonly maxForwardsInFlight: number;
-  /** How long a proposal may take unless its caller says otherwise. */
+  /** Default timeout of a proposal. */
   readonly proposalTimeoutMs: number;
   /** Applied entries that stay in the log after a compaction, for followers that are a little behind. */
   readonly trailingEntries: number;
@@ -61,13 +60,13 @@ export interface RaftLimits extends CoreLimits {
   readonly snapshotChunkBytes: number;
   readonly maxSnapshotBytes: number;
   readonly snapshotRequestTimeoutMs: number;
-  /** Chunks of one snapshot that may be under way to one follower. */
+  /** Snapshot chunks in flight per follower. */
   readonly snapshotWindow: number;
   /** Snapshots that may be sent at once, all of the same file. */
   readonly maxSnapshotTransfers: number;
-  /** How long a transfer that was cut off can be taken up where it ended: sender and receiver keep what they have for so long. */
+  /** How long an interrupted transfer can be resumed. */
   readonly snapshotKeepMs: number;
-  /** The longest that a machine's view is held, until a snapshot of it is in a file: views of stores keep old pages from being used anew. */
+  /** How long writing a snapshot may hold the machine's view, which prevents the store from reusing space. */
   readonly snapshotViewMs: number;
   /** Entries that a compaction leaves in the log, beyond `trailingEntries`, for the sake of a snapshot that is being sent. */
   readonly maxHeldEntries: number;
@@ -75,9 +74,9 @@ export interface RaftLimits extends CoreLimits {
   readonly shutdownMs: number;
 }
 
-/** What a replica is made of. */
+/** Options of {@link raft}. */
 export interface RaftOptions<Command, Result> {
-  /** This node; the same that the transport has proven. */
+  /** This node's id, as authenticated by the transport. */
   readonly id: NodeId;
   readonly transport: Transport;
   readonly clock: Clock;
@@ -88,54 +87,53 @@ export interface RaftOptions<Command, Result> {
   /** T: elections begin after [T, 2T) of silence, heartbeats are sent every T/5. 150 unless told. */
   readonly electionTimeoutMs?: number;
   /**
-   * How long a leader or a follower may be silent while its connection stands, where that is longer than the election timeout: a busy host is no
-   * reason for an election. Processes that end are noticed at once, because their connections close; one that is cut off or stopped is
-   * replaced after this time. 1,000 unless told.
+   * How long a peer with an open connection may be silent, so that a busy host causes no election. A dead process
+   * closes its connections and is noticed sooner; a partitioned or stopped one is replaced after this time. Default:
+   * 1,000.
    */
   readonly stallToleranceMs?: number;
-  /** Where on `disk` snapshot files lie, and nothing else does: one directory per group. `snapshots` unless told. */
+  /** A directory on `disk` for this group's snapshots alone. Default: `snapshots`. */
   readonly snapshotDirectory?: string;
   /**
-   * Where on `disk` the starts of this replica are recorded, and what it knows of those of others. Best in the directory of the log, so that
-   * both are copied and put back together. `wal/runs` unless told.
+   * The file on `disk` that records the starts of this replica and its peers. Keep it with the log, so that backups
+   * include both. Default: `wal/runs`.
    */
   readonly runFile?: string;
   /**
-   * Reads without a round of their own, for as long as a quorum is known to vote for nobody else. False unless told. Every replica
-   * of a group must be given the same: a voter that was restarted then votes for nobody for T. Rests on monotonic clocks that run
-   * at nearly the same speed everywhere.
+   * Serves reads from a leader lease instead of a heartbeat round. All replicas of a group must agree, and their
+   * monotonic clocks must run at nearly the same rate. A restarted voter then withholds its vote for one election
+   * timeout. Default: false.
    */
   readonly leaseReads?: boolean;
-  /** How much shorter than T a lease is, for clocks that differ in speed. T/10 unless told: one may run a tenth faster than another. */
+  /** How much shorter than the election timeout a lease is, to allow for clock drift. Default: a tenth of it. */
   readonly leaseMarginMs?: number;
   /** Applied entries between two compactions. 10,000 unless told. */
   readonly snapshotIntervalEntries?: number;
   /**
-   * The first configuration of a new group; used only where the store is empty. All who bootstrap one group give the same. Those who
-   * join later give none.
+   * The first configuration of a new group, used only with an empty store. All founders must give the same one;
+   * replicas that join later give none.
    */
   readonly bootstrap?: Configuration | ((self: ReplicaId) => Configuration);
-  /** Another log store than the WAL on `disk`; called again to open it anew after a failure. */
+  /** Replaces the WAL on `disk`. Called again to reopen the log after a failure. */
   readonly logStore?: () => LogStore;
   /** Binds frames and files to one cluster or group: those of others are dropped. At most 32 bytes. */
   readonly groupId?: Uint8Array;
   /**
-   * False where this replica's own callers want `RAFT_NOT_LEADER`, with who does lead, instead of being forwarded there. What other
-   * replicas forward is taken all the same. True unless told.
+   * If false, local proposals on a follower reject with `RAFT_NOT_LEADER` instead of being forwarded. Default: true.
    */
   readonly forward?: boolean;
   /**
-   * False for a node that is never to vote or lead, whatever it sends: what candidates and leaders send is dropped then, and so is what
-   * comes from a later term than is known here. All nodes may by default. Must not be false for a node that ever votes.
+   * Returns false for nodes that may never vote or lead. Their candidate and leader messages, and those of a later
+   * term, are dropped. Default: always true.
    */
   readonly mayLead?: (peer: NodeId) => boolean;
   /** False for a command that this node may not hand to the leader: it is refused with `RAFT_BAD_COMMAND`. All nodes may propose everything by default. */
   readonly mayPropose?: (peer: NodeId, command: Command) => boolean;
-  /** Whom to ask where no leader has been heard, for nodes that do not replicate. */
+  /** The node to forward to if no leader is known, for nodes outside the group. */
   readonly hintLeader?: () => NodeId | undefined;
   /**
-   * Client sessions, whose commands take effect exactly once; `{}` for those with default limits. It changes what stands in the log:
-   * every replica of a group has it from the group's beginning, or none ever does.
+   * Enables client sessions with exactly-once commands; `{}` selects default limits. It changes the log's format, so
+   * all replicas must have it from the group's start.
    */
   readonly sessions?: Partial<SessionLimits>;
   readonly logger?: Logger;
@@ -168,10 +166,10 @@ const defaultStallToleranceMs = 1_000;
 
 const maxFramedBytes = 15 * 1024 * 1024;
 
-/** A longer wait counts as this one: timers of hosts do not go further than some weeks. */
+/** Timeouts are capped at this, because system timers overflow after some weeks. */
 const longestWaitMs = 24 * 60 * 60 * 1000;
 
-/** How long a caller wants to wait, where it says so. Throws `FABRIC_INVALID_VALUE`. */
+/** Validates a caller's timeout. Throws `FABRIC_INVALID_VALUE`. */
 export function checkTimeout(timeoutMs: number | undefined): number | undefined {
   if (timeoutMs === undefined) return undefined;
   if (typeof timeoutMs !== "number" || !(timeoutMs > 0) || timeoutMs === Infinity)
@@ -223,7 +221,7 @@ function limitsFor(electionTimeoutMs: number, snapshotIntervalEntries: number, g
   return limits;
 }
 
-/** Fills in defaults and refuses what cannot work. Throws `FABRIC_INVALID_VALUE`. */
+/** Validates the options and fills in defaults. Throws `FABRIC_INVALID_VALUE`. */
 export function resolveOptions<Command, Result>(
   options: RaftOptions<Command, Result>,
 ): ResolvedOptions<Command, Result> {

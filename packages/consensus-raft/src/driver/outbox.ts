@@ -3,7 +3,7 @@ import type { Message } from "../core/types.ts";
 import { EntriesEncoder } from "../wire/entries.ts";
 import { encodeMessages, maxMessagesPerFrame } from "../wire/messages.ts";
 
-/** Raft's own messages: one way, in order, with gaps. */
+/** Raft messages: one-way, ordered, lossy. */
 export const raftProtocol: Protocol = { name: "/revoada/raft/1", channel: "consensus" };
 
 /** A frame is closed once it carries this much; a heartbeat behind it need not wait for more. */

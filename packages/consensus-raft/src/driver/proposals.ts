@@ -24,11 +24,11 @@ import { type Proposal, WaitingLine } from "./waiting-line.ts";
 interface Forwarded<Result> {
   readonly leader: NodeId;
   readonly batch: readonly Proposal<Result>[];
-  /** Since when somebody else leads. */
+  /** When the leader that it was sent to was replaced. */
   lostSinceMs: number | undefined;
 }
 
-/** Those who wait with one signal. */
+/** Proposals that share an abort signal. */
 interface Listening<Result> {
   readonly together: Set<Proposal<Result>>;
   readonly onAbort: () => void;
@@ -69,7 +69,7 @@ const definiteTransportCodes = [
 
 const encodedOverheadBytes = 16;
 
-/** What a caller says with a command. */
+/** Options of one proposal. */
 export interface SubmitOptions {
   readonly signal?: AbortSignal;
   readonly timeoutMs?: number;
@@ -81,17 +81,17 @@ function overtaken(index: number): string {
 }
 
 /**
- * Commands between their callers and the log.
+ * Tracks proposals from submission to result.
  *
- * Those of one turn go together: into one append on the leader, into one request elsewhere. A command waits for a leader within
- * bounds and is then refused for certain; once it is in a log, or may be, its caller hears the result or that it is unknown.
+ * Those of one event loop turn form one append on the leader, or one forwarded request. A proposal that finds no leader
+ * in time fails definitely. Once it may be in a log, its caller gets the result or `RAFT_OUTCOME_UNKNOWN`.
  */
 export class Proposals<Result> {
   readonly #dependencies: ProposalDependencies<Result>;
   readonly #waiting: WaitingLine<Result> = new WaitingLine<Result>();
   /** In the log of this replica, by index. */
   readonly #appended = new Map<number, Proposal<Result>>();
-  /** Handed to the core, until it says what became of them. */
+  /** Passed to the core and not yet appended or rejected. */
   readonly #offered = new Map<number, readonly Proposal<Result>[]>();
   #nextOffer = 1;
   /** Index of the last entry that another replica forwarded to this one. */
@@ -105,7 +105,7 @@ export class Proposals<Result> {
   /** False where no queued proposal has to be refused when this replica does not lead. */
   #mayHoldLocalOnly = false;
   #retryAtMs = 0;
-  /** Since when nothing can be learnt about what was appended: leadership is gone. */
+  /** When this replica lost leadership with proposals still uncommitted. */
   #lostSinceMs: number | undefined;
   #stopped: RaftStoppedError | undefined;
 
@@ -118,7 +118,7 @@ export class Proposals<Result> {
     return this.#pending;
   }
 
-  /** Those among them that no leader has taken yet. */
+  /** Pending proposals that no leader has accepted yet. */
   get waiting(): number {
     return this.#waiting.size;
   }
@@ -161,7 +161,7 @@ export class Proposals<Result> {
     this.#askFlush();
   }
 
-  /** Why a command is not taken at all. */
+  /** Returns why a command is rejected without being queued. */
   #refusal(payload: Uint8Array, signal: AbortSignal | undefined): { readonly reason: unknown } | undefined {
     const { limits } = this.#dependencies;
     if (this.#stopped !== undefined) return { reason: this.#stopped };
@@ -175,7 +175,7 @@ export class Proposals<Result> {
     return full ? { reason: new RaftBackpressureError(`${this.#pending} proposals`) } : undefined;
   }
 
-  /** One listener for all who share a signal: adding one more to a signal takes a look through those it has. */
+  /** Uses one listener per signal, because `addEventListener` is linear in the number of listeners. */
   #listen(proposal: Proposal<Result>, signal: AbortSignal): void {
     const { together, onAbort } = this.#aborts.get(signal) ?? this.#listenTo(signal);
     together.add(proposal);
@@ -214,7 +214,7 @@ export class Proposals<Result> {
     });
   }
 
-  /** Sends on what waits, if there is somewhere to send it. */
+  /** Appends or forwards the queued proposals if a leader is known. */
   flush(): void {
     if (this.#waiting.size === 0 || this.#stopped !== undefined) return;
     if (this.#dependencies.isLeader()) return this.#offer();
@@ -249,7 +249,7 @@ export class Proposals<Result> {
     this.#dependencies.dispatch({ type: "propose", id, payloads: batch.map((proposal) => proposal.payload) });
   }
 
-  /** Part of an offer stands in the log. True where the offer was ours. */
+  /** The core appended the first `count` proposals of an offer. */
   onProposed(effect: Extract<Effect, { readonly type: "proposed" }>): void {
     const batch = this.#offered.get(effect.id);
     if (batch === undefined) return;
@@ -286,7 +286,7 @@ export class Proposals<Result> {
   /** Refused by a replica that does not lead: it goes back to the queue. */
   #waitAgain(proposals: readonly Proposal<Result>[]): void {
     const nowMs = this.#dependencies.clock.monotonicMs();
-    // What a leader kept them for does not count as looking for one.
+    // Time spent at a leader does not count towards the wait for one.
     for (const proposal of proposals) proposal.sinceMs += nowMs - proposal.sentMs;
     this.#waiting.pushFront(proposals);
     this.#retryAtMs = nowMs + this.#dependencies.electionTimeoutMs / 5;
@@ -367,7 +367,7 @@ export class Proposals<Result> {
     }
   }
 
-  /** A snapshot took the place of everything up to `index`: what became of proposals in there is not told. */
+  /** The results of proposals covered by an installed snapshot are unknown. */
   onInstalled(index: number): void {
     for (const [at, proposal] of this.#appended) {
       if (at > index) continue;
@@ -391,7 +391,7 @@ export class Proposals<Result> {
     if (this.#waiting.size > 0) this.#askFlush();
   }
 
-  /** Everything that was appended here is out of sight: the log was lost or the replica stops. */
+  /** Fails all appended proposals with an unknown outcome. */
   abandon(why: string, cause?: unknown): void {
     for (const proposal of this.#appended.values()) this.#fail(proposal, new RaftOutcomeUnknownError(why, cause));
     this.#appended.clear();

@@ -27,10 +27,9 @@ const emptyConfiguration: Configuration = { voters: [], learners: [], generation
 const noStore = "0".repeat(32) as StoreId;
 
 /**
- * Makes one replica of a replicated log. It takes part from `start` on, over a transport that the caller has started.
+ * Creates one replica of a replicated log. The caller starts the transport, then calls `start`.
  *
- * Without `bootstrap` and without a log it is an outsider: it waits until a leader that was told of it, by `changeVoters`,
- * makes contact. The machine decides which bytes mean what; the log only orders them. With `sessions`, clients may open some.
+ * Without `bootstrap` or an existing log it waits until a leader adds it with `changeVoters`.
  */
 export function raft<Command, Result>(
   options: RaftOptions<Command, Result> & { readonly sessions: Partial<SessionLimits> },
@@ -42,7 +41,7 @@ export function raft<Command, Result>(options: RaftOptions<Command, Result>): Co
   return sessionedRaft(options, resolved, new Raft(resolved));
 }
 
-/** Makes one replica of a group that shares its host with others, `within` what the host puts around each of them. */
+/** Creates the replica of one group on a shared host. */
 export function groupReplica<Command, Result>(
   options: RaftOptions<Command, Result>,
   host: HostLink,
@@ -53,7 +52,7 @@ export function groupReplica<Command, Result>(
   return sessionedRaft(options, resolved, within(new Raft(resolved)));
 }
 
-/** Members and nothing but members: callers may hand in objects that know more. */
+/** Strips any extra fields from the caller's members. */
 function plain(members: readonly ReplicaId[]): readonly ReplicaId[] {
   return members.map(({ id, storeId }) => ({ id, storeId }));
 }
@@ -163,7 +162,7 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
   }
 
   onChange(listener: (status: ConsensusStatus) => void): () => void {
-    // One function may listen twice; each listening ends for itself.
+    // Wrapped, so that a function can be subscribed twice and unsubscribed separately.
     const own = (status: ConsensusStatus): void => listener(status);
     this.#listeners.add(own);
     return () => void this.#listeners.delete(own);
@@ -224,7 +223,7 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
     return new RaftNotLeaderError(replica.knownLeader());
   }
 
-  /** The replica gave up by itself: its machine or an invariant broke. */
+  /** The replica stopped itself after a machine failure or a broken invariant. */
   #onStopped(error: unknown): void {
     this.#state = "stopped";
     this.#stopCause = error;

@@ -24,7 +24,7 @@ export interface ReadDependencies {
   readonly readTimeoutMs: number;
   readonly maxPendingReads: number;
   dispatch(event: Event): void;
-  /** Somebody waits from now on, and must be let go in time. */
+  /** Starts the timer that checks deadlines. */
   watch(): void;
   isLeader(): boolean;
   leader(): NodeId | undefined;
@@ -32,12 +32,12 @@ export interface ReadDependencies {
   hasLeader(): boolean;
   notLeader(): Error;
   appliedIndex(): number;
-  /** Before a question that a lease may answer: whether the clocks still agree. */
+  /** Checks for clock jumps before a lease is used. */
   checkClocks(): void;
   forwardRead(to: NodeId, timeoutMs: number): Promise<number>;
 }
 
-/** Read ids share the core's number space with proposals; these never meet those. */
+/** Disjoint from the ids of proposals. */
 const firstReadId: number = 2 ** 40;
 
 /**
@@ -48,9 +48,9 @@ export class Reads {
   readonly #dependencies: ReadDependencies;
   #waiting: Reader[] = [];
   readonly #asked = new Map<number, readonly Reader[]>();
-  /** Know their index and wait for the machine; ordered by index, as answers are. */
+  /** Reads that wait for the machine to reach their index, in index order. */
   #behind: { readonly index: number; readonly readers: readonly Reader[] }[] = [];
-  /** What the machine holds. The core may still have to hear of it. */
+  /** May be ahead of the core's applied index. */
   #appliedIndex = 0;
   #nextId = firstReadId;
   #count = 0;
@@ -207,7 +207,7 @@ export class Reads {
   }
 
   sweep(): void {
-    // A snapshot that was installed took the place of entries that would have been applied one after another.
+    // An installed snapshot advances the applied index without `onApplied`.
     this.onApplied(this.#dependencies.appliedIndex());
     const nowMs = this.#dependencies.clock.monotonicMs();
     const hasLeader = this.#dependencies.hasLeader();
@@ -222,7 +222,7 @@ export class Reads {
     this.flush();
   }
 
-  /** The core that was asked is gone: ask the next one. */
+  /** Requeues the reads of a core that was replaced. */
   restart(): void {
     for (const readers of this.#asked.values()) this.#again(readers);
     this.#asked.clear();

@@ -56,12 +56,12 @@ export class Replica<Command, Result> {
   readonly reads: Reads;
   readonly control: Control;
   readonly #snapshots: Snapshots<Command, Result>;
-  /** From when the replica takes part: before, there is nothing that time could bring. */
+  /** Created when the replica is admitted. */
   #ticker: Ticks | undefined;
   readonly #gauges: ReplicaGauges;
   /** Absent among many groups of one host. */
   readonly #guard: RunGuard | undefined;
-  /** Present where reads go by lease. */
+  /** Set if lease reads are enabled. */
   readonly #clocks: ClockWatch | undefined;
   #core!: RaftCore;
   #openedMs = 0;
@@ -182,7 +182,7 @@ export class Replica<Command, Result> {
     return !this.#stopped && this.#core.isLeader && this.#core.storage === "ok";
   }
 
-  /** Who is known to lead, other than this replica; a hint where none was heard. */
+  /** The known or hinted leader, unless it is this replica. */
   knownLeader(): NodeId | undefined {
     const leader = this.#core.leader ?? this.#options.hintLeader?.();
     return leader === this.#options.id ? undefined : leader;
@@ -226,7 +226,7 @@ export class Replica<Command, Result> {
     this.#queue = queue;
   }
 
-  /** Offers its protocols, and begins to act once the others let it. */
+  /** Registers the protocols and requests admission from the peers. */
   takePart(): void {
     const { transport } = this.#options;
     if (this.#guard === undefined) this.#ticker = this.#makeTicker();
@@ -249,7 +249,7 @@ export class Replica<Command, Result> {
       this.dispatch({ type: "link-lost", peer: event.peer });
   }
 
-  /** The others let this process take part. */
+  /** The peers have admitted this process. */
   #admitted(by: ReplicaId | undefined): void {
     this.#ticker = this.#makeTicker();
     // The leader may still have a connection to the process before this one, which does not read any more.
@@ -467,7 +467,7 @@ export class Replica<Command, Result> {
     }
   }
 
-  /** The core asks for further entries once it hears of these: in a later turn, where the batch is not all that it asked for. */
+  /** Reporting to the core triggers the next batch. After a partial batch that waits for the next turn. */
   #onApplied(
     core: RaftCore,
     entries: readonly LogEntry[],
@@ -498,7 +498,7 @@ export class Replica<Command, Result> {
 
   #baseAt(index: number): LogBase | undefined {
     const term = this.#core.termAt(index);
-    // The log's own base is one: a machine that has applied nothing since it was compacted stands there.
+    // The index of the log's current base is valid too.
     if (term === undefined || index < this.#core.firstIndex - 1) return undefined;
     const configuration = this.#core.configurationAt(index);
     const position = { index: index as LogIndex, term: term as Term };
@@ -619,12 +619,12 @@ export class Replica<Command, Result> {
     const { clock, electionTimeoutMs, stallToleranceMs } = this.#options;
     const nowMs = clock.monotonicMs();
     const seenMs = this.#core.quorumSeenMs(nowMs);
-    // While the leader is still followed, silence may be a busy host's.
+    // While there is a leader, the stall tolerance applies.
     const patienceMs =
       this.#core.leader === undefined ? electionTimeoutMs : Math.max(electionTimeoutMs, stallToleranceMs);
     const value = !this.#stopped && nowMs - seenMs <= patienceMs;
     if (value === this.#quorum.value) return;
-    // It was lost when patience ended, even if nobody looked then.
+    // Date the loss to the timeout, not to this call.
     const lostMs = Number.isFinite(seenMs) ? Math.min(nowMs, seenMs + patienceMs) : nowMs;
     this.#quorum = { value, sinceMs: value ? nowMs : Math.max(this.#quorum.sinceMs, lostMs) };
   }
@@ -669,7 +669,7 @@ export class Replica<Command, Result> {
     const patience = new Promise<void>((resolve) => {
       cancel = clock.schedule(limits.shutdownMs, resolve);
     });
-    // What was appended is written out; what the machine has begun it may end; a log that is being opened anew can be closed then.
+    // Waits for pending writes, the machine, snapshots and a reopening log.
     const opened = this.#opening?.catch(() => undefined) ?? Promise.resolve();
     const ended = [this.#queue.idle(), this.#runner.idle(), this.#snapshots.idle(), opened];
     await Promise.race([Promise.all(ended), patience]);

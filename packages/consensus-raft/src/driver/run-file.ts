@@ -2,7 +2,7 @@ import { crc32 } from "node:zlib";
 import { isFabricError, parseNodeId, parseStoreId, type Disk, type StoreId } from "@revoada/fabric";
 import type { RememberedRun, Run } from "../core/runs.ts";
 
-/** What a replica keeps of its own runs and of those of others. */
+/** The persisted runs of this replica and its peers. */
 export interface RunRecord {
   readonly storeId: StoreId;
   readonly run: Run;
@@ -14,8 +14,8 @@ export interface RunRecord {
 const formatVersion = 1;
 
 /**
- * Reads what the last run has left. Undefined where there is nothing, where it belongs to another store, and where it fails its check: the
- * replica then starts at run 1, and peers that remember a later run have it refilled.
+ * Returns undefined if the file is missing, corrupt or of another store. The replica then starts at run 1, and peers
+ * that know a later run have it refilled.
  */
 export async function readRunFile(disk: Disk, path: string, storeId: StoreId): Promise<RunRecord | undefined> {
   let bytes: Uint8Array;

@@ -22,7 +22,7 @@ type GuardOptions = Pick<
   "id" | "transport" | "clock" | "random" | "disk" | "runFile" | "groupId" | "electionTimeoutMs" | "logger" | "metrics"
 >;
 
-/** What the guard asks and tells its replica. */
+/** A replica as the guard sees it. */
 export interface GuardedReplica {
   configuration(): Configuration | undefined;
   /** Whether it leads with a quorum, whom it follows, and what `peer` has acknowledged to it in this term. */
@@ -31,11 +31,11 @@ export interface GuardedReplica {
     storeId: StoreId,
   ): { readonly isLeader: boolean; readonly leader: NodeId | undefined; readonly matchIndex: number };
   position(): { readonly lastIndex: number; readonly heldIndex: number };
-  /** It may take part from now on, where a leader has decided that, `by` it. Called once. */
+  /** Called once on admission. `by` is the leader, if a leader decided. */
   admitted(by: ReplicaId | undefined): void;
-  /** Its log has forgotten something: no vote until a leader has refilled it. */
+  /** The log is outdated. The replica must not vote until a leader refills it. */
   outdated(): void;
-  /** Another process runs under this identity, and that one goes on. Called once. */
+  /** Called once if another process keeps this identity. */
   duplicate(): void;
 }
 
@@ -79,7 +79,7 @@ export class RunGuard {
     return this.#state === "duplicate";
   }
 
-  /** Begins a run, and makes it durable before anybody hears of it. A log that is opened anew belongs to the same run. */
+  /** Starts a run and persists it before announcing it. Reopening the log continues the same run. */
   async open(storeId: StoreId): Promise<void> {
     if (this.#run.number > 0) return;
     const { disk, runFile, random, electionTimeoutMs, logger } = this.#options;
@@ -90,12 +90,12 @@ export class RunGuard {
     this.#run = { number: (last?.run.number ?? 0) + 1, id: Buffer.from(random.bytes(16)).toString("hex") };
     this.#register = new RunRegister(electionTimeoutMs, last?.others);
     await this.#save().catch((error: unknown) =>
-      // The next start is then taken for one from an old copy, and refilled: no harm is done.
+      // Safe: the next start is treated as an old copy and refilled.
       logger.warn("the start of this replica could not be recorded", { path: runFile, error }),
     );
   }
 
-  /** Offers to answer others, and asks them. */
+  /** Registers the protocol and requests admission. */
   start(): void {
     const { transport, clock } = this.#options;
     this.#state = "asking";
@@ -116,7 +116,7 @@ export class RunGuard {
     for (const withdraw of this.#withdraw.splice(0)) withdraw();
   }
 
-  /** False where a message is to be dropped: the replica that sent it has another process that takes part. */
+  /** Returns false for messages from a duplicate process. */
   hears(context: PeerContext, storeId: StoreId): boolean {
     return this.#register.hear(context.peer, storeId, context.session, this.#options.clock.monotonicMs());
   }
@@ -143,7 +143,6 @@ export class RunGuard {
     return saved;
   }
 
-  // --- asking ---------------------------------------------------------------------------------------------------------
 
   #claim(): RunClaim {
     const stage = this.#state === "admitted" ? "admitted" : this.#outdated ? "refilling" : "asking";
@@ -176,16 +175,16 @@ export class RunGuard {
       const payload = await transport.request(peer, runsProtocol, encodeClaim(groupId, claim), { timeoutMs });
       answer = decodeRunAnswer(payload, groupId);
     } catch (error) {
-      // An earlier release keeps no account of runs.
+      // An older release without the runs protocol.
       if (!isFabricError(error, "TRANSPORT_UNSUPPORTED")) return;
       answer = { verdict: "granted", byLeader: peer === this.#askedLeader };
     }
-    // What was asked for another run, or before the replica took part, is of no interest any more.
+    // Ignore responses to claims of an earlier run or stage.
     if (claim.run === this.#run && (claim.stage === "admitted") === this.isAdmitted)
       this.#consider(peer, answer, round);
   }
 
-  /** Whom others have named as the one that decides. */
+  /** The leader that a peer referred to. */
   #askedLeader: NodeId | undefined;
 
   #consider(peer: NodeId, answer: RunAnswer, round: Map<NodeId, RunAnswer>): void {
@@ -258,7 +257,6 @@ export class RunGuard {
     this.#replica.duplicate();
   }
 
-  // --- answering ------------------------------------------------------------------------------------------------------
 
   async #answer(payload: Uint8Array, { peer, session }: PeerContext): Promise<Uint8Array> {
     const { groupId, clock, logger } = this.#options;
@@ -268,7 +266,7 @@ export class RunGuard {
     const answer = this.#register.answer(peer, session, claim, witness);
     if (answer.verdict === "duplicate" || answer.verdict === "outdated")
       logger.warn("refused to admit a replica", { peer: shortId(peer), verdict: answer.verdict });
-    // Who forgets a run with a restart could not tell an old copy from the original. Of the first run there is no older copy.
+    // Persisted, so that an old copy is still detected after this replica restarts. Run 1 has no older copy.
     if (answer.verdict === "granted" && before?.run.id !== claim.run.id && claim.run.number > 1) {
       await this.#save().catch((error: unknown) =>
         logger.warn("the start of another replica could not be recorded", { peer: shortId(peer), error }),

@@ -17,10 +17,10 @@ const hashBytes = 32;
 const maxHeaderBytes = 1024 * 1024;
 /** No chunk is larger, neither in a file nor on the wire. */
 export const maxChunkBytes: number = 4 * 1024 * 1024;
-/** What may wait in the page cache while a file grows. */
+/** Unsynced bytes while a file is written. */
 const bytesPerSync = 16 * 1024 * 1024;
 
-/** Where the snapshot files of one group lie, and whose they are. */
+/** The location and group of snapshot files. */
 export interface SnapshotPlace {
   readonly disk: Disk;
   /** Holds nothing but snapshot files of this group; its parents are made with it. */
@@ -28,7 +28,7 @@ export interface SnapshotPlace {
   readonly groupId: Uint8Array;
 }
 
-/** What was not finished: of no use after a restart. */
+/** Marks unfinished files, which are deleted at startup. */
 const temporarySuffix = ".tmp";
 const namePattern = /^(\d{16})-(\d{16})\.snap$/;
 
@@ -36,7 +36,7 @@ function nameOf(place: SnapshotPlace, base: LogBase): string {
   return `${place.snapshotDirectory}/${String(base.index).padStart(16, "0")}-${String(base.term).padStart(16, "0")}.snap`;
 }
 
-/** Bytes of a configuration that may be missing: none. */
+/** A missing configuration is encoded as no bytes. */
 export function configurationBytes(base: LogBase): Uint8Array {
   return base.configuration === undefined ? new Uint8Array(0) : encodeConfiguration(base.configuration);
 }
@@ -47,11 +47,11 @@ export function baseOf(index: number, term: number, configuration: Uint8Array): 
   return configuration.length === 0 ? position : { ...position, configuration: decodeConfiguration(configuration) };
 }
 
-/** What is read of a machine, or hashed, before other work gets its turn: heartbeats do not wait for a snapshot. */
+/** Bytes processed before yielding to the event loop. */
 const bytesPerTurn = 128 * 1024;
 const sliceMs = 4;
 
-/** A stream as it is, that lets the event loop turn whenever much came of it or time has passed. */
+/** Passes a stream through, yielding to the event loop by size and time. */
 export async function* paced(chunks: AsyncIterable<Uint8Array>, clock: Clock): AsyncGenerator<Uint8Array> {
   let sinceMs = clock.monotonicMs();
   let bytes = 0;
@@ -85,10 +85,7 @@ async function* rechunk(chunks: AsyncIterable<Uint8Array>, size: number): AsyncG
   if (bytes > 0) yield Buffer.concat(held);
 }
 
-/**
- * A snapshot file that is being written, and read at any place that has been. It has no name that counts before `finish` and
- * `promote`.
- */
+/** A snapshot file that can be read while it is written. It has a temporary name until `finish` and `promote`. */
 export class SnapshotFile {
   readonly base: LogBase;
   readonly chunkBytes: number;
@@ -161,7 +158,7 @@ export class SnapshotFile {
     return this.#digest;
   }
 
-  /** Writes everything that a machine gives, in turns. */
+  /** Writes the machine's chunks, yielding to the event loop in between. */
   async fill(chunks: AsyncIterable<Uint8Array>, clock: Clock, grown: () => void): Promise<void> {
     for await (const chunk of rechunk(paced(chunks, clock), this.chunkBytes)) {
       await this.append(chunk);
@@ -180,7 +177,7 @@ export class SnapshotFile {
     this.#offset += frameBytes + chunk.length;
     this.#payloadBytes += chunk.length;
     this.#unsyncedBytes += chunk.length;
-    // Little by little: a disk that has to take all of it at once keeps the log waiting.
+    // Sync incrementally, because one large sync would stall the log.
     if (this.#unsyncedBytes < bytesPerSync) return;
     this.#unsyncedBytes = 0;
     await this.#file.datasync();
@@ -222,7 +219,7 @@ export class SnapshotFile {
     return name;
   }
 
-  /** Ends a file that is not needed. One that gets its name meanwhile keeps it: the log may already begin behind it. */
+  /** Closes and deletes the file, unless it was promoted: the log may already depend on it. */
   async discard(): Promise<void> {
     const path = this.#path;
     await this.close();
@@ -303,7 +300,7 @@ export interface FoundSnapshot {
   readonly path: string;
 }
 
-/** Looks through all snapshot files, the newest first. Those that fail are named, and left as they are. */
+/** Finds the newest intact snapshot. Corrupt files are reported and left in place. */
 export async function latestSnapshot(
   place: SnapshotPlace,
 ): Promise<{ readonly found?: FoundSnapshot; readonly bad: readonly string[] }> {
@@ -331,8 +328,8 @@ export async function removeUnfinished({ disk, snapshotDirectory }: SnapshotPlac
 }
 
 /**
- * Removes the finished files that are of no use: those of before `firstIndex`, from which the log does not lead on, and all but the
- * newest two. The second newest stands in for one that turns out to be damaged.
+ * Deletes snapshots that the log at `firstIndex` does not continue, and all but the newest two. The second is a
+ * fallback.
  */
 export async function removeOldSnapshots(place: SnapshotPlace, firstIndex: number): Promise<void> {
   const names = await finishedSnapshots(place);

@@ -2,7 +2,7 @@ import { parseStoreId, type LogBase, type Protocol, type StoreId } from "@revoad
 import { encodeFrameValue, frameVersion, openFrame, type TupleReader } from "../wire/cbor.ts";
 import { baseOf, configurationBytes, maxChunkBytes } from "./snapshot-files.ts";
 
-/** Chunks travel beside heartbeats, never before them. */
+/** Uses its own channel, so that chunks never delay heartbeats. */
 export const snapshotProtocol: Protocol = { name: "/revoada/raft-snapshot/1", channel: "bulk" };
 
 /*
@@ -18,7 +18,7 @@ const maxIdLength = 64;
 /** A configuration stands in the header of the file as well, and that is bounded. */
 const maxConfigurationBytes = 512 * 1024;
 
-/** One step of a transfer. Steps may be repeated: what was taken already is only acknowledged again. */
+/** One step of a transfer. Steps are idempotent. */
 export type SnapshotRequest =
   | {
       readonly step: "begin";

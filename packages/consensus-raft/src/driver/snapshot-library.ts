@@ -10,17 +10,17 @@ export interface LibraryDependencies extends SnapshotPlace {
     readonly snapshotKeepMs: number;
     readonly snapshotViewMs: number;
   };
-  /** A name that no other snapshot has, ever. */
+  /** Returns a unique snapshot id. */
   newId(): string;
   takeSnapshot(): Promise<MachineSnapshot>;
   baseOf(position: LogBase): LogBase;
-  /** True where the log leads on from `index`. */
+  /** True if the log continues from `index`. */
   reaches(index: number): boolean;
 }
 
 /**
- * One snapshot on its way from the machine into a file, and from there to any number of followers, while it is still being written
- * too. The machine's view is held for as long as writing takes, and not for as long as the slowest follower does.
+ * A snapshot that is written to a file and streamed from there to followers, concurrently. The machine's view is
+ * released when the file is complete, however slow the followers are.
  */
 export class OutgoingSnapshot {
   readonly id: string;
@@ -52,7 +52,7 @@ export class OutgoingSnapshot {
     return this.file.digest !== undefined;
   }
 
-  /** Resolves when there is more to read, or when there will never be. */
+  /** Resolves when the file grows, completes or fails. */
   async grown(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     await new Promise<void>((resolve) => {
@@ -73,7 +73,7 @@ export class OutgoingSnapshot {
   }
 }
 
-/** Keeps at most one snapshot that can be sent: all followers share it, and one that was cut off finds it again for a while. */
+/** Keeps one snapshot that all followers share, long enough for an interrupted transfer to resume. */
 export class SnapshotLibrary {
   readonly #dependencies: LibraryDependencies;
   #current: OutgoingSnapshot | undefined;
@@ -88,12 +88,12 @@ export class SnapshotLibrary {
     this.#dependencies = dependencies;
   }
 
-  /** The lowest index of a snapshot that somebody may still need the log behind. */
+  /** The lowest snapshot index after which a follower may still need the log. */
   get pinnedIndex(): number {
     return Math.min(Infinity, ...[this.#current, ...this.#leaving].map((each) => each?.file.base.index ?? Infinity));
   }
 
-  /** A snapshot that can be sent, with its user counted: {@link release} it. */
+  /** Returns a reference-counted snapshot. Call {@link release} when done. */
   async acquire(): Promise<OutgoingSnapshot> {
     const known = this.#current;
     const useful =
@@ -110,7 +110,7 @@ export class SnapshotLibrary {
     else this.#watch();
   }
 
-  /** Takes a new snapshot, in the place of the one that there is. Who asks meanwhile shares it. */
+  /** Replaces the current snapshot. Concurrent callers share the new one. */
   take(): Promise<OutgoingSnapshot> {
     this.#making ??= this.#make().finally(() => {
       this.#making = undefined;
@@ -167,13 +167,13 @@ export class SnapshotLibrary {
     else void this.#drop(snapshot);
   }
 
-  /** Ends a snapshot: one that has got its name is left where it is. */
+  /** Discards a snapshot. A promoted file stays. */
   async #drop(snapshot: OutgoingSnapshot): Promise<void> {
     this.#leaving.delete(snapshot);
     if (this.#current === snapshot) this.#current = undefined;
     await snapshot.written.catch(() => undefined);
     const { file } = snapshot;
-    // After a restart it is removed, if it cannot be now.
+    // Otherwise it is deleted at the next start.
     await (file.path.endsWith(".snap") ? file.close() : file.discard()).catch(() => undefined);
   }
 
@@ -191,7 +191,7 @@ export class SnapshotLibrary {
     });
   }
 
-  /** Lets go of everything. */
+  /** Discards all snapshots. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#cancelTimer?.();

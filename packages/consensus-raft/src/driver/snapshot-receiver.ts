@@ -14,7 +14,7 @@ export interface ReceiverDependencies extends SnapshotPlace {
   storeId(): StoreId;
   /** True where this replica leads in this term or a later one, so that no other snapshot is valid. */
   leadsSince(term: number): boolean;
-  /** Takes a snapshot that is whole, and says at once whether it is going to be installed. */
+  /** Offers a complete snapshot. Returns whether it will be installed. */
   offer(received: ReceivedSnapshot): boolean;
 }
 
@@ -42,7 +42,7 @@ interface Settled {
   restoredBytes: number;
 }
 
-/** True where a file is what a sender says of its snapshot: a name that is used again for another one does not continue it. */
+/** True if the file matches the sender's description. A reused id must not resume another snapshot. */
 function isOf(file: SnapshotFile, base: LogBase, chunkBytes: number): boolean {
   return file.base.index === base.index && file.base.term === base.term && file.chunkBytes === chunkBytes;
 }
@@ -51,15 +51,14 @@ function isOf(file: SnapshotFile, base: LogBase, chunkBytes: number): boolean {
 const maxWaitingRequests = 64;
 
 /**
- * Takes the steps of transfers to this replica, one at a time and into one file. What has arrived is kept for a while when the sender
- * falls silent, and goes on when the same sender comes back with the same snapshot; any other one begins anew. It does not outlive
- * the process: a restart begins with nothing.
+ * Receives one snapshot at a time into a file. An interrupted transfer resumes if the same sender returns in time with
+ * the same snapshot, but not across restarts.
  */
 export class SnapshotReceiver {
   readonly #dependencies: ReceiverDependencies;
   #incoming: Incoming | undefined;
   #settled: Settled | undefined;
-  /** Steps take their turn. */
+  /** Serializes requests. */
   #turn: Promise<unknown> = Promise.resolve();
   #waiting = 0;
   #cancelTimer: (() => void) | undefined;
@@ -104,7 +103,7 @@ export class SnapshotReceiver {
   }
 
   #answerSettled(settled: Settled, step: SnapshotRequest["step"]): SnapshotAnswer {
-    // Told once: who begins with it again must have a reason.
+    // The result is reported once. A further `begin` starts a new transfer.
     if (settled.state !== "installing" && step === "begin") this.#settled = undefined;
     if (settled.state !== "failed") return { offset: settled.restoredBytes, phase: settled.state };
     this.#settled = undefined;
@@ -159,7 +158,7 @@ export class SnapshotReceiver {
     const { limits, metrics } = this.#dependencies;
     const { file } = incoming;
     const held = file.length;
-    // One that is repeated because its answer was lost, or one behind a chunk that was lost itself.
+    // A duplicate, or a chunk after a lost one.
     const ahead = offset > held && offset <= held + maxWaitingRequests * file.chunkBytes;
     if (offset < held || ahead) return { offset: held, phase: "receiving" };
     if (crc32(bytes) !== sum) throw new RaftBadSnapshotError(`the chunk at ${offset} fails its check`);
@@ -200,7 +199,7 @@ export class SnapshotReceiver {
     return { offset: settled.restoredBytes, phase: settled.state === "done" ? "done" : "installing" };
   }
 
-  /** The machine has read so much of what is being installed. */
+  /** Records install progress. */
   restored(bytes: number): void {
     if (this.#settled?.state === "installing") this.#settled.restoredBytes += bytes;
   }
@@ -210,7 +209,7 @@ export class SnapshotReceiver {
     if (this.#settled?.state === "installing") this.#settled.state = success ? "done" : "failed";
   }
 
-  /** Somebody leads: what another sender has begun before is of no use any more. */
+  /** Drops a partial transfer from an earlier leader. */
   onLeader(leader: NodeId | undefined, term: number): void {
     const known = this.#incoming;
     if (known === undefined || leader === undefined || leader === known.from || term < known.term) return;

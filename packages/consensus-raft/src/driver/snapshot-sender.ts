@@ -34,14 +34,14 @@ export interface SenderDependencies {
   dispatch(event: Event): void;
 }
 
-/** A request whose answer was lost is asked again so often before the attempt is given up. */
+/** Attempts per request. */
 const attemptsPerStep = 3;
-/** So often may a receiver send back to an offset without having got any further. */
+/** Rewinds without progress before a transfer fails. */
 const maxRewinds = 3;
 /** Peers whose failures are remembered. */
 const maxRemembered = 256;
 
-/** What went wrong with a peer lately: attempts that bring nothing come ever more seldom. */
+/** Backoff state of a peer. */
 interface Trouble {
   failures: number;
   /** The snapshot of the last attempt, and how far it came. */
@@ -102,7 +102,7 @@ export class SnapshotSender {
         logger.warn("a snapshot could not be sent", { to: to.id, error });
       }
     }
-    // Success is no proof either: one that says it has everything, and soon needs it again, waits like the others.
+    // Backoff also applies to a peer that needs another snapshot soon after a success.
     const trouble = this.#trouble.get(to.id);
     if (trouble !== undefined) trouble.endedMs = this.#dependencies.clock.monotonicMs();
     if (this.#sending.get(to.id) !== controller) return;
@@ -121,7 +121,7 @@ export class SnapshotSender {
     }
   }
 
-  /** After attempts that brought nothing, the next one waits: twice as long each time. */
+  /** Exponential backoff after attempts without progress. */
   async #pause(to: NodeId, signal: AbortSignal): Promise<void> {
     const { clock, electionTimeoutMs, limits } = this.#dependencies;
     const trouble = this.#trouble.get(to);
@@ -220,7 +220,7 @@ export class SnapshotSender {
     await this.#finish(to.id, snapshot, signal);
   }
 
-  /** Sends chunk after chunk, a few ahead of their acknowledgements, from where the receiver stands. */
+  /** Streams chunks from the receiver's offset, with a sliding window. */
   async #stream(
     to: NodeId,
     snapshot: OutgoingSnapshot,
@@ -259,7 +259,7 @@ export class SnapshotSender {
       if (oldest === undefined) return;
       took(await oldest.answer);
       if (acknowledged >= oldest.end) continue;
-      // A chunk before this one was lost. Once nothing is under way, it goes on where the receiver stands.
+      // An earlier chunk was lost. Drain the window, then rewind to the receiver's offset.
       for (const { answer } of window) took(await answer);
       window = [];
       next = acknowledged;
@@ -268,7 +268,7 @@ export class SnapshotSender {
     }
   }
 
-  /** The next chunk that can be read; waits for it where nothing else is waited for. Undefined where there is none. */
+  /** Returns the next chunk if it is available. Waits for it only if no request is in flight. */
   async #nextChunk(
     to: NodeId,
     snapshot: OutgoingSnapshot,
@@ -284,12 +284,12 @@ export class SnapshotSender {
         throw new RaftBadSnapshotError(`the receiver claims ${offset} bytes of a snapshot of ${snapshot.file.length}`);
       if (snapshot.whole || !wait) return undefined;
       await snapshot.grown(signal);
-      // The machine is being read: that is bounded by itself.
+      // Writing the snapshot has its own timeout.
       this.#progressed(to);
     }
   }
 
-  /** Says that it was all, and waits for as long as the receiver gets on with installing it. */
+  /** Sends `end` and waits while the install makes progress. */
   async #finish(to: NodeId, { id, file }: OutgoingSnapshot, signal: AbortSignal): Promise<void> {
     const { digest } = file;
     if (digest === undefined)
@@ -306,7 +306,7 @@ export class SnapshotSender {
     }
   }
 
-  /** Asks until it is answered, a few times: a step that is repeated does no harm. */
+  /** Sends a request with bounded retries. */
   async #ask(to: NodeId, request: SnapshotRequest, signal: AbortSignal): Promise<SnapshotAnswer> {
     const { transport, groupId, limits } = this.#dependencies;
     const payload = encodeRequest(groupId, request);

@@ -37,9 +37,9 @@ export interface SnapshotDependencies extends SnapshotPlace {
   baseAt(index: number): LogBase | undefined;
   /** The first index that the log holds, or would hold. */
   firstIndex(): number;
-  /** Cuts the log below `base`, in turn with its writes. */
+  /** Compacts the log up to `base`, ordered with its writes. */
   compact(base: LogBase): Promise<void>;
-  /** Replaces the log by `base`, in turn with its writes. */
+  /** Resets the log to `base`, ordered with its writes. */
   reset(base: LogBase): Promise<void>;
   machineFailed(what: string, error: unknown): void;
 }
@@ -84,7 +84,7 @@ export class Snapshots<Command, Result> {
     });
   }
 
-  /** Removes what an earlier life of the process left unfinished. Must come before everything else; a second call does nothing. */
+  /** Deletes unfinished files of an earlier process. Must be called first. Idempotent. */
   async open(): Promise<void> {
     if (this.#opened) return;
     await removeUnfinished(this.#dependencies);
@@ -102,12 +102,12 @@ export class Snapshots<Command, Result> {
     );
   }
 
-  /** Resolves once everything has been let go of, after `stop`. */
+  /** After `stop`, resolves once all resources are released. */
   idle(): Promise<void> {
     return this.#released;
   }
 
-  /** Makes what was applied durable, so that the log before it can go. */
+  /** Makes the applied state durable and compacts the log. */
   save(): void {
     const { clock, limits } = this.#dependencies;
     const delayMs = this.#lastSave.atMs + (limits.minSnapshotIntervalMs ?? 0) - clock.monotonicMs();
@@ -187,7 +187,7 @@ export class Snapshots<Command, Result> {
     return this.#receiver.receive(payload, context);
   }
 
-  /** Somebody was heard to lead. */
+  /** Called when the leader or term changes. */
   onLeader(leader: NodeId | undefined, term: number): void {
     this.#receiver.onLeader(leader, term);
   }
@@ -196,7 +196,7 @@ export class Snapshots<Command, Result> {
     const { from, fromStore, term, file } = received;
     this.#offered = received;
     this.#dependencies.dispatch({ type: "snapshot-received", from, fromStore, term, base: file.base });
-    // The core decides before `dispatch` returns; what it did not take is of no use.
+    // The core decides synchronously.
     const taken = this.#installing !== undefined;
     if (!taken) this.#offered = undefined;
     return taken;
@@ -235,7 +235,7 @@ export class Snapshots<Command, Result> {
     }
   }
 
-  /** A machine that refuses has changed nothing, or it is not to be relied on any more. */
+  /** A failed restore that moved the machine's position stops the replica. */
   async #restore(path: string, base: LogBase): Promise<void> {
     const { machine } = this.#runner;
     const before = machine.position();
@@ -255,7 +255,7 @@ export class Snapshots<Command, Result> {
     }
   }
 
-  /** The machine is ahead of what a restart would find: without the file's name it must not go on. */
+  /** If the file cannot be promoted, a restart would lose the restored state, so the replica stops. */
   async #promote(promote: () => Promise<string>): Promise<void> {
     try {
       await promote();

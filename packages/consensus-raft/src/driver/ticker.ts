@@ -7,9 +7,9 @@ export interface TickerTarget {
   /** True where the next tick may end in an election, because a leader was not heard. */
   awaitsLeader?(): boolean;
   tick(): void;
-  /** The process stood still for longer than half an election timeout. */
+  /** The process was paused for more than half an election timeout. */
   stalled(pausedMs?: number): void;
-  /** Before a tick: whether the clocks still agree. */
+  /** Checks for clock jumps before a tick. */
   checkClocks(): void;
   needsSweep(): boolean;
   sweep(): void;
@@ -38,7 +38,7 @@ export class Ticker {
     this.#target = target;
   }
 
-  /** Plans the next tick, where none is planned that is early enough. */
+  /** Schedules the next tick, unless an earlier one is scheduled. */
   arm(): void {
     if (this.#stopped) return;
     const wakeMs = this.#target.wakeMs();
@@ -46,7 +46,7 @@ export class Ticker {
     this.armSweep();
   }
 
-  /** Plans the next look at callers whose deadlines may have passed. */
+  /** Schedules the next check of deadlines. */
   armSweep(): void {
     if (this.#stopped || this.#cancelSweep !== undefined || !this.#target.needsSweep()) return;
     this.#cancelSweep = this.#clock.schedule(this.#electionTimeoutMs / 5, () => {

@@ -1,15 +1,15 @@
 import type { Committed } from "@revoada/fabric";
 
-/** One command on its way, and who waits for it. */
+/** A proposed command and its caller. */
 export interface Proposal<Result> {
   readonly payload: Uint8Array;
   readonly resolve: (committed: Committed<Result>) => void;
   readonly reject: (error: unknown) => void;
   /** When its caller stops waiting. */
   readonly deadlineMs: number;
-  /** Refused where this replica does not lead: it has been forwarded once already, or is not to be. */
+  /** Set if it must not be forwarded, and says when a non-leader rejects it. */
   readonly localOnly: "at once" | "once a leader is known" | undefined;
-  /** Since when it looks for a leader, not counting what it spent with one. */
+  /** Start of its wait for a leader, excluding time spent at one. */
   sinceMs: number;
   /** When it was last handed to a leader. */
   sentMs: number;
@@ -17,15 +17,14 @@ export interface Proposal<Result> {
   waits: boolean;
   settled: boolean;
   term: number;
-  /** Takes back what listens for the caller's abort. */
+  /** Removes the abort listener. */
   release: (() => void) | undefined;
 }
 
 /**
- * Proposals that wait for a leader, in order.
+ * A FIFO queue of proposals that wait for a leader.
  *
- * A proposal that is removed early leaves a gap; the queue is rebuilt once gaps are in the majority: a caller that gives up
- * among a hundred thousand others must not make anybody look through them all.
+ * Removal leaves a gap, and the queue is compacted when gaps are the majority, so cancelling is amortized O(1).
  */
 export class WaitingLine<Result> {
   #line: Proposal<Result>[] = [];
@@ -46,7 +45,7 @@ export class WaitingLine<Result> {
     this.#line.push(proposal);
   }
 
-  /** Puts those that were refused for certain back before all others. */
+  /** Requeues definitely rejected proposals at the front. */
   pushFront(proposals: readonly Proposal<Result>[]): void {
     const open = proposals.filter((proposal) => !proposal.settled);
     if (open.length === 0) return;
@@ -61,7 +60,7 @@ export class WaitingLine<Result> {
     this.#bytes += proposal.payload.length;
   }
 
-  /** Takes one out, wherever it stands. */
+  /** Removes a proposal from any position. */
   leave(proposal: Proposal<Result>): void {
     proposal.waits = false;
     this.#size -= 1;
@@ -72,7 +71,7 @@ export class WaitingLine<Result> {
     this.#head = 0;
   }
 
-  /** The first ones that fit, at least one where there is one. */
+  /** Dequeues up to the limits, and at least one. */
   take(maxCount: number, maxBytes: number, overheadBytes: number): Proposal<Result>[] {
     const taken: Proposal<Result>[] = [];
     let bytes = 0;
@@ -95,7 +94,7 @@ export class WaitingLine<Result> {
     return taken;
   }
 
-  /** Those that wait now; who leaves meanwhile is still in the list. */
+  /** A copy of the queue. */
   list(): readonly Proposal<Result>[] {
     return this.#open();
   }

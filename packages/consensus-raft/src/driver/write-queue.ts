@@ -12,7 +12,7 @@ import { RaftStoppedError } from "../errors.ts";
 
 export type Persist = Extract<Effect, { readonly type: "persist" }>;
 
-/** What the queue tells its owner. */
+/** Callbacks of a {@link WriteQueue}. */
 export interface WriteOutcome {
   /** All of these are durable, in this order. */
   durable(writes: readonly Persist[]): void;
@@ -24,10 +24,10 @@ interface Task {
   readonly dropped: (reason: Error) => void;
 }
 
-/** A full disk is asked again after this long; what waits is not lost meanwhile. */
+/** Retry interval while the disk is full. */
 const retryFullMs = 250;
 
-/** Merges steps of persistence into one batch that leaves the log as they would one after another. */
+/** Merges consecutive writes into one equivalent batch. */
 export function mergeWrites(writes: readonly Persist[]): LogBatch {
   const [only] = writes;
   let entries: LogEntry[] = [];
@@ -63,9 +63,8 @@ function isEmpty(batch: LogBatch): boolean {
 }
 
 /**
- * Group commit: one flush is in flight, and all that arrives meanwhile is the next one. Nothing lingers.
- *
- * Tasks (compaction, reset) take their turn in the same order.
+ * Group commit: one flush is in flight, and writes that arrive meanwhile form the next. Compaction and reset are
+ * ordered with them.
  */
 export class WriteQueue {
   readonly #store: LogStore;
@@ -97,7 +96,7 @@ export class WriteQueue {
     this.#run();
   }
 
-  /** Nothing is written from now on but what is in flight. */
+  /** Drops all queued writes and tasks. */
   stop(): void {
     this.#dead = true;
     const dropped = this.#waiting;

@@ -1,20 +1,20 @@
 import type { StoreId } from "@revoada/fabric";
 
-/** A host says that its replica leads a group in a term, to the store of one other replica. */
+/** A host's statement to one peer replica that it leads a group in a term. */
 export interface Claim {
   readonly groupId: Uint8Array;
   readonly term: number;
   readonly toStore: StoreId;
 }
 
-/** A claim that came up, or one of a group that is given up. */
+/** An added or withdrawn claim. */
 export interface ClaimChange {
   readonly key: string;
   readonly groupId: Uint8Array;
   readonly claim: Claim | undefined;
 }
 
-/** More claims than a host makes to one other, or takes from one. Groups beyond go on with heartbeats of their own. */
+/** Claims per pair of hosts. Further groups send their own heartbeats. */
 export const maxClaims = 16_384;
 
 interface Versioned {
@@ -24,10 +24,9 @@ interface Versioned {
 }
 
 /**
- * What this host claims towards one other: a set with a version, of which the other side holds some earlier version.
+ * This host's versioned set of claims towards one peer.
  *
- * What changed since the version that was acknowledged goes with every beat until it is acknowledged: a lost frame needs no
- * answer of its own.
+ * Every beat carries all changes since the acknowledged version, so lost frames need no retransmission.
  */
 export class OwnClaims {
   readonly #claims = new Map<string, Versioned>();
@@ -35,7 +34,7 @@ export class OwnClaims {
   #version: number;
   #acknowledged = 0;
 
-  /** Above `version` there is nothing that was ever told. Where it is not 0, the other side is told first that the set is empty. */
+  /** `version` is the highest ever sent. If it is not 0, the peer is first sent an empty set. */
   constructor(version = 0) {
     this.#version = version;
   }
@@ -52,7 +51,7 @@ export class OwnClaims {
     return this.#claims.size;
   }
 
-  /** True while the other side does not hold the set as it is. */
+  /** True while the peer lacks the current version. */
   get isBehind(): boolean {
     return this.#acknowledged < this.#version;
   }
@@ -65,7 +64,7 @@ export class OwnClaims {
     return this.#claims.keys();
   }
 
-  /** Takes a claim, in the place of an earlier one of its group. False where there are too many. */
+  /** Adds or replaces the claim of a group. Returns false at the limit. */
   add(key: string, claim: Claim): boolean {
     const known = this.#claims.get(key)?.claim;
     if (known !== undefined && known.term === claim.term && known.toStore === claim.toStore) return true;
@@ -83,36 +82,36 @@ export class OwnClaims {
     this.#claims.delete(key);
     this.#version += 1;
     this.#changes.set(key, { version: this.#version, groupId: known.claim.groupId });
-    // Longer than the whole set: what is gone need not be told one by one.
+    // Resending the whole set is shorter than the changes.
     if (this.#changes.size > maxClaims) this.startOver();
     return true;
   }
 
-  /** True where the other side has taken this very claim. */
+  /** True if the peer has acknowledged this claim. */
   isTaken(key: string): boolean {
     const known = this.#claims.get(key);
     return known !== undefined && known.version <= this.#acknowledged;
   }
 
-  /** What the other side does not hold yet: everything, where it holds nothing. */
+  /** The changes that the peer lacks. */
   changes(): readonly ClaimChange[] {
     const list: ClaimChange[] = [];
     for (const [key, { groupId }] of this.#changes) list.push({ key, groupId, claim: this.#claims.get(key)?.claim });
     return list;
   }
 
-  /** The other side holds `version`, which is none of the future. */
+  /** Records the peer's acknowledgement of `version`. */
   confirm(version: number): void {
     if (version <= this.#acknowledged) return;
     this.#acknowledged = version;
     for (const [key, change] of this.#changes) if (change.version <= version) this.#changes.delete(key);
   }
 
-  /** The other side holds nothing, or too little: it gets everything. */
+  /** Resends the whole set. */
   startOver(): void {
     this.#acknowledged = 0;
     this.#changes.clear();
-    // A version above every one that was ever told: an answer to an earlier beat must not stand for this.
+    // A new version, so that a response to an earlier beat cannot acknowledge it.
     this.#version += 1;
     for (const [key, { claim }] of this.#claims) {
       this.#claims.set(key, { claim, version: this.#version });
@@ -121,7 +120,7 @@ export class OwnClaims {
   }
 }
 
-/** What one other host claims towards this one, and which of that does not agree with what is so here. */
+/** A peer's claims towards this host, and which of them are refused. */
 export class HeardClaims {
   readonly #claims = new Map<string, Claim>();
   readonly #refused = new Set<string>();
@@ -172,7 +171,7 @@ export class HeardClaims {
     this.#version = Math.max(this.#version, version);
   }
 
-  /** Takes a judgement. True where it differs from the one before. */
+  /** Accepts or refuses a claim. Returns true if that changed. */
   judge(key: string, accepted: boolean): boolean {
     if (!this.#claims.has(key) || this.#refused.has(key) === !accepted) return false;
     if (accepted) this.#refused.delete(key);

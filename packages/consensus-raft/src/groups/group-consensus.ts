@@ -14,7 +14,7 @@ interface Waiting {
   readonly timeoutMs?: number;
 }
 
-/** A replica whose host learns when it is gone. */
+/** A replica that notifies its host when it shuts down. */
 export class GroupConsensus<Command, Result> implements Consensus<Command, Result> {
   readonly #replica: Consensus<Command, Result>;
   readonly #gone: () => void;

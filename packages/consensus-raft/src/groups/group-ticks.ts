@@ -2,7 +2,7 @@ import type { Clock, Metrics } from "@revoada/fabric";
 import type { Ticks } from "../driver/host-link.ts";
 import type { TickerTarget } from "../driver/ticker.ts";
 
-/** Ticks of one group on the clock of its host, which also tells when the process stood still. */
+/** The ticks of one group, on its host's clock. */
 export class GroupTicks implements Ticks {
   readonly #clock: Clock;
   readonly #sweepMs: number;

@@ -13,7 +13,7 @@ import type {
 import { raftProtocol } from "../driver/outbox.ts";
 import { hostProtocol } from "./host-frame.ts";
 
-/** What a group's share of a transport goes through. */
+/** The host's side of a {@link GroupTransport}. */
 export interface SharedTransport {
   readonly transport: Transport;
   /** Sends a frame of a group with those of the others. */
@@ -21,7 +21,7 @@ export interface SharedTransport {
   handle(protocol: Protocol, handler: ProtocolHandler): () => void;
 }
 
-/** One group's share of the transport of its host: its frames leave with those of others, and what is for it comes to it. */
+/** One group's view of its host's transport, which multiplexes all groups. */
 export class GroupTransport implements Transport {
   readonly localId: NodeId;
   readonly #shared: SharedTransport;
@@ -82,7 +82,7 @@ export class GroupTransport implements Transport {
     return this.#shared.transport.statistics();
   }
 
-  /** The transport is its owner's, who also starts and ends it. */
+  /** The host's owner starts and stops the transport. */
   async start(): Promise<void> {}
 
   async shutdown(): Promise<void> {}

@@ -1,11 +1,11 @@
 import { InvalidValueError, type Clock } from "@revoada/fabric";
 import { Timers } from "./timers.ts";
 
-/** What the clock tells its host. */
+/** Callbacks of a {@link HostClock}. */
 export interface HostClockOwner {
-  /** The process stood still for longer than half an election timeout; what had arrived meanwhile has been received. */
+  /** The process was paused for more than half an election timeout. Pending input has been read. */
   stalled(): void;
-  /** A turn is over, in which any number of groups may have had something to say. */
+  /** A turn has ended, and the groups' frames can be sent. */
   turnOver(): void;
   failed(error: unknown): void;
 }
@@ -14,10 +14,10 @@ export interface HostClockOwner {
 const gridPerTimeout = 50;
 
 /**
- * One clock for all groups of a host: one timer of the underlying clock, and one turn of it for all that is to run in the next.
+ * Multiplexes the timers and `nextTurn` callbacks of all groups onto one underlying timer.
  *
- * A timer that comes late by more than T/2 says that this process did not run, not that others were silent. That is found out
- * here, once for all groups: what has arrived meanwhile is received first, two turns of it, then the host is told.
+ * A timer that is late by more than half an election timeout means that this process was paused. Two turns of input are
+ * then read before the host is notified.
  */
 export class HostClock implements Clock {
   readonly #clock: Clock;
@@ -30,7 +30,7 @@ export class HostClock implements Clock {
   #turn: (() => void)[] = [];
   #depth = 0;
   #turnEnds = false;
-  /** What is due runs, or is about to: the next timer is planned afterwards. */
+  /** Due callbacks are running. The next timer is set afterwards. */
   #busy = false;
   #stopped = false;
 
@@ -64,7 +64,7 @@ export class HostClock implements Clock {
     if (this.#turn.length === 1) this.#clock.nextTurn(() => this.#runTurn());
   }
 
-  /** Runs `work`, and lets the host send what came of it all at once. */
+  /** Runs `work` and sends the resulting frames together. */
   together(work: () => void): void {
     this.#depth += 1;
     try {
@@ -77,11 +77,11 @@ export class HostClock implements Clock {
     }
   }
 
-  /** Sees to it that the host is told of the end of this turn, whatever runs it. */
+  /** Ensures that `turnOver` is called for this turn. */
   endTurn(): void {
     if (this.#depth > 0 || this.#turnEnds || this.#stopped) return;
     this.#turnEnds = true;
-    // Promises of many groups that one flush has resolved go on side by side: a few rounds of them later all have spoken.
+    // Waits a few microtask rounds, so that all groups woken by one flush have queued their frames.
     queueMicrotask(() =>
       queueMicrotask(() => {
         this.#turnEnds = false;
@@ -107,7 +107,7 @@ export class HostClock implements Clock {
     this.together(() => {
       for (const callback of callbacks) {
         if (this.#stopped) return;
-        // What one group throws is not the others' business.
+        // One group's exception must not affect the others.
         try {
           callback();
         } catch (error) {

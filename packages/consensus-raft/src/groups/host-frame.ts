@@ -4,23 +4,23 @@ import { encodeFrameValue, frameVersion, maxGroupBytes, openFrame, TupleReader }
 import { storeOf } from "../wire/messages.ts";
 import { maxClaims, type ClaimChange } from "./claims.ts";
 
-/** Frames between hosts: what any number of groups have to say to one peer. */
+/** The protocol that carries the frames of all groups between two hosts. */
 export const groupsProtocol: Protocol = { name: "/revoada/raft-groups/1", channel: "consensus" };
 
 /** A frame is closed once it carries this much; what is larger travels alone. */
 export const hostFrameBytes: number = 1024 * 1024;
 
-/** More frames of groups than a host puts into one of its own. */
+/** Group frames per host frame. */
 export const maxFramesPerHostFrame = 4096;
 
 const noGroup = new Uint8Array(0);
 
-/** The protocol under which a host offers for all of its groups what a lone replica offers for itself. */
+/** The multi-group variant of a single replica's protocol. */
 export function hostProtocol(protocol: Protocol): Protocol {
   return { name: protocol.name.replace("/revoada/raft", "/revoada/raft-groups"), channel: protocol.channel };
 }
 
-/** "I am alive": with what this host claims, as far as the other side is not known to hold it. */
+/** A host's heartbeat, with the changes to its claims that are not yet acknowledged. */
 export interface Beat {
   readonly seq: number;
   /** The version of the set of claims with `changes` applied to what stood at `base`; 0 is the empty set. */
@@ -31,18 +31,18 @@ export interface Beat {
 
 /** The answer to a beat. */
 export interface BeatAnswer {
-  /** The life of the host that had sent it. */
+  /** The epoch of the beat's sender. */
   readonly epoch: string;
   readonly seq: number;
   /** The version of its claims that is held here. */
   readonly version: number;
-  /** Those among them that do not agree with what is so here. */
+  /** Claims that contradict the local replica's state. */
   readonly refused: readonly string[];
 }
 
-/** What hosts say to each other for themselves. */
+/** The host-level part of a frame. */
 export interface HostWord {
-  /** One life of a host: what was said in an earlier one counts no more. */
+  /** Identifies one process of a host. Messages of earlier epochs are void. */
   readonly epoch: string;
   readonly beat: Beat | undefined;
   readonly answer: BeatAnswer | undefined;
@@ -75,7 +75,7 @@ function wordTuple({ epoch, beat, answer }: HostWord): readonly unknown[] {
   ];
 }
 
-/** Encodes frames of groups, and what the host says for itself, as one. */
+/** Encodes group frames and the host's message as one frame. */
 export function encodeHostFrame({ word, frames }: HostFrame): Uint8Array {
   return encodeFrameValue([frameVersion, noGroup, word === undefined ? [] : wordTuple(word), frames]);
 }
@@ -151,8 +151,8 @@ const bytesHeader = 0x40;
 const shortest = 24;
 
 /**
- * The group that a frame bears, without decoding the rest: every frame is a CBOR array of fewer than 24 elements, and the first
- * two are the version and the group. Whoever takes the frame checks all of it. Throws `RAFT_BAD_FRAME`.
+ * Reads the group id of a frame without decoding the rest. Every frame is a CBOR array of under 24 elements that starts
+ * with version and group. Throws `RAFT_BAD_FRAME`.
  */
 export function groupOf(frame: Uint8Array): Uint8Array {
   const [array = 0, version = 0, header = 0, long = 0] = frame;

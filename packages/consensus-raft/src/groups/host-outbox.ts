@@ -8,14 +8,14 @@ import {
   type HostWord,
 } from "./host-frame.ts";
 
-/** What hosts say for themselves. */
+/** The source of host-level messages. */
 export interface Words {
-  /** Peers that must be sent a word now. */
+  /** Peers that are due a host message. */
   due(): readonly NodeId[];
   wordFor(to: NodeId): HostWord | undefined;
 }
 
-/** Collects what groups have to say in one turn and sends each peer as few frames as possible. */
+/** Batches the frames of all groups per turn and peer. */
 export class HostOutbox {
   readonly #transport: Transport;
   readonly #metrics: Metrics;
@@ -52,7 +52,7 @@ export class HostOutbox {
       }
       bytes += length;
     }
-    // Behind what the groups have said: whom they follow is known then.
+    // After the groups' frames, so that the receiver knows the leaders when it checks the claims.
     this.#send(to, { frames: start === 0 ? frames : frames.slice(start), word });
   }
 

@@ -31,9 +31,9 @@ import { labelled } from "./labels.ts";
 import { Liveness } from "./liveness.ts";
 import { Switchboard } from "./switchboard.ts";
 
-/** What a host of many groups is made of. */
+/** Options of {@link raftHost}. */
 export interface RaftHostOptions {
-  /** This node; the same that the transport has proven. */
+  /** This node's id, as authenticated by the transport. */
   readonly id: NodeId;
   readonly transport: Transport;
   readonly clock: Clock;
@@ -46,11 +46,11 @@ export interface RaftHostOptions {
   readonly metrics?: Metrics;
   /** The log of all groups; one on `disk`, in `groups-wal`, unless told. The host closes only what it made. */
   readonly wal?: SharedWal;
-  /** Bounds of every group that does not bring its own. */
+  /** Default limits of each group. */
   readonly limits?: Partial<RaftLimits>;
 }
 
-/** What a group brings that is its own. See `RaftOptions`. */
+/** Options of one group. See `RaftOptions`. */
 export interface GroupOptions<Command, Result> extends Omit<
   RaftOptions<Command, Result>,
   keyof RaftHostOptions | "groupId" | "snapshotDirectory"
@@ -69,8 +69,8 @@ type SessionedGroupOptions<Command, Result> = GroupOptions<Command, Result> & {
 export interface RaftHost extends AsyncDisposable {
   readonly id: NodeId;
   /**
-   * Makes this node's replica of one group, which takes part from its `start` on, as one of `raft` does. Shut down, it can be made
-   * again. Throws `RAFT_DUPLICATE_GROUP` while there is one, `RAFT_STOPPED` after the host's shutdown, `FABRIC_INVALID_VALUE`.
+   * Creates this node's replica of a group. It can be created again after its shutdown. Throws `RAFT_DUPLICATE_GROUP`,
+   * `RAFT_STOPPED` or `FABRIC_INVALID_VALUE`.
    */
   group<Command, Result>(
     options: GroupOptions<Command, Result> & { readonly sessions: Partial<SessionLimits> },
@@ -79,11 +79,11 @@ export interface RaftHost extends AsyncDisposable {
   /** Ids of the groups that were made and not shut down. */
   groups(): readonly Uint8Array[];
   /**
-   * Drops what is left of a group that was shut down here: its log, its vote, its snapshots. Its id is refused from then on, because a
-   * replica that forgot its votes must not come back under its old name. Rejects with `RAFT_DUPLICATE_GROUP` while it is there.
+   * Deletes the log, vote and snapshots of a stopped group. Its id is rejected from then on, because a replica that
+   * lost its votes must not rejoin. Rejects with `RAFT_DUPLICATE_GROUP` while the group runs.
    */
   forget(groupId: Uint8Array): Promise<void>;
-  /** Shuts every group down. The transport goes on, it is its owner's. */
+  /** Shuts down all groups. The transport stays open. */
   shutdown(): Promise<void>;
 }
 
@@ -112,7 +112,7 @@ function checkedKey(groupId: Uint8Array): string {
   throw new InvalidValueError("groupId", groupId, `1 to ${maxGroupBytes} bytes`);
 }
 
-/** Each group's snapshots lie apart. */
+/** Each group has its own snapshot directory. */
 function snapshotDirectoryOf(key: string): string {
   return `groups/${key}/snapshots`;
 }

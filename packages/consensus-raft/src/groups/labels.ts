@@ -1,6 +1,6 @@
 import { silentMetrics, type Metrics } from "@revoada/fabric";
 
-/** Metrics of one group beside those of others: every one bears its label. */
+/** Adds the group's label to every metric. */
 export function labelled(metrics: Metrics, own: Readonly<Record<string, string>>): Metrics {
   // No sink: callers that check for the silent one to save work must still find it.
   if (metrics === silentMetrics) return metrics;

@@ -10,16 +10,16 @@ export interface LivenessDependencies {
   readonly clock: Clock;
   readonly metrics: Metrics;
   readonly electionTimeoutMs: number;
-  /** Names this life of the host. */
+  /** Identifies this process. */
   readonly epoch: string;
   replica(key: string): HostedReplica | undefined;
-  /** Words are due: sees to it that they leave with what else is to be sent. */
+  /** Schedules the sending of due host messages. */
   wordsDue(): void;
 }
 
 /** Beats per election timeout, as of heartbeats. */
 const beatsPerTimeout = 5;
-/** Of an election timeout: after so much silence of a host its groups fall back to their own heartbeats and timers, well in time. */
+/** Fraction of an election timeout after which the groups of a silent host fall back to their own heartbeats. */
 const patience = 0.6;
 /** Election timeouts of complete silence after which nothing is expected of a host any more. */
 const goneTimeouts = 2;
@@ -27,14 +27,14 @@ const goneTimeouts = 2;
 const forgottenTimeouts = 20;
 
 /**
- * Says for all groups of a host at once what heartbeats and their answers say for one: "I am alive, and stand by this". The
- * argument why that is as good as heartbeats is in docs/groups.md.
+ * Replaces the heartbeats of all quiescent groups with one beat per pair of hosts. docs/groups.md has the safety
+ * argument.
  */
 export class Liveness {
   readonly #dependencies: LivenessDependencies;
   readonly #beatMs: number;
   readonly #peers = new Map<NodeId, Peer>();
-  /** The highest numbers that any peer was told that is forgotten here. */
+  /** The highest counters sent to any peer that has since been forgotten. */
   #told: Told = { seq: 0, version: 0 };
   #cancel: (() => void) | undefined;
   #stopped = false;
@@ -44,14 +44,14 @@ export class Liveness {
     this.#beatMs = dependencies.electionTimeoutMs / beatsPerTimeout;
   }
 
-  /** What one group may know of its other replicas' hosts. */
+  /** The {@link Presence} of one group. */
   presenceOf(key: string): Presence {
     const { electionTimeoutMs, clock } = this.#dependencies;
     return {
       heardMs: (id) => {
         const peer = this.#peers.get(id);
         if (peer === undefined) return -Infinity;
-        // Where this replica follows, the other's claim counts; where it leads, its answers to the own claim do.
+        // A follower relies on the peer's claim, a leader on the responses to its own.
         if (peer.heard.isAccepted(key)) return peer.beatMs;
         return peer.own.isTaken(key) ? peer.answeredMs : -Infinity;
       },
@@ -66,7 +66,7 @@ export class Liveness {
     };
   }
 
-  /** A leader has nothing to say: its claim goes with the beats to the hosts of these replicas. */
+  /** Adds an idle leader's claim to the beats for these replicas' hosts. */
   offer(key: string, groupId: Uint8Array, term: number, replicas: readonly ReplicaId[]): void {
     for (const { id, storeId } of replicas) {
       const peer = this.#peerOf(id);
@@ -76,7 +76,7 @@ export class Liveness {
     this.#arm();
   }
 
-  /** Something about a group's replica is different here: what this host claims and what it accepts must be so. */
+  /** Re-evaluates sent and received claims after a group's state changed. */
   changed(key: string): void {
     const replica = this.#dependencies.replica(key);
     for (const peer of this.#peers.values()) {
@@ -91,17 +91,17 @@ export class Liveness {
     if (claim === undefined) return;
     const replica = this.#dependencies.replica(key);
     const accepted = replica?.follows(peer.id, claim.term, claim.toStore) === true;
-    // Before the judgement changes: what was heard until now counts.
+    // Wake first, so that the beats received so far still count.
     if (!accepted && peer.heard.isAccepted(key)) replica?.wake();
     if (peer.heard.judge(key, accepted) && accepted && peer.beats) replica?.quiesce(peer.id, claim.term);
   }
 
-  /** Anything arrived from a host. */
+  /** Records any frame from a host. */
   heardFrom(id: NodeId): void {
     this.#peerOf(id).heardMs = this.#dependencies.clock.monotonicMs();
   }
 
-  /** Takes the word of another host. */
+  /** Handles a host message. */
   take(id: NodeId, word: HostWord): void {
     const peer = this.#peerOf(id);
     if (word.epoch !== peer.epoch) this.#beginLife(peer, word.epoch);
@@ -110,7 +110,7 @@ export class Liveness {
     this.#arm();
   }
 
-  /** Another process speaks under this id: it knows nothing of what the one before it claimed or had taken. */
+  /** The peer has restarted and lost all claims in both directions. */
   #beginLife(peer: Peer, epoch: string): void {
     this.#distrustBeats(peer);
     this.#distrustAnswers(peer);
@@ -121,7 +121,7 @@ export class Liveness {
   }
 
   #takeBeat(peer: Peer, beat: Beat): void {
-    // Overtaken, or sent twice.
+    // Reordered or duplicated.
     if (beat.seq <= peer.beatSeq) return;
     peer.beatSeq = beat.seq;
     peer.owesAnswer = true;
@@ -129,11 +129,11 @@ export class Liveness {
       peer.beatMs = this.#dependencies.clock.monotonicMs();
       if (!peer.beats) this.#trustBeats(peer);
     }
-    // Who has spoken a moment ago answers with its own next beat: one frame each way is enough.
+    // After a recent send, the response rides on the next beat.
     if (this.#dependencies.clock.monotonicMs() - peer.saidMs >= this.#beatMs / 2 || !peer.wantsBeats) this.#say(peer);
   }
 
-  /** Brings what a peer claims up to date. False where that cannot be: it will send everything once it knows. */
+  /** Applies changes to a peer's claims. Returns false on a gap; the peer then resends the set. */
   #apply(peer: Peer, beat: Beat): boolean {
     const { heard } = peer;
     if (!heard.follows(beat.base)) return false;
@@ -188,7 +188,7 @@ export class Liveness {
     for (const key of own.keys()) this.#dependencies.replica(key)?.wake();
   }
 
-  /** The words for one peer, where some are due: with them goes whatever else is to be said. */
+  /** The host message for a peer, if one is due. */
   wordFor(id: NodeId): HostWord | undefined {
     const peer = this.#peers.get(id);
     if (peer === undefined) return undefined;
@@ -203,7 +203,7 @@ export class Liveness {
     return word;
   }
 
-  /** Peers that must be sent a word now. */
+  /** Peers that are due a host message. */
   due(): readonly NodeId[] {
     return [...this.#peers.values()].filter((peer) => peer.isDue).map((peer) => peer.id);
   }
@@ -252,7 +252,7 @@ export class Liveness {
     }
   }
 
-  /** It may have been heard by who was not, and go on from what it holds: what it is told later must be news to it. */
+  /** The peer may still remember this host, so later counters must be higher than those sent. */
   #forget(peer: Peer): void {
     this.#peers.delete(peer.id);
     const { seq, version } = this.#told;

@@ -2,7 +2,7 @@ import type { NodeId } from "@revoada/fabric";
 import { HeardClaims, OwnClaims } from "./claims.ts";
 import type { Beat, BeatAnswer } from "./host-frame.ts";
 
-/** Numbers that the other side takes for old, up to these. */
+/** The highest counters sent to a peer. */
 export interface Told {
   readonly seq: number;
   readonly version: number;
@@ -11,7 +11,7 @@ export interface Told {
 /** What a host knows of one other host. */
 export class Peer {
   readonly id: NodeId;
-  /** Anything at all. */
+  /** When any frame last arrived. */
   heardMs: number;
 
   /** What this host claims towards it. */
@@ -22,12 +22,12 @@ export class Peer {
   answeredMs: number = -Infinity;
   /** False where its answers were missing for too long to rely on them. */
   answers = false;
-  /** When this host last said something for itself to it. */
+  /** When it was last sent a host message. */
   saidMs: number = -Infinity;
-  /** A word must go out with the next frame. */
+  /** The next frame must carry a host message. */
   isDue = false;
 
-  /** What it claims towards this host, in the life that `epoch` names. */
+  /** Its claims towards this host in `epoch`. */
   readonly heard: HeardClaims = new HeardClaims();
   epoch: string | undefined;
   beatSeq = 0;
@@ -36,7 +36,7 @@ export class Peer {
   beats = false;
   owesAnswer = false;
 
-  /** `told` is what may have been told to this peer before it was forgotten: it may remember what this host does not. */
+  /** `told` bounds the counters that the peer may remember from before it was forgotten. */
   constructor(id: NodeId, nowMs: number, told: Told = { seq: 0, version: 0 }) {
     this.id = id;
     this.heardMs = nowMs;
@@ -44,7 +44,7 @@ export class Peer {
     this.seq = told.seq;
   }
 
-  /** True where this host has to say regularly that it is alive. */
+  /** True if this host must send it beats. */
   get wantsBeats(): boolean {
     return this.own.size > 0 || this.own.isBehind;
   }

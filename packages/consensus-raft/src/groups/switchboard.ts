@@ -14,7 +14,7 @@ export interface SwitchboardOwner {
   /** Runs the work of one frame. */
   together(work: () => void): void;
   heardFrom(peer: NodeId): void;
-  /** Takes what a host says for itself. */
+  /** Handles a host message. */
   take(peer: NodeId, word: HostWord): void;
 }
 
@@ -101,7 +101,7 @@ export class Switchboard {
       return this.#drop("malformed");
     }
     const handler = this.#receivers.get(key)?.onMessage;
-    // A group that was removed here, or is not here yet: to its peers it is silent, which they know how to deal with.
+    // The group is not running here. Its peers treat that as an unreachable replica.
     if (handler === undefined) return this.#drop("group");
     handler(frame, context);
   }

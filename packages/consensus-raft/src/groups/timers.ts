@@ -1,4 +1,4 @@
-/** Something that is due at a time. */
+/** A scheduled callback. */
 export interface Timer {
   readonly atMs: number;
   readonly order: number;

@@ -31,7 +31,7 @@ export function annexOf(table: SessionTable): readonly AnnexRecord[] {
   ];
 }
 
-/** Fills the table with what a machine has kept. Throws `RAFT_BAD_SNAPSHOT` where that is not what it was given. */
+/** Loads the table from a machine's annex. Throws `RAFT_BAD_SNAPSHOT` for malformed records. */
 export function loadAnnex(table: SessionTable, records: Iterable<AnnexRecord & { readonly value: Uint8Array }>): void {
   const sessions: SessionRecord[] = [];
   let limits = defaultSessionLimits;

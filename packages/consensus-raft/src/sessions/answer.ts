@@ -5,7 +5,7 @@ import { ByteReader, counterBytes, viewOf, writeCounter } from "./core/bytes.ts"
 import { decodeEnvelope, encodeEnvelope, type Envelope } from "./core/envelope.ts";
 import type { SessionRefusal } from "./core/table.ts";
 
-/** What an entry of a group with sessions came to. */
+/** The result of an entry in a group with sessions. */
 export type Answer<Result> =
   | { readonly kind: "result"; readonly result: Result }
   /** It had been applied before, at `index`. */

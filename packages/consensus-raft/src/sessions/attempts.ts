@@ -3,11 +3,11 @@ import { RaftNoQuorumError, RaftOutcomeUnknownError, RaftSessionSequenceError } 
 import type { Answer } from "./answer.ts";
 import type { Envelope } from "./core/envelope.ts";
 
-/** What a session needs of the log that it was opened on. */
+/** Dependencies of a session. */
 export interface SessionGround<Command, Result> {
   readonly clock: Clock;
   readonly electionTimeoutMs: number;
-  /** How long a call may take unless its caller says otherwise. */
+  /** Default timeout of a call. */
   readonly timeoutMs: number;
   decodeResult(bytes: Uint8Array): Result;
   propose(
@@ -16,31 +16,31 @@ export interface SessionGround<Command, Result> {
   ): Promise<Committed<Answer<Result>>>;
 }
 
-/** How long one call may go on. */
+/** The deadline and signal of one call. */
 export interface CallBounds {
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
 }
 
-/** What a call came to in the end, and whether an attempt before may have come to something too. */
+/** The final answer of a call, and whether an earlier attempt may have been applied. */
 export interface Settled<Result> {
   readonly committed: Committed<Answer<Result>>;
   readonly wasUnknown: boolean;
 }
 
-/** Refusals that another attempt may not meet. None of them has appended anything. */
+/** Transient refusals that append nothing. */
 const passing = ["RAFT_NO_QUORUM", "RAFT_BACKPRESSURE", "RAFT_NOT_LEADER", "RAFT_SESSION_SEQUENCE"];
 
-/** An attempt that is not answered is repeated after so many election timeouts: a session makes that harmless. */
+/** Election timeouts after which an attempt is retried. The session deduplicates it. */
 const attemptElections = 10;
 
-/** An error that nothing after an unknown outcome can make definite again. */
+/** After an attempt with an unknown outcome, every error is an unknown outcome. */
 export function definiteUnless(wasUnknown: boolean, error: unknown): unknown {
   if (!wasUnknown || isFabricError(error, "RAFT_OUTCOME_UNKNOWN")) return error;
   return new RaftOutcomeUnknownError("an earlier attempt was not answered, and the last one was refused", error);
 }
 
-/** Proposes again and again until an answer is there, as long as `bounds` allow. Each time the envelope is made anew. */
+/** Retries a proposal within `bounds`, with a fresh envelope each time. */
 export async function untilAnswered<Command, Result>(
   ground: SessionGround<Command, Result>,
   envelopeNow: () => Envelope<Command>,
@@ -72,7 +72,7 @@ export async function untilAnswered<Command, Result>(
   }
 }
 
-/** Waits for a while, until `signal` aborts, or until what `onWake` is given is called. */
+/** Waits for a delay, an abort or a wake-up. */
 export function pause(
   clock: Clock,
   delayMs: number,

@@ -32,7 +32,7 @@ export async function* withSection(
   yield* chunks;
 }
 
-/** Takes the table off the front. What follows it is the machine's. Rejects with `RAFT_BAD_SNAPSHOT`. */
+/** Reads the table from the start of a snapshot. Rejects with `RAFT_BAD_SNAPSHOT`. */
 export async function readSection(
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<{ readonly picture: SessionPicture; readonly rest: AsyncIterable<Uint8Array> }> {
@@ -57,7 +57,7 @@ async function readTable(source: ChunkReader): Promise<SessionPicture> {
   return pictureOf(limits, sessions);
 }
 
-/** Reads a stream of chunks in lengths that do not follow theirs. */
+/** Reads exact lengths from a stream of chunks. */
 class ChunkReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
   #held: Uint8Array = new Uint8Array(0);

@@ -21,11 +21,11 @@ import { readSection, withSection } from "./section.ts";
 interface Step<Command> {
   readonly end: number;
   readonly entries: readonly AppliedEntry<Command>[];
-  /** Undefined for what the machine alone answers. */
+  /** Undefined for entries whose result comes from the machine. */
   readonly known: readonly (SessionDecision | { readonly kind: "done" } | undefined)[];
 }
 
-/** What the table does is told to these. */
+/** Observers of the session table. */
 export interface SessionWatch {
   readonly logger: Logger;
   readonly metrics: Metrics;
@@ -40,10 +40,10 @@ function hasAnnex<Command, Result>(
 }
 
 /**
- * A machine behind a session table: what was applied before does not reach it again.
+ * Wraps a machine with deduplication.
  *
- * Repeats and what is refused reach the machine as entries without a command, so that its position goes on. The table is part of
- * the state: in front of the snapshot of a machine in memory, in the annex of a durable one.
+ * Duplicate and refused commands reach the machine as no-ops, so that its position advances. The table is stored before
+ * the snapshot of an in-memory machine, and in the annex of a durable one.
  */
 export class SessionMachine<Command, Result> implements StateMachine<Envelope<Command>, Answer<Result>> {
   readonly durable: boolean;
@@ -165,7 +165,7 @@ export class SessionMachine<Command, Result> implements StateMachine<Envelope<Co
     return results;
   }
 
-  /** The results are known: they are kept for repeats. */
+  /** Caches the results for retries. */
   #complete(step: Step<Command>, results: Results<Result>): void {
     step.known.forEach((decision, at) => {
       if (decision?.kind === "apply") this.#table.complete(decision.slot, this.#encoded(results[at] as Result));
@@ -176,7 +176,7 @@ export class SessionMachine<Command, Result> implements StateMachine<Envelope<Co
     try {
       return this.#codec.encodeResult(result);
     } catch (error) {
-      // The same on every replica, and the command has taken effect: only a repeat cannot be told what came of it.
+      // Deterministic: the command was applied, but a retry cannot get its result.
       this.#watch.logger.error("a result could not be encoded and is not kept for its session", { error });
       return undefined;
     }
@@ -237,7 +237,7 @@ export class SessionMachine<Command, Result> implements StateMachine<Envelope<Co
   }
 }
 
-/** What the machine gets to see: the command, or an entry without one. */
+/** The entry that the machine gets: the command or a no-op. */
 function unwrapped<Command>(
   entry: AppliedEntry<Envelope<Command>>,
   decision: Step<Command>["known"][number],

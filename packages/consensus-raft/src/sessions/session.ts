@@ -12,7 +12,7 @@ import { definiteUnless, pause, untilAnswered, type CallBounds, type SessionGrou
 import type { Envelope } from "./core/envelope.ts";
 import type { SessionLimits } from "./core/limits.ts";
 
-/** How long a call of a session may go on. */
+/** Options of a session call. */
 export interface SessionCallOptions {
   readonly signal?: AbortSignal;
   /** Attempts included; the replica's `limits.proposalTimeoutMs` unless told. */
@@ -20,26 +20,24 @@ export interface SessionCallOptions {
 }
 
 /**
- * A client of the log whose commands take effect once, however often they had to be sent.
+ * A client whose commands are applied exactly once, however often they are sent.
  *
- * Commands may be under way side by side, up to the window of the group; more wait for their turn. Those under way together are not
- * ordered among each other: one that must follow another is proposed after that one has resolved.
+ * Concurrent commands are unordered, and those beyond the group's window wait. To order two commands, await the first.
  */
 export interface Session<Command, Result> extends AsyncDisposable {
   /** The index of the entry that opened it. */
   readonly id: LogIndex;
-  /** True once the log has said that it is not there any more, or it was closed: open another. */
+  /** True once the session has expired or was closed. */
   readonly expired: boolean;
   /**
-   * Proposes, again where the outcome was unknown, until it is known or the time is over.
+   * Proposes a command and retries until its outcome is known or the timeout ends.
    *
-   * Resolves with the index, term and result of the one time that the command was applied. Rejects with `RAFT_SESSION_EXPIRED` where
-   * it was not applied because the session is gone; with `RAFT_RESULT_NOT_KEPT` where it was applied and what came of it was too
-   * large to remember; with `RAFT_OUTCOME_UNKNOWN` only where the time was over, the replica stopped or the session expired after
-   * an attempt that may have succeeded; and with the definite refusals of `Consensus.propose`.
+   * Rejects with `RAFT_SESSION_EXPIRED` if it was not applied; with `RAFT_RESULT_NOT_KEPT` if it was applied but its
+   * result was too large to cache; with `RAFT_OUTCOME_UNKNOWN` only on timeout, stop or expiry after an attempt that
+   * may have succeeded; and with the definite errors of `Consensus.propose`.
    */
   propose(command: Command, options?: SessionCallOptions): Promise<Committed<Result>>;
-  /** Ends the session once what is under way is known, so that its place is free. One that is never closed expires in time. */
+  /** Waits for pending commands and closes the session. An unclosed session is eventually evicted. */
   close(options?: SessionCallOptions): Promise<void>;
 }
 
@@ -209,9 +207,9 @@ class ClientSession<Command, Result> implements Session<Command, Result> {
     this.#refuseWaiters();
     const { clock } = this.#ground;
     const leftMs = Math.max(0, bounds.deadlineMs - clock.monotonicMs());
-    // What is under way has deadlines of its own, which may be later.
+    // Pending commands may have later deadlines than this call.
     if (this.#underWay > 0) await pause(clock, leftMs, bounds.signal, (wake) => this.#idle.push(wake));
-    // One that has expired meanwhile is as closed as can be.
+    // An expired session counts as closed.
     await untilAnswered(this.#ground, () => ({ kind: "close", session: this.id }), bounds);
     this.#expired = true;
   }

@@ -18,10 +18,7 @@ import { openSession, type Session, type SessionCallOptions } from "./session.ts
 
 /** A replicated log whose clients may open sessions. */
 export interface SessionedConsensus<Command, Result> extends Consensus<Command, Result> {
-  /**
-   * Opens a session through this replica; it works through any leader, and ends with the group's memory of it, not with a replica.
-   * Rejects as `propose` does.
-   */
+  /** Opens a session, which survives leader changes. Rejects like `propose`. */
   openSession(options?: SessionCallOptions): Promise<Session<Command, Result>>;
 }
 
@@ -34,7 +31,7 @@ export function envelopedOptions<Command, Result>(
   const { sessions: _sessions, mayPropose, ...rest } = options;
   const enveloped = { ...rest, codec: envelopeCodec(options.codec) };
   if (mayPropose === undefined) return enveloped;
-  // What opens and ends sessions is no command of anybody.
+  // Opening and closing sessions is always allowed.
   return {
     ...enveloped,
     mayPropose: (peer, envelope) => !("command" in envelope) || mayPropose(peer, envelope.command),

@@ -25,7 +25,7 @@ import {
   type GroupDefinition,
 } from "./format.ts";
 
-/** A record whose check has passed. `offset` is where it begins in its segment. */
+/** A verified record. `offset` is its position in the segment. */
 export type WalRecord = { readonly offset: number } & (
   | {
       readonly type: "entry";
@@ -33,14 +33,14 @@ export type WalRecord = { readonly offset: number } & (
       readonly term: Term;
       readonly kind: "command" | "noop" | "configuration";
       readonly payload: Uint8Array;
-      /** True where the log held the entry already and wrote it once more. */
+      /** True for an entry that was rewritten from an older segment. */
       readonly moved: boolean;
     }
   | { readonly type: "hard-state"; readonly hardState: HardState }
   | { readonly type: "truncate"; readonly from: LogIndex }
   | { readonly type: "base" | "reset"; readonly base: LogBase }
   | { readonly type: "suspect"; readonly suspect: boolean }
-  /** What follows belongs to this group; `state` sums up what came before, where a segment begins. */
+  /** The following records belong to this group. `state` summarizes the group at the start of a segment. */
   | {
       readonly type: "group";
       readonly number: number;
@@ -57,7 +57,10 @@ export type DecodedRecord =
   | { readonly ok: true; readonly record: WalRecord; readonly end: number; readonly crc: number }
   | { readonly ok: false; readonly reason: string; readonly neededBytes?: number };
 
-/** Decodes the record at `at` of `bytes`, which stand at `offset` of the segment. `neededBytes` says that more are wanted. */
+/**
+ * Decodes the record at `at` of `bytes`, which start at `offset` of the segment. Returns `neededBytes` if it is
+ * incomplete.
+ */
 export function decodeRecord(
   bytes: Uint8Array,
   view: DataView,
@@ -82,7 +85,7 @@ function endOf(at: number, bodyLength: number): number {
   return at + frameBytes + alignUp(bodyLength, recordAlignBytes);
 }
 
-/** Why the record at `at`, which must end before `limit`, cannot be believed. */
+/** Returns why the record at `at`, which must end before `limit`, is invalid. */
 function objectionToRecord(
   bytes: Uint8Array,
   view: DataView,
@@ -190,10 +193,8 @@ export type DecodedBatch =
   | { readonly ok: false; readonly reason: string; readonly offset: number };
 
 /**
- * The records of a batch whose checks have passed.
- *
- * Entries, of which a log has millions, are numbers in columns; everything else is an object. The memory is used again for the next
- * batch.
+ * The verified records of a batch. Entries are stored in columns to avoid allocations, and the memory is reused for the
+ * next batch.
  */
 export class BatchRecords {
   count = 0;
@@ -205,10 +206,10 @@ export class BatchRecords {
   #terms: Float64Array<ArrayBuffer> = new Float64Array(64);
   #bytes: Uint8Array = new Uint8Array(0);
   #view: DataView = viewOf(this.#bytes);
-  /** What has to be added to a place in the bytes to have the place in the segment. */
+  /** Converts an offset in the bytes to an offset in the segment. */
   #shift = 0;
 
-  /** Begins anew with records of `bytes`, whose first byte would stand at `shift` of the segment. */
+  /** Resets for `bytes`, which start at `shift` of the segment. */
   begin(bytes: Uint8Array, view: DataView, shift: number): void {
     this.count = 0;
     this.others.length = 0;
@@ -217,7 +218,7 @@ export class BatchRecords {
     this.#shift = shift;
   }
 
-  /** Takes over the record at `at` of the bytes. False where it makes no sense. */
+  /** Adds the record at `at`. Returns false if it is malformed. */
   add(at: number, bodyLength: number): boolean {
     if (this.count === this.#offsets.length) this.#grow();
     const place = this.count;

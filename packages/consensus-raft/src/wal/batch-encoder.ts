@@ -22,7 +22,7 @@ import {
   writeUint64,
 } from "./format.ts";
 
-/** What one caller wants made durable. Written in the order of the fields. */
+/** One caller's records, written in field order. */
 export interface WalStep {
   readonly reset?: LogBase;
   readonly truncateFrom?: LogIndex;
@@ -30,7 +30,7 @@ export interface WalStep {
   readonly base?: LogBase;
   readonly hardState?: HardState;
   readonly suspect?: boolean;
-  /** The entries are held already and are written once more, for the sake of the segment in which they stand. */
+  /** The entries are rewritten so that their old segment can be deleted. */
   readonly moved?: boolean;
   /** The group is dropped for good. */
   readonly forget?: boolean;
@@ -70,7 +70,7 @@ const scratchKeepBytes = 1 << 20;
 
 const entryKinds: readonly LogEntry["kind"][] = ["command", "noop", "configuration"];
 
-/** The kind that a number stands for on the disk. */
+/** Decodes a stored entry kind. */
 export function entryKindOf(code: number): LogEntry["kind"] | undefined {
   return entryKinds[code];
 }
@@ -117,7 +117,7 @@ export function entryBytes(payloadLength: number): number {
   return recordLength(payloadLength);
 }
 
-/** Turns sections into the bytes of one batch. Its memory is used again: one batch at a time, until it has been written. */
+/** Encodes batches. It reuses its buffer, so each batch must be written before the next is encoded. */
 export class BatchEncoder {
   readonly #random: Random;
   #scratch: Uint8Array<ArrayBuffer> = new Uint8Array(64 * 1024);
@@ -285,13 +285,13 @@ export class BatchEncoder {
     this.#position += length;
   }
 
-  /** Hands over what has been laid down since the last cut. */
+  /** Emits the bytes written since the last cut. */
   #cut(): void {
     if (this.#headAt > this.#sliceFrom) this.#buffers.push(this.#head.subarray(this.#sliceFrom, this.#headAt));
     this.#sliceFrom = this.#headAt;
   }
 
-  /** A 4 MiB body spoils at most 8,192 of 2^32 masks, and its author does not know the next one. */
+  /** A 4 MiB body rules out at most 8,192 of 2^32 masks, and cannot predict the next one. */
   #mask(body: Uint8Array): [Uint8Array, number] {
     for (;;) {
       const mask = this.#random.uint32();
@@ -304,7 +304,7 @@ export class BatchEncoder {
 
 const emptyBody = new Uint8Array(0);
 
-/** A copy of `body` with `mask` laid over it; its own inverse. */
+/** A copy of `body` XORed with `mask`. */
 export function applyMask(body: Uint8Array, mask: number): Uint8Array {
   const masked = new Uint8Array(body.length);
   for (let at = 0; at < body.length; at++) masked[at] = (body[at] as number) ^ (mask >>> ((at & 3) << 3));

@@ -29,7 +29,7 @@ function isCounter(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0;
 }
 
-/** Entries follow `last`, whose term is `lastTerm`, without a gap and without taking the term back. */
+/** Checks that entries follow `last` without a gap or a decreasing term. */
 export function checkEntries(entries: readonly LogEntry[], last: number, lastTerm: number): void {
   let index = last;
   let term = lastTerm;

@@ -2,11 +2,11 @@ import { crc32 as nativeCrc32 } from "node:zlib";
 import { InvariantError } from "@revoada/fabric";
 
 /**
- * CRC-32 (ISO-HDLC, the polynomial of zlib).
+ * CRC-32 (ISO-HDLC, as in zlib).
  *
- * Node brings a vectorised one, so the log needs no native dependency for it. Crossing into native code costs more than a few
- * dozen bytes take in JavaScript, therefore short ranges are done here, four bytes a step, and longer ones there. That both give the
- * published check value is seen to when the module is loaded: a log that was written with another polynomial would be lost.
+ * Long ranges use Node's vectorized implementation. Short ones are computed here, because the native call costs more
+ * than they do. Both are tested against the check value at load time, because a log written with another polynomial
+ * would be unreadable.
  */
 const nativeFromBytes = 64;
 

@@ -1,6 +1,6 @@
 import type { LogEntry, LogIndex } from "@revoada/fabric";
 
-/** What the caches of one log may hold together. The group that has appended least lately gives first. */
+/** The shared size limit of one log's caches. The least recently appended group is evicted first. */
 export class CacheBudget {
   readonly maxBytes: number;
   bytes = 0;
@@ -21,7 +21,7 @@ export class CacheBudget {
     this.#caches.delete(cache);
   }
 
-  /** Lets go of the oldest entries that memory and disk agree on, until the bound is kept. */
+  /** Evicts the oldest durable entries until the limit is met. */
   evict(stableBelow: (cache: EntryCache) => number): void {
     if (this.bytes <= this.maxBytes) return;
     for (const cache of this.#caches) {
@@ -79,7 +79,7 @@ export class EntryCache {
     this.#budget.forget(this);
   }
 
-  /** Lets go of the oldest entries below `stableBelow` until the budget is kept. */
+  /** Evicts the oldest entries below `stableBelow` until the budget is met. */
   evict(stableBelow: number): void {
     while (this.#budget.bytes > this.#budget.maxBytes && this.size > 0 && this.#first < stableBelow) this.#dropFirst();
   }
@@ -105,7 +105,7 @@ export class EntryCache {
   }
 }
 
-/** The payload and what an entry takes beside it. */
+/** Payload plus overhead. */
 function cost(entry: LogEntry): number {
   return entry.payload.length + 96;
 }

@@ -1,6 +1,6 @@
 import { FabricError } from "@revoada/fabric";
 
-/** The log took a write or sync error and takes no more writes until it is opened anew. A failed sync is never retried. */
+/** A write or sync failed, and the log must be reopened. A failed sync is never retried. */
 export class LogFailedError extends FabricError {
   constructor(what: string, cause: unknown) {
     const detail = cause instanceof Error ? cause.message : String(cause);
@@ -49,21 +49,21 @@ export class LogClosedError extends FabricError {
   }
 }
 
-/** A batch does not fit the log: it leaves a gap, takes a term back, or cuts below the base. Nothing was written. */
+/** A batch leaves a gap, decreases the term or truncates below the base. Nothing was written. */
 export class LogInvalidBatchError extends FabricError {
   constructor(reason: string) {
     super("LOG_INVALID_BATCH", reason);
   }
 }
 
-/** The entries asked for were compacted away; a snapshot holds what they did. */
+/** The requested entries were compacted. */
 export class LogCompactedError extends FabricError {
   constructor(index: number, baseIndex: number) {
     super("LOG_COMPACTED", `entry ${index} was compacted, the log begins after ${baseIndex}`);
   }
 }
 
-/** The group was dropped from the log for good: what it voted is forgotten, so its id may not come back. */
+/** The group was deleted, with its vote, so its id cannot be reused. */
 export class LogForgottenError extends FabricError {
   constructor(groupId: Uint8Array) {
     super("LOG_FORGOTTEN", `group ${Buffer.from(groupId).toString("hex")} was dropped from this log`);

@@ -1,10 +1,6 @@
 import type { Segment } from "./segment.ts";
 
-/**
- * Where entries of one group stand in one segment: a contiguous stretch of its log.
- *
- * An extent that holds anything pins its segment.
- */
+/** The offsets of a contiguous range of one group's entries in one segment. A non-empty extent pins its segment. */
 export class Extent {
   readonly segment: Segment;
   /** The index of the first entry, where `count` is not 0. */
@@ -27,7 +23,7 @@ export class Extent {
     return this.first + this.count;
   }
 
-  /** About what the entries that are left take. */
+  /** Approximate size of the remaining entries. */
   get liveBytes(): number {
     return this.#pushed === 0 ? 0 : (this.#bytes * this.count) / this.#pushed;
   }
@@ -63,7 +59,7 @@ export class Extent {
     this.count -= dropped;
   }
 
-  /** Says that nothing of the segment is needed here any more. */
+  /** Unpins the segment. */
   release(): void {
     this.segment.pins--;
   }

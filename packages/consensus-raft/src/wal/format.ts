@@ -17,8 +17,8 @@ import { crcOf, crcOfRange } from "./crc.ts";
 /**
  * The version that this release writes, and the latest that it reads.
  *
- * Version 2 is version 1 with logs of many groups (records `group` and `forget`, moved entries) and with seals. Segments of both may
- * stand in one log: one of version 1 is written on as such, the next one is of version 2.
+ * Version 2 adds multi-group logs (`group` and `forget` records, moved entries) and seals. A log may mix both: a
+ * version 1 segment is continued as such, and the next one has version 2.
  */
 export const walFormatVersion = 2;
 
@@ -39,7 +39,7 @@ export const beginMagic = 0x42564f52;
 export const commitMagic = 0x43564f52;
 const endMagic = 0x5a564f52;
 
-/** The kinds of record, by the number that stands for them on the disk. */
+/** The stored record types. */
 export const recordType = {
   entry: 1,
   hardState: 2,
@@ -55,17 +55,17 @@ export const recordType = {
 export const flagMasked = 1;
 /** A vote is present in a hard state, a configuration in a base, a definition in a group. */
 export const flagPresent = 2;
-/** An entry that the log holds already, written once more so that its old segment can go. */
+/** An entry that was rewritten so that its old segment can be deleted. */
 export const flagMoved = 4;
 
-/** Kinds of a group record: records of the group follow, or what it amounts to where a segment begins. */
+/** A group record precedes the group's records, or summarizes the group at the start of a segment. */
 export const groupKind = { section: 0, state: 1 } as const;
 
 const segmentMagic = Uint8Array.of(0x89, 0x52, 0x56, 0x44, 0x57, 0x41, 0x4c, 0x0a);
 const textEncoder = new TextEncoder();
 const textDecoder = new TextDecoder("utf-8", { fatal: true });
 
-/** What stands in the first sector of a segment. */
+/** The first sector of a segment. */
 export interface SegmentHeader {
   readonly version: number;
   /** True where the log is that of many groups: each record then belongs to the group record before it. */
@@ -77,12 +77,12 @@ export interface SegmentHeader {
   /** The segment that this one continues, 0 for none, and where its valid bytes end. */
   readonly previousSequence: number;
   readonly previousEnd: number;
-  /** The number that the first batch of this segment bears. */
+  /** The number of the segment's first batch. */
   readonly firstBatch: number;
   /** The last entry before this segment. */
   readonly previousIndex: LogIndex;
   readonly previousTerm: Term;
-  /** Random; makes the CRCs of this segment its own. */
+  /** Random seed of this segment's CRCs. */
   readonly salt: number;
 }
 
@@ -153,8 +153,8 @@ function headerCrc(bytes: Uint8Array, length: number): number {
 }
 
 /**
- * Magic, version, length and CRC keep their places in every version: a later one is told from a damaged one by its CRC.
- * `bytes` are at least the first sector of the file, zero-padded.
+ * Magic, version, length and CRC have fixed offsets in every version, so the CRC tells a newer header from a corrupt
+ * one. `bytes` is at least one zero-padded sector.
  */
 export function decodeSegmentHeader(bytes: Uint8Array): DecodedHeader {
   const view = viewOf(bytes);
@@ -189,7 +189,7 @@ export function decodeSegmentHeader(bytes: Uint8Array): DecodedHeader {
   return { ok: true, header, seed };
 }
 
-/** What opens a batch: its length and number. */
+/** The frame that starts a batch. */
 export interface BatchFrame {
   /** From the first byte of the begin frame to the last of the commit frame. */
   readonly length: number;
@@ -231,13 +231,13 @@ export function readBatchFrame(
   return { length, recordCount: view.getUint32(at + 12, true), number, recordsCrc: view.getUint32(at + 24, true) };
 }
 
-/** What a group amounts to where a section of it begins, beside its base and its hard state. */
+/** A group's summary, besides its base and hard state. */
 export interface GroupDefinition {
   readonly id: Uint8Array;
   readonly last: number;
   /** The term of the entry before the first one held. */
   readonly termBefore: number;
-  /** Where each run of one term begins, and its term, in turns. */
+  /** Alternating first index and term of each run. */
   readonly runs: readonly number[];
 }
 

@@ -22,11 +22,7 @@ const maxStepBytes = 1 << 30;
 const moveBytes = 1 << 20;
 const maxReadAttempts = 3;
 
-/**
- * The log of one group over an open engine.
- *
- * Holds what will be durable once everything that is queued has been written; the image holds what is.
- */
+/** One group's log, including queued writes. The image has only the durable state. */
 export class GroupLog implements GroupView {
   readonly image: LogImage;
   readonly cache: EntryCache;
@@ -100,7 +96,7 @@ export class GroupLog implements GroupView {
     if (from >= cacheFirst) return this.#readCache([], from, end, maxBytes);
     const entries = await this.#readDisk(from, Math.min(end, cacheFirst), maxBytes);
     if (entries.length === 0) throw new LogCompactedError(from, this.#base.index);
-    // What is in memory may have changed meanwhile; it follows only where it still does.
+    // The cache may have changed during the read. Continue from it only if it is still contiguous.
     const next = from + entries.length;
     if (next < cacheFirst || cache.size === 0 || next < cache.first) return entries;
     return this.#readCache(entries, next, Math.min(end, this.#terms.last + 1), maxBytes);
@@ -114,7 +110,7 @@ export class GroupLog implements GroupView {
         await this.#engine.restSegments();
         return entries;
       } catch (error) {
-        // A segment may go while it is about to be read: its entries have moved to another, or were compacted.
+        // The segment may have been deleted after its entries were moved or compacted.
         if (attempt === maxReadAttempts || !isFabricError(error, "DISK_NOT_FOUND")) throw error;
       }
     }
@@ -174,10 +170,7 @@ export class GroupLog implements GroupView {
     await this.#engine.removeSegments();
   }
 
-  /**
-   * Writes entries of the oldest segment once more, so that it can go. Entries that were cut, compacted or replaced meanwhile stay
-   * where they are. Resolves once they are durable in their new place.
-   */
+  /** Durably rewrites the live entries of the oldest segment, so that it can be deleted. */
   async moveOut(from: number, to: number): Promise<void> {
     for (let next = from; next < to;) {
       const first = Math.max(next, this.#base.index + 1);

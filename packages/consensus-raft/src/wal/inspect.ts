@@ -10,7 +10,7 @@ export interface WalSegmentReport {
   readonly name: string;
   readonly sequence: number;
   readonly sizeBytes: number;
-  /** `live`; `unused`: the log does not need it; `damaged`: its header cannot be believed. */
+  /** `live`, `unused` (not needed), or `damaged` (corrupt header). */
   readonly state: "live" | "unused" | "damaged";
   /** The bytes that hold valid batches, header included. */
   readonly usedBytes: number;
@@ -41,7 +41,7 @@ export interface WalGroupReport {
 /** What a log directory holds, read without changing anything. */
 export interface WalReport {
   readonly directory: string;
-  /** Undefined where there is no log, or none that can be believed. */
+  /** Undefined if there is no readable log. */
   readonly storeId?: StoreId;
   /** Names the group of a log of one, the cluster of a log of many. */
   readonly groupId?: Uint8Array;
@@ -110,7 +110,7 @@ function describeGroup(group: LogImage, groupId: Uint8Array): WalGroupReport {
   };
 }
 
-/** What {@link verifyWal} says. */
+/** The result of {@link verifyWal}. */
 export interface WalVerification {
   /** True where nothing that was acknowledged can be missing. A torn last batch is no loss: it was never acknowledged. */
   readonly ok: boolean;

@@ -4,17 +4,17 @@ import { encodeGroupDefinition } from "./format.ts";
 import type { Segment } from "./segment.ts";
 import { TermRuns } from "./terms.ts";
 
-/** What the durable bytes of one group's log amount to. Recovery replays records into it, an open log what it has just synced. */
+/** The durable state of one group's log. Recovery and completed flushes update it. */
 export class LogImage {
-  /** What stands for the group in records; 0 in a log of one group. */
+  /** The group's number in records, or 0 in a single-group log. */
   readonly number: number;
   readonly id: Uint8Array;
   base: LogBase = { index: 0 as LogIndex, term: 0 as Term };
   hardState: HardState = { term: 0 as Term, commitIndex: 0 as LogIndex };
   suspect = false;
-  /** Sections that were written of this group: the next one bears the next number. */
+  /** Number of sections written for this group. */
   sections = 0;
-  /** Dropped for good: nothing but this fact is kept. */
+  /** The group was deleted. Only this tombstone remains. */
   forgotten = false;
   terms: TermRuns = new TermRuns(0, 0);
   /** Indexes of the entries that are configurations, ascending. */
@@ -46,7 +46,7 @@ export class LogImage {
     return next === this.terms.last + 1 || this.terms.last <= this.base.index;
   }
 
-  /** About what the live entries take. */
+  /** Approximate size of the live entries. */
   get liveBytes(): number {
     let total = 0;
     for (const extent of this.#extents) total += extent.liveBytes;
@@ -63,7 +63,7 @@ export class LogImage {
     this.terms.push(term);
   }
 
-  /** Says that an entry that the log holds is a configuration. */
+  /** Marks an entry as a configuration. */
   noteConfiguration(index: number): void {
     if ((this.configurations.at(-1) ?? 0) < index) this.configurations.push(index);
     else if (!this.configurations.includes(index)) {
@@ -72,7 +72,7 @@ export class LogImage {
     }
   }
 
-  /** An entry that is known already stands here from now on. Entries move from the oldest on, in order. */
+  /** Records an entry's new location. Entries move in index order. */
   moveEntry(index: number, segment: Segment, offset: number, bytes: number): void {
     let at = this.#extents.findIndex((extent) => extent.end > index);
     if (at < 0) at = this.#extents.length;
@@ -133,7 +133,7 @@ export class LogImage {
     this.forgotten = true;
   }
 
-  /** Where an entry stands. */
+  /** The segment and offset of an entry. */
   locate(index: number): Extent | undefined {
     for (let at = this.#extents.length - 1; at >= 0; at--) {
       const extent = this.#extents[at] as Extent;
@@ -142,20 +142,20 @@ export class LogImage {
     return undefined;
   }
 
-  /** The body of a group record that says all that base and hard state do not. */
+  /** The body of the group's summary record. */
   definition(): Uint8Array {
     const { last, termBefore } = this.terms;
     return encodeGroupDefinition({ id: this.id, last, termBefore, runs: this.terms.runs() });
   }
 }
 
-/** What the durable bytes of a whole log amount to. */
+/** The durable state of a whole log. */
 export class WalImage {
   readonly shared: boolean;
   /** In the order of the log; the last one is written to. */
   segments: Segment[] = [];
   readonly groups: Map<number, LogImage> = new Map();
-  /** Damage may have taken groups without a trace: one that is not known here may have been. */
+  /** Corruption may have erased entire groups, so unknown groups are suspect. */
   strangersSuspect = false;
   readonly #byId: Map<string, LogImage> = new Map();
   #nextNumber = 1;
@@ -174,7 +174,7 @@ export class WalImage {
     return this.#byId.get(keyOf(id));
   }
 
-  /** A group that the log did not know. Its number is never used for another. */
+  /** Adds a group. Its number is never reused. */
   add(id: Uint8Array, number: number = this.#nextNumber): LogImage {
     const image = new LogImage(number, id);
     this.groups.set(number, image);
@@ -200,7 +200,7 @@ export class WalImage {
     return count;
   }
 
-  /** Once every group that damage concerned is whole again, unknown ones are new. */
+  /** Treats unknown groups as new again once all damaged groups are repaired. */
   settleStrangers(): void {
     if (this.suspects === 0) this.strangersSuspect = false;
   }

@@ -8,7 +8,7 @@ import type { Segment } from "./segment.ts";
 const chunkBytes = 1 << 20;
 const smallChunkBytes = 64 * 1024;
 
-/** Where entries of one segment stand, taken down before the disk is waited for. */
+/** Entry offsets in one segment, captured before the asynchronous read. */
 interface Stretch {
   readonly segment: Segment;
   readonly first: number;

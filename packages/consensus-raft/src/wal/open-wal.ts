@@ -30,7 +30,7 @@ export interface OpenedWal {
   readonly image: WalImage;
   readonly writer: SegmentWriter;
   readonly faults: readonly WalFault[];
-  /** Files to be set aside as soon as the log goes on in a new segment. */
+  /** Files to quarantine once the log continues in a new segment. */
   readonly damaged: readonly string[];
 }
 
@@ -95,7 +95,7 @@ async function resumeWal(
   const common = { nextBatch: recovery.nextBatch, highestSequence };
   const unused = recovery.unused.map((segment) => segment.name);
   if (recovery.integrity === "corrupt" || tail === undefined) {
-    // Nothing is changed yet: an operator may want to look. The log goes on in a segment of its own, behind what is trusted.
+    // Leaves the files intact for inspection. The log continues in a new segment after the trusted prefix.
     const link =
       tail === undefined ? { sequence: 0, end: 0 } : { sequence: tail.segment.header.sequence, end: tail.end };
     const writer = new SegmentWriter(options, { ...common, offset: 0, allocatedBytes: 0 }, link);
@@ -112,10 +112,10 @@ async function resumeWal(
 }
 
 /**
- * Clears a torn batch away and makes sure that what was read is what the disk holds.
+ * Zeroes a torn batch and makes the recovered tail durable.
  *
- * The last batch may never have been synced: a process that died leaves its writes in the page cache, and after a failed sync
- * the kernel takes them for clean. So it is written anew, byte by byte the same, before it is believed.
+ * The last batch may exist only in the page cache, and after a failed sync the kernel marks such pages clean. So it is
+ * rewritten and synced before it is trusted.
  */
 async function settleTail(disk: Disk, tail: NonNullable<Recovery["tail"]>): Promise<void> {
   const { segment, end, dirtyEnd, lastBatch } = tail;

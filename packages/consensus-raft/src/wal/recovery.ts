@@ -6,16 +6,16 @@ import { FileWindow, findBatch, scanSegment, type ScannedBatch, type SegmentEnd 
 import { alignUp, batchAlignBytes } from "./format.ts";
 import type { FoundSegment, ReadableSegment, SegmentChain } from "./survey.ts";
 
-/** Something that is not as it was written. */
+/** A defect found during recovery. */
 export interface WalFault {
-  /** `torn` is what a crash leaves and costs nothing; the others mean that acknowledged records may be gone. */
+  /** `torn` is a harmless result of a crash. The others may have lost acknowledged records. */
   readonly kind: "torn" | "corrupt" | "missing";
   readonly segment: string;
   readonly offset: number;
   readonly reason: string;
 }
 
-/** What the files of a log amount to. */
+/** The result of replaying a log's files. */
 export interface Recovery {
   readonly image: WalImage;
   /** Structural: whether every byte that was synced is there. A group under repair is `ok` here and suspect in its image. */
@@ -52,7 +52,7 @@ export async function recover(disk: Disk, directory: string, found: SegmentChain
   const { chain } = found;
   const whole = await replayChain(disk, directory, chain, 0);
   if (isSound(whole, chain) && found.damagedSuccessor === undefined) return recovered(chain, found, whole, 0);
-  // Damage in segments that a later one no longer needs is damage to nothing. What begins before the damage meets it again.
+  // Corruption in obsolete segments is harmless, so try replaying from a later segment.
   for (let start = whole.stoppedAt + 1; start < chain.length && found.damagedSuccessor === undefined; start++) {
     const later = await replayChain(disk, directory, chain, start);
     if (isSound(later, chain)) return recovered(chain, found, later, start);
@@ -95,7 +95,7 @@ function successorFault(found: SegmentChain): WalFault[] {
   return [{ kind: "corrupt", segment: name, offset: 0, reason: reason ?? "the segment does not belong here" }];
 }
 
-/** What of a damaged log can be believed: everything before the first damage, and the latest vote and term that pass. */
+/** Salvages a corrupt log: all records before the first fault, and the latest intact term and vote. */
 async function salvage(disk: Disk, directory: string, found: SegmentChain, result: Replayed): Promise<Recovery> {
   const { chain } = found;
   const { end } = result;
@@ -123,7 +123,7 @@ async function salvage(disk: Disk, directory: string, found: SegmentChain, resul
   const recovery = { image: wal, integrity: "corrupt" as const, faults, nextBatch: result.nextBatch };
   const unused = [...found.strays, ...chain.filter((segment) => !kept.has(segment.name))];
   if (trusted === undefined) return { ...recovery, unused };
-  // Each segment of the image has brought a batch, so the last batch is one of the last segment.
+  // Every segment of the image has a batch, so the last batch is in the last segment.
   const trustedEnd = result.lastBatch.offset + result.lastBatch.length;
   return {
     ...recovery,
@@ -133,8 +133,8 @@ async function salvage(disk: Disk, directory: string, found: SegmentChain, resul
 }
 
 /**
- * What of a damaged log of many groups can be believed: everything, of groups that lost nothing; of the others what stood before the
- * damage, and the latest vote and term that pass. Where damage was met before and the log went on behind it, nothing is new.
+ * Salvages a corrupt multi-group log. Unaffected groups are kept whole; others keep the records before the fault and
+ * their latest intact term and vote. Faults that an earlier recovery handled are not reported again.
  */
 async function salvageShared(disk: Disk, directory: string, found: SegmentChain): Promise<Recovery> {
   const { chain } = found;
@@ -176,7 +176,7 @@ async function salvageShared(disk: Disk, directory: string, found: SegmentChain)
   };
 }
 
-/** Where a replay stands. */
+/** The position of a replay. */
 interface Cursor {
   readonly replay: Replay;
   lastBatch: BatchPlace;
@@ -267,7 +267,7 @@ function misfitOf(found: ReadableSegment, { replay, nextBatch }: Cursor): string
   return undefined;
 }
 
-/** Scans a segment; behind damage it goes on with the next batch that passes, where `goOn` says so. */
+/** Scans a segment. If `goOn` allows it, resumes at the next valid batch after a fault. */
 async function scanFile(
   disk: Disk,
   segment: Segment,

@@ -9,7 +9,7 @@ import { walLogStore } from "./wal-log-store.ts";
 /** What a repair would do, or has done, to the log of one group. */
 export interface WalRepairedGroup {
   readonly groupId: Uint8Array;
-  /** The log goes on behind this entry; what stood behind it is given up. */
+  /** The last entry that is kept. */
   readonly keptIndex: LogIndex;
   /** The highest entry that was seen anywhere in the files, where it is higher. */
   readonly lostUpTo?: LogIndex;
@@ -18,13 +18,12 @@ export interface WalRepairedGroup {
 /** What a repair would do, or has done. */
 export interface WalRepair {
   /**
-   * `none`: nothing is wrong, or opening the log deals with it. `accept-loss`: go on with what can be read. `impossible`: no file can be
-   * believed, so there is nothing to go on with.
+   * `none`: no repair is needed. `accept-loss`: continue with the readable records. `impossible`: no file is readable.
    */
   readonly action: "none" | "accept-loss" | "impossible";
   readonly report: WalReport;
   readonly groups: readonly WalRepairedGroup[];
-  /** The configuration in force at the end of what can be read; in a log of one group. */
+  /** The last readable configuration, in a single-group log. */
   readonly configuration?: Configuration;
   /** A later configuration found behind the damage. Its voters may hold the lost entries. */
   readonly lostConfiguration?: Configuration;
@@ -74,7 +73,7 @@ class SeenConfigurations {
     for (const index of this.#byIndex.keys()) if (index >= first) this.#byIndex.delete(index);
   }
 
-  /** The last one up to the end of what can be read, which is the base's where no entry changed it, and the last one behind that. */
+  /** The active configuration at the end of the readable log, and the last one after it. */
   around({ base, lastIndex = 0 as LogIndex }: WalReport): Pick<WalRepair, "configuration" | "lostConfiguration"> {
     const indices = [...this.#byIndex.keys()].toSorted((a, b) => a - b);
     const at = indices.findLast((index) => index > (base?.index ?? 0) && index <= lastIndex);
@@ -96,11 +95,11 @@ export interface RepairOptions extends InspectOptions {
 }
 
 /**
- * Makes a damaged log go on with what of it can be read, and forgets that it was damaged.
+ * Truncates a corrupt log to its readable records and marks it as sound.
  *
- * **Acknowledged entries and votes may be gone.** Where other voters hold them, do not do this: start the replica, and its leader refills it.
- * It is for a single voter, which has no peer to repair it from. All files are copied to `aside` first. Rejects with `LOG_CORRUPT` where no file can
- * be believed; nothing is changed then.
+ * **Acknowledged entries and votes may be lost.** Use it only for a single voter; with peers, start the replica and let
+ * the leader refill it. All files are first copied to `aside`. Rejects with `LOG_CORRUPT`, changing nothing, if no file
+ * is readable.
  */
 export async function repairWal(disk: Disk, options: RepairOptions): Promise<WalRepair> {
   const plan = await planWalRepair(disk, options);

@@ -15,17 +15,17 @@ interface Part {
 }
 
 /**
- * Takes batches over into an image, each whole or not at all.
+ * Applies batches to an image, each atomically.
  *
- * A log of many groups can be replayed past damage. Sections of a group are numbered without gaps, so the first one behind the damage
- * tells whether the group lost anything: where it bears the number that was expected, nothing is missing. A group whose number does not
- * follow is *broken*: its entries end before the damage. A group of which nothing more was found is *in doubt*, which counts as broken.
+ * A multi-group log can be replayed past corruption. Each group numbers its sections, so its first section after the
+ * fault shows whether it lost any. A group with a gap is *broken*: its entries end before the fault. A group without a
+ * later section is *in doubt* and treated as broken.
  */
 export class Replay {
   readonly image: WalImage;
   readonly #broken: Set<LogImage> = new Set();
   readonly #doubtful: Set<LogImage> = new Set();
-  /** Something could not be read; what is missing may concern groups that are not known yet. */
+  /** Corrupt bytes were skipped, and may have held unknown groups. */
   #passedDamage = false;
   /** A group may have been created and lost whole. */
   #strangersDoubtful = false;
@@ -54,7 +54,7 @@ export class Replay {
     for (const image of this.image.groups.values()) if (!this.#broken.has(image)) this.#doubtful.add(image);
   }
 
-  /** Returns why the batch cannot follow what is there, or undefined; then it was taken over. */
+  /** Applies a batch, or returns why it is inconsistent with the image. */
   take(segment: Segment, records: BatchRecords): string | undefined {
     const seal = records.others[0];
     if (seal?.type === "seal") {
@@ -69,7 +69,7 @@ export class Replay {
         if (objection !== undefined) return objection;
       }
     }
-    // Every segment begins with all groups that there are.
+    // Every segment starts with a summary of all groups.
     if (parts.some((part) => part.mark?.state)) this.#strangersDoubtful = false;
     for (const part of parts) this.#takePart(segment, records, part);
     this.#begun = true;
@@ -93,7 +93,7 @@ export class Replay {
     return objectionTo(image, records, part);
   }
 
-  /** What a definition amounts to, apart from the image. */
+  /** Builds a detached group image from a summary. */
   #made(mark: GroupRecord): LogImage {
     return new WalImage(true).add(mark.definition?.id ?? new Uint8Array(0), mark.number);
   }
@@ -114,7 +114,7 @@ export class Replay {
       adoptHardState(known, records, part);
       return;
     }
-    // A segment that was begun behind the damage repeats what was made of it then: that is settled.
+    // A segment started after an earlier recovery records that recovery's result.
     this.#doubtful.delete(known);
     if (mark.state) this.#broken.delete(known);
     else known.sections++;
@@ -187,7 +187,7 @@ function partsOf(records: BatchRecords): readonly Part[] | string {
   for (let from = 0; from < count;) {
     const mark = others[from];
     if (mark?.type === "suspect" && from === 0) {
-      // What is said before any group is said of the log.
+      // Records before the first group record apply to the whole log.
       parts.push({ from, to: ++from });
       continue;
     }
@@ -202,7 +202,7 @@ function partsOf(records: BatchRecords): readonly Part[] | string {
   return parts;
 }
 
-/** True where what a segment says of a group is what the segments before it amount to. */
+/** True if a segment's summary of a group matches the replayed state. */
 function agrees(image: LogImage, mark: GroupRecord): boolean {
   const { definition } = mark;
   if (definition === undefined || mark.section !== image.sections) return false;
@@ -210,7 +210,7 @@ function agrees(image: LogImage, mark: GroupRecord): boolean {
   return true;
 }
 
-/** The latest vote and term of a group that lost records: they are believed although its entries are not. */
+/** Keeps the latest term and vote of a group that lost entries. */
 function adoptHardState(image: LogImage, records: BatchRecords, { from, to }: Part): void {
   for (let at = from; at < to; at++) {
     const record = records.others[at];
@@ -219,8 +219,8 @@ function adoptHardState(image: LogImage, records: BatchRecords, { from, to }: Pa
 }
 
 /**
- * Takes over the vote and term of a record behind the damage. Not its commit index: that was said of entries which may have taken
- * the place of those that are left.
+ * Adopts term and vote from a record after the fault. Its commit index may refer to lost entries that replaced the
+ * surviving ones.
  */
 export function adoptVote(image: LogImage, later: HardState): void {
   const { commitIndex, term } = image.hardState;

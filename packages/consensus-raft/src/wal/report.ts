@@ -9,10 +9,7 @@ const verdicts: Readonly<Record<WalReport["verdict"], string>> = {
   newer: "written by a newer release",
 };
 
-/**
- * A report as text for people: the verdict first, then what the log holds, groups and segments as tables, then what is wrong. `members` are
- * those in force at its end, where somebody has looked them up.
- */
+/** Formats a report: verdict, contents, groups, segments and faults. `members` is the last configuration, if known. */
 export function formatWalReport(report: WalReport, members?: Configuration): string {
   const lines = [`log        ${report.directory}`, `verdict    ${verdicts[report.verdict]}`];
   if (report.storeId !== undefined) lines.push(`store      ${report.storeId}`);

@@ -42,13 +42,13 @@ export class FileWindow {
     return this.#view;
   }
 
-  /** Where bytes of the file stand in {@link bytes}, if all of them do: a promise for each of a million batches would be dear. */
+  /** The offset of a file range in {@link bytes}, if it is buffered. Synchronous, to avoid a promise per batch. */
   placeOf(offset: number, length: number): number | undefined {
     const place = offset - this.#start;
     return place < 0 || place + length > this.#bytes.length ? undefined : place;
   }
 
-  /** The same, having read them where they were not there. */
+  /** Like `placeOf`, but reads the range if necessary. */
   async fetch(offset: number, length: number): Promise<number> {
     await this.view(offset, length);
     return offset - this.#start;
@@ -83,7 +83,7 @@ export interface ScannedBatch {
 /** How the valid part of a segment ends. */
 export type SegmentEnd =
   | { readonly kind: "clean"; readonly offset: number }
-  /** The last batch was being written when everything stopped: bytes in [offset, dirtyEnd) are to be zeroed. */
+  /** The last batch is torn, and [offset, dirtyEnd) must be zeroed. */
   | { readonly kind: "torn"; readonly offset: number; readonly dirtyEnd: number; readonly reason: string }
   | { readonly kind: "corrupt"; readonly offset: number; readonly reason: string };
 
@@ -95,15 +95,15 @@ export interface ScanRequest {
   readonly from?: number;
   /** Where the bytes end, as the next segment tells; undefined for the last segment. */
   readonly end?: number;
-  /** Returns why the batch makes no sense, or undefined; then it was taken over. */
+  /** Applies a batch, or returns why it is invalid. */
   visit(batch: ScannedBatch): string | undefined;
 }
 
 /**
  * Visits the batches of a segment.
  *
- * A last batch is torn only where it is incomplete and a sector of it is still zero: no batch that was written has such a
- * sector. Everything else that fails its check was written once and has changed since: corruption, at the tail too.
+ * An invalid last batch is torn only if it has an all-zero sector, which no complete batch has. Any other checksum
+ * failure is corruption, also at the tail.
  */
 export async function scanSegment(request: ScanRequest): Promise<SegmentEnd> {
   const { window, segmentSeed, end } = request;

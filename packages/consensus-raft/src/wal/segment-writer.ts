@@ -29,14 +29,14 @@ export interface SegmentWriterOptions {
   readonly onFailure: (what: string, cause: unknown) => void;
 }
 
-/** Where the log goes on. */
+/** The position of the next write. */
 export interface WritePosition {
   /** Undefined where the next batch begins a segment. */
   readonly segment?: Segment;
   readonly offset: number;
   readonly allocatedBytes: number;
   readonly nextBatch: number;
-  /** The highest sequence that any file of the directory bears. */
+  /** The highest sequence number in the directory. */
   readonly highestSequence: number;
 }
 
@@ -60,10 +60,10 @@ interface Spare {
 const spareName = "next.tmp";
 
 /**
- * Writes batches one behind the other, in segments that were filled with zeros before.
+ * Appends batches to zero-filled segments.
  *
- * Room is made ahead, in the background: a full disk is met while there is still some, and a batch overwrites zeros, so that
- * syncing it moves no file size. A small reserve is left to batches without entries: a vote can be stored on a full disk.
+ * Space is preallocated in the background, so that a full disk is noticed early and a sync changes no file size. A
+ * small reserve for batches without entries lets a vote be stored on a full disk.
  */
 export class SegmentWriter {
   readonly #options: SegmentWriterOptions;
@@ -79,7 +79,7 @@ export class SegmentWriter {
   #spare: Spare | undefined;
   #ahead: Promise<void> | undefined;
   #failed = false;
-  /** Said once, until there is room again. */
+  /** Suppresses repeated log lines while the disk is full. */
   #toldFull = false;
   #closing = false;
 
@@ -133,7 +133,7 @@ export class SegmentWriter {
     await this.#roll(0, wal);
   }
 
-  /** Waits for what runs in the background and lets go of the spare. */
+  /** Waits for background work and closes the spare segment. */
   async close(): Promise<void> {
     this.#closing = true;
     await this.#ahead;
@@ -177,7 +177,7 @@ export class SegmentWriter {
     const state = stateSections(wal);
     const recordsBytes = sectionsBytes(state);
     const stateEnd = segmentHeaderBytes + batchBytes(recordsBytes);
-    // Where the state of many groups is large, so is the segment: what it begins with is a small part of it.
+    // Scales the segment so that its initial summary stays a small part of it.
     const plannedBytes = Math.max(this.#options.segmentBytes, minStateShare * recordsBytes);
     const capacityBytes = alignUp(Math.max(plannedBytes, stateEnd + needed + this.#reserveBytes), sectorBytes);
     const wanted = alignUp(
@@ -225,15 +225,15 @@ export class SegmentWriter {
   }
 
   /**
-   * Says in the segment that was written to that the log goes on in another: should that one be missing some day, the log is known to be
-   * incomplete. Written behind the end that the successor's header gives, so it may be missing itself.
+   * Records in the old segment that it has a successor, so that a missing successor is detected. The seal is optional:
+   * it lies after the end that the successor's header records.
    */
   async #seal(successor: number): Promise<void> {
     const segment = this.#segment;
     if (segment === undefined || segment.header.version < 2) return;
     const sections: readonly Section[] = [{ steps: [{ entries: [], seal: successor }] }];
     const recordsBytes = sectionsBytes(sections);
-    // Only into zeros that are there: a seal must not need room.
+    // A seal is written only into preallocated space.
     if (this.#offset + batchBytes(recordsBytes) > this.#allocatedBytes) return;
     const at = { segmentSeed: segment.seed, offset: this.#offset, number: this.#nextBatch };
     const { buffers } = this.#encoder.encode(sections, recordsBytes, at);
@@ -295,25 +295,25 @@ export class SegmentWriter {
         this.#toldFull = true;
         return;
       }
-      // A disk that fails here is not to be believed elsewhere.
+      // Any other disk error fails the log.
       this.#failed = true;
       this.#options.onFailure("making room", error);
     }
   }
 }
 
-/** The records that a segment begins with are at most one part in so many of it. */
+/** A segment is at least this many times the size of its summary. */
 const minStateShare = 4;
 
 function sectionOf({ image, steps }: GroupSteps): Section {
   const mark = { number: image.number, kind: groupKind.section, section: image.sections + 1 };
   if (image.sections > 0) return { mark, steps };
-  // Damage may have taken all that there was of it.
+  // Corruption may have erased all of its records.
   const first: readonly WalStep[] = image.suspect ? [{ entries: [], suspect: true }, ...steps] : steps;
   return { mark: { ...mark, definition: image.definition() }, steps: first };
 }
 
-/** What a segment begins with: all that is needed should the segments before it be gone. */
+/** The summary at the start of a segment, which lets earlier segments be deleted. */
 function stateSections(wal: WalImage): Section[] {
   const sections: Section[] = wal.strangersSuspect ? [{ steps: [{ entries: [], suspect: true }] }] : [];
   for (const image of wal.written()) {

@@ -2,13 +2,13 @@ import type { Disk, DiskFile } from "@revoada/fabric";
 import type { SegmentHeader } from "./format.ts";
 import { segmentName } from "./format.ts";
 
-/** One segment file as the open log knows it: its header, its handle, and who needs it. */
+/** An open segment: header, file handle and reference counts. */
 export class Segment {
   readonly header: SegmentHeader;
   readonly seed: number;
   readonly name: string;
   readonly path: string;
-  /** Extents that stand in it: as long as there are any, the file stays. */
+  /** Number of extents in it. The file is kept while there are any. */
   pins = 0;
   /** Where the written bytes end. */
   usedBytes = 0;

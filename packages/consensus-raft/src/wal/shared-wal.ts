@@ -9,9 +9,9 @@ import { WalStore, type WalLogStore } from "./store.ts";
 import { WalEngine, type EngineOptions } from "./wal-engine.ts";
 import { engineOptions, type WalOptions } from "./wal-log-store.ts";
 
-/** What a log of many groups needs and how it is sized. Bytes are those of all groups together. */
+/** Options of {@link sharedWal}. Sizes cover all groups together. */
 export interface SharedWalOptions extends Omit<WalOptions, "groupId"> {
-  /** At most 32 bytes that name the cluster. A log that bears other ones is refused. */
+  /** The cluster id, at most 32 bytes. A log with another id is rejected. */
   readonly clusterId?: Uint8Array;
   /** How many groups there may be, dropped ones not counted; 10,000 by default. */
   readonly maxGroups?: number;
@@ -27,20 +27,19 @@ export interface RecoveredWal {
   /** One for all groups: a wiped disk is another store for each of them. */
   readonly storeId: StoreId;
   readonly groups: readonly SharedWalGroup[];
-  /** What was not as it had been written. */
+  /** Defects found during recovery. */
   readonly faults: readonly WalFault[];
 }
 
 /**
- * One write-ahead log for the logs of many groups.
+ * One write-ahead log for many groups.
  *
- * Whatever any group appends while a flush is in flight is the next one: a single write and a single sync, however many groups there
- * are. A step of one group is all or nothing; those of several groups are independent.
+ * Appends of all groups that arrive during a flush share the next write and sync. Each append is atomic.
  */
 export interface SharedWal extends AsyncDisposable {
   /**
-   * Opens the log, if it is not open, and tells what it holds. The first `open` of a store does the same. After a failed write or
-   * sync it is opened anew, and so is every store.
+   * Opens the log if necessary and returns its contents. A store's first `open` does so too. After a failed write or
+   * sync, the log and all stores are reopened.
    */
   open(): Promise<RecoveredWal>;
   /**
@@ -52,14 +51,14 @@ export interface SharedWal extends AsyncDisposable {
    */
   store(groupId: Uint8Array): WalLogStore;
   /**
-   * Drops a group for good: its entries, its vote, everything but the fact. Its store must be closed. A dropped id is refused from then on:
-   * a replica that forgot its votes must come back under another name.
+   * Deletes a group, whose store must be closed. Its id is rejected from then on, because a replica that lost its votes
+   * must not rejoin.
    */
   forget(groupId: Uint8Array): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Segments that may hold nothing that is needed, beside as much again as is live. */
+/** Segments allowed beyond twice the live size. */
 const slackSegments = 4;
 
 /** A log of many groups in one directory. Throws `FABRIC_INVALID_VALUE` where an option is out of range. */
@@ -187,10 +186,7 @@ class Shared implements SharedWal {
     if (log.image.sections === 0) log.engine.image.remove(log.image);
   }
 
-  /**
-   * Moves live entries out of the oldest segments while these hold more than they should: the log takes at most twice what is live, and a
-   * few segments.
-   */
+  /** Moves live entries out of the oldest segments until the log is at most twice its live size plus a few segments. */
   async #makeSpace(engine: WalEngine): Promise<void> {
     const { image, options } = engine;
     try {

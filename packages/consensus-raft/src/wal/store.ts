@@ -3,19 +3,18 @@ import { LogClosedError } from "./errors.ts";
 import type { GroupLog } from "./group-log.ts";
 import type { WalFault } from "./recovery.ts";
 
-/** The log store with what only this one knows. */
+/** A log store with the WAL's recovery methods. */
 export interface WalLogStore extends LogStore {
-  /** What `open` found that was not as it had been written. */
+  /** Defects that `open` found. */
   readonly faults: readonly WalFault[];
   /**
-   * Says that a corrupt log holds again all that it had acknowledged: entries up to a commit index that a quorum knows, from a
-   * leader of a later term. Until then `open` reports `corrupt`, also after restarts. Durable once resolved; damaged files
-   * that were set aside are removed.
+   * Durably marks a corrupt log as repaired by a leader, and deletes quarantined files. Until then `open` reports
+   * `corrupt`, also after restarts.
    */
   markRefilled(): Promise<void>;
 }
 
-/** Where a store gets its log from, and gives it back to. */
+/** Acquires and releases a store's log. */
 export interface LogSource {
   acquire(): Promise<GroupLog>;
   release(log: GroupLog): Promise<void>;
@@ -41,7 +40,7 @@ export class WalStore implements WalLogStore {
     this.#state = "opening";
     try {
       const log = await this.#source.acquire();
-      // A close that came meanwhile has had nothing to close.
+      // A concurrent `close` could not close it yet.
       if (this.#state !== "opening") {
         await this.#source.release(log);
         throw new LogClosedError("closed");

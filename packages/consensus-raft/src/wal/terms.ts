@@ -1,6 +1,6 @@
 import type { LogIndex, Term } from "@revoada/fabric";
 
-/** The terms of a contiguous stretch of a log, run by run: a million entries of three terms are three numbers. */
+/** The run-length encoded terms of a contiguous range of entries. */
 export class TermRuns {
   /** The first index of the stretch; with `last` one below it the stretch is empty. */
   first: number;
@@ -77,7 +77,7 @@ export class TermRuns {
     this.#terms = [];
   }
 
-  /** Where each run begins, and its term, in turns. */
+  /** Alternating first index and term of each run. */
   runs(): number[] {
     return this.#starts.flatMap((start, at) => [start, this.#terms[at] as number]);
   }

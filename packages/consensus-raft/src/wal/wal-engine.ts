@@ -16,7 +16,7 @@ import type { WalFault } from "./recovery.ts";
 import type { Segment } from "./segment.ts";
 import type { GroupSteps, SegmentWriter } from "./segment-writer.ts";
 
-/** What a log is made of, with every default filled in. */
+/** WAL options with defaults filled in. */
 export interface EngineOptions {
   readonly disk: Disk;
   readonly directory: string;
@@ -32,12 +32,11 @@ export interface EngineOptions {
   readonly clock?: Clock;
 }
 
-/** The log of one group as its user sees it: what it will be once everything that is queued has been written. */
+/** One group's log, including queued writes. */
 export interface GroupView {
   readonly image: LogImage;
-  /** Falls back to what is durable: what was queued has been refused. */
+  /** Reverts to the durable state after queued writes were rejected. */
   adopt(): void;
-  /** Lets go of cached entries below an index. */
   readonly cache: { readonly size: number };
   /** Lowest index that a queued step changes, as counted at `stamp`. */
   queuedFrom: number;
@@ -57,16 +56,16 @@ interface Pending {
 const maxOpenSegments = 8;
 
 /**
- * The files of a log and what is written to them, for one group or for many.
+ * Writes the segments of a log, for one group or many.
  *
- * One flush is in flight at a time; whatever any group appends meanwhile is the next one, a single write and a single sync.
+ * One flush is in flight at a time. Appends that arrive meanwhile share the next write and sync.
  */
 export class WalEngine {
   readonly options: EngineOptions;
   readonly budget: CacheBudget;
   readonly storeId: StoreId;
   readonly faults: readonly WalFault[];
-  /** What is durable. */
+  /** The durable state. */
   readonly image: WalImage;
   /** Called once the log has begun another segment. */
   onRolled: (() => void) | undefined;
@@ -78,7 +77,7 @@ export class WalEngine {
   #failure: LogFailedError | undefined;
   #closed = false;
   #stamp = 0;
-  /** Files to be set aside once the log goes on elsewhere. */
+  /** Files to quarantine once the log continues in a new segment. */
   #damaged: readonly string[];
 
   private constructor(options: EngineOptions, opened: Awaited<ReturnType<typeof openWal>>) {
@@ -109,7 +108,7 @@ export class WalEngine {
     return this.#closed;
   }
 
-  /** Registers whose cached entries may be let go of. */
+  /** Registers a group for cache eviction. */
   watch(cache: unknown, view: GroupView): void {
     this.#views.set(cache, view);
   }
@@ -174,7 +173,7 @@ export class WalEngine {
     this.#flushing = undefined;
   }
 
-  /** Everything that waits, as far as one flush may take. */
+  /** Dequeues the steps of the next flush. */
   #takeGroup(): Pending[] {
     let bytes = 0;
     let count = 0;
@@ -193,7 +192,7 @@ export class WalEngine {
     const refused = [...group, ...this.#queue];
     this.#queue = [];
     if (this.#failure === undefined && isFabricError(error, "LOG_FULL")) {
-      // Nothing was written: the log is what is durable, and what was appended on top of the refused falls with it.
+      // Nothing was written. Revert to the durable state and reject the steps queued after these.
       this.options.metrics.count("revoada_raft_wal_full_total");
       for (const view of new Set(refused.map((pending) => pending.view))) view.adopt();
     } else {
@@ -220,7 +219,7 @@ export class WalEngine {
     return view.stamp === this.#stamp ? Math.min(durable, view.queuedFrom) : durable;
   }
 
-  /** The index below which memory and disk say the same of a group, whatever is still queued. */
+  /** The index below which no queued step changes a group's entries. */
   stableBelow(view: GroupView): number {
     let below = view.image.lastIndex + 1;
     for (const pending of this.#queue) if (pending.view === view) below = Math.min(below, pending.from);

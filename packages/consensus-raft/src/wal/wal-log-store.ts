@@ -12,13 +12,13 @@ import { GroupLog } from "./group-log.ts";
 import { WalStore, type WalLogStore } from "./store.ts";
 import { WalEngine, type EngineOptions } from "./wal-engine.ts";
 
-/** What the log needs and how it is sized. */
+/** Options of {@link walLogStore}. */
 export interface WalOptions {
   readonly disk: Disk;
   /** Where on the disk; made if it is missing. `wal` by default. */
   readonly directory?: string;
   readonly random: Random;
-  /** At most 32 bytes that name the cluster or group. A log that bears other ones is refused. */
+  /** The cluster or group id, at most 32 bytes. A log with another id is rejected. */
   readonly groupId?: Uint8Array;
   /** When a new segment is begun; 64 MiB by default. */
   readonly segmentBytes?: number;
@@ -26,7 +26,7 @@ export interface WalOptions {
   readonly allocateBytes?: number;
   /** Memory for the newest durable entries. Default: 256 KiB; a replica has its own cache in front of this one. */
   readonly cacheBytes?: number;
-  /** At most so much goes into one flush, unless a single batch is larger; 8 MiB by default. */
+  /** Maximum size of a flush, unless a single batch is larger. Default: 8 MiB. */
   readonly flushBytes?: number;
   readonly logger?: Logger;
   readonly metrics?: Metrics;
@@ -58,15 +58,14 @@ export function engineOptions(
 }
 
 /**
- * A write-ahead log on a {@link Disk}.
+ * Creates a write-ahead log on a {@link Disk}, with group commit.
  *
- * One flush is in flight at a time; whatever is appended meanwhile is the next one, a single write and a single sync. Appended
- * entries can be read at once and are durable when `append` resolves. Payloads are kept by reference: they must not be changed.
+ * Appended entries are readable at once and durable when `append` resolves. Payloads are not copied and must not be
+ * modified.
  *
- * `open` rejects with `LOG_NEWER_FORMAT`, `LOG_OTHER_CLUSTER`, `LOG_FULL`, or with `LOG_CORRUPT` where no file can be believed; a
- * log that is damaged in part opens as `corrupt`. `append` rejects with `LOG_FULL` while the disk is full, and may be called
- * again; with `LOG_INVALID_BATCH` where a batch does not follow; with `LOG_FAILED` for good after a failed write or sync.
- * `read` rejects with `LOG_COMPACTED` below the first entry and with `LOG_CORRUPT` where bytes fail their check.
+ * `open` rejects with `LOG_NEWER_FORMAT`, `LOG_OTHER_CLUSTER`, `LOG_FULL`, or `LOG_CORRUPT` if no file is readable; a
+ * partly corrupt log opens as `corrupt`. `append` rejects with `LOG_FULL` (retryable), `LOG_INVALID_BATCH`, or
+ * permanently with `LOG_FAILED` after a failed write or sync. `read` rejects with `LOG_COMPACTED` or `LOG_CORRUPT`.
  */
 export function walLogStore(options: WalOptions): WalLogStore {
   const resolved = engineOptions(checkOptions(options), false, options.groupId ?? new Uint8Array(0));

@@ -22,13 +22,13 @@ function headOf(majorType: 2 | 4, length: number): Uint8Array {
   return Uint8Array.of(type | 26, length >>> 24, (length >>> 16) & 0xff, (length >>> 8) & 0xff, length & 0xff);
 }
 
-/** A value without its last byte, which is the head of something empty: what stands there instead follows. */
+/** Encodes a value without its last byte, an empty placeholder whose real content the caller appends. */
 function withoutLast(value: readonly unknown[]): Uint8Array {
   const bytes = cbor.encode(value) as Uint8Array;
   return bytes.subarray(0, bytes.length - 1);
 }
 
-/** Tuples, each with its fields and, behind them, bytes that are its last element. */
+/** A tuple whose last element is a large byte string. */
 export type TupleWithBytes = readonly [fields: readonly unknown[], bytes: Uint8Array | undefined];
 
 const empty = new Uint8Array(0);
@@ -100,7 +100,7 @@ export class TupleReader {
   }
 }
 
-/** What a frame of another group or version comes to; both are dropped and counted. */
+/** A frame of another group or version. It is dropped and counted. */
 export class ForeignFrameError extends RaftBadFrameError {
   readonly reason: "version" | "group";
 

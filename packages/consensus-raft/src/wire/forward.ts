@@ -9,20 +9,20 @@ import {
 } from "../errors.ts";
 import { encodeFrameValue, frameVersion, openFrame, TupleReader } from "./cbor.ts";
 
-/** What a replica asks of the leader on behalf of its own callers. */
+/** A request that a follower forwards to the leader. */
 export type ForwardRequest =
   | { readonly type: "propose"; readonly timeoutMs: number; readonly commands: readonly Uint8Array[] }
   | { readonly type: "read"; readonly timeoutMs: number };
 
-/** What became of one forwarded command. */
+/** The outcome of one forwarded command. */
 export type ForwardedOutcome =
   | { readonly ok: true; readonly index: number; readonly term: number; readonly result: Uint8Array }
   | { readonly ok: false; readonly code: string; readonly message: string; readonly retryable: boolean };
 
-/** The leader answers a little before its asker gives up, so that an outcome that is known is not lost. */
+/** The leader responds this long before the follower's deadline, so that a known outcome arrives in time. */
 export const answerAheadMs = 50;
 
-/** More commands than a replica puts into one request. */
+/** Commands per forwarded request. */
 export const maxForwardedCommands = 4096;
 
 const maxTextLength = 1024;
@@ -87,10 +87,7 @@ export function decodeReadIndex(bytes: Uint8Array, groupId: Uint8Array): number 
   return index;
 }
 
-/**
- * A refusal as it travelled. Only what is known to be definite is believed to be; whatever else a leader says leaves the
- * outcome open.
- */
+/** Converts a forwarded refusal to an error. Codes not known to be definite become an unknown outcome. */
 export function forwardedError(outcome: ForwardedOutcome & { readonly ok: false }, bytes: number): FabricError {
   switch (outcome.code) {
     case "RAFT_NO_QUORUM":

@@ -22,7 +22,7 @@ const tags = [
 ] as const satisfies readonly MessageBody["type"][];
 const repairStates: readonly RepairState[] = ["sound", "corrupt", "refilled"];
 
-/** More messages than a sender puts into one frame. */
+/** Messages per frame. */
 export const maxMessagesPerFrame = 1024;
 
 /** From this size on, entries are not put through an encoder whose buffer would grow to four times their size around them. */
@@ -118,7 +118,7 @@ function bodyOf(reader: TupleReader, type: (typeof tags)[number]): MessageBody {
   }
 }
 
-/** Entries of one append come from one log: their terms never fall, and none is of a term to come. */
+/** Checks that the terms of appended entries never decrease or exceed the message's term. */
 function checkTerms(body: MessageBody, term: number): void {
   if (body.type !== "append") return;
   let before = body.prevTerm;

@@ -2,20 +2,20 @@ import { RaftBadCommandError, RaftNewerCommandError } from "../../errors.ts";
 import { ByteReader, counterBytes, viewOf, writeCounter } from "./bytes.ts";
 import { checkSessionLimits, type SessionLimits } from "./limits.ts";
 
-/** What stands in the log of a group with sessions. */
+/** A log entry of a group with sessions. */
 export type Envelope<Command> =
   | { readonly kind: "plain"; readonly command: Command }
   | { readonly kind: "open"; readonly limits: SessionLimits }
   | ({ readonly kind: "command"; readonly command: Command } & CommandHeader)
   | { readonly kind: "close"; readonly session: number };
 
-/** Whose command it is, and what its client knows. */
+/** Identifies a session's command. */
 export interface CommandHeader {
   /** The index of the entry that opened the session: no two sessions of one log ever share it. */
   readonly session: number;
   /** From 1 on, each for one command. */
   readonly sequence: number;
-  /** The client knows what became of every sequence number up to this one. */
+  /** The client has the outcomes of all sequence numbers up to this one. */
   readonly acknowledged: number;
 }
 

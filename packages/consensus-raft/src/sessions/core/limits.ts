@@ -1,8 +1,8 @@
 import { InvalidValueError } from "@revoada/fabric";
 
 /**
- * Bounds of the session table. They are part of the replicated state: each session that is opened brings those of whoever opens it,
- * and the last ones hold on every replica, so that replicas which were configured differently still agree on what has expired.
+ * Limits of the session table. They are replicated: each opened session sets them, so that differently configured
+ * replicas agree on expiry.
  */
 export interface SessionLimits {
   /** Sessions at once; one more expires the one that has been idle for the longest stretch of the log. */
@@ -11,7 +11,7 @@ export interface SessionLimits {
   readonly maxInFlight: number;
   /** Largest result that is kept for a repeat. */
   readonly maxResultBytes: number;
-  /** Kept results and what sessions cost beside them; beyond it the longest idle sessions expire. */
+  /** Total size of sessions and cached results. Beyond it the least recently used sessions expire. */
   readonly maxBytes: number;
 }
 
@@ -33,7 +33,7 @@ const ceilings: SessionLimits = {
   maxBytes: 2 ** 36,
 };
 
-/** Refuses limits that no table could keep. Throws `FABRIC_INVALID_VALUE`. */
+/** Validates limits. Throws `FABRIC_INVALID_VALUE`. */
 export function checkSessionLimits(limits: SessionLimits, path: string): SessionLimits {
   for (const name of ["maxSessions", "maxInFlight", "maxResultBytes", "maxBytes"] as const) {
     const value = limits[name];

@@ -103,7 +103,7 @@ function readSlot(reader: ByteReader, session: number): Slot {
   return { ...identity, state: "kept", result: reader.take(length).slice() };
 }
 
-/** The section's pieces, one by one: nothing is encoded before it is asked for. */
+/** Encodes the section lazily. */
 export function* encodeSection(picture: SessionPicture): Generator<Uint8Array> {
   const { limits, sessions } = picture;
   const prefix = new Uint8Array(sectionPrefixBytes);
@@ -122,7 +122,7 @@ export function* encodeSection(picture: SessionPicture): Generator<Uint8Array> {
   }
 }
 
-/** Decodes what stands before the first record. Throws `RAFT_BAD_SNAPSHOT`. */
+/** Decodes the section's header. Throws `RAFT_BAD_SNAPSHOT`. */
 export function decodeSectionPrefix(bytes: Uint8Array): { readonly limits: SessionLimits; readonly count: number } {
   return believed(() => {
     const reader = new ByteReader(bytes, "the session section");
@@ -157,7 +157,7 @@ export function pictureOf(limits: SessionLimits, sessions: readonly SessionRecor
   return { limits, sessions };
 }
 
-/** Whatever is wrong with stored bytes is wrong with the snapshot. */
+/** Reports decoding errors as `RAFT_BAD_SNAPSHOT`. */
 function believed<T>(read: () => T): T {
   try {
     return read();

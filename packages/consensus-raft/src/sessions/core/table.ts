@@ -2,7 +2,7 @@ import { InvariantError } from "@revoada/fabric";
 import type { CommandHeader } from "./envelope.ts";
 import { defaultSessionLimits, resultOverheadBytes, sessionOverheadBytes, type SessionLimits } from "./limits.ts";
 
-/** What one command of a session came to. It is pending between the two halves of one step of apply, and never outside of it. */
+/** The cached outcome of a command. It is pending only within one apply step. */
 export interface Slot {
   readonly session: number;
   readonly sequence: number;
@@ -20,7 +20,7 @@ interface Session {
   acknowledged: number;
   readonly slots: Map<number, Slot>;
   bytes: number;
-  /** Pictures taken before this number share it: it is copied before it changes. */
+  /** For copy-on-write: snapshots taken since this epoch share the session. */
   epoch: number;
 }
 
@@ -33,17 +33,17 @@ export interface SessionRecord {
   readonly slots: readonly Slot[];
 }
 
-/** The table at one moment, whatever happens to it afterwards. */
+/** An immutable snapshot of the table. */
 export interface SessionPicture {
   readonly limits: SessionLimits;
   /** The longest idle first. */
   readonly sessions: readonly SessionRecord[];
 }
 
-/** Why a command of a session is not applied and its result not told. */
+/** Why a session's command is refused. */
 export type SessionRefusal = "expired" | "stale" | "window" | "not-kept";
 
-/** What is to be done about a command of a session. */
+/** Whether to apply, replay or refuse a command. */
 export type SessionDecision =
   | { readonly kind: "apply"; readonly slot: Slot }
   | { readonly kind: "repeat"; readonly slot: Slot }
@@ -56,11 +56,10 @@ function costOf(slot: Slot): number {
 }
 
 /**
- * Who has proposed what, and what came of it (dissertation §6.3).
+ * Deduplicates commands by session (dissertation §6.3).
  *
- * A function of the log and nothing else: two tables that were given the same entries are equal, however these were cut into
- * steps. The driver takes care of the one thing that depends on it: results become known only after a step, and may push out
- * other sessions, so a step goes on only while {@link hasRoom} says that they cannot.
+ * The table depends only on the log, not on how entries are batched. Results are known only after a batch and may evict
+ * sessions, so the driver extends a batch only while {@link hasRoom} rules that out.
  */
 export class SessionTable {
   /** In order of their last use: the longest idle first. */
@@ -73,7 +72,7 @@ export class SessionTable {
   #limitsChanged = false;
   #expired = 0;
 
-  /** With `tracksChanges`, {@link takeChanges} must be called after every step: what it would tell is kept until then. */
+  /** With `tracksChanges`, changes accumulate until {@link takeChanges}, which must be called after every step. */
   constructor(options: { readonly tracksChanges: boolean }) {
     this.#tracksChanges = options.tracksChanges;
   }
@@ -149,7 +148,7 @@ export class SessionTable {
     if (slot.state !== "pending") throw new InvariantError(`sequence ${slot.sequence} was completed before`);
     const keep = result !== undefined && result.length <= this.#limits.maxResultBytes;
     slot.state = keep ? "kept" : "not-kept";
-    // Its own copy: what the codec made may be part of something larger, or change.
+    // Copied, because the codec may reuse its buffer.
     slot.result = keep ? result.slice() : nothing;
     const session = this.#sessions.get(slot.session);
     if (session?.slots.get(slot.sequence) !== slot) return;
@@ -157,7 +156,7 @@ export class SessionTable {
     this.#expire();
   }
 
-  /** The table as it is. Cheap: nothing is copied before it changes. */
+  /** Takes a copy-on-write snapshot. */
   capture(): SessionPicture {
     this.#epoch += 1;
     const held = [...this.#sessions.values()];
@@ -169,7 +168,7 @@ export class SessionTable {
     };
   }
 
-  /** What a store must write to be equal again: sessions that changed, those that are gone, and the limits where they did. */
+  /** The changed and removed sessions, and changed limits, since the last call. */
   takeChanges(): {
     readonly limits: SessionLimits | undefined;
     readonly changed: readonly SessionRecord[];
@@ -188,7 +187,7 @@ export class SessionTable {
     return { limits, changed, removed };
   }
 
-  /** Replaces everything by what was read back. The records have been checked, each for itself and their order too. */
+  /** Replaces the table with validated records. */
   load(picture: SessionPicture): void {
     this.#sessions = new Map();
     this.#limits = picture.limits;
@@ -209,7 +208,7 @@ export class SessionTable {
     }
   }
 
-  /** Moves a session behind all others, in a copy where a picture shares it. */
+  /** Marks a session as most recently used, copying it if a snapshot shares it. */
   #use(session: Session, index: number): Session {
     const own =
       session.epoch === this.#epoch ? session : { ...session, slots: new Map(session.slots), epoch: this.#epoch };
@@ -235,13 +234,13 @@ export class SessionTable {
     this.#bytes += bytes;
   }
 
-  /** Some more than must go, so that a full table does not make every command a step of its own. */
+  /** Evicts more than necessary, so that a full table still allows batches. */
   #expire(): void {
     const { maxSessions, maxBytes } = this.#limits;
     const floorBytes = this.#bytes > maxBytes ? maxBytes - Math.floor(maxBytes / 8) : maxBytes;
     for (const session of this.#sessions.values()) {
       if (this.#sessions.size <= maxSessions && this.#bytes <= floorBytes) return;
-      // The one in use goes last, and only where it is too much by itself.
+      // The active session is evicted only if it exceeds the limit alone.
       if (this.#sessions.size === 1 && this.#bytes <= maxBytes) return;
       this.#remove(session);
       this.#expired += 1;
