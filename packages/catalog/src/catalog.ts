@@ -94,7 +94,7 @@ export interface CatalogFront extends Catalog, Disposable {
 }
 
 /**
- * Makes the half of the catalog that serves callers on one node: reads from the local store, writes through the log.
+ * Creates the catalog API of one replica. It reads from the local store, writes through the log.
  *
  * @example
  * ```ts
@@ -355,8 +355,7 @@ class LocalFront implements CatalogFront {
     const bytes = encodeCommand(command);
     const answer = await this.#options.propose(bytes, usesLeases(command) ? { ...options, needs: "leases" } : options);
     const outcome = decodeOutcome(answer);
-    if (outcome === undefined)
-      throw new CatalogInvalidResultError(`the answer of ${answer.length} bytes is no result of the catalog`);
+    if (outcome === undefined) throw new CatalogInvalidResultError(`malformed command result (${answer.length} bytes)`);
     this.#metrics.count("revoada_catalog_commands_total", 1, { type: command.type, outcome: outcome.type });
     if (outcome.type === "refused") throw errorOf(outcome.refusal);
     return outcome;
@@ -364,5 +363,5 @@ class LocalFront implements CatalogFront {
 }
 
 function unexpected(outcome: CommandOutcome): CatalogInvalidResultError {
-  return new CatalogInvalidResultError(`an answer of type ${outcome.type} is out of place`);
+  return new CatalogInvalidResultError(`unexpected command result of type ${outcome.type}`);
 }

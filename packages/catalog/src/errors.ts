@@ -76,13 +76,13 @@ export class CatalogFencedError extends FabricError {
 /** The lease has expired, but its expiry is not committed yet. Retryable. */
 export class LeaseUndecidedError extends FabricError {
   constructor(id: number) {
-    super("RAFT_NO_QUORUM", `whether lease ${id} has ended is not decided yet`, { retryable: true });
+    super("RAFT_NO_QUORUM", `the expiry of lease ${id} is being committed`, { retryable: true });
   }
 }
 
 /** A lease request reached a node that is not the leader. Retryable. */
 export class LeaseNotLeaderError extends FabricError {
-  constructor(message = "this node does not lead: it counts no leases") {
+  constructor(message = "only the leader renews leases") {
     super("RAFT_NOT_LEADER", message, { retryable: true });
   }
 }
@@ -104,7 +104,7 @@ export class CatalogInvalidResultError extends FabricError {
 /** Another restore has begun since; this one changed nothing. */
 export class CatalogRestoreSupersededError extends FabricError {
   constructor() {
-    super("CATALOG_RESTORE_SUPERSEDED", "another restore has taken the place of this one");
+    super("CATALOG_RESTORE_SUPERSEDED", "superseded by another restore");
   }
 }
 
@@ -180,13 +180,13 @@ export class CatalogProtocolError extends FabricError {
 /** The answer to a write was lost. It may have taken effect, so it must not be repeated blindly. */
 export class CatalogOutcomeUnknownError extends FabricError {
   constructor(what: string, options: { readonly cause?: unknown } = {}) {
-    super("RAFT_OUTCOME_UNKNOWN", `whether the ${what} took effect is unknown: its answer was lost`, options);
+    super("RAFT_OUTCOME_UNKNOWN", `the response was lost, so the ${what} may or may not have taken effect`, options);
   }
 }
 
 /** A peer's request failed; the serving node logs the cause. Retryable. */
 export class CatalogInternalError extends FabricError {
   constructor() {
-    super("CATALOG_INTERNAL", "the call failed: see the log of the node that was asked", { retryable: true });
+    super("CATALOG_INTERNAL", "the request failed; see the log of the node that served it", { retryable: true });
   }
 }

@@ -152,7 +152,7 @@ export class Lessor {
       try {
         if ((await leadership.confirm()) === term) break;
       } catch (error) {
-        logger.debug("leadership is not confirmed yet, no lease is counted", { term, error: String(error) });
+        logger.debug("lease expiry is paused until leadership is confirmed", { term, error: String(error) });
       }
       await new Promise<void>((resolve) => void clock.schedule(minTickMs, resolve));
     }
@@ -207,7 +207,7 @@ export class Lessor {
     const lateMs = nowMs - this.#plannedMs;
     if (lateMs > stallMs) {
       // The holders kept running, and their renewals have not been read yet.
-      logger.info("the process stood still, leases begin anew", { lateMs: Math.round(lateMs) });
+      logger.info("process was paused; restarting all lease timers", { lateMs: Math.round(lateMs) });
       for (const countdown of this.#countdowns.values()) countdown.deadlineMs = nowMs + countdown.ttlMs;
     }
     let nextMs = Number.POSITIVE_INFINITY;
@@ -245,7 +245,7 @@ export class Lessor {
         return;
       } catch (error) {
         if (isFabricError(error, "CATALOG_EXPIRY_REFUSED")) return;
-        logger.debug("leases that are over are not ended yet", { term, error: String(error) });
+        logger.debug("failed to expire leases; retrying", { term, error: String(error) });
       }
       await new Promise<void>((resolve) => void clock.schedule(retryMs, resolve));
     }

@@ -33,7 +33,7 @@ const alone: Leadership = {
 };
 
 /**
- * Makes a catalog of one process with no log: each command is applied at once. For tests, examples and tools.
+ * Creates a catalog of one process with no log: each command is applied at once. For tests, examples and tools.
  *
  * @example
  * ```ts

@@ -167,10 +167,10 @@ export class LocalLeases implements Leases {
     const outcome = decodeOutcome(await leadership.ask(request, options));
     if (outcome?.type === "counted") return outcome.remainingMs;
     if (outcome?.type === "refused") throw errorOf(outcome.refusal);
-    throw new CatalogInvalidResultError("what the leader answered about a lease is no answer");
+    throw new CatalogInvalidResultError("malformed lease response from the leader");
   }
 }
 
 function unexpected(outcome: CommandOutcome): CatalogInvalidResultError {
-  return new CatalogInvalidResultError(`an answer of type ${outcome.type} is out of place`);
+  return new CatalogInvalidResultError(`unexpected command result of type ${outcome.type}`);
 }

@@ -234,7 +234,7 @@ export function catalogMachine(): CatalogMachine {
     apply(transaction, bytes, context) {
       const command = decodeCommand(bytes);
       if (command === undefined) {
-        return encodeOutcome(refused({ code: "CATALOG_INVALID_COMMAND", message: "the bytes are no catalog command" }));
+        return encodeOutcome(refused({ code: "CATALOG_INVALID_COMMAND", message: "malformed catalog command" }));
       }
       changed = true;
       return encodeOutcome(applyCommand(transaction, command, context, effects));

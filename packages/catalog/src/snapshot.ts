@@ -107,7 +107,7 @@ class FrameParser {
   }
 
   finish(): LoadedSnapshot {
-    if (!this.#ended || this.#header === undefined) throw new CatalogSnapshotInvalidError("it is cut off");
+    if (!this.#ended || this.#header === undefined) throw new CatalogSnapshotInvalidError("it is truncated");
     return { header: this.#header, entries: this.#entries };
   }
 
@@ -125,7 +125,7 @@ class FrameParser {
 
   #next(): boolean {
     if (this.#buffer.length === 0) return false;
-    if (this.#ended) throw new CatalogSnapshotInvalidError("something follows its end");
+    if (this.#ended) throw new CatalogSnapshotInvalidError("it has trailing data");
     if (this.#buffer.length < frameHeadBytes) return false;
     const length = readUint32(this.#buffer, 1);
     if (length > maxFrameBytes) throw new CatalogSnapshotInvalidError(`a frame of ${length} bytes is too large`);
@@ -135,7 +135,7 @@ class FrameParser {
     if (kind === kinds.header && this.#header === undefined) this.#header = readHeader(payload);
     else if (kind === kinds.entries && this.#header !== undefined) this.#readEntries(payload);
     else if (kind === kinds.end && this.#header !== undefined) this.#readEnd(payload);
-    else throw new CatalogSnapshotInvalidError(`a frame of kind ${kind} is out of place`);
+    else throw new CatalogSnapshotInvalidError(`unexpected frame of kind ${kind}`);
     this.#take(frameHeadBytes + length);
     return true;
   }
@@ -162,8 +162,8 @@ class FrameParser {
     const [count, digest] = Array.isArray(fields) ? (fields as unknown[]) : [];
     if (!isCounter(count) || !isBytes(digest)) throw new CatalogSnapshotInvalidError("its end cannot be read");
     if (count !== this.#entries.length)
-      throw new CatalogSnapshotInvalidError(`${count} entries were announced, ${this.#entries.length} came`);
-    if (!equalBytes(digest, this.#hash.digest())) throw new CatalogSnapshotInvalidError("its hash differs");
+      throw new CatalogSnapshotInvalidError(`expected ${count} entries, found ${this.#entries.length}`);
+    if (!equalBytes(digest, this.#hash.digest())) throw new CatalogSnapshotInvalidError("checksum mismatch");
     this.#ended = true;
   }
 }

@@ -244,7 +244,7 @@ describe("leases of replicas", () => {
     await replicas.clock.advanceAsync(oneSecond);
     clock.stall(10 * oneSecond);
     await replicas.clock.advanceAsync(10 * oneSecond + 200);
-    // What was sent while it stood still is read now, and is not too late.
+    // What was sent while it was paused is read now, and is not too late.
     expect((await replicas.run(front.leases.keepAlive(id))).ttlMs).toBe(2 * oneSecond);
     front.close();
   });

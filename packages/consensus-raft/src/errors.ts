@@ -35,7 +35,7 @@ export class RaftBackpressureError extends FabricError {
 /** The encoded command is larger than one entry may be. Nothing was appended. */
 export class RaftTooLargeError extends FabricError {
   readonly bytes: number;
-  /** Undefined where it is another replica's. */
+  /** Undefined if it is another replica's. */
   readonly limit: number | undefined;
 
   constructor(bytes: number, limit: number | undefined) {
@@ -77,11 +77,11 @@ export class RaftOutcomeUnknownError extends FabricError {
 /** Leadership was not transferred; the leader stays. */
 export class RaftTransferFailedError extends FabricError {
   constructor(to: NodeId, why: string) {
-    super("RAFT_TRANSFER_FAILED", `leadership did not go to ${shortId(to)}: ${why}`, { retryable: true });
+    super("RAFT_TRANSFER_FAILED", `failed to transfer leadership to ${shortId(to)}: ${why}`, { retryable: true });
   }
 }
 
-/** Another change of voters is under way, or the leader has not settled yet. */
+/** Another change of voters is in progress, or the leader has not settled yet. */
 export class RaftChangeInProgressError extends FabricError {
   constructor() {
     super("RAFT_CHANGE_IN_PROGRESS", "another change of the configuration is under way", { retryable: true });

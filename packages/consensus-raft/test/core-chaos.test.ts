@@ -93,7 +93,7 @@ class Chaos {
       atMs <= this.#nowMs && running.some((node) => node.id === message.to);
     const due = this.#flying.filter(arrived).toSorted((left, right) => left.atMs - right.atMs);
     this.#flying = this.#flying.filter((each) => !arrived(each));
-    // Whoever stood still may be asked before it finds out.
+    // Whoever was paused may be asked before it finds out.
     for (const node of running) if (node.core.isLeader && this.random() < 0.3) this.#read(node);
     for (const { message } of due) {
       const node = this.nodes.find((each) => each.id === message.to)!;

@@ -39,7 +39,7 @@ function beat(world: TestCluster): void {
   world.settle();
 }
 
-/** What a read gets at once, without any message; undefined where it must wait. */
+/** What a read gets at once, without any message; undefined if it must wait. */
 function readNow(node: TestNode, id = 77): number | undefined {
   const ready = node
     .step({ type: "read", id })

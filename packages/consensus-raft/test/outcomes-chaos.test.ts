@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isFabricError } from "@revoada/fabric";
 import type { Session, SessionedConsensus } from "@revoada/consensus-raft";
-import { mishap, Trouble, type Mishap } from "./support/chaos.ts";
+import { mishap, Backoff, type Mishap } from "./support/chaos.ts";
 import { nodeId, T, World } from "./support/replicas.ts";
 
 interface Call {
@@ -27,7 +27,7 @@ test("whatever happens, a refused command is in no log, an acknowledged one is a
   await fc.assert(
     fc.asyncProperty(events, async (steps) => {
       const world = new World();
-      const trouble = new Trouble(world);
+      const trouble = new Backoff(world);
       await trouble.form();
       const outcomes: { text: string; code: string | undefined }[] = [];
       for (const [at, step] of steps.entries()) {
@@ -74,7 +74,7 @@ test("whatever happens, every command of a session whose client lives on is appl
     fc.asyncProperty(events, async (steps) => {
       const world = new World();
       const limits = { maxInFlight: 4, maxResultBytes: 100, maxBytes: 100_000 };
-      const trouble = new Trouble(world, {
+      const trouble = new Backoff(world, {
         sessions: limits,
         snapshotIntervalEntries: 8,
         limits: { trailingEntries: 2, proposalTimeoutMs: 4 * T },

@@ -140,7 +140,7 @@ async function judge(
     if (text !== known.final.get(name)) throw new Error(`${name} has lost something and does not say so`);
   }
   for (const name of known.final.keys()) {
-    if (!seen.has(name) && !image.strangersSuspect) throw new Error(`group ${name} is gone without a trace`);
+    if (!seen.has(name) && !image.unknownGroupsSuspect) throw new Error(`group ${name} is gone without a trace`);
   }
   return verdict;
 }

@@ -105,7 +105,7 @@ function surrounded(store: LogStore, neighbours: Neighbours, closed: () => Promi
   };
 }
 
-/** With `anew` the whole log is opened anew for each store, without it only the group. */
+/** With `anew` the whole log is reopened for each store, without it only the group. */
 async function shared(anew: boolean): Promise<LogStoreFixture> {
   const disk: MemoryDisk = memoryDisk();
   const random = seededRandom(`medium ${media++}`);

@@ -16,7 +16,7 @@ import {
 } from "@revoada/fabric";
 import type { BodyReader } from "./body-reader.ts";
 import { FaceConflictError } from "./errors.ts";
-import type { WantedResource } from "./read-body.ts";
+import type { EncodedResource } from "./read-body.ts";
 
 /** Attempts of an apply under concurrent changes. */
 const maxAttempts = 8;
@@ -57,7 +57,7 @@ export async function applyBody(
         `expected revision ${ifRevision}, it is at ${found === 0 ? "none" : found}`,
       );
     }
-    const changed = wanted.filter(({ value }, index) => !isAsWanted(current[index], value, conditions.lease));
+    const changed = wanted.filter(({ value }, index) => !isUnchanged(current[index], value, conditions.lease));
     // Only a linearizable read proves that nothing changes, and only the log that a fence holds.
     if (changed.length === 0 && !fresh) continue;
     const revision =
@@ -67,8 +67,8 @@ export async function applyBody(
     if (revision === undefined) continue;
     return wanted.map((one, index) => outcomeOf(one, current[index], changed.includes(one), revision));
   }
-  const [first] = wanted as [WantedResource];
-  throw new FaceConflictError(first.ref, `others kept changing the resource; ${maxAttempts} attempts failed`, {
+  const [first] = wanted as [EncodedResource];
+  throw new FaceConflictError(first.ref, `the resource was modified concurrently; ${maxAttempts} attempts failed`, {
     retryable: true,
   });
 }
@@ -76,13 +76,13 @@ export async function applyBody(
 /** Reads the current entries, yielding to the event loop between batches. */
 async function readCurrent(
   { catalog, clock }: { readonly catalog: Catalog; readonly clock: Clock },
-  wanted: readonly WantedResource[],
+  wanted: readonly EncodedResource[],
   fresh: boolean,
   signal: AbortSignal | undefined,
 ): Promise<readonly (CatalogEntry | undefined)[]> {
   const consistency = fresh ? "linearizable" : "stale";
   const options: ReadOptions = signal === undefined ? { consistency } : { consistency, signal };
-  if (wanted.length === 1) return [await catalog.get((wanted[0] as WantedResource).key, options)];
+  if (wanted.length === 1) return [await catalog.get((wanted[0] as EncodedResource).key, options)];
   const found: (CatalogEntry | undefined)[] = [];
   for (let start = 0; start < wanted.length; start += readBatch) {
     if (start > 0) await new Promise<void>((resolve) => clock.nextTurn(resolve));
@@ -96,9 +96,9 @@ async function readCurrent(
 async function write(
   catalog: Catalog,
   work: {
-    readonly wanted: readonly WantedResource[];
+    readonly wanted: readonly EncodedResource[];
     readonly current: readonly (CatalogEntry | undefined)[];
-    readonly changed: readonly WantedResource[];
+    readonly changed: readonly EncodedResource[];
     readonly conditions: WriteConditions;
   },
   signal: AbortSignal | undefined,
@@ -122,7 +122,7 @@ async function write(
 }
 
 function outcomeOf(
-  one: WantedResource,
+  one: EncodedResource,
   before: CatalogEntry | undefined,
   changed: boolean,
   revision: Revision,
@@ -136,6 +136,6 @@ function revisionOf(entry: CatalogEntry | undefined): number {
   return entry?.modRevision ?? 0;
 }
 
-function isAsWanted(entry: CatalogEntry | undefined, value: Uint8Array, lease: LeaseId | undefined): boolean {
+function isUnchanged(entry: CatalogEntry | undefined, value: Uint8Array, lease: LeaseId | undefined): boolean {
   return entry !== undefined && entry.lease === lease && Buffer.compare(entry.value, value) === 0;
 }

@@ -2,12 +2,12 @@ import { Worker } from "node:worker_threads";
 import type { FaceComponents } from "@revoada/fabric";
 import { defaultFormats } from "@revoada/format";
 import { FaceInternalError } from "./errors.ts";
-import { readBody, type BodyInput, type WantedResource } from "./read-body.ts";
+import { readBody, type BodyInput, type EncodedResource } from "./read-body.ts";
 import type { ReadingAnswer } from "./reading-thread.ts";
 import { carriedError } from "./wire/failure.ts";
 
 /** Larger bodies would keep the event loop for too long: a megabyte of YAML takes a tenth of a second. */
-const largestHereBytes = 32 * 1024;
+const maxInlineBytes = 32 * 1024;
 const idleMs = 30_000;
 
 /** The worker's extension follows this file's: `.ts` from sources, `.js` when compiled. */
@@ -16,7 +16,7 @@ const threadUrl = import.meta.url.endsWith(".ts")
   : new URL("./reading-thread.js", import.meta.url);
 
 interface Waiting {
-  readonly resolve: (resources: readonly WantedResource[]) => void;
+  readonly resolve: (resources: readonly EncodedResource[]) => void;
   readonly reject: (error: Error) => void;
 }
 
@@ -32,10 +32,10 @@ export class BodyReader {
     this.#components = components;
   }
 
-  async read(input: BodyInput): Promise<readonly WantedResource[]> {
+  async read(input: BodyInput): Promise<readonly EncodedResource[]> {
     const { formats } = this.#components;
     // The thread has the formats of `@revoada/format` and no others.
-    if (input.body.length <= largestHereBytes || formats !== defaultFormats()) return readBody(formats, input);
+    if (input.body.length <= maxInlineBytes || formats !== defaultFormats()) return readBody(formats, input);
     const { format, source } = input;
     const body = new Uint8Array(input.body);
     this.#cancelEnd?.();

@@ -70,7 +70,7 @@ export class FaceProtocolError extends FabricError {
 /** A verb failed for a reason that peers must not see. The log of the serving node has it. */
 export class FaceInternalError extends FabricError {
   constructor() {
-    super("FACE_INTERNAL", "the request failed; the log of the node that served it says why");
+    super("FACE_INTERNAL", "the request failed; see the log of the node that served it");
   }
 }
 

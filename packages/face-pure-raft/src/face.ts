@@ -85,7 +85,7 @@ class PureRaftFace implements Face {
     this.#clock = clock;
     this.#reader = new BodyReader(components);
     this.#limits = limits;
-    this.leases = faceLeases(catalog, () => this.#requireLife());
+    this.leases = faceLeases(catalog, () => this.#requireRunning());
   }
 
   isRunning(): boolean {
@@ -111,12 +111,12 @@ class PureRaftFace implements Face {
     input: Parameters<Face["apply"]>[0],
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<readonly AppliedResource[]> {
-    this.#requireLife();
+    this.#requireRunning();
     return applyBody({ catalog: this.#catalog, clock: this.#clock, reader: this.#reader }, input, options.signal);
   }
 
   async get(ref: ResourceRef, options: FaceReadOptions = {}): Promise<StoredResource> {
-    this.#requireLife();
+    this.#requireRunning();
     const { format } = options;
     const checked = parseResourceRef(ref);
     if (format !== undefined) this.#formats.get(format);
@@ -133,7 +133,7 @@ class PureRaftFace implements Face {
     selector: ResourceSelector,
     options: FaceReadOptions & { readonly limit?: number; readonly next?: string } = {},
   ): Promise<ResourceList> {
-    this.#requireLife();
+    this.#requireRunning();
     const parts = { catalog: this.#catalog, formats: this.#formats, limits: this.#limits, clock: this.#clock };
     return readPage(parts, { ...options, selector: parseResourceSelector(selector) });
   }
@@ -142,7 +142,7 @@ class PureRaftFace implements Face {
     ref: ResourceRef,
     options: { readonly ifRevision?: Revision; readonly fence?: Fence; readonly signal?: AbortSignal } = {},
   ): Promise<{ readonly revision: Revision }> {
-    this.#requireLife();
+    this.#requireRunning();
     const checked = parseResourceRef(ref);
     const key = resourceKey(checked);
     const expected = options.ifRevision === undefined ? undefined : parseRevision(options.ifRevision, "ifRevision");
@@ -170,7 +170,7 @@ class PureRaftFace implements Face {
     selector: ResourceSelector,
     options: Parameters<Face["watch"]>[1],
   ): AsyncGenerator<ResourceWatchEvent, void, undefined> {
-    const life = this.#requireLife();
+    const life = this.#requireRunning();
     const { format, fromRevision } = options;
     const checked = parseResourceSelector(selector);
     const from = fromRevision === undefined ? undefined : parseRevision(fromRevision, "fromRevision");
@@ -210,7 +210,7 @@ class PureRaftFace implements Face {
   }
 
   async *snapshot(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<Uint8Array, void, undefined> {
-    const { signal, release } = linkSignals(options.signal, this.#requireLife().signal);
+    const { signal, release } = linkSignals(options.signal, this.#requireRunning().signal);
     try {
       for await (const chunk of this.#catalog.snapshot({ signal })) {
         signal.throwIfAborted();
@@ -223,7 +223,7 @@ class PureRaftFace implements Face {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, options: { readonly signal?: AbortSignal } = {}): Promise<Revision> {
-    this.#requireLife();
+    this.#requireRunning();
     return this.#catalog.restore(chunks, options.signal === undefined ? {} : { signal: options.signal });
   }
 
@@ -231,7 +231,7 @@ class PureRaftFace implements Face {
     return { resources: this.#catalog.counts().keys, subscribers: this.#subscribers };
   }
 
-  #requireLife(): AbortController {
+  #requireRunning(): AbortController {
     if (this.#life === undefined) throw new FaceNotRunningError(this.manifest.face.name);
     return this.#life;
   }

@@ -6,14 +6,14 @@ import { FaceDuplicateResourceError } from "./errors.ts";
 export type BodyInput = Pick<Parameters<Face["apply"]>[0], "format" | "body" | "source">;
 
 /** A resource of a body, as it is written to the catalog. */
-export interface WantedResource {
+export interface EncodedResource {
   readonly ref: ResourceRef;
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }
 
 /** The resources of a body. Throws `FORMAT_INVALID`, `FORMAT_UNSUPPORTED` and `FACE_DUPLICATE_RESOURCE`. */
-export function readBody(formats: FormatRegistry, input: BodyInput): readonly WantedResource[] {
+export function readBody(formats: FormatRegistry, input: BodyInput): readonly EncodedResource[] {
   const source = input.source ?? `${input.format} body`;
   const documents = formats.get(input.format).decode(input.body, source);
   if (documents.length > 1) checkUnique(documents, source);

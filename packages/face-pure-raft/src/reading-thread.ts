@@ -1,10 +1,10 @@
 import { parentPort } from "node:worker_threads";
 import { defaultFormats } from "@revoada/format";
-import { readBody, type BodyInput, type WantedResource } from "./read-body.ts";
+import { readBody, type BodyInput, type EncodedResource } from "./read-body.ts";
 import { failureOf, type Failure } from "./wire/failure.ts";
 
 /** The thread's response. Unexpected errors terminate the thread. */
-export type ReadingAnswer = { readonly resources: readonly WantedResource[] } | { readonly failure: Failure };
+export type ReadingAnswer = { readonly resources: readonly EncodedResource[] } | { readonly failure: Failure };
 
 function answer(input: BodyInput): ReadingAnswer {
   try {

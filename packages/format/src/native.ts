@@ -73,8 +73,8 @@ function openEnvelope(bytes: Uint8Array): ResourceDocument {
 
 function openRef(value: PlainValue): ResourceRef {
   if (!isPlainObject(value)) throw new PlainFault(`reference: expected a map, got ${describeValue(value)}`);
-  const stranger = Object.keys(value).find((key) => !["group", "kind", "name", "namespace"].includes(key));
-  if (stranger !== undefined) throw new PlainFault(`reference: no such field ${describeValue(stranger)}`);
+  const unknownField = Object.keys(value).find((key) => !["group", "kind", "name", "namespace"].includes(key));
+  if (unknownField !== undefined) throw new PlainFault(`reference: no such field ${describeValue(unknownField)}`);
   try {
     return parseResourceRef(value, "reference");
   } catch (error) {
@@ -108,7 +108,7 @@ function encodeOne(document: ResourceDocument): Uint8Array {
     const value = toPlain(document.value, { bytes: true });
     checkAgreement(ref, value);
     const fresh = seal(ref, value);
-    return stillSays(document.exact, fresh) ? document.exact : fresh;
+    return isEquivalent(document.exact, fresh) ? document.exact : fresh;
   } catch (error) {
     if (error instanceof PlainFault) throw new FormatInvalidError(formatResourceRef(document.ref), error.message);
     throw error;
@@ -120,7 +120,7 @@ function seal(ref: ResourceRef, value: PlainValue): Uint8Array {
 }
 
 /** True if `exact` encodes the same reference and value as `fresh`. It may come from another adapter. */
-function stillSays(exact: Uint8Array | undefined, fresh: Uint8Array): exact is Uint8Array {
+function isEquivalent(exact: Uint8Array | undefined, fresh: Uint8Array): exact is Uint8Array {
   if (exact === undefined) return false;
   try {
     if (envelopeEnd(exact, 0) !== exact.length) return false;

@@ -19,7 +19,7 @@ export function textFault(text: string): string | undefined {
 
 /**
  * A whole number as documents hold it: a `number` up to 2^53 - 1, a `bigint` up to the limits of an int64, and beyond them the nearest double, as in Kubernetes.
- * Undefined where it takes more than 64 bits.
+ * Undefined if it takes more than 64 bits.
  */
 export function integerOf(value: bigint): number | bigint | undefined {
   const near = Number(value);

@@ -63,7 +63,7 @@ export function writeCounter(bytes: Uint8Array, offset: number, value: number): 
   writeUint32(bytes, offset + 4, value % two32);
 }
 
-/** Reads what {@link writeCounter} wrote; undefined where the number is above 2^53 - 1. */
+/** Reads what {@link writeCounter} wrote; undefined if the number is above 2^53 - 1. */
 export function readCounter(bytes: Uint8Array, offset: number): number | undefined {
   const value = readUint32(bytes, offset) * two32 + readUint32(bytes, offset + 4);
   return Number.isSafeInteger(value) ? value : undefined;

@@ -17,7 +17,7 @@ function invalid(message: string): Refusal {
   return { code: "CATALOG_INVALID_TRANSACTION", message };
 }
 
-/** True where the transaction can change something. */
+/** True if the transaction can change something. */
 export function writes(transaction: CatalogTransaction): boolean {
   return transaction.then.some(isWrite) || transaction.else.some(isWrite);
 }
@@ -53,7 +53,8 @@ function checkOperation(operation: CatalogOperation): Refusal | undefined {
   if (operation.type !== "put") {
     return faultOf(rangeFault(key, operation.end), Math.max(key.length, operation.end?.length ?? 0));
   }
-  if (operation.lease !== undefined && !isLeaseId(operation.lease)) return invalid("a lease is no whole number from 1");
+  if (operation.lease !== undefined && !isLeaseId(operation.lease))
+    return invalid("a lease id must be a positive integer");
   if (operation.value.length > catalogLimits.valueBytes) {
     return tooLarge(`a value of ${operation.value.length} bytes is larger than ${catalogLimits.valueBytes}`);
   }
@@ -99,7 +100,7 @@ export function checkTransaction(transaction: CatalogTransaction): Refusal | und
   const { compare, then, else: otherwise } = transaction;
   for (const list of [compare, then, otherwise]) {
     if (list.length > catalogLimits.operations) {
-      return tooLarge(`${list.length} operations are more than ${catalogLimits.operations}`);
+      return tooLarge(`${list.length} operations exceed the limit of ${catalogLimits.operations}`);
     }
   }
   let bytes = 0;

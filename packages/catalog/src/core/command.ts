@@ -93,7 +93,7 @@ function attachesLease(operation: CatalogOperation): boolean {
   return operation.type === "put" && operation.lease !== undefined;
 }
 
-/** True where a release without leases would not know the command. */
+/** True if a release without leases would not know the command. */
 export function usesLeases(command: CatalogCommand): boolean {
   switch (command.type) {
     case "txn": {

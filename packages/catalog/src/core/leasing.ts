@@ -43,7 +43,7 @@ export function checkGrant(request: {
       code: "CATALOG_LEASE_LIMIT",
       message: `a holder of ${holder.length} characters is longer than ${holderLength}`,
     };
-  if (!holder.isWellFormed()) return { code: "CATALOG_INVALID_COMMAND", message: "the holder is no text" };
+  if (!holder.isWellFormed()) return { code: "CATALOG_INVALID_COMMAND", message: "the holder is not valid text" };
   if (duty === undefined) return undefined;
   try {
     parseDutyName(duty);
@@ -65,7 +65,7 @@ export function grantLease(
   const { ttlMs, duty, holder } = command;
   const totals = readTotals(transaction);
   if (totals.count >= catalogLimits.leases)
-    return { refusal: { code: "CATALOG_LEASE_LIMIT", message: `${totals.count} leases are the most that are kept` } };
+    return { refusal: { code: "CATALOG_LEASE_LIMIT", message: `the limit of ${totals.count} leases is reached` } };
   const held = duty === undefined ? undefined : readHolder(transaction, duty);
   if (held !== undefined) {
     const message = `duty ${duty} is held by ${held.holder ?? "somebody"} under ${held.token.term}/${held.token.index}`;
@@ -149,7 +149,7 @@ export function expireLeases(
   writeChanges: WriteChanges,
 ): LeaseEnd | { readonly refusal: Refusal } {
   if (command.term !== context.term) {
-    const message = `leases were found to be over in term ${command.term}, this is term ${context.term}`;
+    const message = `an expiry from term ${command.term} was committed in term ${context.term}`;
     return { refusal: { code: "CATALOG_EXPIRY_REFUSED", message } };
   }
   if (command.leases.length > catalogLimits.expiries) {

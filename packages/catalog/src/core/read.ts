@@ -36,7 +36,7 @@ interface Place {
   readonly key: Uint8Array;
   readonly revision: number;
   readonly place: number;
-  /** Present where the version is the newest one. */
+  /** Present if the version is the newest one. */
   readonly record?: CurrentRecord;
 }
 

@@ -84,8 +84,7 @@ export function stageChunk(
   command: { readonly id: Uint8Array; readonly sequence: number; readonly chunk: Uint8Array },
 ): CommandOutcome {
   const stage = openStage(transaction, command.id);
-  if (stage === undefined)
-    return refused("CATALOG_RESTORE_SUPERSEDED", "another restore has taken the place of this one");
+  if (stage === undefined) return refused("CATALOG_RESTORE_SUPERSEDED", "superseded by another restore");
   if (command.sequence !== stage.next) return refused("CATALOG_INVALID_COMMAND", "a staged chunk is out of order");
   const entries = decodeChunk(command.chunk);
   if (entries === undefined) return refused("CATALOG_INVALID_COMMAND", "a staged chunk cannot be read");
@@ -122,10 +121,13 @@ export function commitStage(
 ): { readonly outcome: CommandOutcome; readonly state: CatalogState } {
   const stage = openStage(transaction, command.id);
   if (stage === undefined) {
-    return { outcome: refused("CATALOG_RESTORE_SUPERSEDED", "another restore has taken the place of this one"), state };
+    return { outcome: refused("CATALOG_RESTORE_SUPERSEDED", "superseded by another restore"), state };
   }
   if (stage.entries !== stage.expectedEntries || !equalBytes(stage.digest, stage.expectedDigest)) {
-    return { outcome: refused("CATALOG_INVALID_COMMAND", "what was staged is not what was announced"), state };
+    return {
+      outcome: refused("CATALOG_INVALID_COMMAND", "the staged entries do not match the announced count and digest"),
+      state,
+    };
   }
   const revision = state.revision + 1;
   clearSlot(transaction, slotTrees[state.slot]);

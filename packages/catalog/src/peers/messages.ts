@@ -22,7 +22,7 @@ export const catalogProtocol: Protocol = { name: "/revoada/catalog/1", channel: 
 export const messageBytes = 1_048_576;
 
 /** Counters sent with every response: revision, compacted revision, keys, history. */
-export interface CatalogFigures {
+export interface CatalogCounters {
   readonly revision: number;
   readonly compactedRevision: number;
   readonly keys: number;
@@ -33,10 +33,10 @@ export interface CatalogFigures {
 const kinds = { answer: 0, error: 1, item: 2, end: 3 } as const;
 
 export type Reply =
-  | { readonly type: "answer" | "item" | "end"; readonly figures: CatalogFigures; readonly value: unknown }
+  | { readonly type: "answer" | "item" | "end"; readonly figures: CatalogCounters; readonly value: unknown }
   | { readonly type: "error"; readonly error: FabricError };
 
-export function encodeReply(type: "answer" | "item" | "end", figures: CatalogFigures, value: unknown): Uint8Array {
+export function encodeReply(type: "answer" | "item" | "end", figures: CatalogCounters, value: unknown): Uint8Array {
   const { revision, compactedRevision, keys, history } = figures;
   return encodeCanonical([kinds[type], [revision, compactedRevision, keys, history], value ?? null]);
 }

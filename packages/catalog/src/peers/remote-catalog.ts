@@ -28,14 +28,14 @@ import { errorOf } from "../refusal.ts";
 import {
   BatchReader,
   bytesOf,
-  type CatalogFigures,
+  type CatalogCounters,
   counterOf,
   entryOf,
   listOf,
   messageBytes,
   optional,
 } from "./messages.ts";
-import { lastingStream, pause } from "./lasting-stream.ts";
+import { resumingStream, pause } from "./resuming-stream.ts";
 import { RemoteLeases } from "./remote-leases.ts";
 import { isLoss, ReplicaPool } from "./replica-pool.ts";
 import { inPieces } from "./serve-catalog.ts";
@@ -59,7 +59,7 @@ export interface RemoteCatalog extends Catalog, Disposable {
 const followAgainMs = 5_000;
 
 /**
- * Makes a catalog that asks the nodes that hold a replica, over the transport; {@link serveCatalog} answers there.
+ * Creates a catalog that asks the nodes that hold a replica, over the transport; {@link serveCatalog} answers there.
  *
  * Rejects as the catalog that is asked does, and with `CATALOG_NO_REPLICA` where none can be reached. A read goes on to the next replica. So does a write of
  * which nothing was sent; one whose answer was lost rejects with `RAFT_OUTCOME_UNKNOWN` and is not sent again. A watch whose replica goes away continues at
@@ -81,7 +81,7 @@ class AskedCatalog implements RemoteCatalog {
   readonly #pool: ReplicaPool;
   readonly #clock: Clock;
   readonly #life = new AbortController();
-  #figures: CatalogFigures = { revision: 0, compactedRevision: 0, keys: 0, history: 0 };
+  #figures: CatalogCounters = { revision: 0, compactedRevision: 0, keys: 0, history: 0 };
   /** The newest revision when a replica answered for the first time. */
   readonly #firstRevision = Promise.withResolvers<number>();
   #hasAnswer = false;
@@ -90,7 +90,7 @@ class AskedCatalog implements RemoteCatalog {
 
   constructor({ transport, replicas, clock = systemClock() }: RemoteCatalogOptions) {
     this.#clock = clock;
-    this.#pool = new ReplicaPool({ transport, replicas, onFigures: (figures) => this.#learn(figures) });
+    this.#pool = new ReplicaPool({ transport, replicas, onCounters: (figures) => this.#learn(figures) });
     this.#leases = new RemoteLeases(this.#pool);
     this.leases = this.#leases;
     void this.#follow();
@@ -217,7 +217,7 @@ class AskedCatalog implements RemoteCatalog {
     const stream = { pool: this.#pool, clock: this.#clock, verb: "follow", parameters, signal };
     while (!signal.aborted) {
       try {
-        for await (const duties of lastingStream(stream)) if (duties !== null) this.#leases.learnDuties(duties);
+        for await (const duties of resumingStream(stream)) if (duties !== null) this.#leases.setDuties(duties);
       } catch {
         // Keep the last known values and retry, perhaps at another replica.
         await pause(this.#clock, followAgainMs, signal);
@@ -225,7 +225,7 @@ class AskedCatalog implements RemoteCatalog {
     }
   }
 
-  #learn(figures: CatalogFigures): void {
+  #learn(figures: CatalogCounters): void {
     // Replicas lag differently, and the known revision must not decrease.
     if (figures.revision >= this.#figures.revision) this.#figures = figures;
     if (this.#hasAnswer) return;
@@ -297,7 +297,7 @@ class AskedCatalog implements RemoteCatalog {
     this.#watchers += 1;
     try {
       const stream = { pool: this.#pool, clock: this.#clock, verb: "watch", parameters, onStart, signal };
-      for await (const item of lastingStream(stream)) {
+      for await (const item of resumingStream(stream)) {
         const batch = reader.take(item);
         if (batch === undefined) continue;
         next = batch.revision + 1;

@@ -27,7 +27,7 @@ export class RemoteLeases implements Leases {
   }
 
   /** Records the duty holders that a replica reported. */
-  learnDuties(value: unknown): void {
+  setDuties(value: unknown): void {
     const duties = listOf(value).map(dutyOf);
     if (JSON.stringify(duties) === JSON.stringify(this.#duties)) return;
     this.#duties = duties;
@@ -36,7 +36,7 @@ export class RemoteLeases implements Leases {
 
   async grant({ ttlMs, duty, holder }: LeaseRequest, options?: LeaseOptions): Promise<Lease> {
     const [lease, duties] = listOf(await this.#ask("grant", [ttlMs, duty ?? null, holder ?? null], true, options));
-    this.learnDuties(duties);
+    this.setDuties(duties);
     return leaseOf(lease);
   }
 
@@ -47,7 +47,7 @@ export class RemoteLeases implements Leases {
 
   async revoke(id: LeaseId, options?: LeaseOptions): Promise<{ readonly revision: Revision }> {
     const [revision, duties] = listOf(await this.#ask("revoke", [parseLeaseId(id)], true, options));
-    this.learnDuties(duties);
+    this.setDuties(duties);
     return { revision: counterOf(revision) as Revision };
   }
 

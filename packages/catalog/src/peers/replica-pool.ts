@@ -1,7 +1,7 @@
 import { type Duplex, type FabricError, isFabricError, type NodeId, type Transport } from "@revoada/fabric";
 import { encodeCanonical } from "../core/cbor.ts";
 import { CatalogNoReplicaError, CatalogOutcomeUnknownError, CatalogProtocolError } from "../errors.ts";
-import { type CatalogFigures, catalogProtocol, decodeReply, type Reply } from "./messages.ts";
+import { type CatalogCounters, catalogProtocol, decodeReply, type Reply } from "./messages.ts";
 
 /** Transport errors that guarantee that the peer received nothing. */
 const unsentCodes: readonly string[] = [
@@ -21,7 +21,7 @@ export interface ReplicaPoolOptions {
   readonly transport: Transport;
   readonly replicas: () => readonly NodeId[];
   /** Called with the counters of each response. */
-  readonly onFigures: (figures: CatalogFigures) => void;
+  readonly onCounters: (figures: CatalogCounters) => void;
 }
 
 export interface Question {
@@ -66,7 +66,7 @@ export class ReplicaPool {
       }
       this.#failing.delete(peer);
       if (reply.type !== "error") {
-        this.#options.onFigures(reply.figures);
+        this.#options.onCounters(reply.figures);
         return reply.value;
       }
       const mayGoOn = isWrite ? isFabricError(reply.error, ...refusedHereCodes) : reply.error.retryable;
@@ -112,7 +112,7 @@ export class ReplicaPool {
         const reply = decodeReply(message);
         if (reply.type === "error") throw reply.error;
         this.#failing.delete(stream.peer);
-        this.#options.onFigures(reply.figures);
+        this.#options.onCounters(reply.figures);
         if (reply.type === "end") return reply.value;
         yield reply.value;
       }
@@ -136,7 +136,7 @@ export class ReplicaPool {
     const options = { timeoutMs, ...(signal === undefined ? {} : { signal }) };
     const reply = decodeReply(await transport.request(peer, catalogProtocol, message, options));
     if (reply.type === "answer" || reply.type === "error") return reply;
-    throw new CatalogProtocolError("an item where an answer was due");
+    throw new CatalogProtocolError("a stream item in place of a response");
   }
 
   #candidates(): readonly NodeId[] {

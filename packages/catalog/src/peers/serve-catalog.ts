@@ -16,7 +16,7 @@ import { CatalogNoReplicaError, CatalogProtocolError } from "../errors.ts";
 import {
   batchItems,
   bytesOf,
-  type CatalogFigures,
+  type CatalogCounters,
   catalogProtocol,
   counterOf,
   dutyFields,
@@ -35,13 +35,13 @@ export interface ServeCatalogOptions {
   readonly holdsReplica?: () => boolean;
   /** Calls the listener when `holdsReplica` may have changed, until the returned function is called. */
   readonly onReplicaChange?: (listener: () => void) => () => void;
-  /** The system's unless given. */
+  /** The system's by default. */
   readonly clock?: Clock;
   readonly logger?: Logger;
 }
 
 /** Interval of revision updates on a `follow` stream. */
-const figuresIntervalMs = 1_000;
+const countersIntervalMs = 1_000;
 /** Concurrent watches, snapshots and restores per peer. */
 const maxStreamsPerPeer = 256;
 
@@ -156,11 +156,11 @@ class CatalogServer {
   }
 
   #failure(error: unknown): Uint8Array {
-    if (!isFabricError(error)) this.#logger.error("a catalog call of another node failed", { error });
+    if (!isFabricError(error)) this.#logger.error("failed to serve a peer's catalog request", { error });
     return encodeFailure(error);
   }
 
-  #figures(): CatalogFigures {
+  #figures(): CatalogCounters {
     const catalog = this.#catalog;
     const { keys, history } = catalog.counts();
     return { revision: catalog.revision(), compactedRevision: catalog.compactedRevision(), keys, history };
@@ -214,7 +214,7 @@ async function* followItems(
       let cancel = (): void => undefined;
       await new Promise<void>((resolve) => {
         wake = resolve;
-        cancel = clock.schedule(figuresIntervalMs, resolve);
+        cancel = clock.schedule(countersIntervalMs, resolve);
       });
       cancel();
     }

@@ -4,7 +4,7 @@ import { checkStoreKey, checkTreeName } from "./check-key.ts";
 import { Memtable, type MemtableImage } from "./memtable.ts";
 
 export interface ReplacementDependencies {
-  /** Throws where the store is closed. */
+  /** Throws if the store is closed. */
   check(): void;
   fill(image: MemtableImage): Promise<void>;
   commit(): Promise<void>;
@@ -14,7 +14,7 @@ export interface ReplacementDependencies {
 }
 
 /** Bytes that are held before they are written. */
-const heldBytes = 4 * 1_048_576;
+const bufferBytes = 4 * 1_048_576;
 
 /** Writes new trees next to the current ones, then switches to them with one header write. */
 export class FileReplacement implements StoreReplacement {
@@ -35,7 +35,7 @@ export class FileReplacement implements StoreReplacement {
 
   async drained(): Promise<void> {
     this.#check();
-    if (this.#table.usedBytes >= heldBytes) await this.#fill();
+    if (this.#table.usedBytes >= bufferBytes) await this.#fill();
   }
 
   async commit(): Promise<void> {

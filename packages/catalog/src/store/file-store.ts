@@ -29,7 +29,7 @@ import { isLmdbFile } from "./tree/lmdb-import.ts";
 import { NodeFile } from "./tree/node-file.ts";
 import { StoredTrees } from "./tree/stored-trees.ts";
 import { createStoreFile, syncDirectory, SystemFile } from "./tree/system-file.ts";
-import { WritingThread } from "./tree/thread-client.ts";
+import { WriterThread } from "./tree/thread-client.ts";
 import { CopyingReader } from "./view.ts";
 
 /** Options of {@link fileStore}. */
@@ -82,7 +82,7 @@ export async function fileStore(options: FileStoreOptions): Promise<MachineStore
   const made = await makeDirectories(options.directory);
   const lock = await lockDirectory(options.directory);
   try {
-    if (made !== undefined) syncNames(dirname(resolve(made)), resolve(options.directory));
+    if (made !== undefined) syncDirectories(dirname(resolve(made)), resolve(options.directory));
     const path = join(options.directory, "data.mdb");
     const thread = await openFile(path, options);
     try {
@@ -98,7 +98,7 @@ export async function fileStore(options: FileStoreOptions): Promise<MachineStore
 }
 
 /** Syncs every directory from `to` up to its ancestor `from`. */
-function syncNames(from: string, to: string): void {
+function syncDirectories(from: string, to: string): void {
   for (let path = to; path.length >= from.length; path = dirname(path)) {
     syncDirectory(path);
     if (path === from) return;
@@ -106,36 +106,39 @@ function syncNames(from: string, to: string): void {
 }
 
 /** Creates, migrates or verifies the file. Returns the writer thread if one was started. */
-async function openFile(path: string, options: FileStoreOptions): Promise<WritingThread | undefined> {
+async function openFile(path: string, options: FileStoreOptions): Promise<WriterThread | undefined> {
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
   if (size === 0) {
     createStoreFile(path);
     return undefined;
   }
-  const thread = new WritingThread(path);
+  const thread = new WriterThread(path);
   let isOurs = false;
   try {
     await thread.ask({ type: "open" });
     isOurs = true;
-    const isSuspect = existsSync(markOf(path));
+    const isSuspect = existsSync(damageMarkerOf(path));
     if (isSuspect || size <= checkedAtOnceBytes) while (await thread.ask({ type: "verify", bytes: checkedBytes }));
     // The earlier read error was transient.
-    if (isSuspect) rmSync(markOf(path));
+    if (isSuspect) rmSync(damageMarkerOf(path));
     return thread;
   } catch (error) {
     await thread.close();
-    const isReplaced = options.damaged === "replace" && (isOurs || !isEarlierStore(path));
+    const isReplaced = options.damaged === "replace" && (isOurs || !isLmdbStore(path));
     if (!isReplaced || !isFabricError(error, "CATALOG_STORE_CORRUPT")) throw error;
-    options.logger?.error("the store is damaged: it is set aside and begins empty", { error, kept: `${path}.damaged` });
+    options.logger?.error("the store is damaged; moved it aside and starting empty", {
+      error,
+      kept: `${path}.damaged`,
+    });
     renameSync(path, `${path}.damaged`);
     createStoreFile(path);
-    rmSync(markOf(path), { force: true });
+    rmSync(damageMarkerOf(path), { force: true });
     return undefined;
   }
 }
 
 /** True for an LMDB file that has not been migrated. */
-function isEarlierStore(path: string): boolean {
+function isLmdbStore(path: string): boolean {
   const file = new SystemFile(path, "r");
   try {
     return isLmdbFile(file);
@@ -145,7 +148,7 @@ function isEarlierStore(path: string): boolean {
 }
 
 /** The marker file that forces a full verification at the next open. */
-function markOf(path: string): string {
+function damageMarkerOf(path: string): string {
   return `${path}.is-damaged`;
 }
 
@@ -164,7 +167,7 @@ class FileStore implements MachineStore {
   /** Open views per generation of the file. */
   readonly #readers = new Map<number, number>();
   /** Started when there is something to write. */
-  #thread: WritingThread | undefined;
+  #thread: WriterThread | undefined;
   #stored: StoredTrees;
   #active = new Memtable();
   /** The memtable that is being flushed, or whose flush failed. */
@@ -181,7 +184,7 @@ class FileStore implements MachineStore {
   #transacting = false;
   #closing: Promise<void> | undefined;
 
-  constructor(options: FileStoreOptions, path: string, thread: WritingThread | undefined, lock: DirectoryLock) {
+  constructor(options: FileStoreOptions, path: string, thread: WriterThread | undefined, lock: DirectoryLock) {
     this.#path = path;
     this.#lock = lock;
     this.#thread = thread;
@@ -223,7 +226,7 @@ class FileStore implements MachineStore {
 
   transact<T>(body: (transaction: StoreTransaction) => T): T {
     this.#check();
-    if (this.#transacting) throw new InvariantError("store: a transaction was begun inside another one");
+    if (this.#transacting) throw new InvariantError("store: transactions cannot be nested");
     if (this.#damage !== undefined) throw this.#damage;
     const waitingBytes = this.#active.usedBytes + (this.#frozen?.usedBytes ?? 0);
     if (waitingBytes > this.#waitingBytes) throw new CatalogStoreBackpressureError(waitingBytes, this.#waitingBytes);
@@ -257,7 +260,7 @@ class FileStore implements MachineStore {
 
   async replace(): Promise<StoreReplacement> {
     this.#check();
-    if (this.#isReplacing) throw new InvariantError("store: a replacement was begun beside another one");
+    if (this.#isReplacing) throw new InvariantError("store: another replacement is in progress");
     this.#isReplacing = true;
     const writing = this.#writing();
     return new FileReplacement({
@@ -332,12 +335,12 @@ class FileStore implements MachineStore {
       this.#committed = this.#snapshot();
       // Any corrupt nodes belonged to the old trees.
       this.#damage = undefined;
-      rmSync(markOf(this.#path), { force: true });
+      rmSync(damageMarkerOf(this.#path), { force: true });
     });
   }
 
-  #writing(): WritingThread {
-    this.#thread ??= new WritingThread(this.#path);
+  #writing(): WriterThread {
+    this.#thread ??= new WriterThread(this.#path);
     return this.#thread;
   }
 
@@ -376,8 +379,7 @@ class FileStore implements MachineStore {
   #failed(error: unknown): void {
     this.#metrics.count("revoada_catalog_flush_failures_total", 1);
     if (isFabricError(error, "CATALOG_STORE_CORRUPT")) this.#foundDamage(error);
-    else if (!this.#isFailing)
-      this.#logger.error("the store cannot be written: it is tried again with the next flush", { error });
+    else if (!this.#isFailing) this.#logger.error("failed to flush the store; the next flush retries", { error });
     this.#isFailing = true;
   }
 
@@ -388,7 +390,7 @@ class FileStore implements MachineStore {
       while (this.#closing === undefined && (await this.#writing().ask({ type: "verify", bytes: checkedBytes })));
     } catch (error) {
       if (isFabricError(error, "CATALOG_STORE_CORRUPT")) this.#foundDamage(error);
-      else this.#logger.warn("the store could not be checked", { error });
+      else this.#logger.warn("failed to verify the store", { error });
     } finally {
       view.dispose();
     }
@@ -397,11 +399,11 @@ class FileStore implements MachineStore {
   #foundDamage(damage: FabricError): CatalogStoreCorruptError {
     if (this.#damage !== undefined) return this.#damage;
     this.#damage = damage;
-    this.#logger.error("the store is damaged: it takes no more transactions", { error: damage });
+    this.#logger.error("the store is damaged; rejecting further transactions", { error: damage });
     try {
-      writeFileSync(markOf(this.#path), `${damage.message}\n`);
+      writeFileSync(damageMarkerOf(this.#path), `${damage.message}\n`);
     } catch (error) {
-      this.#logger.warn("the damage could not be noted for the next start", { error });
+      this.#logger.warn("failed to mark the store as damaged", { error });
     }
     // Deferred, so that the callback does not run inside a read.
     queueMicrotask(() => this.#onDamage(damage));

@@ -27,7 +27,7 @@ function holds(list: readonly ReplicaId[], id: NodeId, storeId: StoreId): boolea
   return false;
 }
 
-/** True where this very store votes, in the incoming or the outgoing half. */
+/** True if this very store votes, in the incoming or the outgoing half. */
 export function isVoter(configuration: Configuration, id: NodeId, storeId: StoreId): boolean {
   return holds(configuration.voters, id, storeId) || holds(configuration.outgoing ?? [], id, storeId);
 }
@@ -90,12 +90,12 @@ function sameMembers(left: readonly ReplicaId[], right: readonly ReplicaId[]): b
   return true;
 }
 
-/** True where both name the same voters, whatever their order. */
+/** True if both name the same voters, whatever their order. */
 function sameVoters(left: Configuration, right: Configuration): boolean {
   return sameMembers(left.voters, right.voters);
 }
 
-/** True where both are equal in every respect but the order of members. */
+/** True if both are equal in every respect but the order of members. */
 export function sameConfiguration(left: Configuration, right: Configuration): boolean {
   return (
     left.generation === right.generation &&

@@ -25,7 +25,7 @@ function leaderOf(message: Message): ReplicaId {
   return { id: message.from, storeId: message.fromStore };
 }
 
-/** Configurations among entries; undefined where one of them cannot be read. */
+/** Configurations among entries; undefined if one of them cannot be read. */
 function configurationsIn(entries: readonly LogEntry[]): readonly [number, Configuration][] | undefined {
   const found: [number, Configuration][] = [];
   for (const entry of entries) {

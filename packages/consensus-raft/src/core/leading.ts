@@ -20,7 +20,7 @@ export function becomeLeader(core: CoreState): void {
   core.progress.clear();
   core.uncommittedBytes = core.log.bytesBetween(core.commitIndex + 1, core.log.lastIndex);
   core.termStartIndex = core.log.lastIndex + 1;
-  if (core.lease !== undefined) core.lease.givenAway = false;
+  if (core.lease !== undefined) core.lease.isTransferred = false;
   syncProgress(core, core.termStartIndex);
   voidLease(core);
   core.effect({ type: "role-changed" });
@@ -116,7 +116,7 @@ export function handlePropose(core: CoreState, id: number, payloads: readonly Ui
 /** Sends an empty append to followers that do not know the commit index yet. */
 export function announceCommit(core: CoreState): void {
   for (const peer of core.progress.values()) {
-    if (peer.toldCommit < core.commitIndex && peer.state === "replicate") sendAppend(core, peer, true);
+    if (peer.sentCommit < core.commitIndex && peer.state === "replicate") sendAppend(core, peer, true);
   }
 }
 
@@ -223,6 +223,6 @@ function continueTransfer(core: CoreState, peer: Progress): void {
   if (transfer === undefined || transfer.to !== peer.id || transfer.told) return;
   if (peer.matchIndex !== core.log.lastIndex) return;
   transfer.told = true;
-  if (core.lease !== undefined) core.lease.givenAway = true;
+  if (core.lease !== undefined) core.lease.isTransferred = true;
   core.send(peer, { type: "timeout-now" });
 }

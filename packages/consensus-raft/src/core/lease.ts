@@ -11,7 +11,7 @@ import type { CoreState } from "./state.ts";
 export class Lease {
   readonly durationMs: number;
   /** TimeoutNow was sent. It overrides the lease and may arrive at any time in this term. */
-  givenAway = false;
+  isTransferred = false;
   /** Earlier rounds are invalid. */
   #floor = 0;
   #first = 1;
@@ -33,7 +33,7 @@ export class Lease {
     this.#first += stale;
   }
 
-  /** When `round` was sent; -Infinity where that is too long ago, or was made void. */
+  /** When `round` was sent; -Infinity if that is too long ago, or was made void. */
   sentMs(round: number): number {
     return round < this.#floor ? -Infinity : (this.#sentMs[round - this.#first] ?? -Infinity);
   }
@@ -49,7 +49,7 @@ export function holdsLease(core: CoreState): boolean {
   const { lease, configuration, nowMs } = core;
   if (lease === undefined || configuration === undefined || !core.isLeader) return false;
   // Before an entry of the own term has committed, the commit index may lag (etcd#7331).
-  if (lease.givenAway || core.transfer !== undefined || core.commitIndex < core.termStartIndex) return false;
+  if (lease.isTransferred || core.transfer !== undefined || core.commitIndex < core.termStartIndex) return false;
   const sinceMs = quorumValue(configuration, (voter) => {
     if (voter.id === core.self.id) return voter.storeId === core.self.storeId ? nowMs : -Infinity;
     const peer = core.progress.get(voter.id);

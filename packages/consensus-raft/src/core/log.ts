@@ -51,7 +51,7 @@ export class CoreLog {
     return this.term(this.lastIndex) ?? 0;
   }
 
-  /** The term at `index`; undefined where it was compacted or does not exist yet. */
+  /** The term at `index`; undefined if it was compacted or does not exist yet. */
   term(index: number): number | undefined {
     if (index > this.lastIndex || index < this.baseIndex) return undefined;
     if (index === this.baseIndex) return this.baseTerm;
@@ -59,7 +59,7 @@ export class CoreLog {
     return this.#storedTerm(index);
   }
 
-  /** True where `index` with `term` is in this log. */
+  /** True if `index` with `term` is in this log. */
   matches(index: number, term: number): boolean {
     return this.term(index) === term;
   }
@@ -142,7 +142,7 @@ export class CoreLog {
     for (const write of this.#writes) write.sinceMs = Math.min(nowMs, write.sinceMs + pausedMs);
   }
 
-  /** When the oldest unfinished write began; undefined where none is under way. */
+  /** When the oldest unfinished write began; undefined if none is in progress. */
   get oldestWriteMs(): number | undefined {
     return this.#writes[0]?.sinceMs;
   }

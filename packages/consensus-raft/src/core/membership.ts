@@ -8,7 +8,7 @@ import { becomeFollower } from "./roles.ts";
 import type { CoreState } from "./state.ts";
 
 /** Election timeouts for which the leader keeps replicating to a removed replica. */
-const farewellTimeouts = 10;
+const removalNoticeTimeouts = 10;
 
 /** Updates the leader's progress table to the active configuration. New members start at `nextIndex`. */
 export function syncProgress(core: CoreState, nextIndex: number): void {
@@ -27,7 +27,7 @@ export function syncProgress(core: CoreState, nextIndex: number): void {
   }
   for (const peer of core.progress.values()) {
     if (replicas.has(peer.id) || peer.departingUntilMs !== Infinity) continue;
-    peer.departingUntilMs = core.nowMs + farewellTimeouts * core.electionTimeoutMs;
+    peer.departingUntilMs = core.nowMs + removalNoticeTimeouts * core.electionTimeoutMs;
   }
 }
 
@@ -91,11 +91,11 @@ function finishChange(core: CoreState): void {
     core.effect({ type: "change-done", id: core.change.id });
     core.change = undefined;
   }
-  if (!core.isVoter) stepAside(core);
+  if (!core.isVoter) stepDownIfRemoved(core);
 }
 
 /** A leader that was voted out keeps its seat until the final change has committed (openraft#2091), and no longer. */
-function stepAside(core: CoreState): void {
+function stepDownIfRemoved(core: CoreState): void {
   broadcastCommit(core);
   const best = bestSuccessor(core);
   if (best !== undefined) core.send(best, { type: "timeout-now" });
@@ -124,7 +124,7 @@ export function hasDeparted(core: CoreState, peer: Progress): boolean {
   if (peer.departingUntilMs === Infinity) return false;
   if (core.nowMs >= peer.departingUntilMs) return true;
   const index = core.configurations.currentIndex;
-  return peer.matchIndex >= index && Math.min(peer.toldCommit, peer.matchIndex) >= index && core.commitIndex >= index;
+  return peer.matchIndex >= index && Math.min(peer.sentCommit, peer.matchIndex) >= index && core.commitIndex >= index;
 }
 
 /** A follower's configuration changed with its log: it may no longer stand for election. */

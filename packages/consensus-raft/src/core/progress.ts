@@ -27,12 +27,12 @@ export class Progress {
   /** Send time of the latest valid round that it answered. Only with lease reads. */
   confirmedMs: number = -Infinity;
   /** The last commit index sent to it. */
-  toldCommit = 0;
+  sentCommit = 0;
   /** `matchIndex` at the last heartbeat answer: without progress since, something was lost on the way. */
   matchAtHeartbeat: number = -1;
   /** Its log is corrupt, so its acknowledgements do not count. */
   corrupt = false;
-  /** The round that must be answered by every other voter before it may count again; 0 where none was begun. */
+  /** The round that must be answered by every other voter before it may count again; 0 if none was begun. */
   repairRound = 0;
   /** The index from which it counts again, or 0 if not yet known. */
   repairIndex = 0;

@@ -18,7 +18,7 @@ export interface Presence {
   heardMs(peer: NodeId): number;
   /** True if the host of `peer` is alive and accepts beats in place of this group's heartbeats. */
   covers(peer: NodeId): boolean;
-  /** True where the host of `peer` has been silent for so long that waiting for its replica is of no use. */
+  /** True if the host of `peer` has been silent for so long that waiting for its replica is of no use. */
   isGone(peer: NodeId): boolean;
 }
 
@@ -44,7 +44,7 @@ function isGone(core: CoreState, peer: Progress): boolean {
   return core.presence?.isGone(peer.id) === true;
 }
 
-/** True where all reachable followers are up to date and no request is pending. */
+/** True if all reachable followers are up to date and no request is pending. */
 function isIdle(core: CoreState): boolean {
   const { log, reads, configurations, quiesceRound } = core;
   const { lastIndex } = log;
@@ -137,7 +137,7 @@ export function endQuiescence(core: CoreState): void {
   if (core.isLeader) core.heartbeatDueMs = core.nowMs + core.heartbeatMs;
 }
 
-/** Called when the election timer expires. True where the leader was heard through a beat of its host. */
+/** Called when the election timer expires. True if the leader was heard through a beat of its host. */
 export function wasHeard(core: CoreState): boolean {
   const { presence, leader } = core;
   if (presence === undefined || leader === undefined || core.role !== "follower") return false;

@@ -126,7 +126,7 @@ export class RaftCore {
   get leaderLossReason(): string {
     return this.#state.leaderLossReason;
   }
-  /** True where another process takes part under this identity. */
+  /** True if another process takes part under this identity. */
   get isRetired(): boolean {
     return this.#state.retired;
   }
@@ -155,7 +155,7 @@ export class RaftCore {
     return this.#state.isLeader ? this.#state.heartbeatDueMs : this.#state.electionDeadlineMs;
   }
 
-  /** The term of an entry, where it is known. */
+  /** The term of an entry, if it is known. */
   termAt(index: number): number | undefined {
     return this.#state.log.term(index);
   }
@@ -182,7 +182,7 @@ export class RaftCore {
     if (this.#state.quiescence !== undefined) refreshPresence(this.#state);
   }
 
-  /** True where this leader replicates to that store of that node. */
+  /** True if this leader replicates to that store of that node. */
   hasPeer(id: NodeId, storeId: StoreId): boolean {
     return this.#state.isLeader && this.#state.progress.get(id)?.storeId === storeId;
   }
@@ -329,8 +329,8 @@ export class RaftCore {
     if (message.type === "vote-request" && core.isLeader) wake(core);
     // The disk is stalled. Drop the message, as the network might.
     if (!core.isLeader && core.log.unfinishedWrites >= core.limits.maxBacklogWrites) return;
-    if (message.term > core.term && !this.#meetLaterTerm(core, message)) return;
-    if (message.term < core.term) return this.#meetEarlierTerm(core, message);
+    if (message.term > core.term && !this.#handleLaterTerm(core, message)) return;
+    if (message.term < core.term) return this.#handleEarlierTerm(core, message);
     switch (message.type) {
       case "vote-request":
         return handleVoteRequest(core, message);
@@ -351,8 +351,8 @@ export class RaftCore {
     }
   }
 
-  /** False where the message is to be ignored or has been dealt with. */
-  #meetLaterTerm(core: CoreState, message: Message): boolean {
+  /** False if the message is to be ignored or has been dealt with. */
+  #handleLaterTerm(core: CoreState, message: Message): boolean {
     if (message.type === "vote-request") {
       // Leader stickiness (dissertation §4.2.3): ignore candidates while the leader is alive.
       if (!message.transfer && hasLiveLeader(core)) return false;
@@ -372,7 +372,7 @@ export class RaftCore {
   }
 
   /** Answers requests of an earlier term, so that the sender catches up (etcd#8243). Stale responses are ignored. */
-  #meetEarlierTerm(core: CoreState, message: Message): void {
+  #handleEarlierTerm(core: CoreState, message: Message): void {
     const to: ReplicaId = { id: message.from, storeId: message.fromStore };
     if (message.type === "append" || message.type === "heartbeat") {
       const { lastIndex, lastTerm } = core.log;

@@ -18,7 +18,7 @@ export function broadcastHeartbeat(core: CoreState, fresh = false): void {
   for (const peer of core.progress.values()) {
     // Capped at `matchIndex`, because the follower's log may diverge after it.
     const commit = Math.min(peer.matchIndex, core.commitIndex);
-    peer.toldCommit = Math.max(peer.toldCommit, commit);
+    peer.sentCommit = Math.max(peer.sentCommit, commit);
     core.send(peer, { type: "heartbeat", round: core.round, commit, repairIndex: peer.repairIndex });
   }
 }

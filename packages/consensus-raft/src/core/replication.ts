@@ -24,7 +24,7 @@ export function sendEntries(core: CoreState, peer: Progress): void {
 }
 
 /**
- * Sends the next append message, or starts what must come before it: reading the disk, or a snapshot. True where a message
+ * Sends the next append message, or starts what must come before it: reading the disk, or a snapshot. True if a message
  * with entries went out and another may follow.
  */
 export function sendAppend(core: CoreState, peer: Progress, mayBeEmpty: boolean): boolean {
@@ -56,7 +56,7 @@ function sendMessage(core: CoreState, peer: Progress, entries: readonly LogEntry
   const prevIndex = peer.nextIndex - 1;
   const prevTerm = core.log.term(prevIndex) ?? 0;
   core.send(peer, { type: "append", prevIndex, prevTerm, commit: core.commitIndex, entries });
-  peer.toldCommit = core.commitIndex;
+  peer.sentCommit = core.commitIndex;
   if (peer.state === "probe") peer.probePaused = true;
   const last = entries.at(-1);
   if (peer.state !== "replicate" || last === undefined) return;

@@ -45,7 +45,7 @@ export function hasLiveLeader(core: CoreState): boolean {
   return core.isLeader || core.nowMs - core.leaderHeardMs < leaderPatienceMs(core);
 }
 
-/** True where the election timeout has passed but the leader gets more time. Restarts the election timer for the rest of it. */
+/** True if the election timeout has passed but the leader gets more time. Restarts the election timer for the rest of it. */
 export function waitsForLeader(core: CoreState): boolean {
   const untilMs = core.leaderHeardMs + leaderPatienceMs(core);
   if (core.role !== "follower" || core.leader === undefined || core.nowMs >= untilMs) return false;

@@ -142,7 +142,7 @@ export class RunRegister {
     if (asks && leader !== undefined && leader !== from && !isLeader) return { verdict: "ask", leader };
     // Without a leader voters send little: the last claim may be the latest message.
     const aliveMs = asks && !isLeader && !known.closed ? this.#renewedMs : this.#aliveMs;
-    if (isOther && nowMs - known.heardMs < aliveMs) return this.#meetSecond(known, session, nowMs);
+    if (isOther && nowMs - known.heardMs < aliveMs) return this.#handleSecondProcess(known, session, nowMs);
     if (known.run?.id !== claim.run.id && isOutdated(known, claim, witness))
       return { verdict: "outdated", newestRun: known.run?.number ?? 0 };
     if (isOther) known.retired = [...known.retired, known.session as string].slice(-maxRetired);
@@ -159,7 +159,7 @@ export class RunRegister {
    * The second process is a duplicate only if the first is still heard well after its claim. Before that, it may be a
    * restart.
    */
-  #meetSecond(known: Known, session: string, nowMs: number): RunAnswer {
+  #handleSecondProcess(known: Known, session: string, nowMs: number): RunAnswer {
     if (known.asking?.session !== session) known.asking = { session, sinceMs: nowMs };
     return { verdict: known.heardMs - known.asking.sinceMs > this.#aliveMs ? "duplicate" : "wait" };
   }

@@ -194,7 +194,7 @@ export class CoreState {
   }
 
   setTerm(term: number, vote: NodeId | undefined): void {
-    if (term < this.term) throw new InvariantError(`term ${this.term} was to fall to ${term}`);
+    if (term < this.term) throw new InvariantError(`the term cannot decrease from ${this.term} to ${term}`);
     if (term === this.term && this.vote === vote) return;
     this.term = term;
     this.vote = vote;

@@ -123,7 +123,7 @@ export type MessageBody =
       readonly type: "heartbeat";
       readonly round: number;
       readonly commit: number;
-      /** To a follower with a corrupt log: from this commit index on it may vote again. 0 where that is not known yet. */
+      /** To a follower with a corrupt log: from this commit index on it may vote again. 0 if that is not known yet. */
       readonly repairIndex: number;
     }
   | { readonly type: "heartbeat-response"; readonly round: number; readonly repair: RepairState }
@@ -171,7 +171,7 @@ export type Event =
       readonly to: NodeId;
       readonly term: number;
       readonly from: number;
-      /** Empty where they could not be read. */
+      /** Empty if they could not be read. */
       readonly entries: readonly LogEntry[];
     }
   | { readonly type: "snapshot-progress"; readonly to: NodeId }

@@ -112,7 +112,7 @@ export class Control {
 
   #errorOf(request: Request, reason: Extract<Effect, { readonly type: "reject" }>["reason"]): Error {
     if (reason === "not-leader") return this.#dependencies.notLeader();
-    if (reason === "lost-leadership") return new RaftOutcomeUnknownError("the leader lost its place during the change");
+    if (reason === "lost-leadership") return new RaftOutcomeUnknownError("leadership was lost during the change");
     if (request.to !== undefined) {
       return new RaftTransferFailedError(
         request.to,

@@ -23,7 +23,7 @@ type AnyOptions<Command, Result> = Pick<ResolvedOptions<Command, Result>, "group
 };
 
 /** Forwards commands to `to` and returns the outcome of each. */
-export async function askForwarded(
+export async function forwardCommands(
   options: Pick<ResolvedOptions<never, never>, "transport" | "groupId">,
   to: NodeId,
   commands: readonly Uint8Array[],
@@ -41,7 +41,7 @@ export async function askForwarded(
 }
 
 /** Asks `to` for an index that a linearizable read must have seen. */
-export async function askReadIndex(
+export async function requestReadIndex(
   options: Pick<ResolvedOptions<never, never>, "transport" | "groupId">,
   to: NodeId,
   timeoutMs: number,

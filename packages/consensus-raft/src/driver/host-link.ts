@@ -13,9 +13,9 @@ export interface Ticks {
 
 /** A replica as its host sees it. */
 export interface HostedReplica {
-  /** True where this store follows `leader` in `term`, and could go on doing so. */
+  /** True if this store follows `leader` in `term`, and could go on doing so. */
   follows(leader: NodeId, term: number, ownStore: StoreId): boolean;
-  /** True where this replica leads in `term`, and that store of `peer` is among those that it replicates to. */
+  /** True if this replica leads in `term`, and that store of `peer` is among those that it replicates to. */
   leadsTo(peer: NodeId, term: number, peerStore: StoreId): boolean;
   /** Beats of the leader's host stand in for its heartbeats from now on. */
   quiesce(leader: NodeId, term: number): void;

@@ -95,7 +95,7 @@ async function loadSnapshot<Command, Result>(
 ): Promise<void> {
   if (machine.durable || machine.position().index > 0) return;
   const { found, bad } = await latestSnapshot(options);
-  for (const path of bad) options.logger.error("a snapshot file fails its check", { path });
+  for (const path of bad) options.logger.error("skipping a corrupt snapshot file", { path });
   const index = found?.base.index ?? 0;
   const [newest] = bad;
   if (newest !== undefined && index < log.base.index) throw new RaftSnapshotDamagedError(newest, index, log.base.index);
@@ -130,7 +130,7 @@ async function align<Command, Result>(
   machine: StateMachine<Command, Result>,
 ): Promise<RecoveredLog> {
   const position = machine.position();
-  if (position.index < log.base.index) return beginAnew(options, store, log, scanned, position);
+  if (position.index < log.base.index) return resetToMachine(options, store, log, scanned, position);
   if (position.index === 0 || store.term(position.index) === position.term) return log;
   const known = scanned.findLast((each) => each.index <= position.index)?.configuration ?? log.base.configuration;
   const configuration: Configuration | undefined = position.configuration ?? known;
@@ -151,7 +151,7 @@ async function align<Command, Result>(
  * Resets the log to the machine's position after the machine lost compacted entries. The replica counts as corrupt
  * until a leader refills it; if it crashes before that, its peers still know that it had more.
  */
-async function beginAnew<Command, Result>(
+async function resetToMachine<Command, Result>(
   options: ResolvedOptions<Command, Result>,
   store: LogStore,
   log: RecoveredLog,

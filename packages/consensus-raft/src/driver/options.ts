@@ -84,7 +84,7 @@ export interface RaftOptions<Command, Result> {
   /** Holds the log, unless `logStore` does, and snapshots. */
   readonly disk: Disk;
   readonly codec: RaftCodec<Command, Result>;
-  /** T: elections begin after [T, 2T) of silence, heartbeats are sent every T/5. 150 unless told. */
+  /** T: elections begin after [T, 2T) of silence, heartbeats are sent every T/5. 150 by default. */
   readonly electionTimeoutMs?: number;
   /**
    * How long a peer with an open connection may be silent, so that a busy host causes no election. A dead process
@@ -107,7 +107,7 @@ export interface RaftOptions<Command, Result> {
   readonly leaseReads?: boolean;
   /** How much shorter than the election timeout a lease is, to allow for clock drift. Default: a tenth of it. */
   readonly leaseMarginMs?: number;
-  /** Applied entries between two compactions. 10,000 unless told. */
+  /** Applied entries between two compactions. 10,000 by default. */
   readonly snapshotIntervalEntries?: number;
   /**
    * The first configuration of a new group, used only with an empty store. All founders must give the same one;
@@ -155,7 +155,7 @@ export interface ResolvedOptions<Command, Result> extends RaftOptions<Command, R
   readonly logStore: () => LogStore;
   readonly groupId: Uint8Array;
   readonly forward: boolean;
-  /** The host that runs this replica beside others; absent where it is alone on its transport. */
+  /** The host that runs this replica beside others; absent if it is alone on its transport. */
   readonly host?: HostLink;
   readonly logger: Logger;
   readonly metrics: Metrics;
@@ -207,8 +207,7 @@ function limitsFor(electionTimeoutMs: number, snapshotIntervalEntries: number, g
     ...given,
   };
   for (const [name, value] of Object.entries(limits)) {
-    if (!mayBeZero.includes(name))
-      checkPositive(`limits.${name}`, value as number);
+    if (!mayBeZero.includes(name)) checkPositive(`limits.${name}`, value as number);
   }
   for (const name of ["maxCommandBytes", "maxForwardBytes"] as const) {
     const bytes = limits[name];

@@ -18,7 +18,7 @@ import {
 } from "../errors.ts";
 import { answerAheadMs, forwardedError, maxForwardedCommands, type ForwardedOutcome } from "../wire/forward.ts";
 import type { RaftLimits } from "./options.ts";
-import { type Proposal, WaitingLine } from "./waiting-line.ts";
+import { type Proposal, ProposalQueue } from "./proposal-queue.ts";
 
 /** A batch on its way to a leader. */
 interface Forwarded<Result> {
@@ -29,7 +29,7 @@ interface Forwarded<Result> {
 }
 
 /** Proposals that share an abort signal. */
-interface Listening<Result> {
+interface AbortGroup<Result> {
   readonly together: Set<Proposal<Result>>;
   readonly onAbort: () => void;
 }
@@ -77,7 +77,7 @@ export interface SubmitOptions {
 }
 
 function overtaken(index: number): string {
-  return `another leader's entry stands at ${index}`;
+  return `another leader overwrote entry ${index}`;
 }
 
 /**
@@ -88,7 +88,7 @@ function overtaken(index: number): string {
  */
 export class Proposals<Result> {
   readonly #dependencies: ProposalDependencies<Result>;
-  readonly #waiting: WaitingLine<Result> = new WaitingLine<Result>();
+  readonly #waiting: ProposalQueue<Result> = new ProposalQueue<Result>();
   /** In the log of this replica, by index. */
   readonly #appended = new Map<number, Proposal<Result>>();
   /** Passed to the core and not yet appended or rejected. */
@@ -98,11 +98,11 @@ export class Proposals<Result> {
   lastForwardedIndex = 0;
   /** Sent to a leader, until it answers. */
   readonly #forwards = new Set<Forwarded<Result>>();
-  readonly #aborts = new Map<AbortSignal, Listening<Result>>();
+  readonly #aborts = new Map<AbortSignal, AbortGroup<Result>>();
   /** Number of proposals with a waiting caller. */
   #pending = 0;
-  #flushAsked = false;
-  /** False where no queued proposal has to be refused when this replica does not lead. */
+  #flushScheduled = false;
+  /** False if no queued proposal has to be refused when this replica does not lead. */
   #mayHoldLocalOnly = false;
   #retryAtMs = 0;
   /** When this replica lost leadership with proposals still uncommitted. */
@@ -158,7 +158,7 @@ export class Proposals<Result> {
     if (proposal.localOnly !== undefined) this.#mayHoldLocalOnly = true;
     if (options.signal !== undefined) this.#listen(proposal, options.signal);
     this.#waiting.push(proposal);
-    this.#askFlush();
+    this.#scheduleFlush();
   }
 
   /** Returns why a command is rejected without being queued. */
@@ -187,7 +187,7 @@ export class Proposals<Result> {
     };
   }
 
-  #listenTo(signal: AbortSignal): Listening<Result> {
+  #listenTo(signal: AbortSignal): AbortGroup<Result> {
     const together = new Set<Proposal<Result>>();
     const onAbort = (): void => {
       for (const proposal of [...together]) {
@@ -198,18 +198,18 @@ export class Proposals<Result> {
         );
       }
     };
-    const listening: Listening<Result> = { together, onAbort };
+    const listening: AbortGroup<Result> = { together, onAbort };
     this.#aborts.set(signal, listening);
     signal.addEventListener("abort", onAbort, { once: true });
     return listening;
   }
 
-  #askFlush(): void {
+  #scheduleFlush(): void {
     this.#dependencies.watch();
-    if (this.#flushAsked) return;
-    this.#flushAsked = true;
+    if (this.#flushScheduled) return;
+    this.#flushScheduled = true;
     this.#dependencies.clock.nextTurn(() => {
-      this.#flushAsked = false;
+      this.#flushScheduled = false;
       this.flush();
     });
   }
@@ -279,12 +279,12 @@ export class Proposals<Result> {
       else if (effect.reason === "too-large" && proposal.payload.length > maxCommandBytes)
         this.#fail(proposal, new RaftTooLargeError(proposal.payload.length, maxCommandBytes));
     }
-    this.#waitAgain(rest);
+    this.#requeue(rest);
     return true;
   }
 
   /** Refused by a replica that does not lead: it goes back to the queue. */
-  #waitAgain(proposals: readonly Proposal<Result>[]): void {
+  #requeue(proposals: readonly Proposal<Result>[]): void {
     const nowMs = this.#dependencies.clock.monotonicMs();
     // Time spent at a leader does not count towards the wait for one.
     for (const proposal of proposals) proposal.sinceMs += nowMs - proposal.sentMs;
@@ -324,7 +324,7 @@ export class Proposals<Result> {
       else if (outcome.code === "RAFT_NOT_LEADER" || outcome.code === "RAFT_STOPPED") again.push(proposal);
       else this.#fail(proposal, forwardedError(outcome, proposal.payload.length));
     });
-    if (again.length > 0) this.#waitAgain(again);
+    if (again.length > 0) this.#requeue(again);
     this.flush();
   }
 
@@ -343,7 +343,7 @@ export class Proposals<Result> {
   #onForwardFailed(forwarded: Forwarded<Result>, error: unknown): void {
     const { batch } = forwarded;
     if (!this.#forwards.delete(forwarded)) return;
-    if (isFabricError(error, ...definiteTransportCodes)) return this.#waitAgain(batch);
+    if (isFabricError(error, ...definiteTransportCodes)) return this.#requeue(batch);
     for (const proposal of batch)
       this.#fail(proposal, new RaftOutcomeUnknownError("the leader's answer was lost", error));
     this.flush();
@@ -372,7 +372,7 @@ export class Proposals<Result> {
     for (const [at, proposal] of this.#appended) {
       if (at > index) continue;
       this.#appended.delete(at);
-      this.#fail(proposal, new RaftOutcomeUnknownError("a snapshot overtook it"));
+      this.#fail(proposal, new RaftOutcomeUnknownError("a snapshot replaced its log entry"));
     }
   }
 
@@ -388,7 +388,7 @@ export class Proposals<Result> {
       }
     }
     this.#retryAtMs = 0;
-    if (this.#waiting.size > 0) this.#askFlush();
+    if (this.#waiting.size > 0) this.#scheduleFlush();
   }
 
   /** Fails all appended proposals with an unknown outcome. */
@@ -409,7 +409,7 @@ export class Proposals<Result> {
     for (const [index, proposal] of this.#appended) {
       if (!lost && nowMs < proposal.deadlineMs) continue;
       this.#appended.delete(index);
-      const why = lost ? "the leader that had appended it lost its place" : "it did not commit in time";
+      const why = lost ? "leadership was lost after it was appended" : "it did not commit in time";
       this.#fail(proposal, new RaftOutcomeUnknownError(why));
     }
     this.#sweepForwards(nowMs);
@@ -436,7 +436,7 @@ export class Proposals<Result> {
       const { lostSinceMs, batch } = forwarded;
       const lost = lostSinceMs !== undefined && nowMs >= lostSinceMs + 2 * this.#dependencies.electionTimeoutMs;
       if (lost) this.#forwards.delete(forwarded);
-      const why = lost ? "the leader that it was sent to lost its place" : "the leader did not answer in time";
+      const why = lost ? "the leader changed after it was forwarded" : "the leader did not answer in time";
       for (const proposal of batch) {
         if (lost || nowMs >= proposal.deadlineMs + answerAheadMs)
           this.#fail(proposal, new RaftOutcomeUnknownError(why));

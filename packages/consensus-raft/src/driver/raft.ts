@@ -129,7 +129,7 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
       throw new RaftBadCommandError(error instanceof Error ? error.message : String(error), error);
     }
     if (payload instanceof Uint8Array) return payload;
-    throw new RaftBadCommandError(`the codec made ${describeValue(payload)} of it`);
+    throw new RaftBadCommandError(`the codec returned ${describeValue(payload)}`);
   }
 
   async readBarrier(options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {}): Promise<LogIndex> {

@@ -28,7 +28,7 @@ export interface ReadDependencies {
   watch(): void;
   isLeader(): boolean;
   leader(): NodeId | undefined;
-  /** True where this replica leads or follows a leader; a hint does not count. */
+  /** True if this replica leads or follows a leader; a hint does not count. */
   hasLeader(): boolean;
   notLeader(): Error;
   appliedIndex(): number;
@@ -55,7 +55,7 @@ export class Reads {
   #nextId = firstReadId;
   #count = 0;
   #forwarding = false;
-  #flushAsked = false;
+  #flushScheduled = false;
   #retryAtMs = 0;
   #stopped: RaftStoppedError | undefined;
 
@@ -96,16 +96,16 @@ export class Reads {
       }
       this.#count += 1;
       this.#waiting.push(reader);
-      this.#askFlush();
+      this.#scheduleFlush();
     });
   }
 
-  #askFlush(): void {
+  #scheduleFlush(): void {
     this.#dependencies.watch();
-    if (this.#flushAsked) return;
-    this.#flushAsked = true;
+    if (this.#flushScheduled) return;
+    this.#flushScheduled = true;
     this.#dependencies.clock.nextTurn(() => {
-      this.#flushAsked = false;
+      this.#flushScheduled = false;
       this.flush();
     });
   }
@@ -203,7 +203,7 @@ export class Reads {
 
   onRoleChanged(): void {
     this.#retryAtMs = 0;
-    if (this.#waiting.length > 0) this.#askFlush();
+    if (this.#waiting.length > 0) this.#scheduleFlush();
   }
 
   sweep(): void {

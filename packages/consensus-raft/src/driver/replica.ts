@@ -22,7 +22,7 @@ import { ClockWatch } from "./clock-watch.ts";
 import { CommitNotice } from "./commit-notice.ts";
 import { Control } from "./control.ts";
 import { ReplicaGauges } from "./gauges.ts";
-import { answerForward, askForwarded, askReadIndex, forwardProtocol } from "./forwarding.ts";
+import { answerForward, forwardCommands, requestReadIndex, forwardProtocol } from "./forwarding.ts";
 import type { HostedReplica, Ticks } from "./host-link.ts";
 import type { MachineRunner } from "./machine-runner.ts";
 import { openLog, type OpenedLog } from "./opening.ts";
@@ -97,7 +97,7 @@ export class Replica<Command, Result> {
     };
     this.proposals = new Proposals<Result>({
       ...shared,
-      forward: (to, commands, timeoutMs) => askForwarded(this.#options, to, commands, timeoutMs),
+      forward: (to, commands, timeoutMs) => forwardCommands(this.#options, to, commands, timeoutMs),
       decodeResult: (bytes) => codec.decodeResult(bytes),
     });
     this.reads = new Reads({
@@ -106,7 +106,7 @@ export class Replica<Command, Result> {
       hasLeader: () => this.#core.leader !== undefined,
       appliedIndex: () => this.#core.appliedIndex,
       checkClocks: () => this.#checkClocks(),
-      forwardRead: (to, timeoutMs) => askReadIndex(this.#options, to, timeoutMs),
+      forwardRead: (to, timeoutMs) => requestReadIndex(this.#options, to, timeoutMs),
     });
     this.#commitNotice = new CommitNotice(clock, limits.commitNoticeDelayMs ?? 0, () => {
       this.proposals.flush();
@@ -307,7 +307,7 @@ export class Replica<Command, Result> {
   }
 
   async #receiveSnapshot(payload: Uint8Array, context: PeerContext): Promise<Uint8Array> {
-    if (this.#guard?.isAdmitted === false) throw new RaftBadFrameError("this replica does not take part");
+    if (this.#guard?.isAdmitted === false) throw new RaftBadFrameError("this replica has not been admitted");
     if (!this.#mayLead(context.peer)) throw new RaftBadFrameError(`${shortId(context.peer)} may not lead`);
     return this.#snapshots.receive(payload, context);
   }
@@ -329,7 +329,7 @@ export class Replica<Command, Result> {
     try {
       for (let at = 0; at < this.#inbox.length; at += 1) {
         const effects = this.#core.step(this.#inbox[at] as Event, this.#options.clock.monotonicMs());
-        for (const effect of effects) this.#carryOut(effect);
+        for (const effect of effects) this.#runEffect(effect);
       }
     } catch (error) {
       this.fail(error);
@@ -372,7 +372,7 @@ export class Replica<Command, Result> {
     this.#logged = leader && { leader, term };
   }
 
-  #carryOut(effect: Effect): void {
+  #runEffect(effect: Effect): void {
     switch (effect.type) {
       case "persist":
         return this.#queue.write(effect);
@@ -386,7 +386,8 @@ export class Replica<Command, Result> {
         if (!this.proposals.onRejected(effect) && !this.reads.onRejected(effect)) this.control.onRejected(effect);
         return;
       case "committed":
-        if (this.#core.isLeader) this.#commitNotice.schedule(this.proposals.lastForwardedIndex > this.#core.appliedIndex);
+        if (this.#core.isLeader)
+          this.#commitNotice.schedule(this.proposals.lastForwardedIndex > this.#core.appliedIndex);
         return;
       case "read-ready":
         return this.reads.onReady(effect);
@@ -399,11 +400,11 @@ export class Replica<Command, Result> {
       case "quiesce-asked":
         return this.#options.host?.offer(effect.term, effect.peers);
       default:
-        return this.#carryOutTransfer(effect);
+        return this.#runTransferEffect(effect);
     }
   }
 
-  #carryOutTransfer(effect: Extract<Effect, { readonly type: `snapshot-${string}` | "read-log" }>): void {
+  #runTransferEffect(effect: Extract<Effect, { readonly type: `snapshot-${string}` | "read-log" }>): void {
     switch (effect.type) {
       case "read-log":
         return void this.#readLog(effect);
@@ -449,7 +450,7 @@ export class Replica<Command, Result> {
     this.#runner.apply(batch, (results) => this.#onApplied(core, batch, results, isWhole));
   }
 
-  /** Undefined where reading failed, which is handled like a failed write, or where the core was replaced. */
+  /** Undefined if reading failed, which is handled like a failed write, or where the core was replaced. */
   async #readToApply(
     core: RaftCore,
     { from, to }: Extract<Effect, { readonly type: "apply" }>,
@@ -491,7 +492,7 @@ export class Replica<Command, Result> {
     try {
       entries = await this.#store.read(from as LogIndex, (effect.upTo + 1) as LogIndex, effect.maxBytes);
     } catch (error) {
-      this.#options.logger.warn("entries for a follower could not be read", { to, from, error });
+      this.#options.logger.warn("failed to read entries for a follower", { to, from, error });
     }
     this.dispatch({ type: "log-read", to, term, from, entries });
   }
@@ -561,7 +562,7 @@ export class Replica<Command, Result> {
   async #reopen(): Promise<void> {
     const { clock, electionTimeoutMs, logger } = this.#options;
     await this.#runner.idle();
-    await this.#store.close().catch((error: unknown) => logger.warn("the failed log could not be closed", { error }));
+    await this.#store.close().catch((error: unknown) => logger.warn("failed to close the log", { error }));
     for (let delayMs = electionTimeoutMs; !this.#stopped; delayMs = Math.min(2 * delayMs, maxReopenDelayMs)) {
       await new Promise<void>((resolve) => {
         clock.schedule(delayMs, resolve);
@@ -572,7 +573,7 @@ export class Replica<Command, Result> {
         await this.#opening;
         break;
       } catch (error) {
-        logger.warn("the log could not be reopened", { error });
+        logger.warn("failed to reopen the log", { error });
       }
     }
     // A shutdown that did not wait for this had nothing to close.
@@ -675,7 +676,7 @@ export class Replica<Command, Result> {
     await Promise.race([Promise.all(ended), patience]);
     this.#queue.stop();
     this.#runner.stop();
-    const closed = this.#store.close().catch((error: unknown) => logger.warn("the log could not be closed", { error }));
+    const closed = this.#store.close().catch((error: unknown) => logger.warn("failed to close the log", { error }));
     await Promise.race([closed, patience]);
     cancel?.();
   }

@@ -66,7 +66,7 @@ export class RunGuard {
     this.#register = new RunRegister(options.electionTimeoutMs);
   }
 
-  /** True where the directory is older than what the replica had acknowledged, and was not refilled yet. */
+  /** True if the directory is older than what the replica had acknowledged, and was not refilled yet. */
   get isOutdated(): boolean {
     return this.#outdated;
   }
@@ -91,7 +91,7 @@ export class RunGuard {
     this.#register = new RunRegister(electionTimeoutMs, last?.others);
     await this.#save().catch((error: unknown) =>
       // Safe: the next start is treated as an old copy and refilled.
-      logger.warn("the start of this replica could not be recorded", { path: runFile, error }),
+      logger.warn("failed to record this replica's start", { path: runFile, error }),
     );
   }
 
@@ -142,7 +142,6 @@ export class RunGuard {
     this.#saving = saved.catch(() => undefined);
     return saved;
   }
-
 
   #claim(): RunClaim {
     const stage = this.#state === "admitted" ? "admitted" : this.#outdated ? "refilling" : "asking";
@@ -257,7 +256,6 @@ export class RunGuard {
     this.#replica.duplicate();
   }
 
-
   async #answer(payload: Uint8Array, { peer, session }: PeerContext): Promise<Uint8Array> {
     const { groupId, clock, logger } = this.#options;
     const claim = decodeClaim(payload, groupId);
@@ -269,7 +267,7 @@ export class RunGuard {
     // Persisted, so that an old copy is still detected after this replica restarts. Run 1 has no older copy.
     if (answer.verdict === "granted" && before?.run.id !== claim.run.id && claim.run.number > 1) {
       await this.#save().catch((error: unknown) =>
-        logger.warn("the start of another replica could not be recorded", { peer: shortId(peer), error }),
+        logger.warn("failed to record a peer's start", { peer: shortId(peer), error }),
       );
     }
     return encodeRunAnswer(groupId, answer);

@@ -12,7 +12,7 @@ export interface ReceiverDependencies extends SnapshotPlace {
   readonly logger: Logger;
   readonly metrics: Metrics;
   storeId(): StoreId;
-  /** True where this replica leads in this term or a later one, so that no other snapshot is valid. */
+  /** True if this replica leads in this term or a later one, so that no other snapshot is valid. */
   leadsSince(term: number): boolean;
   /** Offers a complete snapshot. Returns whether it will be installed. */
   offer(received: ReceivedSnapshot): boolean;
@@ -107,7 +107,7 @@ export class SnapshotReceiver {
     if (settled.state !== "installing" && step === "begin") this.#settled = undefined;
     if (settled.state !== "failed") return { offset: settled.restoredBytes, phase: settled.state };
     this.#settled = undefined;
-    throw new RaftBadSnapshotError("the machine did not take the snapshot");
+    throw new RaftBadSnapshotError("the machine rejected the snapshot");
   }
 
   #known(id: string, from: NodeId): Incoming {
@@ -120,7 +120,7 @@ export class SnapshotReceiver {
 
   #refuseRival(term: number): void {
     if (this.#dependencies.leadsSince(term))
-      throw new RaftBadSnapshotError(`this replica leads, and not in a term before ${term}`);
+      throw new RaftBadSnapshotError(`this replica is the leader of term ${term} or later`);
   }
 
   async #begin(request: Request<"begin">, from: NodeId): Promise<SnapshotAnswer> {
@@ -244,7 +244,7 @@ export class SnapshotReceiver {
     // One that cannot be removed now is removed when its name is needed again, or at the next start.
     await file
       .discard()
-      .catch((error: unknown) => this.#dependencies.logger.warn("a snapshot file could not be removed", { error }));
+      .catch((error: unknown) => this.#dependencies.logger.warn("failed to remove a snapshot file", { error }));
   }
 
   #gauge(transfers: number): void {

@@ -42,7 +42,7 @@ const maxRewinds = 3;
 const maxRemembered = 256;
 
 /** Backoff state of a peer. */
-interface Trouble {
+interface Backoff {
   failures: number;
   /** The snapshot of the last attempt, and how far it came. */
   id: string;
@@ -60,7 +60,7 @@ export class SnapshotSender {
   readonly #dependencies: SenderDependencies;
   readonly #library: SnapshotLibrary;
   readonly #sending = new Map<NodeId, AbortController>();
-  readonly #trouble = new Map<NodeId, Trouble>();
+  readonly #trouble = new Map<NodeId, Backoff>();
   #active = 0;
   readonly #queue = new Map<NodeId, () => void>();
 
@@ -99,7 +99,7 @@ export class SnapshotSender {
     } catch (error) {
       if (!signal.aborted) {
         metrics.count("revoada_raft_snapshots_total", 1, { kind: "failed" });
-        logger.warn("a snapshot could not be sent", { to: to.id, error });
+        logger.warn("failed to send a snapshot", { to: to.id, error });
       }
     }
     // Backoff also applies to a peer that needs another snapshot soon after a success.
@@ -180,7 +180,7 @@ export class SnapshotSender {
   }
 
   /** An attempt counts as a failure until it comes further than the one before did. */
-  #begun(to: NodeId, id: string): Trouble {
+  #begun(to: NodeId, id: string): Backoff {
     let trouble = this.#trouble.get(to);
     if (trouble === undefined) {
       for (const oldest of this.#trouble.keys()) {
@@ -225,7 +225,7 @@ export class SnapshotSender {
     to: NodeId,
     snapshot: OutgoingSnapshot,
     from: number,
-    trouble: Trouble,
+    trouble: Backoff,
     signal: AbortSignal,
   ): Promise<void> {
     const { limits, metrics } = this.#dependencies;
@@ -264,7 +264,8 @@ export class SnapshotSender {
       window = [];
       next = acknowledged;
       rewinds += 1;
-      if (rewinds > maxRewinds) throw new RaftBadSnapshotError(`the receiver takes nothing behind ${acknowledged}`);
+      if (rewinds > maxRewinds)
+        throw new RaftBadSnapshotError(`the receiver makes no progress after offset ${acknowledged}`);
     }
   }
 

@@ -33,7 +33,7 @@ export interface SnapshotDependencies extends SnapshotPlace {
   storeId(): StoreId;
   leadsSince(term: number): boolean;
   dispatch(event: Event): void;
-  /** The base at `index` as the log knows it; undefined where that is out of reach. */
+  /** The base at `index` as the log knows it; undefined if that is out of reach. */
   baseAt(index: number): LogBase | undefined;
   /** The first index that the log holds, or would hold. */
   firstIndex(): number;
@@ -132,7 +132,7 @@ export class Snapshots<Command, Result> {
       this.#dependencies.dispatch(base === undefined ? { type: "snapshot-saved" } : { type: "snapshot-saved", base });
     } catch (error) {
       // The log merely grows until the next attempt.
-      if (!this.#stopped) logger.warn("a snapshot could not be saved", { error });
+      if (!this.#stopped) logger.warn("failed to save a snapshot", { error });
       this.#dependencies.dispatch({ type: "snapshot-saved" });
     }
   }
@@ -205,7 +205,7 @@ export class Snapshots<Command, Result> {
   /** Installs what was received: machine, then file, then log; a crash in between is completed at start, or has changed nothing. */
   async install(base: LogBase): Promise<void> {
     const received = this.#offered;
-    if (received === undefined) throw new RaftBadFrameError("nothing was received that could be installed");
+    if (received === undefined) throw new RaftBadFrameError("there is no received snapshot to install");
     let success = false;
     const installing = this.#install(received, base);
     this.#installing = installing;
@@ -214,7 +214,7 @@ export class Snapshots<Command, Result> {
       success = true;
       this.#dependencies.metrics.count("revoada_raft_snapshots_total", 1, { kind: "installed" });
     } catch (error) {
-      this.#dependencies.logger.error("a snapshot could not be installed", { index: base.index, error });
+      this.#dependencies.logger.error("failed to install a snapshot", { index: base.index, error });
     }
     this.#installing = undefined;
     this.#offered = undefined;
@@ -271,7 +271,7 @@ export class Snapshots<Command, Result> {
       if (path.endsWith(".tmp")) await disk.remove(path);
       if (!durable) await removeOldSnapshots(this.#dependencies, this.#dependencies.firstIndex());
     } catch (error) {
-      logger.warn("a snapshot file could not be removed", { error });
+      logger.warn("failed to remove a snapshot file", { error });
     }
   }
 }

@@ -4,7 +4,7 @@ import type { Clock } from "@revoada/fabric";
 export interface TickerTarget {
   /** When the core wants its next tick. */
   wakeMs(): number;
-  /** True where the next tick may end in an election, because a leader was not heard. */
+  /** True if the next tick may end in an election, because a leader was not heard. */
   awaitsLeader?(): boolean;
   tick(): void;
   /** The process was paused for more than half an election timeout. */

@@ -151,7 +151,7 @@ export class HeardClaims {
     return [...this.#refused];
   }
 
-  /** True where changes since `base` can be applied to what is held. */
+  /** True if changes since `base` can be applied to what is held. */
   follows(base: number): boolean {
     return base <= this.#version;
   }

@@ -41,7 +41,7 @@ export interface BeatAnswer {
 }
 
 /** The host-level part of a frame. */
-export interface HostWord {
+export interface HostMessage {
   /** Identifies one process of a host. Messages of earlier epochs are void. */
   readonly epoch: string;
   readonly beat: Beat | undefined;
@@ -49,7 +49,7 @@ export interface HostWord {
 }
 
 export interface HostFrame {
-  readonly word: HostWord | undefined;
+  readonly word: HostMessage | undefined;
   readonly frames: readonly Uint8Array[];
 }
 
@@ -60,7 +60,7 @@ function changeTuple({ groupId, claim }: ClaimChange): readonly unknown[] {
   return claim === undefined ? [groupId] : [groupId, claim.term, claim.toStore];
 }
 
-function wordTuple({ epoch, beat, answer }: HostWord): readonly unknown[] {
+function wordTuple({ epoch, beat, answer }: HostMessage): readonly unknown[] {
   return [
     Buffer.from(epoch, "hex"),
     beat === undefined ? [] : [beat.seq, beat.version, beat.base, beat.changes.map(changeTuple)],
@@ -124,9 +124,9 @@ function answerOf(tuple: readonly unknown[]): BeatAnswer | undefined {
   return { epoch, seq, version, refused };
 }
 
-function wordOf(tuple: readonly unknown[]): HostWord | undefined {
+function wordOf(tuple: readonly unknown[]): HostMessage | undefined {
   if (tuple.length === 0) return undefined;
-  const reader = new TupleReader(tuple, "the word of a host");
+  const reader = new TupleReader(tuple, "a host message");
   const epoch = epochOf(reader);
   const beat = beatOf(reader.list(4));
   const answer = answerOf(reader.list(4));

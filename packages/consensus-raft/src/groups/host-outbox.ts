@@ -5,14 +5,14 @@ import {
   hostFrameBytes,
   maxFramesPerHostFrame,
   type HostFrame,
-  type HostWord,
+  type HostMessage,
 } from "./host-frame.ts";
 
 /** The source of host-level messages. */
-export interface Words {
+export interface HostMessageSource {
   /** Peers that are due a host message. */
   due(): readonly NodeId[];
-  wordFor(to: NodeId): HostWord | undefined;
+  messageFor(to: NodeId): HostMessage | undefined;
 }
 
 /** Batches the frames of all groups per turn and peer. */
@@ -32,14 +32,14 @@ export class HostOutbox {
     else waiting.push(frame);
   }
 
-  flush(words: Words): void {
+  flush(words: HostMessageSource): void {
     for (const to of words.due()) if (!this.#frames.has(to)) this.#frames.set(to, []);
     if (this.#frames.size === 0) return;
-    for (const [to, frames] of this.#frames) this.#sendAll(to, frames, words.wordFor(to));
+    for (const [to, frames] of this.#frames) this.#sendAll(to, frames, words.messageFor(to));
     this.#frames.clear();
   }
 
-  #sendAll(to: NodeId, frames: readonly Uint8Array[], word: HostWord | undefined): void {
+  #sendAll(to: NodeId, frames: readonly Uint8Array[], word: HostMessage | undefined): void {
     if (frames.length === 0 && word === undefined) return;
     let start = 0;
     let bytes = 0;

@@ -40,11 +40,11 @@ export interface RaftHostOptions {
   readonly random: Random;
   /** Holds the logs and snapshots of all groups, each in places of its own. */
   readonly disk: Disk;
-  /** T of every group, the same on all hosts. 150 unless told. */
+  /** T of every group, the same on all hosts. 150 by default. */
   readonly electionTimeoutMs?: number;
   readonly logger?: Logger;
   readonly metrics?: Metrics;
-  /** The log of all groups; one on `disk`, in `groups-wal`, unless told. The host closes only what it made. */
+  /** The log of all groups; one on `disk`, in `groups-wal`, by default. The host closes only what it made. */
   readonly wal?: SharedWal;
   /** Default limits of each group. */
   readonly limits?: Partial<RaftLimits>;
@@ -57,7 +57,7 @@ export interface GroupOptions<Command, Result> extends Omit<
 > {
   /** Names the group on every host and on the disk: 1 to 32 bytes. */
   readonly groupId: Uint8Array;
-  /** Bounds of this group; the host's unless told. */
+  /** Bounds of this group; the host's by default. */
   readonly limits?: Partial<RaftLimits>;
 }
 
@@ -88,7 +88,7 @@ export interface RaftHost extends AsyncDisposable {
 }
 
 /**
- * Makes a host of many groups: each is a replicated log of its own, and all share what costs.
+ * Creates a host of many groups: each is a replicated log of its own, and all share what costs.
  *
  * @example
  * ```ts
@@ -161,7 +161,7 @@ class Host implements RaftHost, HostClockOwner {
       electionTimeoutMs: options.electionTimeoutMs,
       epoch: Buffer.from(options.random.bytes(epochBytes)).toString("hex"),
       replica: (key) => this.#replicas.get(key),
-      wordsDue: () => this.#clock.endTurn(),
+      messagesDue: () => this.#clock.endTurn(),
     });
     this.#switchboard = new Switchboard(options.transport, this.#metrics, {
       together: (work) => this.#clock.together(work),
@@ -274,7 +274,7 @@ class Host implements RaftHost, HostClockOwner {
   }
 
   failed(error: unknown): void {
-    this.#logger.error("a group threw where it should not", { error });
+    this.#logger.error("unexpected exception in a group", { error });
   }
 
   shutdown(): Promise<void> {
@@ -293,6 +293,6 @@ class Host implements RaftHost, HostClockOwner {
     this.#liveness.stop();
     this.#clock.stop();
     if (this.#options.wal !== undefined) return;
-    await this.#wal.close().catch((error: unknown) => this.#logger.warn("the log could not be closed", { error }));
+    await this.#wal.close().catch((error: unknown) => this.#logger.warn("failed to close the log", { error }));
   }
 }

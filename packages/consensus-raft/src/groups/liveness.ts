@@ -2,8 +2,8 @@ import type { Clock, Metrics, NodeId, ReplicaId } from "@revoada/fabric";
 import type { Presence } from "../core/quiescence.ts";
 import type { HostedReplica } from "../driver/host-link.ts";
 import { maxClaims, type Claim } from "./claims.ts";
-import type { Beat, BeatAnswer, HostWord } from "./host-frame.ts";
-import { Peer, type Told } from "./peer.ts";
+import type { Beat, BeatAnswer, HostMessage } from "./host-frame.ts";
+import { Peer, type SentCounters } from "./peer.ts";
 
 /** Dependencies of {@link Liveness}. */
 export interface LivenessDependencies {
@@ -14,7 +14,7 @@ export interface LivenessDependencies {
   readonly epoch: string;
   replica(key: string): HostedReplica | undefined;
   /** Schedules the sending of due host messages. */
-  wordsDue(): void;
+  messagesDue(): void;
 }
 
 /** Beats per election timeout, as of heartbeats. */
@@ -35,7 +35,7 @@ export class Liveness {
   readonly #beatMs: number;
   readonly #peers = new Map<NodeId, Peer>();
   /** The highest counters sent to any peer that has since been forgotten. */
-  #told: Told = { seq: 0, version: 0 };
+  #told: SentCounters = { seq: 0, version: 0 };
   #cancel: (() => void) | undefined;
   #stopped = false;
 
@@ -102,16 +102,16 @@ export class Liveness {
   }
 
   /** Handles a host message. */
-  take(id: NodeId, word: HostWord): void {
+  take(id: NodeId, word: HostMessage): void {
     const peer = this.#peerOf(id);
-    if (word.epoch !== peer.epoch) this.#beginLife(peer, word.epoch);
+    if (word.epoch !== peer.epoch) this.#beginEpoch(peer, word.epoch);
     if (word.beat !== undefined) this.#takeBeat(peer, word.beat);
     if (word.answer !== undefined) this.#takeAnswer(peer, word.answer);
     this.#arm();
   }
 
   /** The peer has restarted and lost all claims in both directions. */
-  #beginLife(peer: Peer, epoch: string): void {
+  #beginEpoch(peer: Peer, epoch: string): void {
     this.#distrustBeats(peer);
     this.#distrustAnswers(peer);
     peer.heard.clear();
@@ -130,7 +130,8 @@ export class Liveness {
       if (!peer.beats) this.#trustBeats(peer);
     }
     // After a recent send, the response rides on the next beat.
-    if (this.#dependencies.clock.monotonicMs() - peer.saidMs >= this.#beatMs / 2 || !peer.wantsBeats) this.#say(peer);
+    if (this.#dependencies.clock.monotonicMs() - peer.lastSentMs >= this.#beatMs / 2 || !peer.wantsBeats)
+      this.#say(peer);
   }
 
   /** Applies changes to a peer's claims. Returns false on a gap; the peer then resends the set. */
@@ -189,17 +190,17 @@ export class Liveness {
   }
 
   /** The host message for a peer, if one is due. */
-  wordFor(id: NodeId): HostWord | undefined {
+  messageFor(id: NodeId): HostMessage | undefined {
     const peer = this.#peers.get(id);
     if (peer === undefined) return undefined;
     const nowMs = this.#dependencies.clock.monotonicMs();
     // A frame leaves anyway: a beat that would be due soon goes with it.
-    const isSoon = peer.wantsBeats && nowMs - peer.saidMs >= this.#beatMs / 2;
+    const isSoon = peer.wantsBeats && nowMs - peer.lastSentMs >= this.#beatMs / 2;
     if (!peer.isDue && !isSoon) return undefined;
     peer.isDue = false;
     const word = { epoch: this.#dependencies.epoch, beat: peer.nextBeat(), answer: peer.answer() };
     if (word.beat === undefined && word.answer === undefined) return undefined;
-    peer.saidMs = nowMs;
+    peer.lastSentMs = nowMs;
     return word;
   }
 
@@ -216,7 +217,7 @@ export class Liveness {
 
   #say(peer: Peer): void {
     peer.isDue = true;
-    this.#dependencies.wordsDue();
+    this.#dependencies.messagesDue();
   }
 
   #peerOf(id: NodeId): Peer {
@@ -248,7 +249,7 @@ export class Liveness {
         this.#forget(peer);
         continue;
       }
-      if ((peer.wantsBeats || peer.owesAnswer) && nowMs - peer.saidMs >= this.#beatMs / 2) this.#say(peer);
+      if ((peer.wantsBeats || peer.owesAnswer) && nowMs - peer.lastSentMs >= this.#beatMs / 2) this.#say(peer);
     }
   }
 

@@ -3,7 +3,7 @@ import { HeardClaims, OwnClaims } from "./claims.ts";
 import type { Beat, BeatAnswer } from "./host-frame.ts";
 
 /** The highest counters sent to a peer. */
-export interface Told {
+export interface SentCounters {
   readonly seq: number;
   readonly version: number;
 }
@@ -20,10 +20,10 @@ export class Peer {
   answeredSeq = 0;
   /** When it last answered a beat, on `own` as it had it then. */
   answeredMs: number = -Infinity;
-  /** False where its answers were missing for too long to rely on them. */
+  /** False if its answers were missing for too long to rely on them. */
   answers = false;
   /** When it was last sent a host message. */
-  saidMs: number = -Infinity;
+  lastSentMs: number = -Infinity;
   /** The next frame must carry a host message. */
   isDue = false;
 
@@ -32,12 +32,12 @@ export class Peer {
   epoch: string | undefined;
   beatSeq = 0;
   beatMs: number = -Infinity;
-  /** False where its beats were missing for too long to rely on them. */
+  /** False if its beats were missing for too long to rely on them. */
   beats = false;
   owesAnswer = false;
 
   /** `told` bounds the counters that the peer may remember from before it was forgotten. */
-  constructor(id: NodeId, nowMs: number, told: Told = { seq: 0, version: 0 }) {
+  constructor(id: NodeId, nowMs: number, told: SentCounters = { seq: 0, version: 0 }) {
     this.id = id;
     this.heardMs = nowMs;
     this.own = new OwnClaims(told.version);

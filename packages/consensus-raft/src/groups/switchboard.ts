@@ -1,7 +1,7 @@
 import type { Metrics, NodeId, PeerContext, Protocol, ProtocolHandler, Transport } from "@revoada/fabric";
 import { RaftBadFrameError, RaftUnknownGroupError } from "../errors.ts";
 import { raftProtocol } from "../driver/outbox.ts";
-import { decodeHostFrame, groupKey, groupOf, groupsProtocol, hostProtocol, type HostWord } from "./host-frame.ts";
+import { decodeHostFrame, groupKey, groupOf, groupsProtocol, hostProtocol, type HostMessage } from "./host-frame.ts";
 
 interface Line {
   readonly protocol: Protocol;
@@ -15,7 +15,7 @@ export interface SwitchboardOwner {
   together(work: () => void): void;
   heardFrom(peer: NodeId): void;
   /** Handles a host message. */
-  take(peer: NodeId, word: HostWord): void;
+  take(peer: NodeId, word: HostMessage): void;
 }
 
 /** Shares one set of protocols among all groups of a host. Each frame names its group. */

@@ -19,7 +19,7 @@ export class Timers {
   #cancelled = 0;
   #order = 0;
 
-  /** When the next one is due; Infinity where there is none. */
+  /** When the next one is due; Infinity if there is none. */
   get nextMs(): number {
     for (let first = this.#heap[0]; first !== undefined; first = this.#heap[0]) {
       if (first.callback !== undefined) return first.atMs;

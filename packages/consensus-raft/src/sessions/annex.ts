@@ -7,7 +7,7 @@ import {
   decodeSessionRecord,
   encodeSessionLimits,
   encodeSessionRecord,
-  pictureOf,
+  snapshotOf,
 } from "./core/table-codec.ts";
 import type { SessionRecord, SessionTable } from "./core/table.ts";
 
@@ -42,11 +42,11 @@ export function loadAnnex(table: SessionTable, records: Iterable<AnnexRecord & {
     }
     const session = decodeSessionRecord(value);
     if (Buffer.compare(key, keyOf(session.id)) !== 0)
-      throw new RaftBadSnapshotError(`session ${session.id} stands under another's key`);
+      throw new RaftBadSnapshotError(`session ${session.id} is stored under the wrong key`);
     sessions.push(session);
   }
   table.load(
-    pictureOf(
+    snapshotOf(
       limits,
       sessions.toSorted((left, right) => left.lastIndex - right.lastIndex),
     ),

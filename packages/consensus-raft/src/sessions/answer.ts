@@ -58,7 +58,7 @@ function decodeAnswer<Result>(bytes: Uint8Array, decodeResult: (bytes: Uint8Arra
 function encodedBy<Command>(codec: Pick<RaftCodec<Command, unknown>, "encodeCommand">, command: Command): Uint8Array {
   const bytes: unknown = codec.encodeCommand(command);
   if (bytes instanceof Uint8Array) return bytes;
-  throw new RaftBadCommandError(`the codec made ${describeValue(bytes)} of it`);
+  throw new RaftBadCommandError(`the codec returned ${describeValue(bytes)}`);
 }
 
 /** The caller's codec within envelopes and answers. */

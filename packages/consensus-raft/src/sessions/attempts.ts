@@ -4,7 +4,7 @@ import type { Answer } from "./answer.ts";
 import type { Envelope } from "./core/envelope.ts";
 
 /** Dependencies of a session. */
-export interface SessionGround<Command, Result> {
+export interface SessionDependencies<Command, Result> {
   readonly clock: Clock;
   readonly electionTimeoutMs: number;
   /** Default timeout of a call. */
@@ -42,7 +42,7 @@ export function definiteUnless(wasUnknown: boolean, error: unknown): unknown {
 
 /** Retries a proposal within `bounds`, with a fresh envelope each time. */
 export async function untilAnswered<Command, Result>(
-  ground: SessionGround<Command, Result>,
+  ground: SessionDependencies<Command, Result>,
   envelopeNow: () => Envelope<Command>,
   bounds: CallBounds,
 ): Promise<Settled<Result>> {

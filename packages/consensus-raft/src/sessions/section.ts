@@ -5,17 +5,17 @@ import {
   decodeSessionRecord,
   encodeSection,
   longestRecord,
-  pictureOf,
+  snapshotOf,
   sectionPrefixBytes,
 } from "./core/table-codec.ts";
-import type { SessionPicture, SessionRecord } from "./core/table.ts";
+import type { SessionSnapshot, SessionRecord } from "./core/table.ts";
 
 /** Small pieces travel together. */
 const pieceBytes = 64 * 1024;
 
 /** The table, then the machine's own bytes. */
 export async function* withSection(
-  picture: SessionPicture,
+  picture: SessionSnapshot,
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   let held: Uint8Array[] = [];
@@ -35,7 +35,7 @@ export async function* withSection(
 /** Reads the table from the start of a snapshot. Rejects with `RAFT_BAD_SNAPSHOT`. */
 export async function readSection(
   chunks: AsyncIterable<Uint8Array>,
-): Promise<{ readonly picture: SessionPicture; readonly rest: AsyncIterable<Uint8Array> }> {
+): Promise<{ readonly picture: SessionSnapshot; readonly rest: AsyncIterable<Uint8Array> }> {
   const source = new ChunkReader(chunks);
   try {
     return { picture: await readTable(source), rest: source.rest() };
@@ -45,7 +45,7 @@ export async function readSection(
   }
 }
 
-async function readTable(source: ChunkReader): Promise<SessionPicture> {
+async function readTable(source: ChunkReader): Promise<SessionSnapshot> {
   const { limits, count } = decodeSectionPrefix(await source.take(sectionPrefixBytes));
   const longest = longestRecord(limits);
   const sessions: SessionRecord[] = [];
@@ -54,7 +54,7 @@ async function readTable(source: ChunkReader): Promise<SessionPicture> {
     if (length > longest) throw new RaftBadSnapshotError(`a session of ${length} bytes, at most ${longest}`);
     sessions.push(decodeSessionRecord(await source.take(length)));
   }
-  return pictureOf(limits, sessions);
+  return snapshotOf(limits, sessions);
 }
 
 /** Reads exact lengths from a stream of chunks. */

@@ -58,7 +58,7 @@ export class SessionMachine<Command, Result> implements StateMachine<Envelope<Co
       throw new InvalidValueError(
         "machine.keepsAnnex",
         machine.keepsAnnex,
-        "true, as sessions ask of durable machines",
+        "true, because sessions need it on durable machines",
       );
     this.durable = machine.durable;
     this.#machine = machine;
@@ -124,7 +124,7 @@ export class SessionMachine<Command, Result> implements StateMachine<Envelope<Co
     return { end, entries: plain, known };
   }
 
-  /** True where the results before it could change what this entry does. */
+  /** True if the results before it could change what this entry does. */
   #mustWait(entry: AppliedEntry<Envelope<Command>>, pending: number): boolean {
     if (entry.kind !== "command" || entry.command.kind === "plain") return false;
     return entry.command.kind !== "command" || !this.#table.hasRoom(pending);

@@ -8,14 +8,21 @@ import {
   RaftSessionSequenceError,
 } from "../errors.ts";
 import type { Answer } from "./answer.ts";
-import { definiteUnless, pause, untilAnswered, type CallBounds, type SessionGround, type Settled } from "./attempts.ts";
+import {
+  definiteUnless,
+  pause,
+  untilAnswered,
+  type CallBounds,
+  type SessionDependencies,
+  type Settled,
+} from "./attempts.ts";
 import type { Envelope } from "./core/envelope.ts";
 import type { SessionLimits } from "./core/limits.ts";
 
 /** Options of a session call. */
 export interface SessionCallOptions {
   readonly signal?: AbortSignal;
-  /** Attempts included; the replica's `limits.proposalTimeoutMs` unless told. */
+  /** Attempts included; the replica's `limits.proposalTimeoutMs` by default. */
   readonly timeoutMs?: number;
 }
 
@@ -49,14 +56,17 @@ interface Waiter {
 /** Callers that wait for room in the window. */
 const maxWaiters = 10_000;
 
-function boundsOf<Command, Result>(ground: SessionGround<Command, Result>, options: SessionCallOptions): CallBounds {
+function boundsOf<Command, Result>(
+  ground: SessionDependencies<Command, Result>,
+  options: SessionCallOptions,
+): CallBounds {
   const timeoutMs = checkTimeout(options.timeoutMs) ?? ground.timeoutMs;
   return { deadlineMs: ground.clock.monotonicMs() + timeoutMs, signal: options.signal };
 }
 
 /** Opens a session. An attempt whose answer was lost may have opened another session, which expires unused. */
 export async function openSession<Command, Result>(
-  ground: SessionGround<Command, Result>,
+  ground: SessionDependencies<Command, Result>,
   limits: SessionLimits,
   options: SessionCallOptions,
 ): Promise<Session<Command, Result>> {
@@ -66,7 +76,7 @@ export async function openSession<Command, Result>(
 
 class ClientSession<Command, Result> implements Session<Command, Result> {
   readonly id: LogIndex;
-  readonly #ground: SessionGround<Command, Result>;
+  readonly #ground: SessionDependencies<Command, Result>;
   readonly #limits: SessionLimits;
   #next = 1;
   /** Every sequence number up to this one is known here. */
@@ -78,7 +88,7 @@ class ClientSession<Command, Result> implements Session<Command, Result> {
   #closing: Promise<void> | undefined;
   #expired = false;
 
-  constructor(ground: SessionGround<Command, Result>, limits: SessionLimits, id: LogIndex) {
+  constructor(ground: SessionDependencies<Command, Result>, limits: SessionLimits, id: LogIndex) {
     this.#ground = ground;
     this.#limits = limits;
     this.id = id;
@@ -175,7 +185,7 @@ class ClientSession<Command, Result> implements Session<Command, Result> {
       case "repeat":
         return this.#repeated(answer);
       case "done":
-        throw new RaftOutcomeUnknownError("the leader answered something else");
+        throw new RaftOutcomeUnknownError("unexpected response from the leader");
       case "refused":
         if (answer.reason === "not-kept") throw new RaftResultNotKeptError(this.id, sequence);
         if (answer.reason === "expired") this.#expired = true;

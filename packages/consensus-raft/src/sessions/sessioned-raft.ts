@@ -10,7 +10,7 @@ import type {
 import { RaftOutcomeUnknownError } from "../errors.ts";
 import type { RaftOptions, ResolvedOptions } from "../driver/options.ts";
 import { envelopeCodec, type Answer } from "./answer.ts";
-import type { SessionGround } from "./attempts.ts";
+import type { SessionDependencies } from "./attempts.ts";
 import { checkSessionLimits, defaultSessionLimits, type SessionLimits } from "./core/limits.ts";
 import type { Envelope } from "./core/envelope.ts";
 import { SessionMachine } from "./session-machine.ts";
@@ -52,7 +52,7 @@ class SessionedRaft<Command, Result> implements SessionedConsensus<Command, Resu
   readonly #resolved: ResolvedOptions<Envelope<Command>, Answer<Result>>;
   readonly #log: Enveloped<Command, Result>;
   readonly #limits: SessionLimits;
-  readonly #ground: SessionGround<Command, Result>;
+  readonly #ground: SessionDependencies<Command, Result>;
 
   constructor(
     options: RaftOptions<Command, Result>,

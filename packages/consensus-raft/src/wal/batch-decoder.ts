@@ -72,7 +72,7 @@ export function decodeRecord(
   const bodyLength = view.getUint32(at + 4, true);
   const end = endOf(at, bodyLength);
   if (end > bytes.length) return { ok: false, reason: leaves, neededBytes: end - at };
-  const objection = objectionToRecord(bytes, view, at, bytes.length, offset, segmentSeed);
+  const objection = recordFault(bytes, view, at, bytes.length, offset, segmentSeed);
   if (objection !== undefined) return { ok: false, reason: objection };
   const record = interpret(bytes, view, at, offset, bodyLength);
   if (record === undefined) return { ok: false, reason: "a record is out of range" };
@@ -86,7 +86,7 @@ function endOf(at: number, bodyLength: number): number {
 }
 
 /** Returns why the record at `at`, which must end before `limit`, is invalid. */
-function objectionToRecord(
+function recordFault(
   bytes: Uint8Array,
   view: DataView,
   at: number,
@@ -311,7 +311,7 @@ export function decodeBatch(
   let place = at + frameBytes;
   let recordsCrc = 0;
   for (let count = 0; count < frame.recordCount; count++) {
-    const objection = objectionToRecord(bytes, view, place, commitAt, shift + place, segmentSeed);
+    const objection = recordFault(bytes, view, place, commitAt, shift + place, segmentSeed);
     if (objection !== undefined) return fail(place, objection);
     const bodyLength = view.getUint32(place + 4, true);
     if (!records.add(place, bodyLength)) return fail(place, "a record is out of range");

@@ -311,7 +311,7 @@ export function applyMask(body: Uint8Array, mask: number): Uint8Array {
   return masked;
 }
 
-/** True where `body`, standing at `offset` of a file, covers a whole sector with zeros. */
+/** True if `body`, standing at `offset` of a file, covers a whole sector with zeros. */
 function hasZeroSector(body: Uint8Array, offset: number): boolean {
   for (let from = alignUp(offset, sectorBytes) - offset; from + sectorBytes <= body.length; from += sectorBytes) {
     if (isZero(body, from, from + sectorBytes)) return true;
@@ -319,7 +319,7 @@ function hasZeroSector(body: Uint8Array, offset: number): boolean {
   return false;
 }
 
-/** True where `bytes[from, to)` are all zero. */
+/** True if `bytes[from, to)` are all zero. */
 export function isZero(bytes: Uint8Array, from: number, to: number): boolean {
   for (let at = from; at < to; at++) if (bytes[at] !== 0) return false;
   return true;

@@ -36,13 +36,13 @@ export function checkEntries(entries: readonly LogEntry[], last: number, lastTer
   for (const entry of entries) {
     if (entry.index !== index + 1) throw new LogInvalidBatchError(`entry ${entry.index} cannot follow entry ${index}`);
     if (!isCounter(entry.term) || entry.term < term) {
-      throw new LogInvalidBatchError(`entry ${entry.index} takes the term back from ${term} to ${entry.term}`);
+      throw new LogInvalidBatchError(`entry ${entry.index} lowers the term from ${term} to ${entry.term}`);
     }
     if (entry.kind !== "command" && entry.kind !== "noop" && entry.kind !== "configuration") {
       throw new LogInvalidBatchError(`entry ${entry.index} is of an unknown kind`);
     }
     if (!(entry.payload instanceof Uint8Array))
-      throw new LogInvalidBatchError(`the payload of entry ${entry.index} is no Uint8Array`);
+      throw new LogInvalidBatchError(`the payload of entry ${entry.index} is not a Uint8Array`);
     index = entry.index;
     term = entry.term;
   }
@@ -50,14 +50,14 @@ export function checkEntries(entries: readonly LogEntry[], last: number, lastTer
 
 export function checkHardState(state: HardState): void {
   if (!isCounter(state.term) || !isCounter(state.commitIndex)) {
-    throw new LogInvalidBatchError(`term ${state.term} or commit index ${state.commitIndex} is no counter`);
+    throw new LogInvalidBatchError(`invalid term ${state.term} or commit index ${state.commitIndex}`);
   }
   if (state.vote !== undefined) checkId(state.vote, "the vote");
 }
 
 export function checkBase(base: LogBase): void {
   if (!isCounter(base.index) || !isCounter(base.term)) {
-    throw new LogInvalidBatchError(`base index ${base.index} or term ${base.term} is no counter`);
+    throw new LogInvalidBatchError(`invalid base index ${base.index} or term ${base.term}`);
   }
   if (base.configuration === undefined) return;
   const { voters, outgoing, learners } = base.configuration;

@@ -73,6 +73,6 @@ export class LogForgottenError extends FabricError {
 /** The log holds as many groups as it may. Nothing was written. */
 export class LogTooManyGroupsError extends FabricError {
   constructor(limit: number) {
-    super("LOG_TOO_MANY_GROUPS", `the log holds ${limit} groups, as many as it may`);
+    super("LOG_TOO_MANY_GROUPS", `the log has reached its limit of ${limit} groups`);
   }
 }

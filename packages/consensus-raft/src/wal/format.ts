@@ -68,10 +68,10 @@ const textDecoder = new TextDecoder("utf-8", { fatal: true });
 /** The first sector of a segment. */
 export interface SegmentHeader {
   readonly version: number;
-  /** True where the log is that of many groups: each record then belongs to the group record before it. */
+  /** True if the log is that of many groups: each record then belongs to the group record before it. */
   readonly shared: boolean;
   readonly storeId: StoreId;
-  /** Empty where the log is bound to no group. */
+  /** Empty if the log is bound to no group. */
   readonly groupId: Uint8Array;
   readonly sequence: number;
   /** The segment that this one continues, 0 for none, and where its valid bytes end. */
@@ -100,7 +100,7 @@ export function writeUint64(view: DataView, at: number, value: number): void {
   view.setUint32(at + 4, Math.floor(value / 0x1_0000_0000), true);
 }
 
-/** Undefined where the value is above 2^53 − 1. */
+/** Undefined if the value is above 2^53 − 1. */
 export function readUint64(view: DataView, at: number): number | undefined {
   const high = view.getUint32(at + 4, true);
   return high > 0x1f_ffff ? undefined : high * 0x1_0000_0000 + view.getUint32(at, true);
@@ -215,7 +215,7 @@ export function writeBatchFrame(
   view.setUint32(at + 4, crcOfRange(bytes, at + 8, at + frameBytes, seed), true);
 }
 
-/** Undefined where the frame fails its check. */
+/** Undefined if the frame fails its check. */
 export function readBatchFrame(
   bytes: Uint8Array,
   view: DataView,
@@ -254,7 +254,7 @@ export function encodeGroupDefinition(group: GroupDefinition): Uint8Array {
   return bytes;
 }
 
-/** Undefined where the bytes define no group. */
+/** Undefined if the bytes define no group. */
 export function decodeGroupDefinition(bytes: Uint8Array): GroupDefinition | undefined {
   const idLength = bytes[0] ?? 0;
   const numbers = (bytes.length - 1 - idLength) / 8;
@@ -281,7 +281,7 @@ export function encodeText(text: string): Uint8Array {
   return textEncoder.encode(text);
 }
 
-/** Undefined where the bytes are no UTF-8. */
+/** Undefined if the bytes are no UTF-8. */
 export function decodeText(bytes: Uint8Array): string | undefined {
   try {
     return textDecoder.decode(bytes);
@@ -313,7 +313,7 @@ function lengthPrefix(length: number): Uint8Array {
   return Uint8Array.of(length & 0xff, length >>> 8);
 }
 
-/** Undefined where the bytes are no configuration. */
+/** Undefined if the bytes are no configuration. */
 export function decodeConfiguration(bytes: Uint8Array): Configuration | undefined {
   const cursor = { bytes, at: 9 };
   if (bytes.length < 9) return undefined;

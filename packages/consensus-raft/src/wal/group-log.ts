@@ -60,7 +60,7 @@ export class GroupLog implements GroupView {
       const cut = batch.truncateFrom;
       const truncateFrom = cut !== undefined && cut <= this.#terms.last ? cut : undefined;
       if (cut !== undefined && cut <= this.#base.index) {
-        throw new LogInvalidBatchError(`a cut at ${cut} reaches into the base at ${this.#base.index}`);
+        throw new LogInvalidBatchError(`truncation at ${cut} reaches the base at ${this.#base.index}`);
       }
       const last = truncateFrom === undefined ? this.#terms.last : truncateFrom - 1;
       checkEntries(entries, last, this.#termAt(last) ?? 0);
@@ -107,7 +107,7 @@ export class GroupLog implements GroupView {
     for (let attempt = 1; ; attempt++) {
       try {
         const entries = await readFromDisk(disk, this.image, from, to, maxBytes);
-        await this.#engine.restSegments();
+        await this.#engine.closeIdleSegments();
         return entries;
       } catch (error) {
         // The segment may have been deleted after its entries were moved or compacted.

@@ -45,7 +45,7 @@ export interface WalReport {
   readonly storeId?: StoreId;
   /** Names the group of a log of one, the cluster of a log of many. */
   readonly groupId?: Uint8Array;
-  /** True where the log is that of many groups. */
+  /** True if the log is that of many groups. */
   readonly shared: boolean;
   readonly groups: readonly WalGroupReport[];
   /** In a log of one group, like `base` and `lastIndex`. */
@@ -112,7 +112,7 @@ function describeGroup(group: LogImage, groupId: Uint8Array): WalGroupReport {
 
 /** The result of {@link verifyWal}. */
 export interface WalVerification {
-  /** True where nothing that was acknowledged can be missing. A torn last batch is no loss: it was never acknowledged. */
+  /** True if nothing that was acknowledged can be missing. A torn last batch is no loss: it was never acknowledged. */
   readonly ok: boolean;
   readonly report: WalReport;
 }

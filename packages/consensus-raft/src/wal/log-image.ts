@@ -35,7 +35,7 @@ export class LogImage {
     return this.#extents;
   }
 
-  /** False where entries behind the base are missing. */
+  /** False if entries behind the base are missing. */
   get isComplete(): boolean {
     if (this.terms.first > this.base.index + 1) return false;
     let next = this.base.index + 1;
@@ -156,7 +156,7 @@ export class WalImage {
   segments: Segment[] = [];
   readonly groups: Map<number, LogImage> = new Map();
   /** Corruption may have erased entire groups, so unknown groups are suspect. */
-  strangersSuspect = false;
+  unknownGroupsSuspect = false;
   readonly #byId: Map<string, LogImage> = new Map();
   #nextNumber = 1;
 
@@ -201,8 +201,8 @@ export class WalImage {
   }
 
   /** Treats unknown groups as new again once all damaged groups are repaired. */
-  settleStrangers(): void {
-    if (this.suspects === 0) this.strangersSuspect = false;
+  trustUnknownGroups(): void {
+    if (this.suspects === 0) this.unknownGroupsSuspect = false;
   }
 
   get suspects(): number {

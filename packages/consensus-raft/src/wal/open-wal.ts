@@ -88,7 +88,7 @@ async function resumeWal(
   const { disk, directory, logger } = request;
   const recovery = await recover(disk, directory, found);
   const { image, tail } = recovery;
-  for (const fault of recovery.faults) logger.warn("the log is not as it was written", { ...fault });
+  for (const fault of recovery.faults) logger.warn("log recovery found a fault", { ...fault });
   const { storeId, groupId } = newest.header;
   const options = writerOptions(request, storeId, groupId.length > 0 ? groupId : request.groupId);
   const highestSequence = survey.segments.at(-1)?.sequence ?? 0;

@@ -21,7 +21,7 @@ export interface Recovery {
   /** Structural: whether every byte that was synced is there. A group under repair is `ok` here and suspect in its image. */
   readonly integrity: "ok" | "corrupt";
   readonly faults: readonly WalFault[];
-  /** Where the trusted bytes end; undefined where no segment is trusted. */
+  /** Where the trusted bytes end; undefined if no segment is trusted. */
   readonly tail?: {
     readonly segment: Segment;
     readonly end: number;
@@ -160,9 +160,9 @@ async function salvageShared(disk: Disk, directory: string, found: SegmentChain)
     group.suspect = true;
     group.hardState = clampCommit(group.hardState, group.base.index, group.lastIndex);
   }
-  if (replay.strangersDoubtful) image.strangersSuspect = true;
+  if (replay.unknownGroupsInDoubt) image.unknownGroupsSuspect = true;
   const segment = image.segments.at(-1);
-  const isOld = !lost && !replay.strangersDoubtful && result.end.kind !== "corrupt";
+  const isOld = !lost && !replay.unknownGroupsInDoubt && result.end.kind !== "corrupt";
   const end = result.lastBatch.offset + result.lastBatch.length;
   const dirtyEnd = isOld && result.end.kind === "torn" ? result.end.dirtyEnd : end;
   const kept = new Set(image.segments.map((each) => each.name));

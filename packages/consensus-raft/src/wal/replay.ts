@@ -28,7 +28,7 @@ export class Replay {
   /** Corrupt bytes were skipped, and may have held unknown groups. */
   #passedDamage = false;
   /** A group may have been created and lost whole. */
-  #strangersDoubtful = false;
+  #unknownGroupsInDoubt = false;
   #begun = false;
   /** The segment that a seal names: it must be there. */
   successor: number | undefined;
@@ -43,14 +43,14 @@ export class Replay {
     return new Set([...this.#broken, ...this.#doubtful]);
   }
 
-  get strangersDoubtful(): boolean {
-    return this.#strangersDoubtful;
+  get unknownGroupsInDoubt(): boolean {
+    return this.#unknownGroupsInDoubt;
   }
 
   /** Bytes between here and what follows could not be read. */
   passDamage(): void {
     this.#passedDamage = true;
-    this.#strangersDoubtful = true;
+    this.#unknownGroupsInDoubt = true;
     for (const image of this.image.groups.values()) if (!this.#broken.has(image)) this.#doubtful.add(image);
   }
 
@@ -59,7 +59,7 @@ export class Replay {
     const seal = records.others[0];
     if (seal?.type === "seal") {
       this.successor = seal.successor;
-      return records.count === 1 ? undefined : "a seal stands among other records";
+      return records.count === 1 ? undefined : "a seal shares its batch with other records";
     }
     const parts = this.image.shared ? partsOf(records) : [{ from: 0, to: records.count }];
     if (typeof parts === "string") return parts;
@@ -70,7 +70,7 @@ export class Replay {
       }
     }
     // Every segment starts with a summary of all groups.
-    if (parts.some((part) => part.mark?.state)) this.#strangersDoubtful = false;
+    if (parts.some((part) => part.mark?.state)) this.#unknownGroupsInDoubt = false;
     for (const part of parts) this.#takePart(segment, records, part);
     this.#begun = true;
     return undefined;
@@ -78,19 +78,20 @@ export class Replay {
 
   #objectionToPart(records: BatchRecords, part: Part): string | undefined {
     const { mark } = part;
-    if (mark === undefined) return this.image.shared ? undefined : objectionTo(this.image.only, records, part);
+    if (mark === undefined) return this.image.shared ? undefined : replayFault(this.image.only, records, part);
     const image = this.image.groups.get(mark.number);
     if (image === undefined) {
       if (mark.definition === undefined) return `group ${mark.number} is not known`;
       if (mark.state ? this.#begun : mark.section !== 1)
         return `group ${mark.number} begins with section ${mark.section}`;
       if (this.image.find(mark.definition.id) !== undefined) return `group ${mark.number} has the id of another`;
-      return mark.state ? undefined : objectionTo(this.#made(mark), records, part);
+      return mark.state ? undefined : replayFault(this.#made(mark), records, part);
     }
-    if (mark.state) return agrees(image, mark) ? undefined : `group ${mark.number} is not as the segment says`;
+    if (mark.state)
+      return agrees(image, mark) ? undefined : `group ${mark.number} does not match the segment's summary`;
     if (mark.section !== image.sections + 1)
       return `section ${mark.section} of group ${mark.number} follows section ${image.sections}`;
-    return objectionTo(image, records, part);
+    return replayFault(image, records, part);
   }
 
   /** Builds a detached group image from a summary. */
@@ -102,13 +103,13 @@ export class Replay {
     const { mark } = part;
     if (mark === undefined) {
       if (!this.image.shared) this.#apply(this.image.only, segment, records, part);
-      else if (records.others[part.from]?.type === "suspect") this.image.strangersSuspect = true;
+      else if (records.others[part.from]?.type === "suspect") this.image.unknownGroupsSuspect = true;
       return;
     }
     const known = this.image.groups.get(mark.number);
     if (known === undefined) return this.#takeUnknown(segment, records, part, mark);
     const follows = mark.state ? agrees(known, mark) : mark.section === known.sections + 1 && !this.#broken.has(known);
-    if (!follows || (this.#passedDamage && !mark.state && objectionTo(known, records, part) !== undefined)) {
+    if (!follows || (this.#passedDamage && !mark.state && replayFault(known, records, part) !== undefined)) {
       this.#doubtful.delete(known);
       this.#broken.add(known);
       adoptHardState(known, records, part);
@@ -130,7 +131,7 @@ export class Replay {
       const { last, termBefore, runs } = mark.definition;
       image.terms = TermRuns.of(last, termBefore, runs);
       image.base = { index: (image.terms.first - 1) as LogIndex, term: termBefore as Term };
-    } else if (mark.section !== 1 || objectionTo(image, records, part) !== undefined) {
+    } else if (mark.section !== 1 || replayFault(image, records, part) !== undefined) {
       this.#broken.add(image);
       adoptHardState(image, records, part);
       return;
@@ -169,7 +170,7 @@ export class Replay {
         break;
       case "suspect":
         image.suspect = record.suspect;
-        if (!record.suspect) this.image.settleStrangers();
+        if (!record.suspect) this.image.trustUnknownGroups();
         break;
       case "forget":
         image.forget();
@@ -192,7 +193,7 @@ function partsOf(records: BatchRecords): readonly Part[] | string {
       continue;
     }
     if (mark?.type !== "group") return "a record belongs to no group";
-    if (seen.has(mark.number)) return `group ${mark.number} stands twice in a batch`;
+    if (seen.has(mark.number)) return `group ${mark.number} appears twice in a batch`;
     seen.add(mark.number);
     let to = from + 1;
     while (to < count && others[to]?.type !== "group") to++;
@@ -233,9 +234,9 @@ export function clampCommit(state: HardState, from: number, to: number): HardSta
 }
 
 /** Returns why records cannot follow what an image holds. */
-function objectionTo(image: LogImage, records: BatchRecords, { from, to }: Part): string | undefined {
+function replayFault(image: LogImage, records: BatchRecords, { from, to }: Part): string | undefined {
   const cursor = { last: image.lastIndex as number, lastTerm: image.terms.lastTerm, base: image.base.index as number };
-  if (image.forgotten && to > from) return "a group that was dropped goes on";
+  if (image.forgotten && to > from) return "a deleted group has further records";
   for (let at = from; at < to; at++) {
     const other = records.others[at];
     if (other !== undefined) {
@@ -251,7 +252,7 @@ function objectionTo(image: LogImage, records: BatchRecords, { from, to }: Part)
       continue;
     }
     if (index !== cursor.last + 1) return `entry ${index} follows entry ${cursor.last}`;
-    if (term < cursor.lastTerm) return `entry ${index} takes the term back from ${cursor.lastTerm} to ${term}`;
+    if (term < cursor.lastTerm) return `entry ${index} lowers the term from ${cursor.lastTerm} to ${term}`;
     cursor.last = index;
     cursor.lastTerm = term;
   }

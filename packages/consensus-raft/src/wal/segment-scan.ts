@@ -91,7 +91,7 @@ export interface ScanRequest {
   readonly window: FileWindow;
   readonly segmentSeed: number;
   readonly firstBatch: number;
-  /** Where to begin; behind the header unless told. */
+  /** Where to begin; behind the header by default. */
   readonly from?: number;
   /** Where the bytes end, as the next segment tells; undefined for the last segment. */
   readonly end?: number;
@@ -117,8 +117,9 @@ export async function scanSegment(request: ScanRequest): Promise<SegmentEnd> {
     if (frame === undefined) {
       const blank = isZero(window.bytes, at, at + frameBytes);
       if (!blank) return { kind: "corrupt", offset, reason: "a batch's begin frame fails its check" };
-      if (end !== undefined) return { kind: "corrupt", offset, reason: `the log ends before ${end}, where it went on` };
-      return await judgeBlank(window, segmentSeed, offset);
+      if (end !== undefined)
+        return { kind: "corrupt", offset, reason: `the segment ends before its recorded end at ${end}` };
+      return await classifyBlank(window, segmentSeed, offset);
     }
     const tooLong = offset + frame.length > (end ?? maxSegmentBytes);
     if (frame.number !== number || tooLong) {
@@ -145,7 +146,7 @@ export async function scanSegment(request: ScanRequest): Promise<SegmentEnd> {
 }
 
 /** The begin frame is blank: nothing follows, or the sector that it lies in was not written while others were. */
-async function judgeBlank(window: FileWindow, segmentSeed: number, offset: number): Promise<SegmentEnd> {
+async function classifyBlank(window: FileWindow, segmentSeed: number, offset: number): Promise<SegmentEnd> {
   const sectorEnd = alignUp(offset + 1, sectorBytes);
   const sector = await window.view(offset, sectorEnd - offset);
   if (!isZero(sector, 0, sector.length)) return { kind: "corrupt", offset, reason: "bytes without a batch" };
@@ -157,7 +158,7 @@ async function judgeBlank(window: FileWindow, segmentSeed: number, offset: numbe
   return { kind: "torn", offset, dirtyEnd, reason: "the first sector of the batch was never written" };
 }
 
-/** True where a sector of the bytes, which stand at `offset`, is all zero; cut sectors at both ends count as sectors. */
+/** True if a sector of the bytes, which stand at `offset`, is all zero; cut sectors at both ends count as sectors. */
 function hasBlankSector(bytes: Uint8Array, offset: number): boolean {
   let from = 0;
   while (from < bytes.length) {
@@ -168,7 +169,7 @@ function hasBlankSector(bytes: Uint8Array, offset: number): boolean {
   return false;
 }
 
-/** The end of the last non-zero byte at or behind `from`, rounded up to a sector; undefined where all is zero. */
+/** The end of the last non-zero byte at or behind `from`, rounded up to a sector; undefined if all is zero. */
 async function lastDirtyByte(window: FileWindow, from: number): Promise<number | undefined> {
   let dirtyEnd: number | undefined;
   for (let at = from; at < window.size; at += windowBytes) {

@@ -31,7 +31,7 @@ export interface SegmentWriterOptions {
 
 /** The position of the next write. */
 export interface WritePosition {
-  /** Undefined where the next batch begins a segment. */
+  /** Undefined if the next batch begins a segment. */
   readonly segment?: Segment;
   readonly offset: number;
   readonly allocatedBytes: number;
@@ -80,7 +80,7 @@ export class SegmentWriter {
   #ahead: Promise<void> | undefined;
   #failed = false;
   /** Suppresses repeated log lines while the disk is full. */
-  #toldFull = false;
+  #loggedFull = false;
   #closing = false;
 
   constructor(options: SegmentWriterOptions, position: WritePosition, link: ChainLink) {
@@ -287,12 +287,14 @@ export class SegmentWriter {
         this.#spare = await this.#makeSpare(
           alignUp(Math.min(this.#options.segmentBytes, this.#options.allocateBytes), sectorBytes),
         );
-      this.#toldFull = false;
+      this.#loggedFull = false;
     } catch (error) {
       if (isFabricError(error, "LOG_FULL")) {
-        if (!this.#toldFull)
-          this.#options.logger.warn("the disk is full: the log lives on its reserve", { roomBytes: this.roomBytes });
-        this.#toldFull = true;
+        if (!this.#loggedFull)
+          this.#options.logger.warn("the disk is full; the log is using its preallocated space", {
+            roomBytes: this.roomBytes,
+          });
+        this.#loggedFull = true;
         return;
       }
       // Any other disk error fails the log.
@@ -315,7 +317,7 @@ function sectionOf({ image, steps }: GroupSteps): Section {
 
 /** The summary at the start of a segment, which lets earlier segments be deleted. */
 function stateSections(wal: WalImage): Section[] {
-  const sections: Section[] = wal.strangersSuspect ? [{ steps: [{ entries: [], suspect: true }] }] : [];
+  const sections: Section[] = wal.unknownGroupsSuspect ? [{ steps: [{ entries: [], suspect: true }] }] : [];
   for (const image of wal.written()) {
     const suspect = image.suspect ? { suspect: true } : {};
     const state: WalStep = { entries: [], base: image.base, hardState: image.hardState, ...suspect };
@@ -353,7 +355,7 @@ function applyParts(
       if (step.base !== undefined) image.compact(step.base);
       if (step.hardState !== undefined) image.hardState = step.hardState;
       if (step.suspect !== undefined) image.suspect = step.suspect;
-      if (step.suspect === false) wal.settleStrangers();
+      if (step.suspect === false) wal.trustUnknownGroups();
       if (step.forget === true) image.forget();
     }
   }

@@ -175,7 +175,7 @@ class Shared implements SharedWal {
     for (const image of engine.image.groups.values()) if (!image.forgotten) groups++;
     if (groups >= this.#maxGroups) throw new LogTooManyGroupsError(this.#maxGroups);
     const image = engine.image.add(id);
-    image.suspect = engine.image.strangersSuspect;
+    image.suspect = engine.image.unknownGroupsSuspect;
     return image;
   }
 
@@ -208,7 +208,7 @@ class Shared implements SharedWal {
       }
     } catch (error) {
       // On a full or failed disk the segments stay for now; the next one that is begun tries again.
-      options.logger.warn("the oldest segment could not be emptied", { error });
+      options.logger.warn("failed to move entries out of the oldest segment", { error });
     }
   }
 

@@ -14,7 +14,7 @@ export interface FoundSegment {
   readonly name: string;
   readonly sequence: number;
   readonly sizeBytes: number;
-  /** Undefined where the header is not to be trusted; `reason` says why. */
+  /** Undefined if the header is not to be trusted; `reason` says why. */
   readonly header?: SegmentHeader;
   readonly seed?: number;
   readonly reason?: string;
@@ -58,7 +58,7 @@ async function readHeader(disk: Disk, path: string, name: string, sequence: numb
     }
     const { header, seed } = decoded;
     if (header.sequence !== sequence)
-      return { ...found, reason: `the segment is number ${header.sequence} under another's name` };
+      return { ...found, reason: `the file name does not match segment number ${header.sequence}` };
     return { ...found, header, seed };
   } finally {
     await file.close();

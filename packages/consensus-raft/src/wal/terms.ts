@@ -5,7 +5,7 @@ export class TermRuns {
   /** The first index of the stretch; with `last` one below it the stretch is empty. */
   first: number;
   last: number;
-  /** The term of the entry before `first`; 0 where it is not known. */
+  /** The term of the entry before `first`; 0 if it is not known. */
   termBefore: number;
   #starts: number[] = [];
   #terms: number[] = [];

@@ -231,13 +231,13 @@ export class WalEngine {
       await quarantine(this.options.disk, this.options.directory, this.#damaged);
       this.#damaged = [];
     }
-    await this.restSegments();
+    await this.closeIdleSegments();
     this.#gauges();
     this.onRolled?.();
   }
 
   /** Keeps few files open: reading an old segment opens it again. */
-  async restSegments(): Promise<void> {
+  async closeIdleSegments(): Promise<void> {
     const { segments } = this.image;
     if (segments.length <= maxOpenSegments) return;
     let excess = segments.reduce((count, segment) => count + (segment.isOpen ? 1 : 0), 0) - maxOpenSegments;
@@ -267,7 +267,7 @@ export class WalEngine {
       }
       await disk.syncDirectory(directory);
     } catch (error) {
-      logger.warn("a segment that is no longer needed could not be removed", { error });
+      logger.warn("failed to remove an obsolete segment", { error });
     }
     this.#gauges();
   }

@@ -59,7 +59,7 @@ export class ScenarioWorld {
     this.#cut = new Set(numbers);
   }
 
-  /** Takes the messages that `matches` from what is under way. */
+  /** Takes the messages that `matches` from what is in progress. */
   #take(matches: (message: Message) => boolean): readonly Message[] {
     const taken = this.#flying.filter(matches);
     this.#flying = this.#flying.filter((message) => !taken.includes(message));
@@ -70,7 +70,7 @@ export class ScenarioWorld {
     for (const message of this.#take(matches)) this.say(`lost ${messageText(message)}`);
   }
 
-  /** Delivers what is under way now and matches, but nothing that follows from it. True where there was something. */
+  /** Delivers what is in progress now and matches, but nothing that follows from it. True if there was something. */
   deliver(matches: (message: Message) => boolean): boolean {
     const batch = this.#take(matches);
     for (const message of batch) this.#receive(message);
@@ -96,7 +96,7 @@ export class ScenarioWorld {
     throw new Error("the nodes do not come to rest");
   }
 
-  /** Completes held writes and held applying of one node. True where there was something. */
+  /** Completes held writes and held applying of one node. True if there was something. */
   complete(n: number): boolean {
     const node = this.node(n);
     const held = node.pendingWrites.length > 0 || node.pendingApply !== undefined;

@@ -50,7 +50,7 @@ class Written {
 }
 
 /** A group of three that is hit, restarted and in the end healed. */
-export class Trouble {
+export class Backoff {
   readonly world: World;
   readonly written = new Written();
   readonly #disks = new Map<number, MemoryDisk>();

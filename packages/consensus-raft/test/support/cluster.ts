@@ -195,7 +195,7 @@ export class TestNode {
       for (let at = 0; at < this.#events.length; at += 1) {
         const effects = this.core.step(this.#events[at] as Event, this.nowMs);
         all.push(...effects);
-        for (const effect of effects) this.#carryOut(effect);
+        for (const effect of effects) this.#runEffect(effect);
       }
     } finally {
       this.#events = [];
@@ -216,7 +216,7 @@ export class TestNode {
     });
   }
 
-  #carryOut(effect: Effect): void {
+  #runEffect(effect: Effect): void {
     this.effects.push(effect);
     this.onTrace({ kind: "effect", effect });
     if (effect.type === "send") this.sent.push(effect.message);
@@ -277,7 +277,7 @@ export class TestNode {
     this.step({ type: "log-read", to: effect.to, term: effect.term, from: effect.from, entries });
   }
 
-  /** Completes the writes that are under way, or the first `count` of them. */
+  /** Completes the writes that are in progress, or the first `count` of them. */
   completeWrites(count = Infinity): void {
     for (let done = 0; done < count && this.pendingWrites.length > 0; done += 1) {
       const write = this.pendingWrites.shift()!;
@@ -321,7 +321,7 @@ export class TestNode {
 /** Cores on a network that loses what it is told to lose and keeps the order of the rest. */
 export class TestCluster {
   readonly nodes: Map<NodeId, TestNode> = new Map();
-  /** True where a message gets through. */
+  /** True if a message gets through. */
   passes: (message: Message) => boolean = () => true;
   delivered: Message[] = [];
 
@@ -340,7 +340,7 @@ export class TestCluster {
     return this.nodes.get(nodeId(n))!;
   }
 
-  /** Delivers until nothing is under way. */
+  /** Delivers until nothing is in progress. */
   settle(maxRounds = 1000): void {
     for (let round = 0; round < maxRounds; round += 1) {
       const batch = [...this.nodes.values()].flatMap((node) => node.takeSent());

@@ -222,7 +222,7 @@ export class ControlConnection {
       case "end":
         return waiting.onEnd?.();
       case "credit":
-        if (!isGrant(rest[0])) throw new ControlProtocolError("no count of credit");
+        if (!isGrant(rest[0])) throw new ControlProtocolError("invalid credit count");
         return waiting.onCredit?.(rest[0]);
       case "error": {
         const error = carriedError(rest);
@@ -288,7 +288,7 @@ function reasonOf(error: Error | undefined): string {
     case "ENOENT":
       return "there is no socket";
     case "ECONNREFUSED":
-      return "nobody serves the socket";
+      return "no process listens on the socket";
     case "EACCES":
     case "EPERM":
       return "it belongs to another user";

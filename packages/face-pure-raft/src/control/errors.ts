@@ -33,7 +33,7 @@ export class ControlInUseError extends FabricError {
 /** The path is unusable, or holds a file that is not a socket. */
 export class ControlPathUnusableError extends FabricError {
   constructor(path: string, reason: string, options: { readonly cause?: unknown } = {}) {
-    super("CONTROL_PATH_UNUSABLE", `${JSON.stringify(path)} cannot become a socket: ${reason}`, options);
+    super("CONTROL_PATH_UNUSABLE", `cannot create a socket at ${JSON.stringify(path)}: ${reason}`, options);
   }
 }
 
@@ -82,20 +82,20 @@ export class ControlBusyError extends FabricError {
 /** A message that does not fit into a frame; it was not sent. */
 export class ControlTooLargeError extends FabricError {
   constructor(bytes: number, limit: number) {
-    super("CONTROL_TOO_LARGE", `a message of ${bytes} bytes, at most ${limit} travel over the control socket`);
+    super("CONTROL_TOO_LARGE", `a message of ${bytes} bytes exceeds the control socket's limit of ${limit}`);
   }
 }
 
 /** The other side does not speak this protocol, or another version of it. */
 export class ControlProtocolError extends FabricError {
   constructor(reason: string, options: { readonly cause?: unknown } = {}) {
-    super("CONTROL_PROTOCOL", `the other side does not keep to the control protocol: ${reason}`, options);
+    super("CONTROL_PROTOCOL", `control protocol violation: ${reason}`, options);
   }
 }
 
 /** A method failed unexpectedly. The node logs the cause. */
 export class ControlInternalError extends FabricError {
   constructor(method: string) {
-    super("CONTROL_INTERNAL", `method ${describeValue(method)} failed, the log of the node says why`);
+    super("CONTROL_INTERNAL", `method ${describeValue(method)} failed; see the node's log`);
   }
 }

@@ -25,7 +25,7 @@ export class FrameReader {
   #offset = 0;
   #held = 0;
   #greeted = false;
-  /** Length of the frame under way, once its head is complete. */
+  /** Length of the frame in progress, once its head is complete. */
   #expected: number | undefined;
 
   /** True once the other side's preface has come. */
@@ -78,7 +78,7 @@ export class FrameReader {
 
 function checkPreface(found: Uint8Array): void {
   if (found.subarray(0, versionAt).some((byte, index) => byte !== preface[index])) {
-    throw new ControlProtocolError("it does not begin as the protocol does");
+    throw new ControlProtocolError("invalid preface");
   }
   if (found[versionAt] !== preface[versionAt]) {
     throw new ControlProtocolError(`it speaks version ${found[versionAt]}, this program version ${preface[versionAt]}`);

@@ -100,7 +100,7 @@ export class FramedSocket {
     this.#socket.destroy();
   }
 
-  /** Handles the next frame; false where there is none. */
+  /** Handles the next frame; false if there is none. */
   #takeNext(frames: Iterator<Uint8Array, void>): boolean {
     if (this.#closed || this.#socket.destroyed) return false;
     try {
@@ -138,7 +138,7 @@ function openFrame(bytes: Uint8Array): Frame {
   }
   const [type, id, ...rest] = Array.isArray(value) ? (value as readonly unknown[]) : [];
   if (typeof type !== "string" || typeof id !== "number" || !Number.isSafeInteger(id) || id < 0) {
-    throw new ControlProtocolError("a frame without type and call");
+    throw new ControlProtocolError("a frame without a type or call id");
   }
   return { type, id, rest, bytes: bytes.length };
 }

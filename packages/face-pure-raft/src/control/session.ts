@@ -67,7 +67,7 @@ export class Session {
         return this.#begin(id, type === "open", rest, bytes);
       case "credit": {
         const [count] = rest;
-        if (!isGrant(count)) throw new ControlProtocolError("no count of credit");
+        if (!isGrant(count)) throw new ControlProtocolError("invalid credit count");
         this.#calls.get(id)?.credit.grant(count, streamWindow);
         return;
       }
@@ -94,11 +94,11 @@ export class Session {
     for (const id of this.#calls.keys()) this.#cancel(id, new ControlClosedError("the connection ended"));
   }
 
-  /** Ends streams at once, and resolves when the calls under way have been answered. */
+  /** Ends streams at once, and resolves when the calls in progress have been answered. */
   async finish(): Promise<void> {
     this.#closing = true;
     for (const call of this.#calls.values()) {
-      if (call.streams) this.#cancel(call.id, new ControlClosedError("the node is going down", { retryable: true }));
+      if (call.streams) this.#cancel(call.id, new ControlClosedError("the node is shutting down", { retryable: true }));
     }
     if (this.#calls.size > 0) {
       await new Promise<void>((resolve) => {
@@ -111,10 +111,10 @@ export class Session {
     const [method, parameters] = rest;
     if (typeof method !== "string" || method.length > maxMethodLength)
       throw new ControlProtocolError("a call without method");
-    if (this.#calls.has(id)) throw new ControlProtocolError("a second call of one number");
+    if (this.#calls.has(id)) throw new ControlProtocolError("duplicate call id");
     if (this.#calls.size >= maxCalls || this.#closing) {
       const error = this.#closing
-        ? new ControlClosedError("the node is going down", { retryable: true })
+        ? new ControlClosedError("the node is shutting down", { retryable: true })
         : new ControlBusyError("calls", maxCalls);
       void this.#socket.send("error", id, ...(failureOf(error) ?? []));
       return;
@@ -238,7 +238,7 @@ export class Session {
     } finally {
       // Not awaited: an iterator that ignores the signal must not block the call.
       iterator.return?.().catch((error: unknown) => {
-        this.#host.logger.debug("a control stream failed as it ended", { method: call.method, error });
+        this.#host.logger.debug("failed to close a control stream", { method: call.method, error });
       });
     }
   }
@@ -256,7 +256,7 @@ function runUnaryOnly(
   parameters: unknown,
   signal: AbortSignal,
 ): Promise<unknown> {
-  if (verb === "restore") return Promise.reject(new ControlProtocolError("restore is called, not opened"));
+  if (verb === "restore") return Promise.reject(new ControlProtocolError("restore is not a streaming method"));
   return runUnary(face, verb, parameters, signal);
 }
 

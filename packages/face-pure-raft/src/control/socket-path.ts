@@ -66,7 +66,7 @@ async function removeStale(path: string): Promise<void> {
     throw unusable(path, error);
   });
   if (found === undefined) return;
-  if (!found.isSocket()) throw new ControlPathUnusableError(path, "something else stands there");
+  if (!found.isSocket()) throw new ControlPathUnusableError(path, "another kind of file exists there");
   if (await isServed(path)) throw new ControlInUseError(path);
   await unlink(path).catch((error: unknown) => {
     if (systemCode(error) !== "ENOENT") throw unusable(path, error);

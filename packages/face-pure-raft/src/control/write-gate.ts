@@ -71,7 +71,7 @@ export class WriteGate {
     });
   }
 
-  /** Starts the next write. True where one was refused instead, because it had waited for too long. */
+  /** Starts the next write. True if one was refused instead, because it had waited for too long. */
   #next(): boolean {
     const [first] = this.#queues;
     if (first === undefined || this.#running >= this.#limits.running) return false;

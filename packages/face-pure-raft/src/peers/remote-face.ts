@@ -34,7 +34,7 @@ export interface RemoteFaceOptions {
 
 const defaultTimeoutMs = 30_000;
 /** Consecutive streams without an event after which a watch fails. */
-const maxFruitlessStreams = 8;
+const maxEmptyStreams = 8;
 
 const rawManifest: FaceManifest = {
   face: { name: "pure-raft", kind: { protocol: "pure-raft" } },
@@ -65,7 +65,7 @@ class RemoteFace implements Face {
     this.manifest = manifest;
     this.#pool = new ReplicaPool({ transport, replicas, timeoutMs });
     const { leases, ...verbs } = unaryVerbs(async (verb, parameters, signal) => {
-      this.#requireLife();
+      this.#requireRunning();
       return this.#pool.ask(verb, parameters, { isWrite: writeVerbs.has(verb), signal });
     });
     this.leases = leases;
@@ -91,22 +91,22 @@ class RemoteFace implements Face {
   }
 
   async apply(...input: Parameters<Face["apply"]>): ReturnType<Face["apply"]> {
-    this.#requireLife();
+    this.#requireRunning();
     return this.#verbs.apply(...input);
   }
 
   async get(...input: Parameters<Face["get"]>): ReturnType<Face["get"]> {
-    this.#requireLife();
+    this.#requireRunning();
     return this.#verbs.get(...input);
   }
 
   async list(...input: Parameters<Face["list"]>): ReturnType<Face["list"]> {
-    this.#requireLife();
+    this.#requireRunning();
     return this.#verbs.list(...input);
   }
 
   async delete(...input: Parameters<Face["delete"]>): ReturnType<Face["delete"]> {
-    this.#requireLife();
+    this.#requireRunning();
     return this.#verbs.delete(...input);
   }
 
@@ -114,7 +114,7 @@ class RemoteFace implements Face {
     selector: ResourceSelector,
     options: Parameters<Face["watch"]>[1],
   ): AsyncGenerator<ResourceWatchEvent, void, undefined> {
-    const life = this.#requireLife();
+    const life = this.#requireRunning();
     const checked = parseResourceSelector(selector);
     const from = options.fromRevision === undefined ? undefined : parseRevision(options.fromRevision, "fromRevision");
     const { signal, release } = linkSignals(options.signal, life.signal);
@@ -130,7 +130,7 @@ class RemoteFace implements Face {
   }
 
   async *snapshot(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<Uint8Array, void, undefined> {
-    const { signal, release } = linkSignals(options.signal, this.#requireLife().signal);
+    const { signal, release } = linkSignals(options.signal, this.#requireRunning().signal);
     try {
       const stream = await this.#pool.open("snapshot", {}, signal);
       for await (const chunk of this.#pool.items(stream, signal))
@@ -143,7 +143,7 @@ class RemoteFace implements Face {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, options: { readonly signal?: AbortSignal } = {}): Promise<Revision> {
-    this.#requireLife();
+    this.#requireRunning();
     const stream = await this.#pool.open("restore", {}, options.signal);
     const upload = new Upload(stream, this.#pool.items(stream, options.signal));
     return upload.run(chunks);
@@ -180,7 +180,7 @@ class RemoteFace implements Face {
           if (position.take(event)) yield event;
         }
       } catch (error) {
-        if (signal.aborted || fruitless >= maxFruitlessStreams || !mayGoOn(error)) throw error;
+        if (signal.aborted || fruitless >= maxEmptyStreams || !mayGoOn(error)) throw error;
       }
       const { openReset } = position;
       // The state after the reset may be incomplete, so it is sent again.
@@ -189,7 +189,7 @@ class RemoteFace implements Face {
     }
   }
 
-  #requireLife(): AbortController {
+  #requireRunning(): AbortController {
     if (this.#life === undefined) throw new FaceNotRunningError(this.manifest.face.name);
     return this.#life;
   }
@@ -208,7 +208,7 @@ class Upload {
   constructor(stream: Duplex, items: AsyncGenerator<unknown, unknown, undefined>) {
     this.#stream = stream;
     this.#answer = items.next().then(({ done, value }) => {
-      if (done !== true) throw new FaceProtocolError("an item where an answer was due");
+      if (done !== true) throw new FaceProtocolError("a stream item in place of a response");
       return value;
     });
     this.#answer.catch(() => {});

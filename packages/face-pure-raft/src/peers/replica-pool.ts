@@ -22,7 +22,7 @@ export interface ReplicaPoolOptions {
 }
 
 /** A decoded response. */
-type Told = { readonly answer: unknown } | { readonly error: CarriedError };
+type Reply = { readonly answer: unknown } | { readonly error: CarriedError };
 
 /** Tries replicas in order, recently unreachable ones last. */
 export class ReplicaPool {
@@ -56,7 +56,7 @@ export class ReplicaPool {
     const peers = this.#candidates();
     for (const peer of peers) {
       signal?.throwIfAborted();
-      let told: Told;
+      let told: Reply;
       try {
         told = await this.#request(peer, message, signal);
       } catch (error) {
@@ -118,7 +118,7 @@ export class ReplicaPool {
         if (type !== "item") throw new FaceProtocolError("a message of an unknown type");
         yield rest[1];
       }
-      throw new FaceProtocolError("the stream ended without a word");
+      throw new FaceProtocolError("the stream ended without a final message");
     } catch (error) {
       if (signal?.aborted !== true) this.#failing.add(stream.peer);
       throw error;
@@ -129,7 +129,7 @@ export class ReplicaPool {
     }
   }
 
-  async #request(peer: NodeId, message: Uint8Array, signal: AbortSignal | undefined): Promise<Told> {
+  async #request(peer: NodeId, message: Uint8Array, signal: AbortSignal | undefined): Promise<Reply> {
     const { transport, timeoutMs } = this.#options;
     const bytes = await transport.request(peer, faceProtocol, message, {
       timeoutMs,

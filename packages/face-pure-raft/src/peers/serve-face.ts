@@ -66,7 +66,7 @@ export function serveFace(options: ServeFaceOptions): () => void {
 }
 
 function internal(error: unknown, logger: Logger): Failure {
-  logger.error("a verb of a peer failed", { error });
+  logger.error("failed to serve a peer's request", { error });
   const { code, message, retryable } = new FaceInternalError();
   return [code, message, retryable];
 }
@@ -83,7 +83,7 @@ async function serveStream(face: Face, stream: Duplex, context: PeerContext): Pr
   const gone = new AbortController();
   const { signal, release } = linkSignals(context.signal, gone.signal);
   // Any further message, or the end of the stream, cancels the call.
-  const leave = (): void => gone.abort(new FaceProtocolError("the stream was given up"));
+  const leave = (): void => gone.abort(new FaceProtocolError("the stream was cancelled"));
   messages.next().then(leave, leave);
   try {
     for await (const item of answers(face, type, rest[0], signal)) {
@@ -106,12 +106,11 @@ function answers(face: Face, verb: string, parameters: unknown, signal: AbortSig
 async function* uploaded(messages: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
   for (;;) {
     const step = await messages.next();
-    if (step.done === true) throw new FaceProtocolError("the snapshot ends before its end");
+    if (step.done === true) throw new FaceProtocolError("the snapshot upload ended early");
     const { type, rest } = openMessage(step.value);
     if (type === "end") return;
     const [chunk] = rest;
-    if (type !== "chunk" || !(chunk instanceof Uint8Array))
-      throw new FaceProtocolError("a piece of a snapshot that is none");
+    if (type !== "chunk" || !(chunk instanceof Uint8Array)) throw new FaceProtocolError("malformed snapshot chunk");
     yield chunk;
   }
 }

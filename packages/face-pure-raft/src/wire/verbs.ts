@@ -170,7 +170,7 @@ function takeFence(fields: FieldReader): Fence | undefined {
   return value === undefined ? undefined : parseFence(value, fields.at("fence"));
 }
 
-/** A field that is absent where it has no value. */
+/** A field that is absent if it has no value. */
 function given<K extends string, V>(name: K, value: V | undefined): { readonly [name in K]?: V } {
   return (value === undefined ? {} : { [name]: value }) as { readonly [name in K]?: V };
 }

@@ -77,7 +77,7 @@ export class MemoryLeases implements Leases {
     return () => undefined;
   }
 
-  /** Throws where a put names a lease that is not there, or a fence does not hold. */
+  /** Throws if a put names a lease that is not there, or a fence does not hold. */
   check(leases: readonly LeaseId[], fence: Fence | undefined): void {
     for (const id of leases) this.#require(id);
     if (fence === undefined) return;

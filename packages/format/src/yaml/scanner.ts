@@ -25,7 +25,7 @@ export class YamlScanner {
   #indent = -1;
   /** The key candidate outside of brackets, then one for each open bracket. */
   readonly #candidates: (KeyCandidate | undefined)[] = [undefined];
-  /** True where a key or the entry of a block collection may begin. */
+  /** True if a key or the entry of a block collection may begin. */
   #mayBeginEntry = true;
 
   constructor(text: string) {

@@ -42,7 +42,7 @@ export class YamlSource {
     return char === code.lineSeparator || char === code.paragraphSeparator ? String.fromCharCode(char) : "\n";
   }
 
-  /** True where a line of `---` or `...` begins. */
+  /** True if a line of `---` or `...` begins. */
   isAtDocumentMark(): boolean {
     if (this.column !== 0) return false;
     const char = this.peek();

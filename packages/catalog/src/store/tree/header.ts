@@ -1,4 +1,4 @@
-import { checkOf, DamagedNodeError, decodeRef, encodeRef, type NodeRef, refBytes, type TreeNode } from "./node.ts";
+import { checksumOf, DamagedNodeError, decodeRef, encodeRef, type NodeRef, refBytes, type TreeNode } from "./node.ts";
 import { NodeDraft } from "./node-draft.ts";
 import type { ReadableFile } from "./node-file.ts";
 import type { TreeRoot } from "./read-tree.ts";
@@ -51,13 +51,13 @@ export function encodeHeader({ generation, directory }: Header): {
   bytes.writeUInt16BE(formatVersion, 8);
   bytes.writeUIntBE(generation, 10, 6);
   bytes.set(encodeRef(directory), 16);
-  bytes.writeUInt32BE(checkOf(bytes.subarray(0, checkAt)), checkAt);
+  bytes.writeUInt32BE(checksumOf(bytes.subarray(0, checkAt)), checkAt);
   return { places: copiesOf[generation % 2 === 0 ? 0 : 1], bytes };
 }
 
 function decodeHeader(bytes: Buffer): Header | undefined {
   if (!magic.equals(bytes.subarray(0, magic.length))) return undefined;
-  if (bytes.readUInt32BE(checkAt) !== checkOf(bytes.subarray(0, checkAt))) return undefined;
+  if (bytes.readUInt32BE(checkAt) !== checksumOf(bytes.subarray(0, checkAt))) return undefined;
   const format = bytes.readUInt16BE(8);
   if (format > formatVersion) throw new NewerFileError(format);
   return { generation: bytes.readUIntBE(10, 6), directory: decodeRef(bytes.subarray(16, checkAt)) };

@@ -62,7 +62,7 @@ function readRoot(file: ReadableFile, at: number): Root | undefined {
   };
 }
 
-/** True where a file is a store of an earlier release, or another LMDB database. */
+/** True if a file is a store of an earlier release, or another LMDB database. */
 export function isLmdbFile(file: ReadableFile): boolean {
   return rootsOf(file).length > 0;
 }
@@ -99,14 +99,14 @@ class LmdbReader {
     const page = readBytes(this.#file, Number(number) * pageSize, pageSize);
     const kind = page.readUInt16LE(18) & 0x0f;
     if (page.readBigUInt64LE(0) !== number || depth > deepest)
-      throw new DamagedNodeError(`page ${number} is another one`);
+      throw new DamagedNodeError(`page ${number} has the wrong page number`);
     const count = page.readUInt16LE(20) >>> 1;
     for (let index = 0; index < count; index++) {
       const at = pageHeadBytes + page.readUInt16LE(pageHeadBytes + 2 * index);
-      if (at + nodeHeadBytes > pageSize) throw new DamagedNodeError(`page ${number} leads beyond its end`);
+      if (at + nodeHeadBytes > pageSize) throw new DamagedNodeError(`page ${number} has a pointer out of bounds`);
       if (kind === flags.branch) yield* this.#page(BigInt(page.readUIntLE(at, 6)), depth + 1);
       else if (kind === flags.leaf) yield this.#record(page, at);
-      else throw new DamagedNodeError(`page ${number} is no part of a tree`);
+      else throw new DamagedNodeError(`page ${number} is neither a branch nor a leaf`);
     }
   }
 
@@ -142,7 +142,7 @@ function spacePrefix(header: NodeRecord | undefined): Buffer {
   const bytes =
     header === undefined || !Buffer.of(0, 1).equals(header.key) ? undefined : Buffer.from(checkedValue(header));
   if (bytes === undefined || !storeMagic.equals(bytes.subarray(0, storeMagic.length)))
-    throw new DamagedNodeError("the file is a database, but no store");
+    throw new DamagedNodeError("the file is an LMDB database of another program");
   const format = bytes.readUInt16BE(storeMagic.length);
   if (format > newestStoreFormat) throw new NewerFileError(format);
   return format === 1 ? Buffer.alloc(0) : Buffer.concat([Buffer.of(0, 2), bytes.subarray(storeMagic.length + 2)]);

@@ -1,4 +1,4 @@
-import { checkOf, DamagedNodeError, type NodeRef, TreeNode } from "./node.ts";
+import { checksumOf, DamagedNodeError, type NodeRef, TreeNode } from "./node.ts";
 
 /** Read access to a store's file. */
 export interface ReadableFile {
@@ -65,8 +65,8 @@ export class NodeFile {
       const reason = cause instanceof Error ? cause.message : String(cause);
       throw this.#onDamage(new DamagedNodeError(`${length} bytes at ${at} cannot be read: ${reason}`, { cause }));
     }
-    if (read !== length || checkOf(bytes) !== check)
-      throw this.#onDamage(new DamagedNodeError(`${length} bytes at ${at} are not what was written`));
+    if (read !== length || checksumOf(bytes) !== check)
+      throw this.#onDamage(new DamagedNodeError(`checksum mismatch in ${length} bytes at offset ${at}`));
     return new TreeNode(bytes);
   }
 

@@ -44,7 +44,7 @@ export function encodeRef({ at, length, check, count, born }: NodeRef): Uint8Arr
 }
 
 export function decodeRef(value: Uint8Array): NodeRef {
-  if (value.length !== refBytes) throw new DamagedNodeError("a reference has another length");
+  if (value.length !== refBytes) throw new DamagedNodeError("a node reference has the wrong length");
   return readRef(value, 0);
 }
 
@@ -62,7 +62,7 @@ function readUint48(bytes: Uint8Array, offset: number): number {
   return readUint32(bytes, offset) * 0x1_0000 + (((bytes[offset + 4] as number) << 8) | (bytes[offset + 5] as number));
 }
 
-export function checkOf(bytes: Uint8Array): number {
+export function checksumOf(bytes: Uint8Array): number {
   return crc32(bytes);
 }
 

@@ -31,17 +31,21 @@ export function* walkRecords(
   reverse: boolean,
 ): Generator<NodeRecord, void, undefined> {
   if (root === undefined) return;
-  yield* reverse ? walkBack(nodes, nodes.read(root.ref), bounds) : walkOn(nodes, nodes.read(root.ref), bounds);
+  yield* reverse ? walkBack(nodes, nodes.read(root.ref), bounds) : walkForward(nodes, nodes.read(root.ref), bounds);
 }
 
-function* walkOn(nodes: NodeFile, node: TreeNode, { start, end }: KeyBounds): Generator<NodeRecord, void, undefined> {
+function* walkForward(
+  nodes: NodeFile,
+  node: TreeNode,
+  { start, end }: KeyBounds,
+): Generator<NodeRecord, void, undefined> {
   const isLeaf = node.level === 0;
   let index = start === undefined ? 0 : isLeaf ? node.lowerBound(start) : node.childIndex(start);
   for (let isFirst = true; index < node.count; index++, isFirst = false) {
     const key = node.keyAt(index);
     if (end !== undefined && (isLeaf || !isFirst) && compareBytes(key, end) >= 0) return;
     if (isLeaf) yield { key, value: node.valueAt(index) };
-    else yield* walkOn(nodes, nodes.read(node.refAt(index)), isFirst ? { start, end } : { end });
+    else yield* walkForward(nodes, nodes.read(node.refAt(index)), isFirst ? { start, end } : { end });
   }
 }
 

@@ -3,7 +3,7 @@ import { Worker } from "node:worker_threads";
 import type { FabricError } from "@revoada/fabric";
 import { CatalogNewerFormatError, CatalogStoreCorruptError, CatalogStoreFailedError } from "../../errors.ts";
 import type { Header } from "./header.ts";
-import type { Answer, Order } from "./thread.ts";
+import type { WriterResponse, WriterRequest } from "./thread.ts";
 
 /** The worker's extension follows this file's: `.ts` from sources, `.js` when compiled. */
 const threadUrl = import.meta.url.endsWith(".ts")
@@ -14,11 +14,13 @@ const threadUrl = import.meta.url.endsWith(".ts")
 const knownFormat = 1;
 
 /** Sends requests to the writer thread, one at a time. */
-export class WritingThread {
+export class WriterThread {
   readonly #path: string;
   readonly #worker: Worker;
   readonly #exited: Promise<unknown>;
-  #pending: { readonly resolve: (answer: Answer) => void; readonly reject: (error: unknown) => void } | undefined;
+  #pending:
+    | { readonly resolve: (answer: WriterResponse) => void; readonly reject: (error: unknown) => void }
+    | undefined;
   #turn: Promise<unknown> = Promise.resolve();
   #failure: CatalogStoreFailedError | undefined;
 
@@ -32,18 +34,18 @@ export class WritingThread {
     // An open store must not keep the process alive.
     this.#worker.unref();
     this.#exited = once(this.#worker, "exit").catch(() => undefined);
-    this.#worker.on("message", (answer: Answer) => {
+    this.#worker.on("message", (answer: WriterResponse) => {
       const pending = this.#pending;
       this.#pending = undefined;
       this.#worker.unref();
       pending?.resolve(answer);
     });
     this.#worker.on("error", (cause) => this.#end(cause instanceof Error ? cause.message : String(cause)));
-    this.#worker.on("exit", () => this.#end("its thread has ended"));
+    this.#worker.on("exit", () => this.#end("the writer thread has exited"));
   }
 
   /** Rejects with `CATALOG_STORE_CORRUPT`, `CATALOG_NEWER_FORMAT` or `CATALOG_STORE_FAILED`. */
-  ask(order: Order): Promise<Header | boolean | undefined> {
+  ask(order: WriterRequest): Promise<Header | boolean | undefined> {
     const turn = this.#turn.then(async () => {
       const answer = await this.#send(order);
       if (answer.ok) return answer.result;
@@ -55,12 +57,12 @@ export class WritingThread {
 
   async close(): Promise<void> {
     await this.#turn;
-    if (this.#failure === undefined) this.#worker.postMessage({ type: "close" } satisfies Order, []);
+    if (this.#failure === undefined) this.#worker.postMessage({ type: "close" } satisfies WriterRequest, []);
     this.#worker.ref();
     await this.#exited;
   }
 
-  #send(order: Order): Promise<Answer> {
+  #send(order: WriterRequest): Promise<WriterResponse> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     return new Promise((resolve, reject) => {
       this.#pending = { resolve, reject };
@@ -69,7 +71,7 @@ export class WritingThread {
     });
   }
 
-  #errorOf({ reason, isDamaged, newerFormat }: Extract<Answer, { ok: false }>): FabricError {
+  #errorOf({ reason, isDamaged, newerFormat }: Extract<WriterResponse, { ok: false }>): FabricError {
     if (newerFormat !== undefined)
       return new CatalogNewerFormatError(`the store ${this.#path}`, newerFormat, knownFormat);
     if (isDamaged) return new CatalogStoreCorruptError(`${this.#path} is damaged: ${reason}`);

@@ -9,7 +9,7 @@ import { createStoreFile, SystemFile } from "./system-file.ts";
 import { TreeWriter } from "./tree-writer.ts";
 
 /** A request to the writer thread. `oldest` is the oldest generation that is still being read. */
-export type Order =
+export type WriterRequest =
   /** Opens the file, migrating it from LMDB if necessary. */
   | { readonly type: "open" }
   | { readonly type: "write" | "fill"; readonly image: MemtableImage; readonly oldest: number }
@@ -19,7 +19,7 @@ export type Order =
   | { readonly type: "verify"; readonly bytes: number }
   | { readonly type: "close" };
 
-export type Answer =
+export type WriterResponse =
   | { readonly ok: true; readonly result: Header | boolean | undefined }
   | {
       readonly ok: false;
@@ -40,7 +40,7 @@ function store(): TreeWriter {
   return opened.writer;
 }
 
-function takeOver(): void {
+function migrateLmdb(): void {
   const old = new SystemFile(path, "r");
   try {
     if (!isLmdbFile(old)) return;
@@ -64,10 +64,10 @@ function verify(bytes: number): boolean {
   return true;
 }
 
-function carryOut(order: Order): Header | boolean | undefined {
+function handle(order: WriterRequest): Header | boolean | undefined {
   switch (order.type) {
     case "open":
-      takeOver();
+      migrateLmdb();
       return store().header;
     case "write":
       return store().write(Memtable.changesOf(order.image), order.oldest);
@@ -88,10 +88,10 @@ function carryOut(order: Order): Header | boolean | undefined {
   }
 }
 
-parentPort?.on("message", (order: Order) => {
-  let answer: Answer;
+parentPort?.on("message", (order: WriterRequest) => {
+  let answer: WriterResponse;
   try {
-    answer = { ok: true, result: carryOut(order) };
+    answer = { ok: true, result: handle(order) };
   } catch (error) {
     verifying = undefined;
     answer = {

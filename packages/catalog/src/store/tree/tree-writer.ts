@@ -9,7 +9,7 @@ import {
 } from "./header.ts";
 import type { NodeDraft } from "./node-draft.ts";
 import { NodeFile, type ReadableFile } from "./node-file.ts";
-import { checkOf, DamagedNodeError, type NodeRef, TreeNode } from "./node.ts";
+import { checksumOf, DamagedNodeError, type NodeRef, TreeNode } from "./node.ts";
 import type { TreeRoot } from "./read-tree.ts";
 import { type Extent, Space } from "./space.ts";
 import { type NodeSpace, releaseTree, type TreeChanges, updateTree } from "./update-tree.ts";
@@ -34,7 +34,7 @@ const spareBytes = 1_048_576;
 /** Adjacent nodes are written together, up to this size. */
 const runBytes = 262_144;
 /** Leaves up to this size are read into a reused buffer. */
-const roomBytes = 16_384;
+const scratchBytes = 16_384;
 const cacheBytes = 2_097_152;
 
 /**
@@ -62,7 +62,7 @@ export class TreeWriter {
   /** Nodes that are written together. */
   readonly #run: Buffer = Buffer.allocUnsafeSlow(runBytes);
   /** The leaf that is being read. */
-  readonly #room: Buffer = Buffer.allocUnsafeSlow(roomBytes);
+  readonly #room: Buffer = Buffer.allocUnsafeSlow(scratchBytes);
 
   constructor(file: WritableFile) {
     this.#file = file;
@@ -79,7 +79,7 @@ export class TreeWriter {
     file.write(bytes, firstNodeAt);
     file.sync();
     for (const generation of [0, 1]) {
-      const directory = { at: firstNodeAt, length: bytes.length, check: checkOf(bytes), count: 0, born: 0 };
+      const directory = { at: firstNodeAt, length: bytes.length, check: checksumOf(bytes), count: 0, born: 0 };
       const { places, bytes: header } = encodeHeader({ generation, directory });
       for (const at of places) file.write(header, at);
     }
@@ -193,10 +193,10 @@ export class TreeWriter {
   }
 
   /**
-   * The extents of these trees. With `passDamage`, corrupt subtrees are skipped; their space is reclaimed at the next
+   * The extents of these trees. With `skipDamage`, corrupt subtrees are skipped; their space is reclaimed at the next
    * open.
    */
-  #usedBy(directory: Directory, passDamage = false): Extent[] {
+  #usedBy(directory: Directory, skipDamage = false): Extent[] {
     const used: Extent[] = [];
     const collect = {
       read: (ref: NodeRef) => this.#nodes.readUncached(ref),
@@ -206,7 +206,7 @@ export class TreeWriter {
       try {
         releaseTree(collect, root);
       } catch (error) {
-        if (!passDamage || !(error instanceof DamagedNodeError)) throw error;
+        if (!skipDamage || !(error instanceof DamagedNodeError)) throw error;
       }
     }
     return used;
@@ -258,7 +258,7 @@ class Draft implements NodeSpace {
     this.taken.push({ at, length });
     const bytes = this.#place(at, length);
     node.writeTo(bytes, level);
-    const check = checkOf(bytes);
+    const check = checksumOf(bytes);
     if (bytes.length > this.#parts.run.length) this.#parts.file.write(bytes, at);
     // The next flush will read these branches again.
     if (level === 0) nodes.forget(at);

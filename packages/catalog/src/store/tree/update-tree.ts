@@ -104,7 +104,7 @@ class TreeBuilder {
     this.addRecords(level + 1, branch, index, index + 1);
   }
 
-  /** True where records wait at this level or below it. */
+  /** True if records wait at this level or below it. */
   #isOpen(level: number): boolean {
     for (let below = 0; below <= level; below++) if (this.#level(below).size > 0) return true;
     return false;

@@ -2,7 +2,7 @@ import { FabricError, isFabricError } from "@revoada/fabric";
 import { RaftBadSnapshotError } from "../../errors.ts";
 import { ByteReader, counterBytes, viewOf, writeCounter } from "./bytes.ts";
 import { checkSessionLimits, type SessionLimits } from "./limits.ts";
-import type { SessionPicture, SessionRecord, Slot } from "./table.ts";
+import type { SessionSnapshot, SessionRecord, Slot } from "./table.ts";
 
 /*
  * The table in a snapshot, before the machine's own bytes:
@@ -104,7 +104,7 @@ function readSlot(reader: ByteReader, session: number): Slot {
 }
 
 /** Encodes the section lazily. */
-export function* encodeSection(picture: SessionPicture): Generator<Uint8Array> {
+export function* encodeSection(picture: SessionSnapshot): Generator<Uint8Array> {
   const { limits, sessions } = picture;
   const prefix = new Uint8Array(sectionPrefixBytes);
   const view = viewOf(prefix);
@@ -146,7 +146,7 @@ export function longestRecord(limits: SessionLimits): number {
 }
 
 /** Puts records together again. Throws `RAFT_BAD_SNAPSHOT` where they are not in order of their last use. */
-export function pictureOf(limits: SessionLimits, sessions: readonly SessionRecord[]): SessionPicture {
+export function snapshotOf(limits: SessionLimits, sessions: readonly SessionRecord[]): SessionSnapshot {
   let before = 0;
   for (const { id, lastIndex } of sessions) {
     // One entry uses one session: no two were last used by the same one.

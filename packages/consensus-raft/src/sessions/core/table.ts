@@ -34,7 +34,7 @@ export interface SessionRecord {
 }
 
 /** An immutable snapshot of the table. */
-export interface SessionPicture {
+export interface SessionSnapshot {
   readonly limits: SessionLimits;
   /** The longest idle first. */
   readonly sessions: readonly SessionRecord[];
@@ -112,7 +112,7 @@ export class SessionTable {
     this.#expire();
   }
 
-  /** Ends a session. False where there was none. */
+  /** Ends a session. False if there was none. */
   close(id: number): boolean {
     const session = this.#sessions.get(id);
     if (session === undefined) return false;
@@ -120,7 +120,7 @@ export class SessionTable {
     return true;
   }
 
-  /** True where another command fits beside `pending` ones whatever their results: none of them can expire a session. */
+  /** True if another command fits beside `pending` ones whatever their results: none of them can expire a session. */
   hasRoom(pending: number): boolean {
     const worst = (pending + 1) * (this.#limits.maxResultBytes + resultOverheadBytes);
     return this.#bytes + worst <= this.#limits.maxBytes;
@@ -157,7 +157,7 @@ export class SessionTable {
   }
 
   /** Takes a copy-on-write snapshot. */
-  capture(): SessionPicture {
+  capture(): SessionSnapshot {
     this.#epoch += 1;
     const held = [...this.#sessions.values()];
     return {
@@ -188,7 +188,7 @@ export class SessionTable {
   }
 
   /** Replaces the table with validated records. */
-  load(picture: SessionPicture): void {
+  load(picture: SessionSnapshot): void {
     this.#sessions = new Map();
     this.#limits = picture.limits;
     this.#bytes = 0;

@@ -26,7 +26,7 @@ export interface Proposal<Result> {
  *
  * Removal leaves a gap, and the queue is compacted when gaps are the majority, so cancelling is amortized O(1).
  */
-export class WaitingLine<Result> {
+export class ProposalQueue<Result> {
   #line: Proposal<Result>[] = [];
   #head = 0;
   #size = 0;

@@ -16,7 +16,7 @@ export interface LastingStreamOptions {
 }
 
 /** Yields the items of a stream, failing over to another replica when it breaks. Ends when the signal aborts. */
-export async function* lastingStream(options: LastingStreamOptions): AsyncGenerator<unknown, void, undefined> {
+export async function* resumingStream(options: LastingStreamOptions): AsyncGenerator<unknown, void, undefined> {
   const { pool, clock, verb, parameters, onStart, signal } = options;
   let pauseMs = firstPauseMs;
   while (!signal.aborted) {
