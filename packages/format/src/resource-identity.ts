@@ -4,7 +4,7 @@ import { isPlainObject, PlainFault } from "./plain.ts";
 
 type Fields = Readonly<Record<string, PlainValue>>;
 
-const versionPattern = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
+const apiVersionPattern = /^(?:[^/]+\/)?[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 
 /** The field names of a reference's parts, for error messages. */
 type PartNames = Readonly<Record<"group" | "kind" | "name" | "namespace", string>>;
@@ -84,11 +84,8 @@ function kubernetesRef(value: Fields): ResourceRef {
 }
 
 function groupOf(apiVersion: PlainValue | undefined): string {
-  const parts = typeof apiVersion === "string" ? apiVersion.split("/") : [];
-  const version = parts[parts.length - 1];
-  const isWhole = parts.length === 1 || (parts.length === 2 && parts[0] !== "");
-  if (isWhole && version !== undefined && versionPattern.test(version))
-    return parts.length === 2 ? (parts[0] as string) : "";
+  if (typeof apiVersion === "string" && apiVersionPattern.test(apiVersion))
+    return apiVersion.slice(0, Math.max(0, apiVersion.indexOf("/")));
   throw new PlainFault(`apiVersion: expected "version" or "group/version", got ${describeValue(apiVersion)}`);
 }
 
@@ -106,11 +103,8 @@ function checkTexts(value: PlainValue | undefined, path: string): void {
 function checkedRef(parts: Readonly<Record<string, PlainValue | undefined>>, names: PartNames): ResourceRef {
   // YAML's `namespace:` without a value is null and means none.
   const { group, kind, name, namespace } = parts;
-  for (const [part, value] of [
-    ["kind", kind],
-    ["name", name],
-  ] as const)
-    if (value === undefined || value === null) throw new PlainFault(`${names[part]} is missing`);
+  if (kind === undefined || kind === null) throw new PlainFault(`${names.kind} is missing`);
+  if (name === undefined || name === null) throw new PlainFault(`${names.name} is missing`);
   try {
     return parseResourceRef({ group: group ?? undefined, kind, name, namespace: namespace ?? undefined }, "");
   } catch (error) {

@@ -16,6 +16,7 @@ const valueAt = 2;
 const deleted = -1;
 /** Each level links a quarter of the nodes of the level below. */
 const levels = 9;
+const hintBits = 14;
 const minBytes = 65_536;
 
 /** The key that is searched, padded like stored keys so that both compare by words. Longer than any stored key. */
@@ -50,6 +51,8 @@ export class Memtable {
   #end = 1;
   /** Copied on write, because snapshots share it. */
   #lists: ReadonlyMap<string, List> = new Map();
+  /** A lossy hash index of (head, node) pairs. A write looks up each of its keys several times. */
+  readonly #hints = new Int32Array(2 << hintBits);
   #random = 1;
 
   constructor(buffer: ArrayBuffer = new ArrayBuffer(minBytes)) {
@@ -84,7 +87,7 @@ export class Memtable {
   /** Copies key and value. `null` records a deletion. */
   put(tree: string, key: Uint8Array, value: Uint8Array | null): void {
     const { head } = this.#lists.get(tree) ?? this.#addList(tree, false);
-    const node = this.#find(head, key) || this.#insert(key);
+    const node = this.#find(head, key, true);
     const version = this.#allocate(valueAt + wordsFor(value?.length ?? 0));
     const words = this.#words;
     words[version] = words[node] as number;
@@ -128,7 +131,7 @@ export class Memtable {
       get: (tree, key) => {
         const list = lists().get(tree);
         if (list === undefined) return undefined;
-        const value = this.#valueOf(this.#find(list.head, key), end);
+        const value = this.#valueOf(this.#find(list.head, key, false), end);
         return value === undefined && list.cleared ? null : value;
       },
       tree: (name): LayerTree | undefined => {
@@ -153,10 +156,23 @@ export class Memtable {
     }
   }
 
-  /** The node of `key`, or 0. Fills `path`. */
-  #find(head: number, key: Uint8Array): number {
-    const node = this.#next(this.#before(head, key));
-    return node !== 0 && this.#compare(node, key.length) === 0 ? node : 0;
+  /** The node of `key`. If there is none, inserts one or returns 0. */
+  #find(head: number, key: Uint8Array, insert: boolean): number {
+    const length = setProbe(key);
+    let hash = head;
+    for (let word = 0; word < wordsFor(length); word++)
+      hash = Math.imul(hash ^ (hash >>> 15) ^ (probeWords[word] as number), 0x9e37_79b1);
+    const hint = 2 * (hash >>> (32 - hintBits));
+    let node = this.#hints[hint + 1] as number;
+    if (this.#hints[hint] === head && this.#compare(node, length) === 0) return node;
+    node = this.#next(this.#before(head, key));
+    if (node === 0 || this.#compare(node, length) !== 0) {
+      if (!insert) return 0;
+      node = this.#insert(key);
+    }
+    this.#hints[hint] = head;
+    this.#hints[hint + 1] = node;
+    return node;
   }
 
   /** The last node below `key` (the last of all without a key), or the head. Fills `path`. */

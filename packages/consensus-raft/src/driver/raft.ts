@@ -137,6 +137,10 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
     return this.#running().reads.wait(options);
   }
 
+  role(): ConsensusStatus["role"] {
+    return this.#state === "stopped" ? "stopped" : (this.#replica?.role ?? "stopped");
+  }
+
   status(): ConsensusStatus {
     const { id } = this.#options;
     const replica = this.#replica;

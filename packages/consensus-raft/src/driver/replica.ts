@@ -178,6 +178,10 @@ export class Replica<Command, Result> {
     };
   }
 
+  get role(): ConsensusStatus["role"] {
+    return this.#stopped ? "stopped" : this.#core.role;
+  }
+
   get isLeader(): boolean {
     return !this.#stopped && this.#core.isLeader && this.#core.storage === "ok";
   }
@@ -590,7 +594,7 @@ export class Replica<Command, Result> {
     return {
       id: this.#options.id,
       storeId: this.#storeId,
-      role: stopped || this.#stopped ? "stopped" : core.role,
+      role: stopped ? "stopped" : this.role,
       term: core.term as Term,
       ...(leader === undefined || stopped || this.#stopped ? {} : { leader }),
       firstIndex: core.firstIndex as LogIndex,

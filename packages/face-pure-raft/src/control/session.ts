@@ -1,7 +1,7 @@
 import type { ControlHandler, Face, Logger, PlainValue, ResourceWatchEvent } from "@revoada/fabric";
 import { writeVerbs } from "../wire/answer.ts";
 import { failureOf } from "../wire/failure.ts";
-import { inPieces, isUnaryVerb, runUnary, runWatch, type UnaryVerb, unaryVerbNames } from "../wire/verbs.ts";
+import { inPieces, runUnary, runWatch, type UnaryVerb, unaryVerbNames } from "../wire/verbs.ts";
 import { Credit, isGrant, streamWindow } from "./credit.ts";
 import {
   ControlBusyError,
@@ -33,12 +33,15 @@ interface Call {
   readonly method: string;
   readonly streams: boolean;
   readonly controller: AbortController;
-  readonly credit: Credit;
+  /** Set for streams. */
+  readonly credit: Credit | undefined;
   /** The chunks of a restore. */
-  readonly upload: Inbox<Uint8Array>;
+  readonly upload: Inbox<Uint8Array> | undefined;
 }
 
 const streamVerbs = ["watch", "snapshot", "restore"] as const;
+/** By method name. */
+const verbs = new Map([...unaryVerbNames, ...streamVerbs].map((verb) => [`${verbPrefix}${verb}`, verb]));
 /** Unary writes pass the write gate. Other methods are never queued behind them. */
 const gatedMethods: ReadonlySet<string> = new Set(
   [...writeVerbs].filter((verb) => verb !== "restore").map((verb) => `${verbPrefix}${verb}`),
@@ -68,18 +71,18 @@ export class Session {
       case "credit": {
         const [count] = rest;
         if (!isGrant(count)) throw new ControlProtocolError("invalid credit count");
-        this.#calls.get(id)?.credit.grant(count, streamWindow);
+        this.#calls.get(id)?.credit?.grant(count, streamWindow);
         return;
       }
       case "chunk": {
         const [chunk] = rest;
         if (!(chunk instanceof Uint8Array)) throw new ControlProtocolError("a chunk that is not bytes");
-        if (this.#calls.get(id)?.upload.push(chunk) === false)
+        if (this.#calls.get(id)?.upload?.push(chunk) === false)
           throw new ControlProtocolError("more chunks than it had credit for");
         return;
       }
       case "end":
-        this.#calls.get(id)?.upload.end();
+        this.#calls.get(id)?.upload?.end();
         return;
       case "cancel":
         this.#cancel(id, new ControlClosedError("the caller has cancelled"));
@@ -124,8 +127,8 @@ export class Session {
       method,
       streams,
       controller: new AbortController(),
-      credit: new Credit(streams ? streamWindow : 0),
-      upload: new Inbox(streamWindow),
+      credit: streams ? new Credit(streamWindow) : undefined,
+      upload: verbs.get(method) === "restore" ? new Inbox(streamWindow) : undefined,
     };
     this.#calls.set(id, call);
     const start = (): Promise<void> => this.#run(call, (parameters ?? null) as PlainValue);
@@ -147,8 +150,8 @@ export class Session {
     const call = this.#calls.get(id);
     if (call === undefined) return;
     call.controller.abort(reason);
-    call.credit.end(reason);
-    call.upload.fail(reason, { drop: true });
+    call.credit?.end(reason);
+    call.upload?.fail(reason, { drop: true });
   }
 
   async #run(call: Call, parameters: PlainValue): Promise<void> {
@@ -176,24 +179,23 @@ export class Session {
     return failureOf(new ControlInternalError(call.method)) ?? [];
   }
 
-  async #answer(call: Call, parameters: PlainValue): Promise<unknown> {
+  #answer(call: Call, parameters: PlainValue): Promise<unknown> {
     const { method } = call;
     const { signal } = call.controller;
     // It may have been cancelled while queued.
     signal.throwIfAborted();
-    const verb = verbOf(method);
+    const verb = verbs.get(method);
     if (verb === undefined) {
       const answered = this.#handler(method)(parameters, { signal });
       if (!isStream(answered)) return answered;
-      await answered[Symbol.asyncIterator]().return?.();
-      throw new ControlStreamingMethodError(method);
+      return rejectStream(method, answered);
     }
     if (verb === "watch" || verb === "snapshot") throw new ControlStreamingMethodError(method);
     const face = this.#host.face();
     if (verb !== "restore") return runUnary(face, verb, parameters, signal);
     void this.#socket.send("credit", call.id, streamWindow);
     return face.restore(
-      call.upload.take(() => void this.#socket.send("credit", call.id, 1)),
+      (call.upload as Inbox<Uint8Array>).take(() => void this.#socket.send("credit", call.id, 1)),
       { signal },
     );
   }
@@ -201,7 +203,7 @@ export class Session {
   async #open(call: Call, parameters: PlainValue): Promise<AsyncIterable<PlainValue | ResourceWatchEvent>> {
     const { method } = call;
     const { signal } = call.controller;
-    const verb = verbOf(method);
+    const verb = verbs.get(method);
     if (verb === "watch") return runWatch(this.#host.face(), parameters, signal);
     if (verb === "snapshot") return inPieces(this.#host.face().snapshot({ signal }));
     if (verb !== undefined) return once(runUnaryOnly(this.#host.face(), verb, parameters, signal));
@@ -212,11 +214,7 @@ export class Session {
   #handler(method: string): ControlHandler {
     const { control } = this.#host;
     const handler = control.find(method);
-    if (handler === undefined)
-      throw new ControlUnknownMethodError(method, [
-        ...control.methods(),
-        ...[...unaryVerbNames, ...streamVerbs].map((verb) => `${verbPrefix}${verb}`),
-      ]);
+    if (handler === undefined) throw new ControlUnknownMethodError(method, [...control.methods(), ...verbs.keys()]);
     return handler;
   }
 
@@ -230,7 +228,7 @@ export class Session {
     aborted.catch(() => {});
     try {
       for (;;) {
-        await call.credit.take();
+        await call.credit?.take();
         const step = await Promise.race([iterator.next(), aborted]);
         if (step.done === true) return;
         await this.#socket.send("item", call.id, step.value);
@@ -244,12 +242,6 @@ export class Session {
   }
 }
 
-function verbOf(method: string): UnaryVerb | (typeof streamVerbs)[number] | undefined {
-  if (!method.startsWith(verbPrefix)) return undefined;
-  const verb = method.slice(verbPrefix.length);
-  return isUnaryVerb(verb) ? verb : streamVerbs.find((one) => one === verb);
-}
-
 function runUnaryOnly(
   face: Face,
   verb: UnaryVerb | "restore",
@@ -258,6 +250,11 @@ function runUnaryOnly(
 ): Promise<unknown> {
   if (verb === "restore") return Promise.reject(new ControlProtocolError("restore is not a streaming method"));
   return runUnary(face, verb, parameters, signal);
+}
+
+async function rejectStream(method: string, stream: AsyncIterable<unknown>): Promise<never> {
+  await stream[Symbol.asyncIterator]().return?.();
+  throw new ControlStreamingMethodError(method);
 }
 
 function isStream(answered: ReturnType<ControlHandler>): answered is AsyncIterable<PlainValue> {
