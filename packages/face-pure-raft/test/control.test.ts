@@ -191,7 +191,7 @@ describe("methods", () => {
       throw new Error("the secret is 42");
     });
     await using client = await controlClient(path);
-    await expect(client.call("leak")).rejects.toThrow('method "leak" failed, the log of the node says why');
+    await expect(client.call("leak")).rejects.toThrow(`method "leak" failed; see the node's log`);
     expect(warnings).toEqual(["a control method failed"]);
   });
 

@@ -188,7 +188,7 @@ export const mutations: readonly Mutation[] = [
         file: "core/membership.ts",
         text: "if (core.change !== undefined) core.change.finalIndex = index;",
         replacement:
-          "if (core.change !== undefined) core.change.finalIndex = index; if (!core.isVoter) return stepAside(core);",
+          "if (core.change !== undefined) core.change.finalIndex = index; if (!core.isVoter) return stepDownIfRemoved(core);",
       },
     ],
   },
@@ -239,7 +239,7 @@ export const mutations: readonly Mutation[] = [
     patches: [
       {
         file: "core/runs.ts",
-        text: "if (isOther && nowMs - known.heardMs < aliveMs) return this.#meetSecond(known, session, nowMs);",
+        text: "if (isOther && nowMs - known.heardMs < aliveMs) return this.#handleSecondProcess(known, session, nowMs);",
         replacement: "",
       },
     ],
