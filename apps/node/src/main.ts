@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 import { constants } from "node:os";
-import { commands } from "./cli/commands.ts";
+import type { CommandSpec } from "./cli/command.ts";
 import { processIo } from "./cli/io.ts";
 import { renderError } from "./cli/output.ts";
 import { runCli } from "./cli/run.ts";
@@ -17,19 +17,27 @@ const stopSignals = ["SIGINT", "SIGTERM"] as const;
 const interruption = new AbortController();
 for (const name of stopSignals) {
   process.on(name, () => {
-    // The first asks for an orderly end, the second does not wait for it.
+    // The first signal starts a graceful shutdown, the second exits at once.
     if (interruption.signal.aborted) process.exit(128 + constants.signals[name]);
     interruption.abort();
   });
 }
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-  // Whoever reads the output may stop reading, as head does.
+  // The reader has closed the pipe, as `head` does.
   if (error.code === "EPIPE") process.exit(0);
   process.stderr.write(renderError(new CliFileError("write", "standard output", error), undefined));
   process.exit(1);
 });
 process.stderr.on("error", () => process.exit(1));
 
-process.exitCode = await runCli(process.argv.slice(2), commands, processIo(interruption.signal));
-// The process ends by itself once nothing is open. What was left open by mistake must not keep a stopped daemon around.
+/** The daemon does not load the other commands, which would stay in its memory. */
+async function loadCommands(first: string | undefined): Promise<readonly CommandSpec[]> {
+  if (first !== "up") return (await import("./cli/commands.ts")).commands;
+  (await import("./daemon/heap-tuning.ts")).tuneHeap();
+  return [(await import("./cli/commands/up.ts")).upCommand];
+}
+
+const words = process.argv.slice(2);
+process.exitCode = await runCli(words, await loadCommands(words[0]), processIo(interruption.signal));
+// A leaked handle must not keep a stopped daemon alive.
 setTimeout(() => process.exit(), exitGraceMs).unref();
