@@ -1,6 +1,4 @@
-/**
- * Programs that are compared take turns, round by round, so that a change of the machine's mood meets all of them.
- */
+/** Compared programs take turns in rounds, so that background load affects all of them alike. */
 import type { Worker } from "./processes.ts";
 import type { LoadOptions, LoadResult } from "./load.ts";
 import { median } from "./statistics.ts";
@@ -16,15 +14,15 @@ export interface Turn extends LoadResult {
   readonly residentBytes: number;
 }
 
-/** A process whose use of the machine is looked at. */
+/** A process whose CPU time and memory are measured. */
 export type Member = Pick<Worker, "cpuSeconds" | "residentBytes">;
 
 /** One of the programs that take turns. */
 export interface Program {
   readonly name: string;
-  /** The members as they stand now, the leader first. */
+  /** The current members, the leader first. */
   members(): Promise<readonly Member[]>;
-  /** Who calls, where that is not a member. */
+  /** The load generator, if it is a separate process. */
   readonly caller?: Member;
   load(options: LoadOptions): Promise<LoadResult>;
 }
@@ -48,7 +46,7 @@ async function takeTurn(program: Program, options: LoadOptions): Promise<Turn> {
   };
 }
 
-/** What stands for all rounds of one program under one load: the median of each figure. */
+/** The medians over all rounds of one program under one load. */
 export interface Standing extends Turn {
   readonly rounds: readonly number[];
   /** Median over the rounds of this program's operations per second to another's in the same round, by the other's name. */
@@ -57,7 +55,7 @@ export interface Standing extends Turn {
   readonly p99Ratios?: Readonly<Record<string, readonly number[]>>;
 }
 
-/** One load, and how each program stood. A program that is not there has none. */
+/** The results of all programs under one load. */
 export interface Comparison {
   readonly callers: number;
   readonly payloadBytes: number;
@@ -109,24 +107,23 @@ export function compare(
   return { callers: load.callers, payloadBytes: load.payloadBytes, standings };
 }
 
-/** How often programs take turns: so many rounds, but none is begun that would end later than it may. */
+/** The number of rounds, and a time limit after which none is started. */
 export interface Rounds {
   readonly rounds: number;
   readonly withinMs: number;
+  /** Unmeasured load on each program before the first round. Default: 2,000. */
+  readonly firstWarmUpMs?: number;
 }
 
-/** Before anything is counted. Clients in Node and members in Go take this long to come to their pace. */
-const firstWarmUpMs = 2000;
-
-/** Runs every load on every program, taking turns, and lets somebody know of each. One round is always run. */
+/** Runs every load on every program in turns, for at least one round. */
 export async function takeTurns(
   programs: readonly Program[],
   loads: readonly LoadOptions[],
-  { rounds, withinMs }: Rounds,
+  { rounds, withinMs, firstWarmUpMs = 2000 }: Rounds,
   say: (line: string) => void,
 ): Promise<readonly Comparison[]> {
   const endMs = performance.now() + withinMs;
-  // Just-in-time compilers want to have seen the code: a turn before the first round is not counted.
+  // An unmeasured turn warms up the JIT compiler.
   const heaviest = loads.at(-1);
   if (heaviest !== undefined)
     for (const program of programs) await takeTurn(program, { ...heaviest, warmUpMs: firstWarmUpMs });

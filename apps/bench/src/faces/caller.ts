@@ -1,6 +1,4 @@
-/**
- * The process of the callers of a daemon: through the native verbs, or as clients of the Kubernetes API. Driven over the channel of its parent.
- */
+/** The load generator for the native and Kubernetes APIs. Its parent controls it over IPC. */
 import { Agent, request } from "node:https";
 import { connectNode, type NodeClient } from "@revoada/node";
 import { runCallers, type LoadOptions } from "../load.ts";
@@ -8,10 +6,17 @@ import { takeOrders } from "../processes.ts";
 
 export type FaceName = "native" | "kubernetes";
 
-/** What the callers' process can be told. */
+/** A request to the load generator. */
 export type FaceOrder =
   | { readonly type: "connect"; readonly directory: string }
-  | { readonly type: "load"; readonly face: FaceName; readonly reads: boolean; readonly options: LoadOptions };
+  | {
+      readonly type: "load";
+      readonly face: FaceName;
+      readonly reads: boolean;
+      readonly options: LoadOptions;
+      /** Spreads the calls at random over this many objects. By default each caller has its own. */
+      readonly objects?: number;
+    };
 
 /** As many as the callers of etcd have. */
 const connections = 4;
@@ -22,6 +27,7 @@ const namespace = "default";
 type Call = (caller: number, value: string) => Promise<unknown>;
 
 let clients: readonly NodeClient[] = [];
+let writes = 0;
 let agent: Agent | undefined;
 
 function manifest(caller: number, value: string): Buffer {
@@ -52,7 +58,7 @@ const nativeRead: Call = (caller) => {
   return clientOf(caller).face.get(ref, { format: "json" });
 };
 
-/** Reads the three lines of a kubeconfig that say where to ask, whom to trust and who one is. */
+/** Extracts server, CA and token from a kubeconfig. */
 function accessIn(kubeconfig: string): { readonly url: string; readonly ca: Buffer; readonly token: string } {
   const line = (name: string): string => {
     const found = new RegExp(`^\\s*${name}: (\\S+)$`, "m").exec(kubeconfig)?.[1];
@@ -96,12 +102,12 @@ async function kubernetesCall(reads: boolean): Promise<Call> {
   };
 }
 
-async function load({ face, reads, options }: Extract<FaceOrder, { type: "load" }>): Promise<unknown> {
+async function load({ face, reads, options, objects }: Extract<FaceOrder, { type: "load" }>): Promise<unknown> {
   const call = face === "kubernetes" ? await kubernetesCall(reads) : reads ? nativeRead : nativeWrite;
-  let writes = 0;
-  // What is applied unchanged is not written.
+  // Every value is new, because an unchanged apply writes nothing.
   const next = (length: number): string => String((writes += 1)).padStart(length, "0");
-  return await runCallers(options, (payload, caller) => call(caller, reads ? "" : next(payload.length)));
+  const target = (caller: number): number => (objects === undefined ? caller : Math.floor(Math.random() * objects));
+  return await runCallers(options, (payload, caller) => call(target(caller), reads ? "" : next(payload.length)));
 }
 
 function carryOut(order: FaceOrder): Promise<unknown> {

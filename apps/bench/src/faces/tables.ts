@@ -45,11 +45,18 @@ export function faceAims({ faces }: Figures): readonly Aim[] {
   const log = faces?.writes.find((each) => each.callers === 1)?.standings["log"];
   const one = native("writes", 1);
   const slower = one === undefined || log === undefined ? undefined : one.p50Ms / log.p50Ms;
+  const heaviest = faces?.writes.at(-1)?.standings;
+  const relative = (name: "allCpuSeconds" | "residentBytes", to: string): number | undefined => {
+    const [own, other] = [heaviest?.["native"]?.[name], heaviest?.[to]?.[name]];
+    return own === undefined || other === undefined ? undefined : own / other;
+  };
   return [
     aimOf("writes/s through a daemon, 1 caller: as many as etcd", native("writes", 1)?.ratios["etcd"], ratio, times(1)),
     aimOf("the same, 100 callers: 3 times etcd", native("writes", 100)?.ratios["etcd"], ratio, times(3)),
     aimOf("the same, 1,000 callers: 3 times etcd", native("writes", 1000)?.ratios["etcd"], ratio, times(3)),
     aimOf("reads/s through a daemon, 100 callers: 3 times etcd", native("reads", 100)?.ratios["etcd"], ratio, times(3)),
     aimOf("p50 of a write, 1 caller: at most 1.7 times the log alone", slower, ratio, (is) => is <= 1.7),
+    aimOf("CPU per write: at most 4 times the log alone", relative("allCpuSeconds", "log"), ratio, (is) => is <= 4),
+    aimOf("RSS under load: at most 1.5 times etcd", relative("residentBytes", "etcd"), ratio, (is) => is <= 1.5),
   ];
 }

@@ -3,23 +3,23 @@ import { connectNode, type NodeClient } from "@revoada/node";
 import { Fleet, type Daemon } from "@revoada/node/unstable/fleet";
 import { isFabricError } from "@revoada/fabric";
 
-/** What one burst is made of. */
+/** Options of {@link burst}. */
 export interface BurstOptions {
   readonly directory: string;
   readonly signal: AbortSignal;
   /** Writes that are asked for at once, over the leader's control socket. */
   readonly callers: number;
-  /** Bodies of YAML of a megabyte each that are applied beside them, as a list is read and a snapshot taken. */
+  /** YAML bodies of 1 MB that are applied concurrently, along with a list and a snapshot. */
   readonly large: number;
   /** Threads that use the CPU meanwhile. */
   readonly busy: number;
 }
 
-/** What became of one burst. */
+/** The result of one burst. */
 export interface BurstFigures {
   readonly acknowledged: number;
   readonly tookMs: number;
-  /** A change of leader, and the codes that callers were told. */
+  /** Leader changes and errors. */
   readonly findings: readonly string[];
 }
 
