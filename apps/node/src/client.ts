@@ -22,13 +22,13 @@ import type { WaitingLine } from "./operator/request.ts";
 import { NodeUnreachableError } from "./errors.ts";
 
 const connectTimeoutMs = 5_000;
-/** What an answer may be waited for unless told. */
+/** Default timeout of a call. */
 const callTimeoutMs = 30_000;
 /** A node that leaves waits for the others first. */
 const leaveMarginMs = 15_000;
 const defaultLeaveTimeoutMs = 60_000;
 
-/** Who a node is, as its daemon says. */
+/** A node's identity. */
 export interface NodeIdentity {
   readonly node: string;
   readonly cluster: string;
@@ -46,7 +46,7 @@ export interface DroppedLine {
   readonly why: string;
 }
 
-/** A daemon, asked over the control socket of its data directory. Calls reject with the daemon's own codes. */
+/** A client of a daemon's control socket. Calls reject with the daemon's error codes. */
 export interface NodeClient extends AsyncDisposable {
   /** The verbs of the cluster's face. */
   readonly face: Pick<Face, "apply" | "get" | "list" | "delete" | "watch" | "snapshot" | "restore" | "leases">;
@@ -59,7 +59,7 @@ export interface NodeClient extends AsyncDisposable {
   /** The hash of the replicated state and the index that it is of. */
   stateHash(): Promise<{ readonly appliedIndex: number; readonly hash: string }>;
   chainShow(): Promise<ChainReport>;
-  /** The shifts of one node, given by its id or the beginning of it, and why they were made. */
+  /** The shifts of a node, given by id or id prefix, and their reasons. */
   explain(node: string): Promise<ExplainReport>;
   /**
    * The chain as a file that verifies offline. With `signed` it is an export in CBOR under the node's signature, of the whole or of the blocks `from` to
@@ -74,10 +74,13 @@ export interface NodeClient extends AsyncDisposable {
     readonly ttlMs?: number;
     readonly uses?: number;
     readonly label?: string;
-    /** The most that a newcomer may become; `master`, which may be anything, unless told. */
+    /** The highest role that a joining node may get. Default: `master`. */
     readonly role?: string;
   }): Promise<string>;
-  /** A kubeconfig with a new token, for an administrator unless told otherwise. Rejects with `FACE_NO_KUBERNETES` where no node serves that API. */
+  /**
+   * A kubeconfig with a new token, by default for an administrator. Rejects with `FACE_NO_KUBERNETES` if no node serves
+   * that API.
+   */
   kubeconfig(options?: {
     readonly user?: string;
     readonly groups?: readonly string[];
@@ -85,7 +88,7 @@ export interface NodeClient extends AsyncDisposable {
   }): Promise<string>;
   /** The join tokens that the cluster keeps, without their secrets. */
   tokens(): Promise<readonly TokenLine[]>;
-  /** Ends a token, told by its id or a beginning of it that no other has. */
+  /** Revokes a token, given by id or unique id prefix. */
   revokeToken(id: string): Promise<{ readonly revoked: string }>;
   /** Asks for a shift of one node, or, with `dryRun`, what it would be. */
   propose(order: {
@@ -104,33 +107,33 @@ export interface NodeClient extends AsyncDisposable {
   }): Promise<SwitchReport>;
   /** The shifts above a generation, and whether a switch is still under way. */
   progress(after: number): Promise<ProgressReport>;
-  /** What the cluster is, as the node goes by it. */
+  /** The declaration that is active on this node. */
   declaration(): Promise<DeclarationReport>;
-  /** Has the daemon read its settings again. Rejects, with nothing changed, where they are wrong. */
+  /** Reloads the daemon's settings. Invalid settings are rejected and change nothing. */
   reload(): Promise<ReloadReport>;
-  /** What waits for an operator's approval. Rejects with `CLUSTER_NO_OPERATORS`. */
+  /** Orders that await an operator's approval. Rejects with `CLUSTER_NO_OPERATORS`. */
   pending(): Promise<{
     readonly cluster: string;
     readonly waiting: readonly WaitingLine[];
     readonly dropped: readonly DroppedLine[];
   }>;
-  /** Has a shift committed that an operator approves of; resolves with the generation after it. */
+  /** Commits an approved shift and returns the new generation. */
   approve(statement: ApprovalStatement, approval: OperatorSignature): Promise<number>;
   /** Commits an operator's signature under a sealed head, as canonical bytes. */
   cosign(cosignature: Uint8Array): Promise<undefined>;
-  /** Puts the next segment of the sealed chain away, and has its blocks dropped; with `dryRun`, says what would be. */
+  /** Archives the next segment of the sealed chain and drops its blocks. `dryRun` only reports it. */
   archive(order: { readonly to?: string; readonly keep?: number; readonly dryRun?: boolean }): Promise<ArchiveReport>;
-  /** The operator keys in force, and up to where they vouch for the chain. */
+  /** The enrolled operator keys and the height up to which they have signed the chain. */
   operators(): Promise<OperatorReport>;
-  /** Has an operator key wait to be enrolled or revoked. Rejects with `CLUSTER_AWAITS_OPERATOR` once it does. */
+  /** Queues the enrolment or revocation of an operator key, then rejects with `CLUSTER_AWAITS_OPERATOR`. */
   orderKey(verb: "enrol" | "revoke", key: string): Promise<void>;
-  /** Takes a node out of the cluster for ever, told by its id or a beginning of it that no other has. */
+  /** Permanently removes a node, given by id or unique id prefix. */
   removeNode(node: string, options?: { readonly timeoutMs?: number }): Promise<{ readonly removed: string }>;
-  /** Resolves once the node's next key is committed; its daemon starts anew under it then. */
+  /** Resolves once the node's next key is committed. The daemon then restarts with it. */
   rotateKey(options?: { readonly timeoutMs?: number }): Promise<{ readonly from: string; readonly to: string }>;
   /** Reads the logs of a pod or runs a command in it, on whatever node it is. Rejects as `AgentAccess` does. */
   openPod(order: PodOrder): Promise<AgentStream>;
-  /** Resolves once the cluster has let the node go; its daemon stops then. */
+  /** Resolves once the node has left the cluster. The daemon then stops. */
   leave(options?: { readonly timeoutMs?: number }): Promise<void>;
 }
 
@@ -161,7 +164,7 @@ export async function connectNode(
   }
 }
 
-/** A daemon of another user runs, as far as anybody can tell: to ask whether it does would lead astray. */
+/** Distinguishes another user's daemon from one that is not running. */
 function whyUnreachable({ cause }: Error): string {
   const code = cause instanceof Error ? (cause as NodeJS.ErrnoException).code : undefined;
   const isDenied = code === "EACCES" || code === "EPERM";
@@ -177,7 +180,7 @@ function readLine<T extends { readonly statement: Uint8Array }>({
 
 function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClient {
   const interruptible = signal === undefined ? {} : { signal };
-  // Daemon and client are one program; what the daemon answers is trusted as far as its socket is.
+  // Responses are not validated: the socket is private, and both ends are the same program.
   const ask = async <T>(method: string, parameters: PlainValue = null, timeoutMs: number = callTimeoutMs): Promise<T> =>
     (await client.call(method, parameters, { ...interruptible, timeoutMs })) as T;
   return {

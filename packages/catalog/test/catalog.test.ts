@@ -45,7 +45,7 @@ describe("a transaction", () => {
     expect(catalog.revision()).toBe(1);
   });
 
-  test("a key that comes again begins anew", async () => {
+  test("a recreated key starts at version 1", async () => {
     using catalog = localCatalog();
     await write(catalog, put("a", "1"));
     await write(catalog, put("a", "2"));
@@ -163,7 +163,7 @@ describe("a transaction", () => {
     expect(catalog.counts().keys).toBe(3 + catalogLimits.operations + 2);
   });
 
-  test("that would bring back too much is refused, and its writes do not happen", async () => {
+  test("whose results are too large is refused and writes nothing", async () => {
     using catalog = localCatalog();
     const value = new Uint8Array(catalogLimits.valueBytes);
     for (let index = 0; index < 9; index++) await write(catalog, { type: "put", key: text(`k${index}`), value });
@@ -294,7 +294,7 @@ describe("compaction", () => {
     expect(catalog.counts()).toMatchObject({ keys: 3, history: 2 });
   });
 
-  test("of what is compacted already is no error, of what is to come is one", async () => {
+  test("succeeds below the floor and fails for a future revision", async () => {
     using catalog = localCatalog();
     await write(catalog, put("a", "1"));
     await write(catalog, put("a", "2"));

@@ -56,7 +56,7 @@ describe("a store in a file", () => {
     await (await fileStore({ directory })).close();
   });
 
-  test("costs no disk until it is flushed, and a flush shared by all who wait", async () => {
+  test("writes nothing before a flush, and concurrent callers share one flush", async () => {
     const directory = fresh();
     await using store = await fileStore({ directory });
     const before = readFileSync(join(directory, "data.mdb"));
@@ -143,7 +143,7 @@ describe("a store in a file", () => {
     expect([...second.range("t")]).toHaveLength(10);
   });
 
-  test("whose replacement was not put in force has its old contents", async () => {
+  test("whose replacement was not committed keeps its old contents", async () => {
     const directory = fresh();
     const first = await fileStore({ directory });
     set(first, "old", "1");
@@ -237,7 +237,7 @@ describe("a store in a file", () => {
     expect(valueOf(store, "a")).toBe("1");
   });
 
-  test("that is damaged while it is in use says so once, takes nothing more, and is refused by the next opening", async () => {
+  test("that is damaged while open reports it once, rejects transactions and fails to reopen", async () => {
     const directory = await filled();
     const told: FabricError[] = [];
     const store = await fileStore({ directory, cacheBytes: 1, onDamage: (damage) => told.push(damage) });
@@ -253,7 +253,7 @@ describe("a store in a file", () => {
     set(empty, "a", "1");
   });
 
-  test("that could not be read for a moment is whole after its next opening", async () => {
+  test("with a transient read error reopens intact", async () => {
     const directory = await filled();
     const store = await fileStore({ directory, cacheBytes: 1 });
     const before = overwrite(directory, Buffer.alloc(4_096, 0xff));

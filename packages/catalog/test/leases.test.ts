@@ -124,7 +124,7 @@ describe("leases of replicas", () => {
     expect(replicas.expiries()).toBe(1);
   });
 
-  test("begin anew with each leader, so that a renewal by the one before is never cut short", async () => {
+  test("restart their TTL under a new leader", async () => {
     const replicas = new Replicas();
     const { leases } = replicas.fronts[0]!;
     const { id } = await replicas.run(leases.grant({ ttlMs: 3 * oneSecond }));
@@ -138,7 +138,7 @@ describe("leases of replicas", () => {
     expect(await replicas.run(leases.list())).toEqual([]);
   });
 
-  test("are not ended by a command of a leader that has been replaced, whoever appends it", async () => {
+  test("are not expired by a command from an earlier term", async () => {
     const replicas = new Replicas();
     const { leases } = replicas.fronts[0]!;
     const { id } = await replicas.run(leases.grant({ ttlMs: oneSecond }));
@@ -173,7 +173,7 @@ describe("leases of replicas", () => {
     expect(refusals).toBe(3);
   });
 
-  test("of which it is unknown whether they have ended cannot be renewed before it is known", async () => {
+  test("cannot be renewed while the outcome of their expiry is unknown", async () => {
     const replicas = new Replicas();
     const { leases } = replicas.fronts[0]!;
     const { id } = await replicas.run(leases.grant({ ttlMs: oneSecond }));
@@ -187,7 +187,7 @@ describe("leases of replicas", () => {
     await expect(replicas.run(leases.keepAlive(id))).rejects.toMatchObject({ code: "CATALOG_LEASE_NOT_FOUND" });
   });
 
-  test("a renewal that cannot be decided in time says so and is no refusal for ever", async () => {
+  test("a renewal that times out during an expiry fails with a retryable error", async () => {
     const replicas = new Replicas();
     const { leases } = replicas.fronts[0]!;
     const { id } = await replicas.run(leases.grant({ ttlMs: oneSecond }));
@@ -215,7 +215,7 @@ describe("leases of replicas", () => {
     await expect(replicas.run(renewal)).rejects.toMatchObject({ code: "RAFT_NOT_LEADER" });
   });
 
-  test("begin anew where the leader's process stood still, and are not ended for it", async () => {
+  test("restart their TTL after the leader's process was paused", async () => {
     const replicas = new Replicas(1);
     const clock = replicas.clock.host("leader");
     const machine = catalogMachine();

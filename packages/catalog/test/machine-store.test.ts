@@ -364,7 +364,7 @@ const step = fc.oneof(
 );
 
 describe.each(kinds)("a view of a $name store", ({ name, create }) => {
-  test("that is read slice by slice while writes, flushes and replacements go on is of the moment that it was taken at", async () => {
+  test("that is read during writes, flushes and replacements keeps its snapshot", async () => {
     const store = await create();
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 30 }), fc.array(step, { maxLength: 60 }), async (before, during) => {

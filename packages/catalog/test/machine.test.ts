@@ -304,7 +304,7 @@ describe("version keys", () => {
     );
   });
 
-  test("that are none are not read", () => {
+  test("that are malformed are rejected", () => {
     for (const bytes of [
       [],
       [97],

@@ -115,7 +115,7 @@ test("the last change of a kind does not move with other kinds", async () => {
   expect([await changed("Pod"), await changed("Service")]).toEqual([deletion.revision, service]);
 });
 
-test("last changes that there is no room for are told too late, never too early", () => {
+test("an evicted prefix reports a later change, never an earlier one", () => {
   const changes = new LastChanges(5, 4);
   const range = (kind: string) => resourceRange({ group: "", kind });
   const within = (kind: string) => changes.within(range(kind).start, range(kind).end);
@@ -126,4 +126,42 @@ test("last changes that there is no room for are told too late, never too early"
   changes.add(resourceKey({ kind: "Job", name: "a" }), 8);
   expect(within("Pod")).toBe(7);
   expect(within("Job")).toBe(8);
+});
+
+test("a page at a past revision is counted without scanning its range", async () => {
+  const { store, reads } = countingStore();
+  using catalog = localCatalog({ store });
+  const key = (name: string) => resourceKey({ kind: "Small", name });
+  const put = (name: string): CatalogOperation => ({ type: "put", key: key(name), value: Uint8Array.of(1) });
+  const write = (...then: CatalogOperation[]) => catalog.txn({ compare: [], then, else: [] });
+  const { revision } = await write(...Array.from({ length: 1000 }, (_, index) => put(`s${index}`)));
+  await write(
+    put("new"),
+    put("newer"),
+    put("newest"),
+    { type: "delete", key: key("s1") },
+    { type: "delete", key: key("s2") },
+  );
+  for (let version = 0; version < 20; version++) await write(put("s1"));
+  reads.clear();
+  const page = await catalog.range({ ...everything, revision, limit: 3 });
+  expect(page).toMatchObject({ count: 1000, more: true });
+  expect(page.entries).toMatchObject(["s0", "s1", "s2"].map((name) => ({ key: key(name), modRevision: revision })));
+  expect(reads.get("catalog/0/versions")).toBeLessThan(20);
+});
+
+test("a watcher that is up to date gets its events without reading the store", async () => {
+  const { store, reads } = countingStore();
+  using catalog = localCatalog({ store });
+  const range = resourceRange({ group: "", kind: "Pod" });
+  const next = catalog
+    .watch({ ...range, signal: new AbortController().signal })
+    [Symbol.asyncIterator]()
+    .next();
+  for (const kind of ["Job", "Service", "Pod"]) {
+    const put = { type: "put", key: resourceKey({ kind, name: "a" }), value: Uint8Array.of(1) } as const;
+    await catalog.txn({ compare: [], then: [put], else: [] });
+  }
+  expect((await next).value).toMatchObject({ type: "events", revision: 3 });
+  expect(reads.get(valueTree)).toBeUndefined();
 });

@@ -112,7 +112,7 @@ test("without a replica that can be reached, calls are CATALOG_NO_REPLICA", asyn
   await expect(cluster.clock.run(cluster.remote.get(text("a")))).rejects.toMatchObject({ code: "CATALOG_NO_REPLICA" });
 });
 
-test("a node that is no member is refused", async () => {
+test("a non-member is refused", async () => {
   await using cluster = await peers();
   const { clock, remote, transports, local } = cluster;
   for (const transport of transports) transport.setAdmission((peer) => peer !== edge);
@@ -140,7 +140,7 @@ function follow(catalog: Catalog, signal: AbortSignal): { readonly told: number[
   return { told, ended };
 }
 
-test("a watch continues at another replica, with nothing lost and nothing told twice", async () => {
+test("a watch resumes at another replica without gaps or duplicates", async () => {
   await using cluster = await peers();
   const { clock, remote, local, network } = cluster;
   await clock.run(remote.get(text("a")));

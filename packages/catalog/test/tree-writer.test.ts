@@ -107,7 +107,7 @@ test("a tree whose records were all removed is gone, and so is what it took", ()
   expect(file.length).toBeLessThan(100_000);
 });
 
-test("a state that somebody reads stays whole while others are written", () => {
+test("a generation with a reader stays intact while later ones are written", () => {
   const random = seededRandom(9);
   const file = created();
   const writer = new TreeWriter(file);
@@ -131,7 +131,7 @@ describe("damage", () => {
   }
   const expected = sorted(model);
 
-  test("of any one bit is found before anything wrong is told", () => {
+  test("of any single bit is detected before wrong data is returned", () => {
     let found = 0;
     for (let round = 0; round < 400; round++) {
       const damaged = file.copy();
@@ -232,7 +232,7 @@ test("a power cut at any sync leaves the last state that was written, or the one
   }
 });
 
-test("a replacement is seen by nobody before it is put in force, and its room is given back where it is given up", () => {
+test("a replacement is invisible until committed, and its space is freed if it is abandoned", () => {
   const file = created();
   const writer = new TreeWriter(file);
   writer.write(Memtable.changesOf(changesOf(new Map([["old", "1"]]))), Infinity);

@@ -136,7 +136,7 @@ describe("a watch", () => {
     expect(tell(await nextOf(watch(catalog, { from: 2 })))).toBe("reset compacted 3 a=3,b=2");
   });
 
-  test("that replays is told all of history, however long: only who was up to date can lag", async () => {
+  test("that replays history is not subject to the lag limit", async () => {
     using catalog = localCatalog({ watch: { recentRevisions: 2, lagRevisions: 3 } });
     for (let value = 1; value <= 10; value++) await write(catalog, put("a", String(value)));
     const watching = watch(catalog, { from: 1 });
@@ -225,7 +225,7 @@ describe("a watch", () => {
     expect(catalog.counts().watchers).toBe(0);
   });
 
-  test("of which several batches are asked at once gives each of them once", async () => {
+  test("with concurrent next calls delivers each batch once", async () => {
     using catalog = localCatalog();
     const watching = watch(catalog);
     const batches = Promise.all([nextOf(watching), nextOf(watching), nextOf(watching)]);

@@ -232,7 +232,7 @@ describe("quorums", () => {
     );
   });
 
-  test("count a store, not an address: what a wiped disk says is not the old voter's word", () => {
+  test("do not count the vote of a node whose disk was wiped", () => {
     const configuration: Configuration = { voters: replicas(1, 2, 3), learners: [], generation: generation(1) };
     expect(isVoter(configuration, replica(3).id, replica(3).storeId)).toBe(true);
     expect(isVoter(configuration, replica(3, 1).id, replica(3, 1).storeId)).toBe(false);

@@ -129,7 +129,7 @@ describe("a lease", () => {
     expect([leader.core.commitIndex, readNow(leader)]).toEqual([0, undefined]);
   });
 
-  test("of a sole voter needs nobody", () => {
+  test("of a single voter needs no round", () => {
     const world = cluster([1]);
     const node = world.node(1);
     node.advance(0);
@@ -176,7 +176,7 @@ describe("a lease is void", () => {
     expect(leader.core.holdsLease(leader.nowMs)).toBe(true);
   });
 
-  test("while leadership is being transferred, and after a transfer whose successor was never told until a fresh round", () => {
+  test("during a leadership transfer, and after an aborted one until a new round", () => {
     const world = cluster();
     const leader = leaseholder(world);
     world.passes = (message) => message.type !== "append";
@@ -190,7 +190,7 @@ describe("a lease is void", () => {
     expect(leader.core.holdsLease(leader.nowMs)).toBe(true);
   });
 
-  test("for the rest of the term once a successor was told to campaign: that message may arrive whenever it likes", () => {
+  test("for the rest of the term once TimeoutNow was sent", () => {
     const world = cluster();
     const leader = leaseholder(world);
     const late: Message[] = [];
@@ -290,7 +290,7 @@ describe("a lease across a change of voters", () => {
 describe("a voter that a lease counts on", () => {
   const configuration = configurationOf(replicas(1, 2, 3));
 
-  test("votes for nobody within T of having heard a leader, though a later term made it forget that one", () => {
+  test("grants no vote within T of hearing a leader, even in a later term", () => {
     const node = new TestNode(2, { configuration, ...leased });
     node.receive(1, 1, { type: "heartbeat", round: 1, commit: 0, repairIndex: 0 });
     node.receive(3, 5, { type: "vote-response", pre: false, granted: false });
@@ -304,7 +304,7 @@ describe("a voter that a lease counts on", () => {
     expect(node.takeSent()).toMatchObject([{ type: "vote-response", granted: true }]);
   });
 
-  test("votes for nobody within T of its restart, not for itself either, unless the old leader asked for it", () => {
+  test("grants no vote within T of its restart, except for a leadership transfer", () => {
     const options = { configuration, term: 1, entries: [entry(1, 1)], nowMs: 500, ...leased };
     const node = new TestNode(2, options);
     node.nowMs += T - 1;
@@ -323,7 +323,7 @@ describe("a voter that a lease counts on", () => {
     expect(plain.takeSent()).toMatchObject([{ type: "vote-response", granted: true }]);
   });
 
-  test("votes at once where it has never been anybody's follower, or is alone", () => {
+  test("votes at once if it never had a leader or is the only voter", () => {
     const fresh = new TestNode(2, { configuration, ...leased });
     fresh.receive(3, 1, { ...request, lastIndex: 0, lastTerm: 0 });
     expect(fresh.takeSent()).toMatchObject([{ type: "vote-response", granted: true }]);
@@ -339,7 +339,7 @@ describe("a voter that a lease counts on", () => {
     expect(node.core.leader).toBe(nodeId(1));
   });
 
-  test("that was restarted under a leader that is cut off lets nobody else lead before the lease has run out", () => {
+  test("that restarts under a partitioned leader blocks elections until the lease expires", () => {
     const world = cluster();
     const leader = leaseholder(world);
     const sentMs = leader.nowMs;
@@ -359,7 +359,7 @@ describe("a voter that a lease counts on", () => {
   });
 });
 
-test("what a deposed leader answered by lease was current: whoever leads next waits for it to run out", () => {
+test("a new leader is elected only after the old leader's lease has expired", () => {
   const world = cluster();
   const leader = leaseholder(world);
   world.isolate(1);

@@ -280,7 +280,7 @@ describe("a peer that is silent while its connection stands", () => {
     expect(cluster.leaders().some((n) => n !== 1)).toBe(true);
   });
 
-  test("costs a leader its place only once its connections to a majority are closed", () => {
+  test("makes a leader step down only once its connections to a majority are closed", () => {
     const cluster = busy();
     const leader = cluster.node(1);
     cluster.isolate(1);
@@ -346,7 +346,7 @@ describe("membership", () => {
     expect(leader.core.isLeader).toBe(true);
   });
 
-  test("a configuration that is truncated was never in force", () => {
+  test("a truncated configuration is reverted", () => {
     const before = configurationOf(replicas(1, 2, 3));
     const after = { voters: replicas(1, 4, 5), outgoing: replicas(1, 2, 3), learners: [], generation: generation(2) };
     const node = new TestNode(2, { configuration: before });
@@ -393,7 +393,7 @@ describe("membership", () => {
     expect(cluster.leaders()).not.toContain(1);
   });
 
-  test("one that is voted out by an entry that only it and its like hold stands once more, and lets the change through", () => {
+  test("a voter whose removal is uncommitted campaigns and completes the change", () => {
     const joint = { voters: replicas(3, 4, 5), outgoing: replicas(1, 2, 3), learners: [], generation: generation(2) };
     const left = configurationOf(replicas(3, 4, 5), [], generation(2));
     const half = [entry(1, 1), configurationEntry(2, 1, joint)];
@@ -462,7 +462,7 @@ describe("membership", () => {
     expect(cluster.node(3).core.role).toBe("follower");
   });
 
-  test("a configuration that is in force already is done at once", () => {
+  test("a change to the active configuration completes at once", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     expect(of(change(cluster, 1, [3, 2, 1], [], 0), "change-done")).toHaveLength(1);
@@ -637,7 +637,7 @@ describe("flow", () => {
     expect(node.takeSent()).toMatchObject([{ type: "heartbeat-response", round: 101 }]);
   });
 
-  test("what waits for a slow machine is let go from memory beyond its bound, and applied from the disk", () => {
+  test("a slow machine's backlog is evicted from memory and applied from disk", () => {
     const cluster = new TestCluster([1, 2, 3], () => ({ limits: { maxBacklogBytes: 1000, cacheBytes: 100 } }));
     cluster.elect(1);
     const slow = cluster.node(2);
@@ -738,7 +738,7 @@ describe("flow", () => {
 });
 
 describe("a log that failed", () => {
-  test("refuses at once whoever asks for something, so that nobody waits for the log to be opened anew", () => {
+  test("rejects requests at once", () => {
     const cluster = new TestCluster([1, 2, 3]);
     const leader = cluster.elect(1);
     leader.step({ type: "storage-failed" });
@@ -753,7 +753,7 @@ describe("a log that failed", () => {
     );
   });
 
-  test("passes no snapshot on that was installed before it: what came of that was found when it was opened anew", () => {
+  test("ignores a snapshot install that an earlier core started", () => {
     const node = new TestNode(1, {
       configuration: configurationOf(replicas(1, 2, 3)),
       term: 1,
@@ -822,7 +822,7 @@ describe("a corrupt log", () => {
     expect(leader.core.commitIndex).toBe(leader.core.lastIndex);
   });
 
-  test("keeps no leader in its place that hears of nobody else", () => {
+  test("does not count towards the leader's quorum check", () => {
     const cluster = corrupted();
     const leader = cluster.node(1);
     cluster.run(60);

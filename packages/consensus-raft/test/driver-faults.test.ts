@@ -47,7 +47,7 @@ test("a disk that fails makes the leader step down; another leads, and the node 
   await world.stop();
 });
 
-test("a log that fails is not opened anew where another disk stands in its place; the node heals once its own is back", async () => {
+test("a failed log is not reopened on another disk, and recovers when its own returns", async () => {
   const world = new World();
   let broken = false;
   const own = memoryDisk({
@@ -106,7 +106,7 @@ test("a disk that hangs makes the leader step down within bounds", async () => {
   await world.stop();
 });
 
-test("an event loop that stands still for less than others' patience costs no leadership", async () => {
+test("an event loop pause within the stall tolerance causes no election", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3]);
   const { term } = one.consensus.status();
@@ -260,7 +260,7 @@ test("a node that does not replicate forwards to the leader that it is hinted at
   await world.stop();
 });
 
-test("a node that may not lead moves nobody, whatever it sends, and proposes what it may", async () => {
+test("a node that may not lead cannot cause an election and can make permitted proposals", async () => {
   const world = new World();
   const limits = {
     mayLead: (peer: string) => peer !== nodeId(4),
@@ -299,7 +299,7 @@ test("a node that may not lead moves nobody, whatever it sends, and proposes wha
   await world.stop();
 });
 
-test("bytes that no replica sent are refused with a code, never believed and never fatal", () => {
+test("malformed frames are rejected with a code and do not stop the replica", () => {
   const from = nodeId(1);
   const decoders = [
     (bytes: Uint8Array) => decodeMessages(bytes, new Uint8Array(0), from, nodeId(2)),
@@ -375,7 +375,7 @@ test("writes that are merged leave the log as they would one after another", () 
   );
 });
 
-test("a command that was forwarded to a leader that stands still is of unknown outcome soon after another leads", async () => {
+test("a command forwarded to a paused leader has an unknown outcome soon after the next election", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3]);
   const two = world.member(2);
@@ -432,7 +432,7 @@ test("entries that are being read to be applied are not applied behind a snapsho
   await world.stop();
 });
 
-test("entries that cannot be read to be applied have the log opened anew, and stop nothing", async () => {
+test("a failed read of entries to apply reopens the log", async () => {
   const { world, disk } = await leftBehind();
   let failures = 0;
   const logStore = readsOf(disk, async () => {
@@ -445,7 +445,7 @@ test("entries that cannot be read to be applied have the log opened anew, and st
   await world.stop();
 });
 
-test("a shutdown closes a log that is being opened anew", async () => {
+test("a shutdown closes a log that is being reopened", async () => {
   const world = new World();
   let broken = false;
   const disk = memoryDisk({

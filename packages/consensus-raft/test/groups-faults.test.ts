@@ -46,7 +46,7 @@ function agree(hosts: Hosts, names: readonly string[], commands: readonly string
   );
 }
 
-test("a group whose machine stands still does not hold the others up", async () => {
+test("a group with a blocked machine does not delay the others", async () => {
   const hosts = new Hosts();
   const names = namesOf(4);
   await hosts.form(names);
@@ -83,7 +83,7 @@ test("a group that has too much under way is refused with RAFT_BACKPRESSURE, the
   await hosts.stop();
 });
 
-test("a disk that fails makes all groups of its host fail together; they are opened anew together, and refilled", async () => {
+test("after a disk failure all groups of the host reopen and catch up", async () => {
   const hosts = new Hosts();
   const names = namesOf(5);
   await hosts.form(names);

@@ -196,7 +196,7 @@ describe("the frame of a host", () => {
 });
 
 describe("a set of claims", () => {
-  test("is not confirmed by an answer about an earlier one, and is told whole to who has lost it", () => {
+  test("is not confirmed by a stale response, and is resent to a peer that lost it", () => {
     const own = new OwnClaims();
     expect(own.add("a", { groupId: groupIdOf("a"), term: 1, toStore: strangeStore })).toBe(true);
     own.confirm(own.version);
@@ -224,7 +224,7 @@ describe("a set of claims", () => {
     expect(own.changes().length).toBeLessThanOrEqual(maxClaims + 1);
   });
 
-  test("that is held counts only what was judged, and forgets its judgements with its claims", () => {
+  test("counts only evaluated claims, and drops refusals together with their claims", () => {
     const heard = new HeardClaims();
     heard.set("a", { groupId: groupIdOf("a"), term: 1, toStore: strangeStore });
     expect([heard.isAccepted("a"), heard.refused()]).toEqual([false, ["a"]]);
@@ -237,7 +237,7 @@ describe("a set of claims", () => {
 });
 
 describe("a stranger among hosts", () => {
-  test("sends what is no frame: it is counted, and no group that rests is woken", async () => {
+  test("sends a malformed frame: it is counted and wakes no group", async () => {
     const names = namesOf(3);
     const { hosts, stranger } = await atRest(names);
     await expectUnharmed(hosts, names, async () => {
@@ -251,7 +251,7 @@ describe("a stranger among hosts", () => {
     await hosts.stop();
   });
 
-  test("claims to lead what it does not lead, or what is not there: the answer refuses each, and nobody follows it", async () => {
+  test("sends false claims: each is refused", async () => {
     const names = namesOf(3);
     const { hosts, stranger } = await atRest(names);
     const status = hosts.seat(1, "group-0").consensus.status();
@@ -288,7 +288,7 @@ describe("a stranger among hosts", () => {
     await hosts.stop();
   });
 
-  test("beats on a version that was never told: nothing of it is held, and the answer says what is", async () => {
+  test("sends a beat on an unknown version: it is ignored and the response has the held version", async () => {
     const names = namesOf(2);
     const { hosts, stranger } = await atRest(names);
     await expectUnharmed(hosts, names, async () => {
@@ -314,7 +314,7 @@ describe("a stranger among hosts", () => {
     await hosts.stop();
   });
 
-  test("begins one life after the other: each is taken for what it says, and what was said before is gone", async () => {
+  test("changes its epoch repeatedly: only the last epoch's claims are held", async () => {
     const { hosts, stranger } = await atRest(["one"]);
     for (let life = 0; life < 50; life += 1) {
       const epochOfLife = life.toString(16).padStart(16, "0");
@@ -328,7 +328,7 @@ describe("a stranger among hosts", () => {
     await hosts.stop();
   });
 
-  test("sends a beat twice, and an earlier one afterwards: the later one stands", async () => {
+  test("sends duplicate and reordered beats: the newest wins", async () => {
     const { hosts, stranger } = await atRest(["one"]);
     await stranger.say(wordOf(beatOf(5, 2, 0, [claimOf("later", 1)])));
     await stranger.say(wordOf(beatOf(5, 3, 0, [claimOf("twice", 1)])));

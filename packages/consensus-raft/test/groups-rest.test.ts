@@ -130,7 +130,7 @@ test("a host that was away while its groups rested and were written to catches u
   await hosts.stop();
 });
 
-test("a host restarts so quickly that nobody misses it: nothing that it said before holds, and its groups find together", async () => {
+test("a quick restart of a host voids its claims and its groups recover", async () => {
   const names = namesOf(9);
   const hosts = await formSpread(names);
   await expectRest(hosts, names);
@@ -180,7 +180,7 @@ test("a leader that rests and is cut off steps down, and its followers elect ano
   await hosts.stop();
 });
 
-test("a host that was forgotten by one that it remembers is believed again", async () => {
+test("beats are accepted again after only one of two hosts forgot the other", async () => {
   const names = ["one", "three"];
   const hosts = new Hosts();
   await hosts.form(names);

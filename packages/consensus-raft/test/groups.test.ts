@@ -121,7 +121,7 @@ test("a stall of the process is noticed once, whatever the number of groups", as
   await hosts.stop();
 });
 
-test("a process that stands still while a group is being opened stops nothing: neither that group nor another", async () => {
+test("a process pause while a group opens stops no group", async () => {
   const hosts = new Hosts();
   let release: (() => void) | undefined;
   let holds = false;

@@ -74,7 +74,7 @@ test("what waits and what is not committed shows while it is so, and no longer",
   await world.stop();
 });
 
-test("every metric that the package tells is described, and every one that is described is told", () => {
+test("the documented metrics are exactly the emitted ones", () => {
   const folder = new URL("../src/", import.meta.url);
   const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".ts"));
   const namesIn = (text: string): string[] =>

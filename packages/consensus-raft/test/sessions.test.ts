@@ -42,7 +42,7 @@ test("commands of a session are applied in a group with sessions, beside plain o
   await world.stop();
 });
 
-test("a command that arrives twice is applied once, and both are told of that one time", async () => {
+test("a duplicate command is applied once and both callers get its result", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3], () => withSessions);
   const session = await opened(world, one);
@@ -128,7 +128,7 @@ test("a durable machine that keeps no annex is refused at the start", async () =
   });
 });
 
-test("the session that was idle longest expires when there are too many, and its client is told so", async () => {
+test("the least recently used session expires at the limit and its client gets an error", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3], () => ({ sessions: { maxSessions: 2 } }));
   const [first, second] = [await opened(world, one), await opened(world, world.member(2))];
@@ -214,7 +214,7 @@ test("a session whose time is over says that the outcome is unknown only where s
   await world.stop();
 });
 
-test("a result that is too large to keep is told once, and its repeat is told that it took effect", async () => {
+test("an oversized result is returned once, and a retry reports that it was applied", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3], () => ({ sessions: { maxResultBytes: 4 } }));
   const session = await opened(world, world.member(2));

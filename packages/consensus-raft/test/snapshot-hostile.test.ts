@@ -100,7 +100,7 @@ class Liar {
 
 const receiving = (offset: number): SnapshotAnswer => ({ offset, phase: "receiving" });
 
-test("steps of another group, of a transfer that nobody began or that somebody else did, and for another store are refused", async () => {
+test("requests for another group, store or sender, or for an unknown transfer, are refused", async () => {
   const liar = await Liar.meet();
   expect(await liar.ask(liar.begin(), Uint8Array.of(1, 2, 3))).toBe("RAFT_BAD_FRAME");
   expect(await liar.ask(liar.begin({ toStore: liarStore }))).toBe("RAFT_BAD_SNAPSHOT");
@@ -231,7 +231,7 @@ test("steps beyond those that may wait are refused at once", async () => {
   await liar.world.stop();
 });
 
-test("frames that are cut or have a byte changed are answered or refused with a code, and stop nobody", async () => {
+test("truncated or corrupt frames do not stop the replica", async () => {
   const liar = await Liar.meet();
   await liar.ask(liar.begin());
   const frames = [liar.begin(), liar.chunk(0, 60), { step: "end", id: "lie", length: 60, digest: new Uint8Array(32) }];
@@ -251,7 +251,7 @@ test("frames that are cut or have a byte changed are answered or refused with a 
   await liar.world.stop();
 }, 60_000);
 
-test("a leader takes no snapshot of its own term from anybody, and goes on leading", async () => {
+test("a leader rejects a snapshot of its own term and keeps leading", async () => {
   const world = new World();
   const { leader } = await runAhead(world, {}, 2, 60);
   const liar = await Liar.before(world, leader, 9);
@@ -292,7 +292,7 @@ for (const [what, lie] of [
   ["answers for another group", () => encodeAnswer(Uint8Array.of(9), receiving(0))],
   ["answers with what is no frame", () => Uint8Array.of(255, 255, 255)],
 ] as const) {
-  test(`a receiver that ${what} is asked ever more seldom, holds nobody up, and is served once it is honest`, async () => {
+  test(`a receiver that ${what} is retried with backoff, blocks no other, and is served once it behaves`, async () => {
     const world = new World();
     const { leader, machine, counts } = await runAhead(world, { limits: { maxSnapshotTransfers: 1 } }, 2, 60);
     let asked = 0;

@@ -48,7 +48,7 @@ test("a transfer that was cut off goes on where it ended, over another connectio
   await world.stop();
 });
 
-test("where the sender has let go of the snapshot meanwhile, another one begins anew", async () => {
+test("a transfer restarts if the sender has discarded the snapshot", async () => {
   const world = new World();
   const { leader, machine, counts } = await runAhead(world, { limits: { snapshotKeepMs: 5000 } });
   const { disk, isCut } = cutAt(world, 8);
@@ -64,7 +64,7 @@ test("where the sender has let go of the snapshot meanwhile, another one begins 
   await world.stop();
 });
 
-test("what nobody goes on with is removed after a while", async () => {
+test("an abandoned transfer is removed after a timeout", async () => {
   const world = new World();
   await runAhead(world);
   const { disk, isCut } = cutAt(world, 8);
@@ -77,7 +77,7 @@ test("what nobody goes on with is removed after a while", async () => {
   await world.stop();
 });
 
-test("a restart of the receiver drops what was not whole, and the transfer begins anew", async () => {
+test("a restarted receiver drops its partial file and starts over", async () => {
   const world = new World();
   const { machine } = await runAhead(world);
   const { disk, isCut } = cutAt(world, 8);
@@ -124,7 +124,7 @@ test("commands are applied while a snapshot of a moment before is streamed, and 
   await world.stop();
 });
 
-test("a follower that takes long to install is neither taken for dead nor sent the snapshot again, and deposes nobody", async () => {
+test("a slow install causes neither a second transfer nor an election", async () => {
   const world = new World();
   const { leader, machine, counts } = await runAhead(world);
   const slow = new WatchedMachine(true);
@@ -211,7 +211,7 @@ test("a machine that refuses a snapshot keeps what it had, and is asked again ev
   await world.stop();
 });
 
-test("a snapshot that stands exactly where the log begins names the voters who founded the group", async () => {
+test("a snapshot at the log's base has the founding configuration", async () => {
   const world = new World();
   const disks = [1, 2, 3].map((n) => memoryDisk({ name: `disk-${n}` }));
   const stores = disks.map((disk, at) => () => walLogStore({ disk, random: seededRandom(`store-${at}`) }));

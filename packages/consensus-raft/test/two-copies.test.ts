@@ -26,7 +26,7 @@ describe("a copy of a voter that runs", () => {
   test.each([
     ["a follower", 3],
     ["the leader", 1],
-  ])("started beside %s, stands down; the original goes on and nobody else leads", async (_, n) => {
+  ])("started beside %s, stops participating without a change of leader", async (_, n) => {
     const world = new World();
     const leader = await world.form([1, 2, 3]);
     await write(world, leader, 0, 5);
@@ -44,7 +44,7 @@ describe("a copy of a voter that runs", () => {
     await world.stop();
   });
 
-  test("is let in where the original stands still, and the original stands down when it goes on", async () => {
+  test("is admitted while the original is paused, and the original stops participating when it resumes", async () => {
     const world = new World();
     const leader = await world.form([1, 2, 3]);
     await write(world, leader, 0, 5);
@@ -67,7 +67,7 @@ describe("a copy of a voter that runs", () => {
 });
 
 describe("an old copy of a voter's directory that is put back", () => {
-  test("elects nobody where only the copy could have the latest writes; they are there once a voter that has them is back", async () => {
+  test("blocks elections until a voter with the latest writes returns", async () => {
     const world = new World();
     const one = await world.form([1, 2, 3]);
     await write(world, one, 0, 5);

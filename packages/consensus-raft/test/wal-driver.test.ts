@@ -176,7 +176,7 @@ describe("a disk without room", () => {
     await world.stop();
   });
 
-  test("hung for longer than the watchdog allows costs the leader its place, and nothing that was acknowledged", async () => {
+  test("hung beyond the watchdog makes the leader step down and loses no acknowledged write", async () => {
     const world = new World();
     const hung: { release?: () => void; now: boolean } = { now: false };
     const disk = memoryDisk({

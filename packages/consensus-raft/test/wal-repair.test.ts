@@ -62,7 +62,7 @@ describe("the members that a log is repaired for", () => {
     expect((await planWalRepair(disk)).configuration?.voters).toEqual(members("ab"));
   });
 
-  test("are those of what can be read, and what stands behind the damage is told beside them", async () => {
+  test("come from the readable part, and later ones are reported separately", async () => {
     const disk = await logOf([change(3, "ab")], much(4), much(24), much(44), [change(64, "abc")]);
     await damage(disk, 24);
     const plan = await planWalRepair(disk);

@@ -148,7 +148,7 @@ describe("a log of many groups", () => {
     expect(found.get("group b")).toMatchObject({ hardState: { term: 7, vote: "still" }, entries: { length: 2 } });
   });
 
-  test("a failed sync fails every group, and opening any of them opens the log anew for all", async () => {
+  test("a failed sync fails every group, and reopening one reopens the log for all", async () => {
     const disk = memoryDisk();
     const { wal, stores } = await openedStores(disk, ["a", "b"]);
     const [a, b] = stores as [WalLogStore, WalLogStore];
@@ -475,7 +475,7 @@ describe("damage in a log of many groups", () => {
     expect(await integrities(other)).toEqual({ old: "corrupt", new: "ok" });
   });
 
-  test("that takes the newest segment away concerns all: the one before it says that it went on", async () => {
+  test("that removes the newest segment is detected by the seal and affects all groups", async () => {
     const disk = memoryDisk();
     const { wal, stores } = await openedStores(disk, ["a", "b"]);
     for (let index = 1; index <= 30; index++) await stores[0]?.append(batch([entry(index, 1, "x".repeat(400))]));

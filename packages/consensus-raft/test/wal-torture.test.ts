@@ -253,7 +253,7 @@ describe("torn is told from corrupt", () => {
     }
   });
 
-  test("a record of another life of the same place does not pass, though its own check does", async () => {
+  test("a stale record at the same offset is rejected despite its valid checksum", async () => {
     const bytesOf = async (
       text: string,
     ): Promise<{ disk: MemoryDisk; path: string; offset: number; bytes: Uint8Array }> => {
@@ -312,7 +312,7 @@ describe("a corrupt log", () => {
     });
   });
 
-  test("keeps the latest vote and term that can be believed, though its entries end earlier", async () => {
+  test("keeps the latest intact vote and term although its entries end earlier", async () => {
     const disk = memoryDisk();
     const log = openable(disk);
     await log.open();
@@ -352,7 +352,7 @@ describe("a corrupt log", () => {
     expect((await verifyWal(disk)).ok).toBe(true);
   });
 
-  test("that is reset is whole only once that is said", async () => {
+  test("that is reset stays corrupt until it is marked as refilled", async () => {
     const { disk } = await corrupted();
     const log = openable(disk);
     await log.open();
@@ -371,7 +371,7 @@ describe("a corrupt log", () => {
     expect(await contentsOf(disk)).toMatchObject({ integrity: "ok", base: { index: 500 }, entries: { length: 5 } });
   });
 
-  test("whose middle segment is gone serves what precedes its base, never what stands behind the hole", async () => {
+  test("with a missing middle segment serves no entry after the gap", async () => {
     const disk = memoryDisk();
     const log = openable(disk);
     await log.open();

@@ -121,7 +121,7 @@ describe("the socket", () => {
     expect((await client.list({})).items).toEqual([]);
   });
 
-  test("that nobody serves any more is replaced, and what is no socket is left alone", async () => {
+  test("is replaced if it is stale, and other files are left alone", async () => {
     const stale = join(directory, "stale.sock");
     // A socket whose server is gone without a word, as after SIGKILL.
     const left = createServer();
@@ -146,7 +146,7 @@ describe("the socket", () => {
     expect(await codeOf(controlClient(long))).toBe("CONTROL_PATH_TOO_LONG");
   });
 
-  test("that does not speak the protocol is told from one that is not there", async () => {
+  test("with another protocol fails differently from a missing one", async () => {
     const other = join(directory, "other.sock");
     const stranger = createServer(
       (socket) =>
@@ -186,7 +186,7 @@ describe("methods", () => {
     expect(await codeOf(client.call("count"))).toBe("CONTROL_STREAMING_METHOD");
   });
 
-  test("that fail for reasons of their own say nothing of them, and the log does", async () => {
+  test("that fail unexpectedly log the cause and hide it from the caller", async () => {
     control.register("leak", async () => {
       throw new Error("the secret is 42");
     });
@@ -203,7 +203,7 @@ describe("methods", () => {
     expect(control.methods()).toEqual([]);
   });
 
-  test("that were not answered in time say so, and the node hears that nobody waits", async () => {
+  test("that time out reject and are cancelled on the server", async () => {
     const clock = virtualClock();
     const heard = new Promise<unknown>((resolve) => {
       control.register("slow", (_, { signal }) => {
@@ -300,7 +300,7 @@ describe("a connection that ends", () => {
     await expect(client.call("status")).rejects.toMatchObject({ code: "CONTROL_CLOSED" });
   });
 
-  test("for the server's shutdown has its calls answered and its streams told", async () => {
+  test("at shutdown completes its calls and fails its streams", async () => {
     let release: () => void = () => {};
     control.register("leave", async () => {
       await new Promise<void>((resolve) => {
@@ -335,8 +335,8 @@ describe("a connection that ends", () => {
   });
 });
 
-describe("whoever connects", () => {
-  test("and breaks the protocol is cut off, while others are served", async () => {
+describe("a client", () => {
+  test("that violates the protocol is disconnected while others are served", async () => {
     await using client = await controlClient(path);
     const hostile: readonly (readonly Uint8Array[])[] = [
       [Buffer.from("GET / HTTP/1.1\r\n\r\n")],
@@ -362,7 +362,7 @@ describe("whoever connects", () => {
     expect((await client.list({})).items).toEqual([]);
   });
 
-  test("and asks for too much at once is told so", async () => {
+  test("with too many concurrent calls gets CONTROL_BUSY", async () => {
     control.register("never", (_, { signal }) => {
       return new Promise((_resolve, reject) => signal.addEventListener("abort", () => reject(signal.reason as Error)));
     });
@@ -373,7 +373,7 @@ describe("whoever connects", () => {
     expect(new Set(await Promise.all(calls.slice(0, -1)))).toEqual(new Set(["CONTROL_CLOSED"]));
   });
 
-  test("and sends parameters that no verb takes is refused by name", async () => {
+  test("that sends an unknown parameter gets an error that names it", async () => {
     await using client = await controlClient(path);
     await expect(client.call("face.get", { ref: { kind: "Machine", name: "a" }, colour: 1 })).rejects.toThrow(
       "get.colour: expected no such field",

@@ -70,7 +70,7 @@ describe("apply", () => {
     await expect(face.apply(machine("a", -1))).rejects.toMatchObject({ code: "FACE_CONFLICT", retryable: true });
   });
 
-  test("does not call a resource unchanged on the word of a replica that is behind", async () => {
+  test("does not report a resource as unchanged based on a stale read", async () => {
     const { face, catalog } = await startedFace();
     await face.apply(machine("a", 1));
     await face.apply(machine("a", 2));
@@ -142,7 +142,7 @@ describe("get", () => {
     expect(items[0]?.body).toEqual(native);
   });
 
-  test("of bytes that no release wrote says so, and of a newer release's too", async () => {
+  test("of a malformed or newer stored value fails with the matching code", async () => {
     const { face, catalog } = await startedFace();
     catalog.put(resourceKey(a), Uint8Array.of(0xff, 1, 2));
     expect(await codeOf(face.get(a))).toBe("FACE_STORED_INVALID");
@@ -279,7 +279,7 @@ describe("watch", () => {
     expect((await watching).map((event) => event.type)).toEqual(["reset", "added"]);
   });
 
-  test("that is aborted ends, and one whose face goes down is told so", async () => {
+  test("ends when aborted and fails when the face shuts down", async () => {
     const { face } = await startedFace();
     const controller = new AbortController();
     const ended = collect(face.watch({}, { signal: controller.signal }));

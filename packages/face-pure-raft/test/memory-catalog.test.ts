@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { bytesOf } from "./support/fixtures.ts";
 import { MemoryCatalog } from "./support/memory-catalog.ts";
 
-test("the catalog of these tests keeps every revision and starts versions anew after a deletion", async () => {
+test("the test catalog keeps every revision and restarts versions after a deletion", async () => {
   const catalog = new MemoryCatalog();
   const key = resourceKey({ kind: "Machine", name: "a" });
   catalog.put(key, bytesOf("1"));

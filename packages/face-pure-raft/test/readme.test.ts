@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 
-test("the example of the README runs as it stands and prints what it says", async () => {
+test("the README example prints its documented output", async () => {
   const folder = join(import.meta.dirname, "..");
   const readme = await readFile(join(folder, "README.md"), "utf8");
   const example = /```ts\n(.*?)```/s.exec(readme)?.[1] ?? "";
@@ -19,7 +19,7 @@ test("the example of the README runs as it stands and prints what it says", asyn
   await rm(directory, { recursive: true });
 });
 
-test("the example of leases in the README runs as it stands and prints what it says", async () => {
+test("the README lease example prints its documented output", async () => {
   const folder = join(import.meta.dirname, "..");
   const readme = await readFile(join(folder, "README.md"), "utf8");
   const example = [...readme.matchAll(/```ts\n(.*?)```/gs)][1]?.[1] ?? "";

@@ -225,7 +225,7 @@ test("a replica that answers nonsense is passed over by reads, and leaves a writ
   await liar.shutdown();
 });
 
-test("a position knows what was told of a revision that broke off in its middle", () => {
+test("a position skips the delivered events of a partly received revision", () => {
   const event = (name: string, revision: number, type: "added" | "modified" = "modified"): ResourceWatchEvent => ({
     type,
     ref: { kind: "Machine", name },

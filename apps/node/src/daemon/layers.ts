@@ -32,15 +32,15 @@ import { advertisedAddresses } from "./addresses.ts";
 import { openedLogStore } from "./opened-log.ts";
 import { groupIdOf, type PreparedNode } from "./prepare.ts";
 
-/** What the layers of a node are made of. */
+/** Options of {@link nodeLayers}. */
 export interface LayerOptions {
   readonly node: PreparedNode;
   readonly advertise: string | undefined;
   readonly history: HistoryLimits;
-  /** Where old blocks of the chain go; absent where they stay. */
+  /** Archiving of old chain blocks. Undefined keeps them. */
   readonly chain: ChainLimits | undefined;
   readonly store: () => Promise<MachineStore>;
-  /** Understands a declaration that was committed since the founding. */
+  /** Decodes a committed declaration. */
   readonly declarations: (bytes: Uint8Array) => Promise<ClusterDeclaration>;
   /** Duties of masters beside those of the cluster. */
   readonly duties: readonly Duty[];
@@ -136,7 +136,7 @@ function loneVoter(self: ReplicaId): Configuration {
   return { voters: [self], learners: [], generation: 0 as Generation };
 }
 
-/** The log that was opened before; later, after a failure, the same one opened anew. */
+/** Returns the already open log first, and reopens it after each failure. */
 function logStores(options: LayerOptions, groupId: Uint8Array): () => LogStore {
   const { disk, clock, random, logger, metrics } = options;
   let first: LogStore | undefined = openedLogStore(options.node.log);
@@ -147,7 +147,7 @@ function logStores(options: LayerOptions, groupId: Uint8Array): () => LogStore {
   };
 }
 
-/** Both halves of the catalog, which meet in the store. */
+/** The catalog's state machine and API. */
 function catalogLayer({ node, largeValues, clock, logger, metrics }: LayerOptions): CatalogLayer {
   const machine = catalogMachine();
   const { clusterId } = node.origin.genesis;

@@ -4,15 +4,15 @@ import type { CliIo } from "../cli/io.ts";
 import { oneLine, painter, type Style } from "../cli/output.ts";
 import { logLevels, type LogLevel } from "../config/settings.ts";
 
-/** Fields that never show up in a log, wherever they stand. */
+/** Fields that are redacted. */
 const secrets = ["token", "seed", "privateKey", "*.token", "*.seed", "*.privateKey"];
 
-/** A logger that can be told to say more or less, its children with it. */
+/** A logger whose level, shared with its children, can be changed. */
 export interface LeveledLogger extends Logger {
   setLevel(level: LogLevel): void;
 }
 
-/** What the loggers of one process have in common. */
+/** The level that all loggers of a process share. */
 interface Gate {
   level: LogLevel;
 }
@@ -45,14 +45,14 @@ export function createLogger(
   };
 }
 
-/** Errors may stand in any field of these names; without this only their own enumerable properties would be shown. */
+/** Without this, only an error's enumerable properties would be logged. */
 function shownError(value: unknown): unknown {
   if (!(value instanceof Error)) return value;
   const { code } = value as NodeJS.ErrnoException;
   return code === undefined ? value.message : `${code}: ${value.message}`;
 }
 
-/** The level is looked up with each line: children of pino's would keep the one that they were made with. */
+/** Checks the level on each call, because pino's children keep the level that they were created with. */
 function adapt(log: Pino, gate: Gate): Logger {
   const at =
     (level: Exclude<LogLevel, "silent">): Logger["info"] =>

@@ -4,7 +4,7 @@ type Labels = Readonly<Record<string, string>>;
 
 /** Metrics with a page that Prometheus can read (text exposition format 0.0.4). */
 export interface MetricsRegistry extends Metrics {
-  /** Registers what is asked at each scrape. */
+  /** Registers a collector that runs at each scrape. */
   collect(source: (metrics: Metrics) => void): void;
   render(): string;
 }

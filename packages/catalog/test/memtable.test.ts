@@ -1,0 +1,58 @@
+import { seededRandom } from "@revoada/fabric/memory";
+import { expect, test } from "vitest";
+import type { Layer } from "../src/store/layer.ts";
+import { Memtable } from "../src/store/memtable.ts";
+
+const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
+
+test("snapshots of a memtable match a sorted map after random writes, rollbacks and growth", () => {
+  const random = seededRandom(1);
+  const below = (bound: number) => Math.floor(random.float() * bound);
+  // Zero bytes and all lengths around a word exercise the padding.
+  const randomKey = () => Uint8Array.from({ length: 1 + below(9) }, () => [0, 1, 255][below(3)] as number);
+  const table = new Memtable();
+  const snapshots: [Layer, Map<string, string | null>][] = [];
+  let model = new Map<string, string | null>();
+  for (let round = 0; round < 30; round++) {
+    const next = new Map(model);
+    const write = () => {
+      for (let count = 0; count < 200; count++) {
+        const [key, value] = [randomKey(), below(5) === 0 ? null : random.bytes(below(20))];
+        table.put("t", key, value);
+        table.put("other", key, key);
+        next.set(hex(key), value && hex(value));
+      }
+    };
+    if (round % 3 === 2) {
+      const fail = () => {
+        write();
+        table.clear("t");
+        throw new Error("rolled back");
+      };
+      expect(() => table.atomically(fail)).toThrow("rolled back");
+    } else {
+      table.atomically(write);
+      model = next;
+    }
+    snapshots.push([table.snapshot(), model]);
+  }
+  for (const [layer, expected] of snapshots) {
+    const [start, end] = [randomKey(), randomKey()].toSorted((a, b) => Buffer.compare(a, b)) as [
+      Uint8Array,
+      Uint8Array,
+    ];
+    const sorted = [...expected]
+      .filter(([key]) => key >= hex(start) && key < hex(end))
+      .toSorted(([a], [b]) => (a < b ? -1 : 1));
+    const read = (reverse: boolean) =>
+      [...(layer.tree("t")?.entries({ start, end, reverse }) ?? [])].map(({ key, value }) => [
+        hex(key),
+        value && hex(value),
+      ]);
+    expect(read(false)).toEqual(sorted);
+    expect(read(true)).toEqual(sorted.toReversed());
+    const keys = Array.from({ length: 100 }, randomKey);
+    const found = keys.map((key) => layer.get("t", key)).map((value) => value && hex(value));
+    expect(found).toEqual(keys.map((key) => expected.get(hex(key))));
+  }
+});

@@ -1,0 +1,55 @@
+import { expect, test } from "vitest";
+import { ListMachine, World } from "./support/replicas.ts";
+
+test("snapshots are delayed by minSnapshotIntervalMs and then keep the entries since the previous one", async () => {
+  const world = new World();
+  const limits = { trailingEntries: 0, minSnapshotIntervalMs: 60_000 };
+  const options = () => ({ machine: new ListMachine(true), snapshotIntervalEntries: 10, limits });
+  const { consensus, machine } = await world.form([1], options);
+  const write = async () => {
+    for (let at = 0; at < 100; at += 1) await world.run(consensus.propose("w"));
+  };
+  await write();
+  const first = machine.flushedIndex();
+  expect(first).toBeLessThan(20);
+  await world.clock.advanceAsync(61_000);
+  const second = machine.flushedIndex();
+  expect(second).toBeGreaterThanOrEqual(100);
+  expect(consensus.status().firstIndex).toBe(first + 1);
+  await write();
+  await world.clock.advanceAsync(61_000);
+  expect(consensus.status().firstIndex).toBe(second + 1);
+  await world.stop();
+});
+
+/** Heartbeats are 2 s apart, so that they do not carry the commit index first. */
+async function withNoticeDelay() {
+  const world = new World();
+  const leader = await world.form([1, 2, 3], () => ({
+    electionTimeoutMs: 10_000,
+    limits: { commitNoticeDelayMs: 100 },
+  }));
+  await world.clock.advanceAsync(200);
+  return { world, leader, follower: world.member(2) };
+}
+
+test("a follower applies a local proposal after commitNoticeDelayMs", async () => {
+  const { world, leader, follower } = await withNoticeDelay();
+  await world.run(leader.consensus.propose("a"));
+  await world.clock.advanceAsync(50);
+  expect(follower.machine.commands).toEqual([]);
+  await world.clock.advanceAsync(100);
+  expect(follower.machine.commands).toEqual(["a"]);
+  await world.stop();
+});
+
+test("forwarded proposals and follower reads do not wait for commitNoticeDelayMs", async () => {
+  const { world, leader, follower } = await withNoticeDelay();
+  await world.run(follower.consensus.propose("a"));
+  await world.clock.advanceAsync(20);
+  expect(follower.machine.commands).toEqual(["a"]);
+  await world.run(leader.consensus.propose("b"));
+  await world.run(follower.consensus.readBarrier(), 50);
+  expect(follower.machine.commands).toEqual(["a", "b"]);
+  await world.stop();
+});
