@@ -392,7 +392,7 @@ export class RunningCluster {
     stack.push(
       machine.onApplied(() => {
         this.#follower.follow();
-        if (this.consensus.status().role === "leader") this.formationView.announce();
+        if (this.#role() === "leader") this.formationView.announce();
       }),
     );
     stack.push(consensus.onChange((status) => this.#consensusChanged(status)));
@@ -462,8 +462,12 @@ export class RunningCluster {
 
   /** True where this node is in the log and its log runs. */
   holdsReplica(): boolean {
-    const status = this.consensus.status();
-    return status.role !== "stopped" && hasPlace(status, this.formationView.formation());
+    const role = this.#role();
+    return role !== "stopped" && hasPlace({ id: this.transport.localId, role }, this.formationView.formation());
+  }
+
+  #role(): ConsensusStatus["role"] {
+    return this.consensus.role?.() ?? this.consensus.status().role;
   }
 
   /** The face that can answer here: the local one over a replica, the remote one elsewhere. */

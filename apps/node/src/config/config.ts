@@ -3,7 +3,7 @@ import type { AutopilotStrategy } from "@revoada/fabric";
 import { suggest } from "../cli/suggest.ts";
 import { ConfigInvalidError } from "../errors.ts";
 import type { FaceSetting } from "../faces/load.ts";
-import { readConfigFile, type FileValue } from "./config-file.ts";
+import type { FileValue } from "./config-file.ts";
 import {
   dataDirectoryVariable,
   defaultAdminListen,
@@ -141,7 +141,7 @@ async function finderOf(sources: ConfigSources): Promise<(name: SettingName) => 
   const file =
     path === undefined
       ? new Map<SettingName, FileValue>()
-      : await readConfigFile(path, resolve(workingDirectory, path));
+      : await (await import("./config-file.ts")).readConfigFile(path, resolve(workingDirectory, path));
   const folder = path === undefined ? workingDirectory : dirname(resolve(workingDirectory, path));
   return (name: SettingName): Found | undefined => {
     const flag = settings[name].flag.name;

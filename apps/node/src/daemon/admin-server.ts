@@ -1,4 +1,4 @@
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { AdminListenError } from "../errors.ts";
 
@@ -27,7 +27,8 @@ const requestTimeoutMs = 5_000;
 
 /** Starts the server. Rejects with `NODE_ADMIN_UNAVAILABLE`. */
 export async function startAdminServer(options: AdminServerOptions): Promise<AdminServer> {
-  const server = createServer({
+  // An ES import of node:http evaluates its `WebSocket` getter, which loads several megabytes of undici.
+  const server = process.getBuiltinModule("node:http").createServer({
     requestTimeout: requestTimeoutMs,
     headersTimeout: requestTimeoutMs,
     // Node checks both timeouts at this interval, which defaults to 30 s.

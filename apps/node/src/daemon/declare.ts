@@ -11,7 +11,7 @@ import {
 } from "@revoada/fabric";
 import { hint } from "../cli/suggest.ts";
 import type { NodeConfig } from "../config/config.ts";
-import { readPlainFile, type FileValue } from "../config/config-file.ts";
+import type { FileValue } from "../config/config-file.ts";
 import { looksLikeFile } from "../config/settings.ts";
 import { ConfigInvalidError } from "../errors.ts";
 import { readOperatorKey } from "../operator/keys.ts";
@@ -124,6 +124,7 @@ export async function askedStrategy(asked: NonNullable<NodeConfig["strategy"]>):
 
 /** Reads a strategy file. `shownPath` is used in messages. */
 export async function strategyInFile(shownPath: string, path: string): Promise<FabricStrategy> {
+  const { readPlainFile } = await import("../config/config-file.ts");
   return strategyOf(await readPlainFile(shownPath, path));
 }
 

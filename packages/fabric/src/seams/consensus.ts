@@ -162,6 +162,8 @@ export interface Consensus<Command, Result> extends AsyncDisposable {
   /** Resolves once the local machine holds all that was committed when this was called (read index). */
   readBarrier(options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number }): Promise<LogIndex>;
   status(): ConsensusStatus;
+  /** A cheaper `status().role`, for callers on the request path. */
+  role?(): ConsensusStatus["role"];
   /** Calls `listener` after role, term, leader, configuration or storage changed, until the returned function is called. */
   onChange(listener: (status: ConsensusStatus) => void): () => void;
   /**
