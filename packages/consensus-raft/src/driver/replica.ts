@@ -1,7 +1,6 @@
 import {
   shortId,
   type ConsensusStatus,
-  type Generation,
   type LogBase,
   type LogEntry,
   type LogIndex,
@@ -18,6 +17,7 @@ import type { Effect, Event, MessageBody } from "../core/types.ts";
 import { RaftBadFrameError, RaftNotLeaderError, RaftStoppedError } from "../errors.ts";
 import { ForeignFrameError } from "../wire/cbor.ts";
 import { decodeMessages } from "../wire/messages.ts";
+import { Applier } from "./applier.ts";
 import { ClockWatch } from "./clock-watch.ts";
 import { CommitNotice } from "./commit-notice.ts";
 import { Control } from "./control.ts";
@@ -33,6 +33,7 @@ import { Reads } from "./reads.ts";
 import { RunGuard, type GuardedReplica } from "./run-guard.ts";
 import { snapshotProtocol } from "./snapshot-frames.ts";
 import { Snapshots } from "./snapshots.ts";
+import { StatusReporter } from "./status-reporter.ts";
 import { Ticker, type TickerTarget } from "./ticker.ts";
 import { WriteQueue } from "./write-queue.ts";
 
@@ -68,6 +69,7 @@ export class Replica<Command, Result> {
   #store!: LogStore;
   #storeId!: StoreId;
   #queue!: WriteQueue;
+  #applier!: Applier<Command, Result>;
   #outbox!: Outbox;
   #withdraw: (() => void)[] = [];
   #inbox: Event[] = [];
@@ -75,7 +77,7 @@ export class Replica<Command, Result> {
   #changed = false;
   readonly #commitNotice: CommitNotice;
   #stopped = false;
-  #quorum = { value: false, sinceMs: 0 };
+  readonly #reporter: StatusReporter<Command, Result>;
 
   constructor(options: ResolvedOptions<Command, Result>, runner: MachineRunner<Command, Result>, owner: ReplicaOwner) {
     this.#options = options;
@@ -121,6 +123,7 @@ export class Replica<Command, Result> {
       waitingProposals: () => this.proposals.waiting,
     });
     if (options.host === undefined) this.#guard = new RunGuard(options, this.#guarded());
+    this.#reporter = new StatusReporter(options, this.#guard);
     this.#snapshots = new Snapshots(this.#snapshotDependencies(), runner);
     // Two windows overlap a lease at most, and together they stay within its margin.
     if (options.leaseReads) this.#clocks = new ClockWatch(clock, electionTimeoutMs, options.leaseMarginMs / 2);
@@ -228,6 +231,20 @@ export class Replica<Command, Result> {
       failed: (error) => this.#onStorageFailed(queue, error),
     });
     this.#queue = queue;
+    this.#applier = new Applier({
+      core: this.#core,
+      store: log.store,
+      runner: this.#runner,
+      clock,
+      limits: this.#options.limits,
+      isCurrent: () => queue === this.#queue,
+      onResults: (entries, results) => this.proposals.onApplied(entries, results),
+      onApplied: (index) => {
+        this.dispatch({ type: "applied", index });
+        this.reads.onApplied(index);
+      },
+      readFailed: (error) => this.#onStorageFailed(queue, error),
+    });
   }
 
   /** Registers the protocols and requests admission from the peers. */
@@ -353,27 +370,13 @@ export class Replica<Command, Result> {
       this.reads.onRoleChanged();
       this.control.onRoleChanged(this.#core.isLeader, this.#core.leader);
       this.#snapshots.onLeader(this.#core.leader, this.#core.term);
-      this.#noteQuorum();
-      this.#logLeader();
+      this.#reporter.noteQuorum(this.#core);
+      this.#reporter.logLeader(this.#core);
       this.#options.host?.changed();
       this.#owner.changed();
     }
     this.#gauges.note(this.#core);
     this.#ticker?.arm();
-  }
-
-  #logged: { readonly leader: NodeId; readonly term: number } | undefined;
-
-  /** Logs changes of leadership. Hosts of many groups count them in metrics only. */
-  #logLeader(): void {
-    const { leader, term, leaderLossReason: reason } = this.#core;
-    const { id, host, logger } = this.#options;
-    const last = this.#logged;
-    if (host !== undefined || (leader === last?.leader && (last === undefined || term === last.term))) return;
-    if (last?.leader === id) logger.info("stepped down as leader", { term: last.term, reason });
-    else if (last !== undefined) logger.info("leader lost", { leader: shortId(last.leader), term: last.term, reason });
-    if (leader !== undefined) logger.info("leader elected", { leader: shortId(leader), term });
-    this.#logged = leader && { leader, term };
   }
 
   #runEffect(effect: Effect): void {
@@ -383,7 +386,7 @@ export class Replica<Command, Result> {
       case "send":
         return this.#outbox.add(effect.message);
       case "apply":
-        return this.#apply(effect);
+        return this.#applier.apply(effect);
       case "proposed":
         return this.proposals.onProposed(effect);
       case "reject":
@@ -439,57 +442,6 @@ export class Replica<Command, Result> {
     this.#queue.task(() => store.markRefilled());
   }
 
-  #apply(effect: Extract<Effect, { readonly type: "apply" }>): void {
-    const core = this.#core;
-    const { entries } = effect;
-    if (entries === undefined) {
-      this.#runner.applyRead(
-        () => this.#readToApply(core, effect),
-        (read, results) => this.#onApplied(core, read, results),
-      );
-      return;
-    }
-    const batch = this.#runner.pace.batchOf(entries);
-    const isWhole = batch.length === entries.length;
-    this.#runner.apply(batch, (results) => this.#onApplied(core, batch, results, isWhole));
-  }
-
-  /** Undefined if reading failed, which is handled like a failed write, or where the core was replaced. */
-  async #readToApply(
-    core: RaftCore,
-    { from, to }: Extract<Effect, { readonly type: "apply" }>,
-  ): Promise<readonly LogEntry[] | undefined> {
-    const queue = this.#queue;
-    const { limits } = this.#options;
-    // No more than is applied at once: small entries would be read, checked and thrown away many times over.
-    const end = Math.min(to + 1, from + limits.maxApplyEntries);
-    try {
-      const entries = await this.#store.read(from as LogIndex, end as LogIndex, limits.maxApplyBytes);
-      return core === this.#core && core.storage !== "failed" ? this.#runner.pace.batchOf(entries) : undefined;
-    } catch (error) {
-      this.#onStorageFailed(queue, error);
-      return undefined;
-    }
-  }
-
-  /** Reporting to the core triggers the next batch. After a partial batch that waits for the next turn. */
-  #onApplied(
-    core: RaftCore,
-    entries: readonly LogEntry[],
-    results: readonly (Result | undefined)[],
-    isWhole = true,
-  ): void {
-    this.proposals.onApplied(entries, results);
-    const index = entries.at(-1)?.index ?? 0;
-    const tell = (): void => {
-      if (core !== this.#core || index === 0) return;
-      this.dispatch({ type: "applied", index });
-      this.reads.onApplied(index);
-    };
-    if (isWhole) tell();
-    else this.#options.clock.nextTurn(tell);
-  }
-
   async #readLog(effect: Extract<Effect, { readonly type: "read-log" }>): Promise<void> {
     const { to, term, from } = effect;
     let entries: readonly LogEntry[] = [];
@@ -543,7 +495,7 @@ export class Replica<Command, Result> {
     if (this.#stopped) return;
     this.proposals.sweep();
     this.reads.sweep();
-    this.#noteQuorum();
+    this.#reporter.noteQuorum(this.#core);
     this.#gauges.note(this.#core);
   }
 
@@ -587,51 +539,7 @@ export class Replica<Command, Result> {
   }
 
   status(stopped: boolean): ConsensusStatus {
-    const core = this.#core;
-    const nowMs = this.#options.clock.monotonicMs();
-    this.#noteQuorum();
-    const leader = core.leader;
-    return {
-      id: this.#options.id,
-      storeId: this.#storeId,
-      role: stopped ? "stopped" : this.role,
-      term: core.term as Term,
-      ...(leader === undefined || stopped || this.#stopped ? {} : { leader }),
-      firstIndex: core.firstIndex as LogIndex,
-      lastIndex: core.lastIndex as LogIndex,
-      durableIndex: core.durableIndex as LogIndex,
-      commitIndex: core.commitIndex as LogIndex,
-      appliedIndex: core.appliedIndex as LogIndex,
-      configuration: core.configuration ?? { voters: [], learners: [], generation: 0 as Generation },
-      configurationIndex: core.configurationIndex as LogIndex,
-      quorum: this.#quorum.value,
-      quorumSinceMs: Math.max(0, nowMs - this.#quorum.sinceMs),
-      progress: core.progress(nowMs),
-      storage: core.storage,
-      ...this.#withheld(),
-    };
-  }
-
-  #withheld(): Pick<ConsensusStatus, "withheld"> {
-    const guard = this.#guard;
-    if (guard === undefined || this.#stopped) return {};
-    if (guard.isDuplicate) return { withheld: "duplicate" };
-    if (guard.isOutdated) return { withheld: "outdated" };
-    return guard.isAdmitted ? {} : { withheld: "starting" };
-  }
-
-  #noteQuorum(): void {
-    const { clock, electionTimeoutMs, stallToleranceMs } = this.#options;
-    const nowMs = clock.monotonicMs();
-    const seenMs = this.#core.quorumSeenMs(nowMs);
-    // While there is a leader, the stall tolerance applies.
-    const patienceMs =
-      this.#core.leader === undefined ? electionTimeoutMs : Math.max(electionTimeoutMs, stallToleranceMs);
-    const value = !this.#stopped && nowMs - seenMs <= patienceMs;
-    if (value === this.#quorum.value) return;
-    // Date the loss to the timeout, not to this call.
-    const lostMs = Number.isFinite(seenMs) ? Math.min(nowMs, seenMs + patienceMs) : nowMs;
-    this.#quorum = { value, sinceMs: value ? nowMs : Math.max(this.#quorum.sinceMs, lostMs) };
+    return this.#reporter.status(this.#core, this.#storeId, stopped || this.#stopped);
   }
 
   /** Stops the replica after an error that leaves its state unreliable. */
