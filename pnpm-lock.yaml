@@ -499,9 +499,6 @@ importers:
       '@revoada/topology':
         specifier: workspace:^
         version: link:../topology
-      cborg:
-        specifier: 'catalog:'
-        version: 6.1.5
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -509,6 +506,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      cborg:
+        specifier: 'catalog:'
+        version: 6.1.5
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -757,9 +757,6 @@ importers:
       cbor-x:
         specifier: 'catalog:'
         version: 1.6.9
-      cborg:
-        specifier: 'catalog:'
-        version: 6.1.5
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -767,6 +764,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      cborg:
+        specifier: 'catalog:'
+        version: 6.1.5
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2

@@ -1,5 +1,4 @@
-import { parseRevision, type Revision } from "@revoada/fabric";
-import { decode, encode } from "cborg";
+import { decodeCbor, encodeCbor, parseRevision, type Revision } from "@revoada/fabric";
 import { FaceInvalidPageTokenError } from "./errors.ts";
 
 const tokenVersion = 1;
@@ -14,7 +13,7 @@ export interface PagePosition {
 
 /** Encodes a position as an opaque text. */
 export function encodePageToken({ revision, after }: PagePosition): string {
-  return Buffer.from(encode([tokenVersion, revision, after])).toString("base64url");
+  return Buffer.from(encodeCbor([tokenVersion, revision, after])).toString("base64url");
 }
 
 /** Decodes a page token. Throws `FACE_INVALID_PAGE_TOKEN`. */
@@ -22,7 +21,7 @@ export function decodePageToken(token: string): PagePosition {
   if (token.length > maxTokenLength) throw new FaceInvalidPageTokenError(`has ${token.length} characters`);
   let fields: unknown;
   try {
-    fields = decode(new Uint8Array(Buffer.from(token, "base64url")), { strict: true });
+    fields = decodeCbor(Buffer.from(token, "base64url"));
   } catch {
     throw new FaceInvalidPageTokenError("is malformed");
   }

@@ -1,3 +1,4 @@
+import { decodeText } from "@revoada/format";
 import { isMap, isNode, isScalar, LineCounter, parseDocument, type Document, type Node } from "yaml";
 import { hint } from "../cli/suggest.ts";
 import { ConfigInvalidError } from "../errors.ts";
@@ -87,7 +88,7 @@ function parseYaml(
   };
   let text: string;
   try {
-    text = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+    text = decodeText(bytes, shownPath);
   } catch {
     throw new ConfigInvalidError(shownPath, "it is not UTF-8 text");
   }
