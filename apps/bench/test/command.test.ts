@@ -17,7 +17,7 @@ test("the suite that commits once were is still known by its name", () => {
   expect(parseCommand(["consensus"]).sections).toEqual(["commits"]);
 });
 
-test("what is not known is refused, with what is", () => {
+test("an unknown suite is refused with the known ones", () => {
   expect(() => parseCommand(["speed"])).toThrow(UsageError);
   expect(() => parseCommand(["raft", "--only", "losses"])).toThrow("known: commits, reads");
   expect(() => parseCommand(["--slow"])).toThrow(UsageError);

@@ -144,7 +144,7 @@ describe("a node on the command line", () => {
     expect((await run(`formation propose evict ${node}`)).err).toContain("CLI_INVALID_VALUE");
   });
 
-  test("removes neither itself nor a node that nobody knows", async () => {
+  test("refuses to remove itself or an unknown node", async () => {
     const { run } = await desk();
     const { node } = JSON.parse((await run("identity -o json")).out) as { readonly node: string };
     expect((await run(`node remove ${node}`)).err).toContain("error CLUSTER_REMOVE_REFUSED");
@@ -164,7 +164,7 @@ describe("a node on the command line", () => {
     expect((await run("wal verify")).err).toContain("error DISK_LOCKED");
   });
 
-  test("proves its chain to whoever has the cluster id, and to nobody else", async () => {
+  test("exports a chain that verifies only with its cluster id", async () => {
     const { folder, run } = await desk();
     await run("chain export proof.chain");
     const { cluster } = JSON.parse((await run("identity -o json")).out) as { readonly cluster: string };

@@ -39,7 +39,7 @@ async function refusal(given: Given): Promise<string> {
 }
 
 describe("a configuration", () => {
-  test("that nobody wrote has defaults, and leaves out what depends on the data directory", async () => {
+  test("that is empty gets the defaults", async () => {
     const { config, directory } = load({});
     expect(await config).toEqual({
       dataDir: join(directory, "revoada-data"),

@@ -61,7 +61,7 @@ describe("a peers file", () => {
     expect(decodePeers(encodePeers(peers))).toEqual(peers);
   });
 
-  test("that cannot be understood is nobody, and of one that can in part that part is taken", () => {
+  test("with invalid entries yields the valid ones", () => {
     expect(decodePeers("{").size).toBe(0);
     expect(decodePeers("null").size).toBe(0);
     expect(decodePeers('{"version":2,"peers":{}}').size).toBe(0);

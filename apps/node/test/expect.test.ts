@@ -47,7 +47,7 @@ describe("an expectation", () => {
     expect(fewer.open("founder", binding, word)).toBeUndefined();
   });
 
-  test("meets where those do who hold the same keys and secret, and nobody else", () => {
+  test("derives its discovery group from the keys and the secret", () => {
     const group = expectation().meetingGroup();
     expect(expectation({ self: ids[2] as NodeId }).meetingGroup()).toEqual(group);
     const other = expectation({ secret: Buffer.from("another secret of all three") }).meetingGroup();

@@ -77,7 +77,7 @@ describe("a declaration", () => {
     expect((await declare({ strategy: "solo" })).topology.name).toBe("solo");
   });
 
-  test("has the autopilot that was asked for, and nobody joins with another", async () => {
+  test("commits the configured autopilot and refuses a different one", async () => {
     const committed = await declare({ strategy: "datacenter", autopilot: { redundancyZones: true, minQuorum: 5 } });
     const again = committedDeclaration({ declaration: committed.encode() }, await knownTopologies(undefined));
     expect(again.strategy.autopilot).toEqual({ redundancyZones: true, minQuorum: 5 });
@@ -185,7 +185,7 @@ const shown: NodeStatus = {
   uptimeMs: 3_700_000,
 };
 
-test("a status for people says who leads, who is restarting and how it stands", () => {
+test("the status text shows the leader and restarting members", () => {
   const plain: Paint = (_style, content) => content;
   const text = renderStatus(shown, plain);
   expect(text).toContain("degraded, read-write");

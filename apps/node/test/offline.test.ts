@@ -129,7 +129,7 @@ describe("the key of the only voter", () => {
     expect(await idOf(dataDir)).toBe(later.identity.id);
   });
 
-  test("is not rotated while it runs, where nobody else could agree, and stays as it was", async () => {
+  test("is not rotated while the daemon runs", async () => {
     const dataDir = await stopped();
     await start(dataDir);
     const before = await idOf(dataDir);
@@ -141,7 +141,7 @@ describe("the key of the only voter", () => {
 });
 
 describe("recovering from a lost majority", () => {
-  test("is refused to a node that lacks nobody, and to one that runs; nothing is changed", async () => {
+  test("is refused on a sole voter and on a running node", async () => {
     const dataDir = await stopped();
     const before = readdirSync(dataDir).toSorted();
     const alone = await run(dataDir, "recover --lost-majority --accept-data-loss");

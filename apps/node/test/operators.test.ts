@@ -219,7 +219,7 @@ describe("operator keys on the command line", () => {
   });
 });
 
-test("the only voter's next key, which nobody can approve of while it is stopped, is refused with nothing changed", async () => {
+test("an offline key rotation is refused if operator signatures are required", async () => {
   const { folder, run, stop } = await desk();
   await stop();
   const before = readFileSync(join(folder, "data", "identity.key"));

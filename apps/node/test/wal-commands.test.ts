@@ -84,7 +84,7 @@ describe("the log of a stopped node", () => {
     expect(await run("wal repair")).toMatchObject({ code: 0, out: expect.stringContaining("nothing to repair") });
   });
 
-  test("that is damaged is told by its first bad place, and is not changed by whoever looks", async () => {
+  test("that is corrupt is reported without being modified", async () => {
     const { data, run } = await stoppedDesk();
     const { segment } = await damage(data);
     const before = files(data);
@@ -101,7 +101,7 @@ describe("the log of a stopped node", () => {
     expect((await run("wal verify --nonsense")).code).toBe(2);
   });
 
-  test("is repaired only by who accepts the loss, with a copy aside, and the only voter starts again", async () => {
+  test("is repaired only with --accept-data-loss, and a backup is kept", async () => {
     const { data, start, run } = await stoppedDesk();
     await damage(data);
     const before = files(data);

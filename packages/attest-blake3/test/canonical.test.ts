@@ -91,7 +91,7 @@ describe("canonical bytes", () => {
     );
   });
 
-  test("whatever decodes is its own encoding", () => {
+  test("every decodable input is canonical", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 24 }), (bytes) => {
         let value: CanonicalValue;

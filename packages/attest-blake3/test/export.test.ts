@@ -127,7 +127,7 @@ describe("a part of a chain", () => {
     expect(exportFromJson(exportToJson(bytes))).toEqual(bytes);
   });
 
-  test("that begins later is not believed by itself, and goes on from a checkpoint that one has", () => {
+  test("that starts after genesis needs a trusted checkpoint", () => {
     const later = part(7, undefined);
     expect(faultOf(verifyChainWith(later, clusterId, native)).reason).toBe("untrusted");
     const from = checkpointOf(part(undefined, 6), clusterId, native);

@@ -47,7 +47,7 @@ test("a hasher that is used again and again gives what a new one gives, with a k
   );
 });
 
-test("an id that was asked for before is judged anew for another length", () => {
+test("a cached id is revalidated for another length", () => {
   const id = "ab".repeat(16);
   expect(idBytes(id, 16)).toEqual(new Uint8Array(16).fill(0xab));
   expect(() => idBytes(id, 32)).toThrow("expected 64 lower-case hex characters");

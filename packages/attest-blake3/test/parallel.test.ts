@@ -88,7 +88,7 @@ describe("a thread that fails", () => {
   test.each([
     ["throws", "throw new Error('no memory left')", "no memory left"],
     ["ends", "process.exit(0)", "it has ended"],
-  ])("because it %s is said to whoever waits for its answers, and is no verdict", async (_what, text, why) => {
+  ])("because it %s rejects the pending checks", async (_what, text, why) => {
     await using threads = new SignatureThreads(1, new URL(`data:text/javascript,${encodeURIComponent(text)}`));
     threads.verify(node("a").identity.id, new Uint8Array(8), new Uint8Array(64));
     await expect(threads.settled()).rejects.toThrow(failed(why));

@@ -195,7 +195,7 @@ describe("a chain in which every voter was replaced and came back", () => {
   const request = { node: id("c"), atMs: start + 3000, from };
   const hopsOf = (proof: Uint8Array): number => readProof(proof).hops.length;
 
-  test("is leapt over to the farthest seal that a majority of those who are trusted signed", () => {
+  test("is skipped up to the farthest seal of a trusted majority", () => {
     const proof = proveNode(writer.file(), clusterId, request);
     expect(hopsOf(proof)).toBe(1);
     expect(verifyProofWith(proof, clusterId, verifier, { from })).toMatchObject({ ok: true, sealed: writer.head });
@@ -229,7 +229,7 @@ test("a file from a checkpoint on verifies with that checkpoint, with trusted ke
   });
 });
 
-test("a checkpoint that was reached keeps those in force who were in force there, whatever seals the file leaves out below", () => {
+test("a checkpoint keeps its voters even if earlier seals are omitted", () => {
   // {a, b, c} seal a change to {b, d, e}; a verifier keeps a checkpoint. Then the keys of a and c are stolen.
   const writer = new ChainWriter();
   writer.propose([admit("b"), admit("c"), admit("d"), admit("e")]);

@@ -39,7 +39,7 @@ function followerOf(writer: ChainWriter, believes?: (recovery: ChainHead) => boo
   return new ChainVerifier({ genesis: writer.genesis.bytes, clusterId, verifier, ...trust });
 }
 
-test("what came to version 1 of commands later has its golden file, and what was there is encoded as before", () => {
+test("later additions to version 1 commands match their golden file", () => {
   const facts = { storeId: storeOf("e"), generation: 1, incarnation: 0, zone: "z", version: "1" };
   const transitions: readonly Transition[] = [
     { verb: "admit", node: id("e"), admission: { ...facts, tokenId: "0f".repeat(16), limitedTo: "worker" } },
@@ -167,7 +167,7 @@ describe("a recovery in the chain", () => {
   });
 });
 
-test("a token names the recoveries that its holder may believe, and one without any is as it always was", () => {
+test("a token lists the trusted recoveries, if there are any", () => {
   const input = {
     clusterId,
     addresses: ["10.0.0.1:7400"],

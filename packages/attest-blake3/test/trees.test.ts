@@ -89,7 +89,7 @@ describe("the tree over a map of ids", () => {
     );
   });
 
-  test("shows who is there, with the value, and who is not", () => {
+  test("proves membership and absence", () => {
     fc.assert(
       fc.property(ids, (members) => {
         const [absent, ...rest] = members as [Uint8Array, ...Uint8Array[]];

@@ -41,7 +41,7 @@ describe("an admission proof", () => {
     expect(formationView.isKnown(nodeId("a"))).toBe(false);
   });
 
-  test("is not believed of a node that was removed, of another cluster, or with anything changed", async () => {
+  test("is refused if it is altered, foreign or from a removed node", async () => {
     const { kit, away, leader } = await leftBehind();
     await kit.run(away.cluster.start());
     const { formationView } = away.cluster.running();

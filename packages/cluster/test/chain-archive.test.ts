@@ -312,7 +312,7 @@ describe("a cluster that has dropped blocks", () => {
     return { kit, nodes, away, awake, base: segment?.last ?? 0 };
   }
 
-  test("lets newcomers in, and back in who was away, over what is left", async () => {
+  test("still admits new and returning nodes", async () => {
     const { kit, nodes, away, awake, base } = await dropped();
     const height = kit.founder.cluster.running().machine.formation.state?.head.height ?? 0;
     expect(base).toBeGreaterThan(10);

@@ -180,7 +180,7 @@ test("a leader that no majority answers waits until it leads no more", async () 
   expect(isReady).toBe(true);
 });
 
-test("what was found stands while too few voters answer, and slow answers count as near as they may be", async () => {
+test("the last result is kept while too few voters answer", async () => {
   const voters = await Voters.of(5);
   const check = await voters.elect("a");
   voters.network.partition(

@@ -73,7 +73,7 @@ test("a holder that is cut off stops before anybody else may begin, and its writ
   expect(world.running).toEqual([order[1]]);
 });
 
-test("a holder whose process stood still writes nothing afterwards, whatever it believes", async () => {
+test("a holder that was paused cannot write afterwards", async () => {
   const { world, order } = masters();
   await world.pass(5_000);
   const { context } = world.runs[0]!;

@@ -283,7 +283,7 @@ describe("a bad moment is no refusal", () => {
 });
 
 describe("strangers do not hold the door", () => {
-  test("one who keeps silent is cut off", async () => {
+  test("a silent peer is disconnected", async () => {
     const kit = await ClusterKit.founded();
     const transport = await new TestNode(kit, "b").stranger();
     const stream = await kit.run(transport.open(nodeId("a"), join));

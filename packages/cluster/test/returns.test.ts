@@ -45,7 +45,7 @@ test("a new member, or one that was forgotten, is not redialled", async () => {
   expect(await redialled(snapshot(member(second, "dead")), { type: "forgotten", id: second }, alive)).toEqual([]);
 });
 
-test("what a snapshot after an overflow tells is compared with what was known", async () => {
+test("a snapshot after an overflow is compared with the previous view", async () => {
   const states = [snapshot(member(second, "suspect")), snapshot(member(second, "alive"))];
   expect(await redialled(...states)).toEqual([second]);
   expect(await redialled(snapshot(member(second, "dead")), snapshot(), snapshot(member(second, "alive")))).toEqual([]);

@@ -133,7 +133,7 @@ describe("a node that rotates its key", () => {
     });
   });
 
-  test("is refused where the others could not agree while it starts anew", async () => {
+  test("is refused if the other voters have no quorum during the restart", async () => {
     const { kit, nodes } = await formed("b", "c");
     const [one, two] = nodes.filter((node) => node !== kit.founder) as [TestNode, TestNode];
     kit.gossip.say(nodeId(two.name), { status: "dead", evidence: "silent" });

@@ -122,7 +122,7 @@ describe("another declaration", () => {
     expect(kit.founder.cluster.check()).toBeUndefined();
   });
 
-  test("is what joiners and those who start again go by", async () => {
+  test("applies to joining and restarting nodes", async () => {
     const { kit, nodes } = await formed("b", "c", "d", "e");
     const stopped = nodes.find(
       ({ name }) => kit.founder.cluster.formation().nodes.get(nodeId(name))?.role === "worker",

@@ -96,7 +96,7 @@ describe("an answer of the DNS", () => {
     "300.1.1.1",
     "x",
     "",
-  ])("%j is nobody's address", (ip) => {
+  ])("%j is not a valid address", (ip) => {
     expect(isUnicast(ip)).toBe(false);
   });
 

@@ -115,7 +115,7 @@ test("a hundred thousand random, truncated and oversized frames are refused one 
   expect(picture(core)).toBe(before);
 });
 
-test("floods of made-up nodes leave nothing where a door stands, and no more than there is room for where none does", () => {
+test("a flood of fake nodes is bounded by the admission policy and the member limit", () => {
   const guarded = coreOf(0, { isKnown: (node) => range(6).some((number) => id(number) === node) });
   for (const number of range(60, 100)) tell(guarded, 1, [signedRecord(number)]);
   expect(guarded.size).toBe(1);
@@ -133,7 +133,7 @@ test("floods of made-up nodes leave nothing where a door stands, and no more tha
   expect(question === undefined || question.length < 1_000).toBe(true);
 });
 
-test("whoever asks for everything at once gets one frame of the allowed size", () => {
+test("a request for everything gets one frame within the size limit", () => {
   const core = victim();
   for (let key = 0; key < 30; key++) core.set(`k${key}`, "x".repeat(500), now(10));
   const prefixes = [...core.members()].map(({ record }) => record.id.slice(0, 16));
@@ -174,7 +174,7 @@ test("two liars have a node dead for no longer than it takes the node to answer"
   expect(["alive", "suspect"]).toContain(core.member(id(4))?.standing.status);
 });
 
-test("a liar's lone suspicion reaches nobody but observers and its victim, and ends with the next heartbeat", () => {
+test("a single false suspicion stays among the observers and ends with the next heartbeat", () => {
   const core = victim();
   const word = encodeFrame(clusterId, { type: "word", items: [signedVerdict(1, 3, "suspect")] });
   core.received(id(1), word, now(10));

@@ -17,7 +17,7 @@ test.each([5, 9, 10, 20, 50])(
   },
 );
 
-test("what a node says of itself reaches everybody, the latest value last", async () => {
+test("a node's keys reach all members in order", async () => {
   await using world = new World(1);
   await world.startAll(5);
   const all = range(5);
@@ -58,7 +58,7 @@ test("start-up islands merge once they can reach each other", async () => {
   await world.clock.runUntil(() => world.allSee(all, all, "alive"), { withinMs: 20_000 });
 });
 
-test("addresses travel with the records, so that a node is reached by those who were never told of it", async () => {
+test("addresses spread with the records", async () => {
   await using world = new World(4);
   await world.startAll(3);
   const all = range(3);

@@ -29,7 +29,7 @@ function population(core: GossipCore, count: number): void {
   );
 }
 
-test("one exchange makes two nodes hold the same, whoever opened it", () => {
+test("one exchange synchronizes two nodes, whichever starts it", () => {
   fc.assert(
     fc.property(
       fc.uniqueArray(fc.integer({ min: 2, max: 40 }), { maxLength: 20 }),
@@ -85,7 +85,7 @@ test("news rides along with the frame that opens a round and with its answer, be
   expect(left.member(id(1))?.record.keys.get("zone")).toBe("r");
 });
 
-test("a node renews its record long before it expires, and after its wall clock has jumped, and says nothing new by that", () => {
+test("a record is renewed before it expires and after a clock jump", () => {
   const core = coreOf(0);
   const notAfterMs = () => core.member(id(0))?.record.notAfterMs ?? 0;
   const first = notAfterMs();
@@ -176,7 +176,7 @@ test("two contents under one version are an equivocation, and all keep the same 
   expect(left.digestReceived(id(1), digest, now(20))).toBeUndefined();
 });
 
-test("nodes that the door denies are neither listened to nor taken in, and are dropped once denied", () => {
+test("nodes denied by the admission policy are ignored and dropped", () => {
   const denied = new Set([id(2)]);
   const core = coreOf(0, { isKnown: (node) => !denied.has(node) });
   expect(tell(core, 1, [signedRecord(2), signedRecord(3)])).toEqual(["unknown-node"]);
@@ -303,7 +303,7 @@ test("a grave outlives every record of its node", () => {
   }
 });
 
-test("what an earlier run left behind under the own key is surpassed, and a twin cannot drive this for ever", () => {
+test("a conflicting record under the local key is superseded a limited number of times", () => {
   const core = coreOf(0);
   tell(core, 1, [signedRecord(0, { generation: generation + 7, incarnation: 3, version: 44 })]);
   expect(core.generation).toBe(generation + 8);

@@ -168,7 +168,7 @@ test("frames and items of another cluster or a newer format are refused by name"
   expect(refusalOf(() => decodeItem(encode(["revoada/gossip/record", 2]), clusterId))).toBe("version");
 });
 
-test("what is larger than its bound is refused before it is read", () => {
+test("oversized input is refused before decoding", () => {
   expect(refusalOf(() => decodeFrame(new Uint8Array(limits.frameMaxBytes + 1), clusterId))).toBe("oversize");
   expect(refusalOf(() => decodeItem(new Uint8Array(limits.recordMaxBytes + 1), clusterId))).toBe("oversize");
   // Nested as deeply as fits: refused as malformed, without exhausting anything.

@@ -80,7 +80,7 @@ test("of more items than fit the oldest are forgotten", () => {
   expect(items.map(({ signed }) => memory.recall(signed) !== undefined)).toEqual([false, true, true]);
 });
 
-test("what cannot be read is not remembered", () => {
+test("an undecodable item is not cached", () => {
   const reader = new RememberingReader();
   const { signed } = verdictOf(1);
   for (let time = 0; time < 2; time += 1) expect(() => reader.item(signed, otherClusterId)).toThrow(Refusal);

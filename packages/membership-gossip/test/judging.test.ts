@@ -51,7 +51,7 @@ function unobserved(): number {
 
 const status = (core: GossipCore, number: number) => core.member(id(number))?.standing.status;
 
-test("whom one hears oneself is not dead of silence, whoever says so, and one vouches for it", () => {
+test("an observer that hears a subject vouches for it against reports of silence", () => {
   const core = among(5);
   let sequence = 0;
   const hear = (fromMs: number, untilMs: number) => {
@@ -69,7 +69,7 @@ test("whom one hears oneself is not dead of silence, whoever says so, and one vo
   expect(spoken(core)).toEqual(["heard"]);
 });
 
-test("a host that has just stalled does not believe old news of those whom it heard until then", () => {
+test("after a stall, stale accusations of recently heard nodes are ignored", () => {
   const core = among(5);
   for (let nowMs = 100; nowMs <= 2_000; nowMs += 100) {
     for (const number of range(4, 1)) beat(core, number, nowMs, nowMs);
@@ -83,7 +83,7 @@ test("a host that has just stalled does not believe old news of those whom it he
   expect(status(core, 4)).toBe("alive");
 });
 
-test("a bystander believes two accusers of a silence only after their word has stood for a while", () => {
+test("a bystander accepts two reports of silence only after a delay", () => {
   const subject = unobserved();
   const core = among(20);
   const [first, second] = range(19, 1).filter((number) => number !== subject);
@@ -137,7 +137,7 @@ test("a death once found stands when its finders are forgotten", () => {
   expect(status(core, 5)).toBe("dead");
 });
 
-test("closed evidence by one is enough against nobody whom one hears oneself, even among three", () => {
+test("one report of a closed port does not override local heartbeats", () => {
   const core = among(3);
   let sequence = 0;
   for (let nowMs = 100; nowMs < 1_000; nowMs += 100) {
@@ -157,7 +157,7 @@ test("closed evidence by one is enough against nobody whom one hears oneself, ev
   expect(core.member(id(2))?.standing).toMatchObject({ status: "dead", evidence: "closed" });
 });
 
-test("a shut door is knocked at by those who observe the subject, when another found it shut", () => {
+test("observers probe a port that another node reported closed", () => {
   const core = among(5);
   core.takeEffects();
   core.received(id(1), encodeFrame(clusterId, { type: "news", items: [signedVerdict(1, 4, "closed")] }), now(50));

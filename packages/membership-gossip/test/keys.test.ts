@@ -20,7 +20,7 @@ function recorder(): { readonly membership: Membership; readonly said: Map<strin
   return { said, membership: { set: (key: string, value: string) => said.set(key, value) } as unknown as Membership };
 }
 
-test("what is said under a typed key is read back as it was", () => {
+test("a typed key returns the value that was set", () => {
   const { membership, said } = recorder();
   memberKeys.zone.set(membership, "eu-1/a");
   memberKeys.load.set(membership, 0.25);
@@ -46,7 +46,7 @@ test("a value that is not of its key's type is refused and not said", () => {
   expect(said.size).toBe(0);
 });
 
-test("what others say under a typed key is checked before it is believed", () => {
+test("an invalid remote value of a typed key is ignored", () => {
   const hostile = memberOf({ load: "1e999", capacity: "0x10", power: "-3", zone: "<script>", duties: "api,,x" });
   for (const key of [memberKeys.load, memberKeys.capacity, memberKeys.power, memberKeys.zone, memberKeys.duties])
     expect(key.get(hostile), key.name).toBeUndefined();

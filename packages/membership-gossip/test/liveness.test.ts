@@ -127,7 +127,7 @@ test("a partition heals by itself where no node has a seed on the other side", a
   await world.clock.runUntil(() => world.allSee(range(4), range(4), "alive"), { withinMs: 20_000 });
 });
 
-test("a node that closes its door to another is not dead for that", async () => {
+test("a node that refuses one peer stays alive", async () => {
   await using world = await settled(5, 29);
   const { id } = world.node(0);
   world.node(4).transport.setAdmission((peer) => peer !== id);
@@ -143,7 +143,7 @@ test("one node that cannot hear two others does not make them dead, and bystande
   expect(accusations(world).filter(({ observer }) => observer !== 0)).toEqual([]);
 });
 
-test("a node that one other hears only is alive for everybody, without flapping at bystanders", async () => {
+test("a node heard by a single peer stays alive without flapping", async () => {
   await using world = await settled(12, 15);
   const hearer = 6;
   for (const observer of range(11)) if (observer !== hearer) world.deafen(observer, [11]);
@@ -171,7 +171,7 @@ test("a node that one other heard only, and that then falls silent, is found dea
   await world.clock.runUntil(() => world.allSee([0, 1, 2, 3], [4], "dead/silent"), { withinMs: 15_000 });
 });
 
-test("losing three frames in ten for ten minutes kills nobody", { timeout: 60_000 }, async () => {
+test("ten minutes of 30 % packet loss cause no death", { timeout: 60_000 }, async () => {
   await using world = await settled(4, 17);
   world.lose(0.3);
   await world.clock.advanceAsync(600_000);
@@ -190,7 +190,7 @@ test("wall clocks that jump by an hour change nothing", async () => {
   expect(world.node(0).membership.view().members.get(world.node(1).id)?.keys.get("zone")).toBe("told-an-hour-ago");
 });
 
-test("leaving is told to everybody at once and is no failure, whatever the connections do then", async () => {
+test("a departure reaches all members and is not reported as a failure", async () => {
   await using world = await settled(5, 19);
   const { membership } = world.node(4);
   await world.clock.run(membership.leave({ timeoutMs: 1_000 }));
@@ -201,7 +201,7 @@ test("leaving is told to everybody at once and is no failure, whatever the conne
   expect(accusations(world)).toEqual([]);
 });
 
-test("leaving while nobody can be reached takes no longer than asked", async () => {
+test("an isolated node leaves within the timeout", async () => {
   await using world = await settled(3, 20);
   world.split([2], [0, 1]);
   const leaving = world.node(2).membership.leave({ timeoutMs: 500 });
@@ -229,7 +229,7 @@ test("a node that left comes back with a newer generation", async () => {
   await world.clock.runUntil(() => world.allSee(range(3), range(3), "alive"), { withinMs: 10_000 });
 });
 
-test("a forgotten node does not come back from those who still remember it, and does when it lives", async () => {
+test("a forgotten node is revived only by its own new record", async () => {
   await using world = await settled(5, 23);
   const { id } = world.node(4);
   world.kill(4);
@@ -272,7 +272,7 @@ test("a rolling restart of every node leaves everybody alive", async () => {
   }
 });
 
-test("the dead are known dead to those who join later", async () => {
+test("a node that joins later learns of earlier deaths", async () => {
   await using world = await settled(5, 30);
   world.kill(4);
   await world.clock.runUntil(() => world.allSee(range(4), [4], "dead/closed"), { withinMs: 5_000 });

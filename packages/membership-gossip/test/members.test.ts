@@ -40,7 +40,7 @@ function readOf(reader: RememberingReader, id: NodeId): MutableSubject {
   return own;
 }
 
-test("whoever comes and goes, members are found by id, by prefix, in their bucket and at their place", () => {
+test("members stay indexed by id, prefix, bucket and position under churn", () => {
   const step = fc.record({ number: fc.nat({ max: 90 }), stays: fc.boolean() });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
@@ -101,7 +101,7 @@ test("cores that read the same head share what it says as long as there is nothi
   expect(right.sinceMs(calm)).toBe(40);
 });
 
-test("whoever is spoken of, dead, waited for or not judged yet is nobody's but one's own", () => {
+test("accused, dead, recovering and unjudged members are not shared", () => {
   const reader = new RememberingReader();
   const alter: readonly ((own: MutableSubject) => void)[] = [
     (own) => (own.judged = false),

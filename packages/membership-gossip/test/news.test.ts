@@ -21,7 +21,7 @@ test("news rides along for more rounds the more nodes there are, and for fewer t
   expect(rides(6, 1_000)).toBe(2);
 });
 
-test("what others tell of an older item drops no newer one", () => {
+test("receiving an older item does not retire a newer one", () => {
   const news = new News();
   const [old, fresh] = [signedRecord(1), signedRecord(1, { version: 2 })];
   news.add("1", { item: old, bucket: 0, afterHeads: false }, 10);

@@ -13,7 +13,7 @@ function plan(
   };
 }
 
-test("up to nine nodes, everybody observes everybody", () => {
+test("up to nine nodes all observe each other", () => {
   const { plan: nine, ids } = plan(9);
   for (const subject of ids)
     expect([...nine.observersOf(subject)].sort()).toEqual(ids.filter((id) => id !== subject).sort());

@@ -43,7 +43,7 @@ function reconcile(left: GossipCore, leftId: number, right: GossipCore, rightId:
   throw new Error("they never came to hold the same");
 }
 
-test("what one node says of itself in many pages arrives over several rounds, and no frame is larger than allowed", () => {
+test("a large record spreads over several rounds within the frame limit", () => {
   const owner = talkative(2);
   const left = coreOf(0);
   expect(reconcile(left, 0, owner, 2)).toBeGreaterThan(1);
@@ -77,7 +77,7 @@ test("a key that changes takes its own page with it, and no other", () => {
   expect(other.member(id(2))?.keys.size).toBe(30);
 });
 
-test("a page counts only where the head names its version, whoever signed it and whenever it comes", () => {
+test("a page is accepted only at the version named in the head", () => {
   const core = coreOf(0);
   const page = (version: number, value: string) => signedPage(2, { version, keys: new Map([["load", value]]) });
   tell(core, 1, [page(1, "before the head")]);
@@ -197,7 +197,7 @@ test("keys of any sizes, set in any order and again, fit their pages, and the pa
   );
 });
 
-test("a restart under the same generation signs its pages anew, past those of the life before", () => {
+test("a restart in the same generation supersedes the previous pages", () => {
   const before = talkative(2);
   const other = coreOf(0);
   reconcile(other, 0, before, 2);

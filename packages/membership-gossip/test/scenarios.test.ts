@@ -36,7 +36,7 @@ test("restart with the same id and a newer generation: alive, with nothing of th
   expect(seen?.generation).toBeGreaterThan(Math.floor(world.clock.wallMs() / 1_000) - 60);
 });
 
-test("restart so fast that nobody has noticed the death: the newer generation replaces the older, and nobody is dead", async () => {
+test("a restart before detection replaces the generation without a death", async () => {
   await using world = await settled(5, 102);
   const before = world.node(0).membership.view().members.get(id(4))?.generation ?? 0;
   world.kill(4);
@@ -86,7 +86,7 @@ test("mass restart with high dead incarnations: newer generations win, however l
   expect(world.node(0).membership.view().members.get(id(4))?.incarnation).toBeLessThan(20);
 });
 
-test("partition healed after suspicion, before any death: nobody dies, everybody is alive again", async () => {
+test("a partition healed within the suspicion timeout causes no death", async () => {
   await using world = await settled(5, 104);
   world.split([0, 1], [2, 3, 4]);
   await world.clock.runUntil(() => world.nodesSee([0, 1], 3, "suspect"), { withinMs: 3_000 });
@@ -112,7 +112,7 @@ test("partition healed after GC: both sides had forgotten each other, and are wh
   await world.clock.runUntil(() => world.allSee(range(5), range(5), "alive"), { withinMs: 60_000 });
 });
 
-test("permanently degraded observer: it accuses nobody falsely, nobody takes it for dead, and a true death is still found", async () => {
+test("a permanently slow observer makes no false accusation and detects a real failure", async () => {
   await using world = await settled(5, 106);
   for (let second = 0; second < 40; second++) {
     world.pause(2, 800);
@@ -207,7 +207,7 @@ test("a node that was offline while another changed its key learns of the leavin
   await world.clock.runUntil(() => world.allSee([0, 1, 7], [3], "alive"), { withinMs: 60_000 });
 });
 
-test("leave is not crash: nobody is told of a death, and the one that left stays left when its host goes away", async () => {
+test("a node that left is not reported dead when its host goes down", async () => {
   await using world = await settled(5, 110);
   await world.clock.run(world.node(4).membership.leave({ timeoutMs: 1_000 }));
   world.kill(4);

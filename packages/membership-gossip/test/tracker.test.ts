@@ -68,7 +68,7 @@ test("a low local health stretches the timeouts", () => {
   expect(tracker.evaluate(at(13_300, { stretch: 3 }))).toBe("silent");
 });
 
-test("who refutes without being heard is accused again later and later, unless somebody else accuses it too", () => {
+test("accusations of an unheard subject back off unless another observer agrees", () => {
   const tracker = beating(5_000);
   const accusedAt = (fromMs: number): number => {
     for (let nowMs = fromMs; nowMs < fromMs + 200_000; nowMs += 50)

@@ -202,7 +202,7 @@ test("two keys of one machine that both vote are seen, in the formation and in t
   expect(() => watch.applying(a, [entry], undefined)).toThrow(broken("one-seat-for-a-machine"));
 });
 
-test("somebody removed that is back, and a tombstone that is gone, are seen; what happened before is not held against it", () => {
+test("a removed node that returns and a missing tombstone are detected", () => {
   const watch = monitor();
   watch.observeFormation(formation(5, { [a]: {} }, [b]));
   watch.observeFormation(formation(3, { [a]: {}, [b]: {} }));

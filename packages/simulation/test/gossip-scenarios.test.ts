@@ -45,7 +45,7 @@ test.each([1_000, 3_000, 10_000, 30_000])(
 );
 
 test(
-  "a hundred nodes that know one seed only come to know each other, and nobody is accused meanwhile",
+  "a hundred nodes with one seed converge without accusations",
   { timeout: 60_000 },
   () => {
     const world = new GossipWorld({ seed: 42, nodes: 100 });

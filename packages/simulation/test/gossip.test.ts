@@ -37,7 +37,7 @@ test("the ideal is that of the theory: some rounds more for each tenfold, and mo
 });
 
 test(
-  "what a node sends as signs of life does not grow with the cluster, and at rest neither does what it sends of state",
+  "idle traffic per node does not grow with the cluster",
   { timeout: 60_000 },
   () => {
     const [few, many] = [10, 200].map((nodes) => measureIdle(settledWorld({ seed: 3, nodes })));
@@ -48,7 +48,7 @@ test(
 );
 
 test(
-  "a world of forty nodes keeps every promise, has seen everything that is counted, and is the same each time",
+  "a run of forty nodes is deterministic and covers every event without a violation",
   { timeout: 120_000 },
   () => {
     const first = runGossipSeed({ seed: 1, nodes: 40, keys: 2 });

@@ -204,7 +204,7 @@ test("a refusal names the register and operations around the place where no orde
   expect(verdict.verdict === "linearizable" ? [] : verdict.stuckAt.map(({ id }) => id)).toContain(2);
 });
 
-test("what cannot be decided within the budget is undecided, not fine", () => {
+test("a history that exceeds the budget is undecided", () => {
   const lines = Array.from({ length: 12 }, (_, at): Line => [1, 20, append(String.fromCodePoint(97 + at))]);
   const history = historyOf([...lines, [21, 22, get, "zz"]]).map((operation) =>
     // Known to have happened, with answers that nobody has kept.

@@ -17,7 +17,7 @@ test("a failure that needs all of them keeps all of them", async () => {
   expect((await shrinkEvents(few, async (tried) => tried.length === few.length)).events).toEqual(few);
 });
 
-test("what comes back has failed, also where the attempts run out", async () => {
+test("the shrunk set still fails when attempts run out", async () => {
   const fails = async (tried: readonly number[]): Promise<boolean> => tried.includes(3) && tried.includes(60);
   const { events, attempts } = await shrinkEvents(all, fails, { attempts: 5 });
   expect(attempts).toBe(5);

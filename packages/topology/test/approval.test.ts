@@ -28,7 +28,7 @@ function decided(world: FormationModel): readonly ShiftDecision[] {
 
 const kinds = (decisions: readonly ShiftDecision[]): readonly string[] => decisions.map(({ kind }) => kind);
 
-test("what needs an operator stands last, and nothing else waits for it", () => {
+test("a decision that needs approval blocks no other", () => {
   const world = formed();
   expect(kinds(decided(world))).toEqual(["grow"]);
   world.admit(6);

@@ -291,7 +291,7 @@ describe("an upgrade", () => {
     expect(voters(made)).toContain(nodeId(4));
   });
 
-  test("prefers the version of those who vote as long as the newer are few", () => {
+  test("prefers the voters' version while few nodes are upgraded", () => {
     const made = formed(3, { topology: quorum3m() });
     made.admit(4, "z");
     made.admit(5, "z");

@@ -18,7 +18,7 @@ test("names and a number of nodes choose among them", () => {
   expect(names(["--only", "mid-commit", "--nodes", "7"])).toEqual(["mid-commit 7"]);
 });
 
-test("what cannot be is refused, with what is", () => {
+test("an invalid value is refused with the valid ones", () => {
   expect(parseChaosCommand(["--only", "flood"])).toContain('no such scenario "flood" (known: stall-1s');
   expect(parseChaosCommand(["--nodes", "many"])).toContain("--nodes takes 5 or 7");
   expect(parseChaosCommand(["--only", "stall-1s", "--nodes", "7"])).toBe("nothing is played with 7 nodes");

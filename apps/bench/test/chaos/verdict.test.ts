@@ -9,13 +9,13 @@ function death(observer: string, subject: string): Change {
 }
 
 describe("deaths", () => {
-  test("of somebody whom the design protects are findings, with who saw it and when", () => {
+  test("of a protected node are reported with observer and time", () => {
     expect(falseDeaths([death("n1", "n2")], { mayDie: () => false })).toEqual(["n1 took n2 for dead at 1.0 s"]);
     expect(falseDeaths([death("n1", "n2")], { mayDie: (_, subject) => subject === "n2" })).toEqual([]);
     expect(falseDeaths([{ ...death("n1", "n2"), to: "suspect" }], { mayDie: () => false })).toEqual([]);
   });
 
-  test("that nobody noticed are findings too, so that a fault that did not happen shows", () => {
+  test("that were expected but not detected are reported", () => {
     const expected = { mayDie: () => true, mustDie: ["n2"] };
     expect(falseDeaths([], expected)).toEqual(["nobody noticed that n2 was away"]);
     expect(falseDeaths([death("n3", "n2")], expected)).toEqual([]);
@@ -57,7 +57,7 @@ describe("shifts", () => {
     ]);
   });
 
-  test("say who was taken for dead, from a height on", () => {
+  test("list the evictions since a height", () => {
     const blocks = [block(1, "evict", "a", 0), block(2, "evict", "b", 0), block(3, "seat", "c", 0)];
     expect(evictedSince(blocks, 1)).toEqual(["b"]);
   });

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { torturedByKills } from "../../src/torture/kills.ts";
 import { inScratch } from "../../src/torture/scratch.ts";
 
-test("no acknowledged write is lost or doubled where the leader is killed five times under load, and everybody twice", async () => {
+test("repeated kills under load lose or duplicate no acknowledged write", async () => {
   const controller = new AbortController();
   onTestFinished(() => controller.abort(new Error("the test is over")));
   const figures = await inScratch("torture-kills", (directory) =>

@@ -5,7 +5,7 @@ import { Daemon, patientStrategy, revoada, until, workspace } from "./revoada.ts
 
 const listen = ["--listen", "127.0.0.1:0"];
 
-test("where operators sign, a shape waits for one, a killed master is replaced without, and both stand in the chain", async () => {
+test("with operator signatures, the first shape waits for approval but a failover does not", async () => {
   const folder = workspace();
   const place = (name: string): string => join(folder, name);
   const key = place("operator.key");

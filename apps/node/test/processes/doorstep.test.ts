@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { Daemon, patientStrategy, revoada, workspace } from "./revoada.ts";
 import { door, Stranger, turnedAway } from "./stranger.ts";
 
-test("whoever may not enter hears the same whatever the reason, changes nothing, and is told apart in the log inside", async () => {
+test("refused joins get the same answer, and the log records each reason", async () => {
   const folder = workspace();
   const listen = ["--listen", "127.0.0.1:0"];
   const strategy = patientStrategy(folder, "solo");

@@ -239,7 +239,7 @@ async function remove({ target, ids, insider, token }: Scene): Promise<void> {
   expect((await target.ask((node) => node.formation())).tombstones).toEqual([insider.id]);
 }
 
-test("a stolen member key forges nothing, breaks nothing, and is shut out everywhere with its open connections once removed", async () => {
+test("a stolen member key cannot change the formation and is disconnected on removal", async () => {
   const scene = await setTheScene();
   const before = await scene.target.ask((node) => node.formation());
   await forge(scene);

@@ -24,7 +24,7 @@ async function codeOf(work: Promise<unknown>): Promise<string> {
   }
 }
 
-test("a cluster goes round a quarantined node, grows to five voters while it runs, works below its least size, and without a quorum ends every write", async () => {
+test("a cluster survives a quarantine and a switch to five voters, then fails writes without a quorum", async () => {
   const folder = workspace();
   const nodes = await formedCluster(folder, 5);
   const statuses = await Promise.all(nodes.map((node) => node.until(() => true)));

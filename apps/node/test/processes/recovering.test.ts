@@ -12,7 +12,7 @@ async function expectNamed(node: Daemon, file: string, cluster: string): Promise
   expect((await revoada("chain", "verify", file, "--cluster", cluster, "--no-recovery")).code).toBe(1);
 }
 
-test("one of two survivors of five goes on alone, the other joins anew, and the chain says for ever what happened", async () => {
+test("after three of five nodes are lost, one recovers and the other rejoins", async () => {
   const folder = workspace();
   const nodes = await formedCluster(folder, 5);
   const states = await Promise.all(nodes.map((node) => node.until(() => true)));

@@ -3,7 +3,7 @@ import { loadOrCreateIdentity } from "@revoada/attest-blake3";
 import { expect, test } from "vitest";
 import { Daemon, formedCluster, revoada, workspace, write } from "./revoada.ts";
 
-test("masters rotate their keys, the leader too, through crashes, and the chain proves who followed whom", async () => {
+test("key rotation of masters completes despite crashes", async () => {
   const folder = workspace();
   const nodes = await formedCluster(folder, 4);
   const [founder] = nodes as [Daemon];

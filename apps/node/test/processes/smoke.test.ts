@@ -35,7 +35,7 @@ function solo(folder: string): readonly string[] {
 }
 
 describe("a node of its own", () => {
-  test("is founded, takes resources, comes back with them after a stop and after a kill, and proves its history offline", async () => {
+  test("keeps its resources and chain across a stop and a kill", async () => {
     const folder = workspace();
     const directory = join(folder, "data");
     const at = ["--data-dir", directory];
@@ -91,7 +91,7 @@ describe("a node of its own", () => {
     expect((await third.stop()).code).toBe(0);
   });
 
-  test("shares its directory and its port with nobody, and says so in one line", async () => {
+  test("refuses a locked directory or a port in use with a one-line error", async () => {
     const folder = workspace();
     const directory = join(folder, "data");
     const first = new Daemon(directory, ...solo(folder));

@@ -4,7 +4,7 @@ import { Daemon, patientStrategy, workspace } from "./revoada.ts";
 
 const topology = "@example/three-regions?eu=1&us=1&ap=1";
 
-test("a topology of another package shapes a cluster, and who does not name it stays out of the cluster", async () => {
+test("a cluster with a third-party topology admits only nodes that configure it", async () => {
   const folder = workspace();
   const listen = ["--listen", "127.0.0.1:0"];
   const start = (name: string, zone: string, ...words: readonly string[]): Daemon =>
