@@ -209,7 +209,7 @@ sub execute {
     }
     set_limit(split /:/) or give_up(205, 'set a resource limit') for @{ $all->{limits} };
     %ENV = (map({ split /=/, $_, 2 } @{ $all->{environment} }), map { $_ => $$ } @{ $all->{pidVariables} });
-    exec {$_} @{ $all->{argv} } for @{ $all->{paths} };
+    exec {$_} @{ $all->{argv} // [] } for @{ $all->{paths} };
     give_up(203, "execute $all->{argv}[0]");
 }
 
@@ -324,7 +324,7 @@ my %commands = (
         return signal_all(@signals) if $whom eq 'all';
         for my $signal (@signals) { kill $signal, map { $pid_of{$_} } grep { $whom eq 'tracked' || $whom eq $_ } keys %pid_of }
     },
-    remove => sub { unlink @{ $_[1]{files} }; require File::Path; File::Path::remove_tree(@{ $_[1]{directories} }, {}) },
+    remove => sub { unlink @{ $_[1]{files} // [] }; require File::Path; File::Path::remove_tree(@{ $_[1]{directories} }, {}) },
     listen => sub {
         my ($one, $all) = @_;
         push @listeners, open_listener($one, split /:/, $_, 2) || die "cannot listen on $_: $!\n" for @{ $all->{addresses} };
@@ -339,7 +339,7 @@ my %commands = (
         transfer('sendmsg', $client, 0, "\0", pack('Qii', 16 + length $fds, SOL_SOCKET, SCM_RIGHTS) . $fds);
     },
     close    => sub { delete $connections{ $_[0]{connection} } },
-    unlisten => sub { discard(splice @listeners); %connections = (); unlink @{ $_[1]{files} } },
+    unlisten => sub { discard(splice @listeners); %connections = (); unlink @{ $_[1]{files} // [] } },
     watch    => sub {
         my ($one, $all) = @_;
         make_directory($_, $one->{directoryMode}) or die "cannot create $_: $!\n" for @{ $all->{directories} };

@@ -60,7 +60,12 @@ export function unitMethods(client: Client): Methods {
   const send = async (request: Request & { readonly unit: string }): Promise<readonly QueuedJob[]> => {
     client.hasReferences ||= request.op === "ref";
     await view.settled((name) => name === request.unit);
-    return queue(client, request);
+    const unit = view.table.get(request.unit);
+    const triggered = unit?.type === "timer" ? unit.settings.Unit : undefined;
+    const jobs = await queue(client, request);
+    // A run that the timer triggered just before it was stopped must not begin long afterwards.
+    await view.settled((name) => name === triggered);
+    return jobs;
   };
   const job = (type: string): Method => [
     "ss",

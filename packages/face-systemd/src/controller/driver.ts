@@ -1,4 +1,5 @@
-import { type ObjectWrite, type Revision, updateObject } from "@revoada/fabric";
+import { isDeepStrictEqual } from "node:util";
+import { FabricError, isFabricError, type ObjectWrite, type Revision, updateObject } from "@revoada/fabric";
 import {
   afterDeletion,
   changedRef,
@@ -42,6 +43,12 @@ const placementTimeoutMs = 8000;
 /** Finished pods are kept for their logs: one per unit, and this many for units that are no longer loaded. */
 const maxUnloadedPods = 100;
 const maxRequestsPerStep = 16;
+/** A step may change every unit, and must fit into the 1,024 operations of a transaction. */
+const maxLoadedUnits = 800;
+const tooLarge: Reply = {
+  error: "org.freedesktop.DBus.Error.LimitsExceeded",
+  message: `Too many units: at most ${maxLoadedUnits} can be loaded, and 4 MiB of them can change at once.`,
+};
 
 /** The manager, and what the catalog holds of it. */
 interface Session {
@@ -63,6 +70,8 @@ export class Driver {
   readonly #shims: ShimClients;
   readonly #configMap = shimConfigMap();
   #session: Session | undefined;
+  /** The requests of a step that was rolled back for its size. */
+  #oversized: readonly string[] = [];
 
   constructor(context: FaceControllerContext) {
     this.#context = context;
@@ -124,6 +133,7 @@ export class Driver {
 
   async #step(): Promise<number> {
     const { clock } = this.#context;
+    let replies: Record<string, Reply> = {};
     try {
       const session = (this.#session ??= await this.#restore());
       const { manager } = session;
@@ -131,15 +141,20 @@ export class Driver {
       manager.nowMs = clock.wallMs();
       this.#shims.applyEvents(manager);
       const recheckMs = observePods(manager, pods);
-      const replies = this.#answerRequests(manager);
+      const allowedUnits = Math.max(maxLoadedUnits, manager.table.all().length);
+      replies = this.#answerRequests(manager);
       const nextMs = Math.min(manager.settle(), recheckMs);
       manager.table.collect();
+      if (manager.table.all().length > allowedUnits)
+        throw new FabricError("CATALOG_TOO_LARGE", `more than ${allowedUnits} units would be loaded`);
       await this.#commit(session, pods, replies);
       this.#shims.update(manager, this.#relays());
       this.#queue.add("prune");
       // The wall clock may be set while a timer waits.
       return nextMs === Infinity ? nextMs : Math.min(nextMs - clock.wallMs(), 60_000);
     } catch (error) {
+      if (isFabricError(error, "CATALOG_TOO_LARGE")) this.#oversized = Object.keys(replies);
+      // The next step starts again from what was stored.
       this.#session = undefined;
       this.#shims.disconnect();
       throw error;
@@ -152,7 +167,10 @@ export class Driver {
     return Object.fromEntries(
       requests
         .slice(0, maxRequestsPerStep)
-        .map(({ ref, value }) => [ref.name, answer(manager, value["spec"] as Request)]),
+        .map(({ ref, value }) => [
+          ref.name,
+          this.#oversized.includes(ref.name) ? tooLarge : answer(manager, value["spec"] as Request),
+        ]),
     );
   }
 
@@ -292,9 +310,11 @@ function unitWrites({ manager, stored }: Session, pods: ReadonlyMap<string, Pod>
   for (const name of new Set([...stored.keys(), ...wanted.keys()])) {
     const [ref, status] = [{ group, kind: "Unit", name }, wanted.get(name)];
     const json = JSON.stringify(status ?? null);
+    const before = stored.get(name) ?? "{}";
     if (status === undefined) stored.delete(name);
-    else if (json === stored.get(name)) continue;
     else stored.set(name, json);
+    // The catalog does not keep the order of keys.
+    if (json === before || isDeepStrictEqual(JSON.parse(json), JSON.parse(before))) continue;
     writes.push(status === undefined ? { type: "delete", ref } : put(ref, { status }));
   }
   return writes;

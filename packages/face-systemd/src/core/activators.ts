@@ -52,7 +52,7 @@ export function socketMachine(context: MachineContext, socket: Unit): UnitMachin
     },
     onEvent(event) {
       if (event.type === "listening") return listen();
-      if (event.type === "failed") return abort("resources");
+      if (event.type === "failed" && socket.state.job?.runningSinceMs !== undefined) return abort("resources");
       if (socket.state.sub !== "listening") return;
       if (event.type === "connection") return accept(context, socket, event);
       const failure = event.type === "traffic" ? trigger(context, socket, []) : undefined;

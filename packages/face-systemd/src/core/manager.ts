@@ -34,6 +34,7 @@ export interface ManagerOptions {
 
 /** Units that start each other in a loop must not block the process. What is left continues in the next step. */
 const maxRounds = 64;
+const maxStartingPods = 32;
 
 export function initialState(nowMs: number): ManagerState {
   return { bootMs: nowMs, lastJobId: 0, environment: [], stamps: {} };
@@ -233,6 +234,10 @@ export class Manager implements MachineContext, JobOwner {
     const { pod } = unit.state;
     const fingerprint = podFingerprint(this.table, unit);
     if (pod !== undefined && pod.phase !== "evicted" && pod.fingerprint === fingerprint) return pod.phase === "ready";
+    const starting = this.table
+      .all()
+      .filter(({ state }) => state.pod?.phase === "pending" && state.pod.isUnplaced !== true);
+    if (starting.length >= maxStartingPods) return false;
     delete unit.state.pod;
     delete unit.state.job?.isChecked;
     const id = this.#newId();

@@ -1,6 +1,7 @@
+import type { FileSet } from "../unit-file/file-set.ts";
 import type { Relation, Settings } from "../unit-file/settings.ts";
 import { isTemplate, withInstance } from "../unit-file/unit-name.ts";
-import type { UnitTable } from "./unit-table.ts";
+import { UnitTable } from "./unit-table.ts";
 import type { Unit } from "./unit.ts";
 
 const colocating: readonly Relation[] = [
@@ -25,11 +26,15 @@ export function runsOnMachine({ type }: Unit): boolean {
   return type === "service" || type === "socket" || type === "path";
 }
 
+const parsedFiles = new WeakMap<FileSet, UnitTable>();
+
 /** A copy of the table with every unit file loaded, so that a unit that has not started yet still ties its dependencies together. */
 export function withAllFiles(table: UnitTable): UnitTable {
-  const all = table.copy();
-  for (const name of all.files.names()) if (!isTemplate(name) && all.get(name) === undefined) all.load(name);
-  return all;
+  const { files } = table;
+  const parsed = parsedFiles.get(files) ?? new UnitTable(files);
+  if (!parsedFiles.has(files)) for (const name of files.names()) if (!isTemplate(name)) parsed.load(name);
+  parsedFiles.set(files, parsed);
+  return new UnitTable(files, [...parsed.all(), ...table.all()]);
 }
 
 /** The units that must share a machine with this one, and the unit itself. Targets and timers do not tie units together. */

@@ -54,7 +54,7 @@ export const integers = {
   StartLimitBurst: [5, 0, 0xffff_ffff],
   TriggerLimitBurst: [200, 0, 0xffff_ffff],
   MaxConnections: [64, 1, 0xffff_ffff],
-  Backlog: [4096, 0, 0xffff_ffff],
+  Backlog: [0x7fff_ffff, 0, 0xffff_ffff],
   Nice: [0, -20, 19],
   OOMScoreAdjust: [0, -1000, 1000],
   Replicas: [1, 1, 100],
