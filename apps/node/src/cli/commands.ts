@@ -43,6 +43,7 @@ import { snapshotRestoreCommand, snapshotSaveCommand } from "./commands/snapshot
 import { reloadCommand } from "./commands/reload.ts";
 import { formationCommand, healthCommand, statusCommand } from "./commands/status.ts";
 import { strategyApplyCommand, strategyShowCommand } from "./commands/strategy.ts";
+import { systemctlCommand } from "./commands/systemctl.ts";
 import { tokenCreateCommand, tokenListCommand, tokenRevokeCommand } from "./commands/tokens.ts";
 import { upCommand } from "./commands/up.ts";
 import { walInspectCommand, walRepairCommand, walVerifyCommand } from "./commands/wal.ts";
@@ -110,6 +111,7 @@ export const commands: readonly CommandSpec[] = [
   operatorRotateCommand,
   operatorRevokeCommand,
   kubeconfigCommand,
+  systemctlCommand,
   tokenCreateCommand,
   tokenListCommand,
   tokenRevokeCommand,

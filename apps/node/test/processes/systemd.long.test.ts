@@ -1,0 +1,110 @@
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { type Daemon, Fleet, until } from "../../src/demo/fleet.ts";
+import { patientStrategy, revoada, workspace } from "./revoada.ts";
+
+const canRun = ["systemctl", "perl"].every((program) => spawnSync(program, ["--version"]).status === 0);
+const program = [
+  process.execPath,
+  "--conditions=@revoada/source",
+  fileURLToPath(new URL("../../src/main.ts", import.meta.url)),
+];
+const eventually = (what: string, holds: () => boolean) => until(what, 90_000, async () => holds() || undefined);
+
+async function succeed(daemon: Daemon, ...words: string[]): Promise<string> {
+  const { code, out, err } = await revoada(...words, "--data-dir", daemon.directory);
+  if (code !== 0) throw new Error(`revoada ${words.join(" ")}: ${err}`);
+  return out.trim();
+}
+
+async function cluster() {
+  const directory = workspace();
+  const fleet = new Fleet({
+    directory,
+    size: 3,
+    strategy: patientStrategy(directory, "homelab"),
+    hostOf: () => ({ program }),
+    extraArguments: ["--processes", "own-user", "--face", "systemd"],
+  });
+  onTestFinished(() => fleet[Symbol.asyncDispose]());
+  await fleet.form();
+  await fleet.manned({ alive: 3 });
+  return {
+    fleet,
+    /** A command that appends to the log named after its unit. */
+    note: (words: string, then = "") => `sh -c 'echo ${words} >>${directory}/%p.out; ${then}'`,
+    lines: (name: string) =>
+      existsSync(`${directory}/${name}.out`)
+        ? readFileSync(`${directory}/${name}.out`, "utf8").split("\n").slice(0, -1)
+        : [],
+    write(files: Record<string, string>, target = join(directory, "units")) {
+      mkdirSync(target, { recursive: true });
+      for (const [name, text] of Object.entries(files)) writeFileSync(join(target, name), text);
+      return target;
+    },
+  };
+}
+
+describe.skipIf(!canRun)("units on three machines", { timeout: 400_000 }, () => {
+  test("survive the machine of the manager and that of a service, and no time of a timer fires twice", async () => {
+    const { fleet, note, lines, write } = await cluster();
+    const daemon = `[Service]\nRestart=always\nExecStart=${note("$REVOADA_NODE", "exec sleep 600")}\n`;
+    const units = write({
+      "db.service": daemon,
+      "web.service": `${daemon}[Unit]\nRequires=db.service\nAfter=db.service\n`,
+      "edge.service": `${daemon}[X-Revoada]\nReplicas=3\n`,
+      "tick.timer": "[Timer]\nOnCalendar=*:*:0/3\n",
+      "tick.service": `[Service]\nType=oneshot\nExecStart=${note("$TRIGGER_TIMER_REALTIME_USEC")}\n`,
+    });
+    await succeed(fleet.founder, "apply", "-f", units);
+    await succeed(fleet.founder, "systemctl", "start", "web", "edge", "tick.timer");
+    await eventually("a replica on each machine", () => new Set(lines("edge")).size === 3);
+
+    // One of these machines runs the manager, and one runs the service.
+    for (const victim of fleet.daemons) {
+      const replicas = lines("edge").length;
+      await victim.cutPower();
+      const ticks = lines("tick").length;
+      await eventually(`web to leave ${victim.name}`, () => lines("web").at(-1) !== victim.name);
+      await eventually("the timer to fire", () => lines("tick").length > ticks + 1);
+      expect(lines("web").at(-1)).toBe(lines("db").at(-1));
+      expect(await succeed(fleet.running()[0] as Daemon, "systemctl", "show", "-P", "RevoadaNode", "web")).toBe(
+        lines("web").at(-1),
+      );
+      await fleet.restart(victim);
+      await fleet.manned({ alive: 3 });
+      await eventually("the replica to return", () => lines("edge").slice(replicas).includes(victim.name));
+    }
+
+    const slots = lines("tick").map((time) => Math.floor(Number(time) / 3e6));
+    expect(slots).toEqual([...new Set(slots)]);
+    expect(lines("web").length).toBeGreaterThan(1);
+  });
+
+  test("in a node's own directory start without a quorum, outlive the daemon, and stop when removed", async () => {
+    const { fleet, note, lines, write } = await cluster();
+    const node = fleet.founder;
+    await Promise.all(fleet.daemons.map((daemon) => daemon.cutPower()));
+    const manifests = write(
+      {
+        "boot@prepare.service": `[Service]\nType=oneshot\nExecStart=sleep 0.3\nExecStart=${note("prepared")}\n`,
+        "boot.service": `[Unit]\nAfter=boot@prepare.service\n[Service]\nType=forking\nExecStart=${note("started", "sleep 600 &")}\nExecStop=${note("stopped")}\n`,
+        "tick.timer": "[Timer]\nOnCalendar=*:*:0/3\n",
+        "tick.service": `[Service]\nType=oneshot\nExecStart=${note("tick")}\n`,
+      },
+      join(node.directory, "manifests"),
+    );
+    await fleet.restart(node);
+    await eventually("the units to start", () => lines("boot").length === 2 && lines("tick").length > 0);
+    await node.kill();
+    const ticks = lines("tick").length;
+    await fleet.restart(node);
+    await eventually("the timer to go on", () => lines("tick").length > ticks + 1);
+    rmSync(manifests, { recursive: true });
+    await eventually("the service to stop", () => lines("boot").includes("stopped"));
+    expect(lines("boot")).toEqual(["prepared", "started", "stopped"]);
+  });
+});
