@@ -1,7 +1,15 @@
+import { connect } from "node:net";
 import type { ServedFaceContext } from "@revoada/fabric";
 import { Authorizer } from "./access/authorizer.ts";
 import { livePolicy } from "./access/live-policy.ts";
-import type { KubeObject } from "./api/object.ts";
+import { apiServerUser } from "./access/user.ts";
+import type { AddressRange } from "./admission/service-addresses.ts";
+import { type KubeObject, textAt } from "./api/object.ts";
+import { notFound } from "./api/status.ts";
+import type { ServiceDialer } from "./http/backend.ts";
+import { webhookConverter } from "./kinds/conversion-webhook.ts";
+import { PodStreams } from "./serve/pod-streams.ts";
+import { Endpoints } from "./serve/proxy.ts";
 import { createInitialObjects } from "./controllers/bootstrap.ts";
 import type { Kind } from "./kinds/kind.ts";
 import { KindRegistry } from "./kinds/registry.ts";
@@ -23,16 +31,31 @@ export class Cluster {
   readonly signingRequests: Informer;
   readonly mutatingWebhooks: Informer;
   readonly validatingWebhooks: Informer;
-  readonly policies: Informer;
-  readonly policyBindings: Informer;
+  readonly policies: Readonly<
+    Record<"mutating" | "validating", { readonly definitions: Informer; readonly bindings: Informer }>
+  >;
+  readonly limitRanges: Informer;
+  readonly quotas: Informer;
+  readonly apiServices: Informer;
+  readonly streams: PodStreams;
+  readonly endpoints: Endpoints;
   readonly #context: ServedFaceContext;
-  readonly #signal: AbortSignal;
   readonly #informers: Informer[] = [];
 
-  private constructor(context: ServedFaceContext, signal: AbortSignal) {
+  /** Connects to a ready pod of a Service through its agent, so the API server needs no pod network. */
+  readonly dial: ServiceDialer = async ({ namespace, name, port }, signal) => {
+    const service = this.services.get(namespace, name);
+    if (service === undefined) throw notFound({ group: "", resource: "services" }, name);
+    if (textAt(service, "spec", "type") === "ExternalName")
+      return connect({ host: textAt(service, "spec", "externalName"), port });
+    return this.endpoints.toService({ user: apiServerUser, signal }, service, String(port));
+  };
+
+  private constructor(context: ServedFaceContext) {
     this.#context = context;
-    this.#signal = signal;
-    this.store = new Store(context.objects, signal);
+    this.store = new Store(context.objects, webhookConverter(this.dial, context.signal));
+    this.streams = new PodStreams(this.store, context.agents, context.nodes);
+    this.endpoints = new Endpoints(this.store, this.kind("", "Pod"), this.streams);
     const rbac = "rbac.authorization.k8s.io";
     this.clusterRoles = this.informer(rbac, "ClusterRole");
     this.authorizer = new Authorizer(
@@ -51,17 +74,26 @@ export class Cluster {
     const admission = "admissionregistration.k8s.io";
     this.mutatingWebhooks = this.informer(admission, "MutatingWebhookConfiguration");
     this.validatingWebhooks = this.informer(admission, "ValidatingWebhookConfiguration");
-    this.policies = this.informer(admission, "ValidatingAdmissionPolicy");
-    this.policyBindings = this.informer(admission, "ValidatingAdmissionPolicyBinding");
+    const policies = (kind: string): Cluster["policies"]["mutating"] => ({
+      definitions: this.informer(admission, kind),
+      bindings: this.informer(admission, `${kind}Binding`),
+    });
+    this.policies = {
+      mutating: policies("MutatingAdmissionPolicy"),
+      validating: policies("ValidatingAdmissionPolicy"),
+    };
+    this.limitRanges = this.informer("", "LimitRange");
+    this.quotas = this.informer("", "ResourceQuota");
+    this.apiServices = this.informer("apiregistration.k8s.io", "APIService");
     this.priorities = this.informer("scheduling.k8s.io", "PriorityClass");
   }
 
   /** Makes what every cluster has, and resolves once everything is known that requests depend on. */
-  static async open(context: ServedFaceContext, signal: AbortSignal): Promise<Cluster> {
-    const cluster = new Cluster(context, signal);
-    const { clock, random } = context;
-    await createInitialObjects({ store: cluster.store, registry: cluster.registry, clock, random, signal });
+  static async open(context: ServedFaceContext, serviceRange: AddressRange): Promise<Cluster> {
+    const cluster = new Cluster(context);
+    await createInitialObjects(cluster, context, serviceRange);
     await Promise.all(cluster.#informers.map((informer) => informer.ready));
+    context.signal.throwIfAborted();
     return cluster;
   }
 
@@ -74,8 +106,7 @@ export class Cluster {
 
   /** Keeps all objects of a kind that is built in. */
   informer(group: string, kind: string): Informer {
-    const { clock, logger } = this.#context;
-    const informer = new Informer(this.kind(group, kind), this.store, { clock, logger, signal: this.#signal });
+    const informer = new Informer(this.kind(group, kind), this.store, this.#context);
     this.#informers.push(informer);
     return informer;
   }

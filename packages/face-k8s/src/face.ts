@@ -1,9 +1,15 @@
+import { setMaxListeners } from "node:events";
 import { resolve } from "node:path";
 import type { ServedFace, ServedFaceContext, StartedFace } from "@revoada/fabric";
 import { Authenticator } from "./access/authenticator.ts";
 import { clusterAdmission } from "./admission/rules.ts";
-import type { AddressRange } from "./admission/service-addresses.ts";
+import { Quotas } from "./admission/quotas.ts";
+import { type AddressRange, formatAddress } from "./admission/service-addresses.ts";
 import { Cluster } from "./cluster.ts";
+import { advertisedHost, isPrimaryServer, publishApiEndpoints } from "./controllers/api-endpoints.ts";
+import { completePending } from "./controllers/pending-objects.ts";
+import { podAdmission } from "./controllers/pod-admission.ts";
+import { tokenSecrets } from "./controllers/token-secrets.ts";
 import { signClientCertificates } from "./controllers/client-certificates.ts";
 import { serveDefinitions } from "./controllers/definition-controller.ts";
 import { aggregateRoles } from "./controllers/role-aggregation.ts";
@@ -18,8 +24,7 @@ import { Lister } from "./serve/list.ts";
 import { OpenApi } from "./serve/openapi.ts";
 import { servePath } from "./serve/paths.ts";
 import { PodMetrics } from "./serve/pod-metrics.ts";
-import { PodStreams } from "./serve/pod-streams.ts";
-import { Endpoints } from "./serve/proxy.ts";
+import { Aggregator } from "./serve/aggregator.ts";
 import type { ResourceParts } from "./serve/resources.ts";
 import { Reviews } from "./serve/reviews.ts";
 import { resourceRoutes } from "./serve/routes.ts";
@@ -45,18 +50,29 @@ async function startFace(settings: KubernetesSettings, context: ServedFaceContex
   const { host, port, names, auditLog, serviceRange } = settings;
   const stop = new AbortController();
   const signal = AbortSignal.any([stop.signal, context.signal]);
+  setMaxListeners(0, signal);
   const audit = auditLog === undefined ? undefined : new AuditLog(resolve(node.directory, auditLog), logger);
   const release = async (): Promise<void> => {
     stop.abort();
     await audit?.[Symbol.asyncDispose]();
   };
   try {
-    // Clients are told the real port, which is known once the server listens.
-    const shownHost = host.includes(":") ? `[${host}]` : host;
+    const advertised = advertisedHost(context.nodes.list().find(({ id }) => id === node.id)) ?? "127.0.0.1";
+    const reachable = host === "0.0.0.0" || host === "::" ? advertised : host;
+    const shownHost = reachable.includes(":") ? `[${reachable}]` : reachable;
+    // The real port is known once the server listens.
     let address = `${shownHost}:${port}`;
-    const api = await buildApi(context, { signal, serviceRange, audit, address: () => address });
+    const api = await buildApi({ ...context, signal }, { serviceRange, audit, address: () => address });
     const server = await ApiServer.start(
-      { host, port, names: [node.name, ...names], limits: defaultLimits, access, clock, logger },
+      {
+        host,
+        port,
+        names: [node.name, advertised, formatAddress(serviceRange.start + 1), ...names],
+        limits: defaultLimits,
+        access,
+        clock,
+        logger,
+      },
       {
         onRequest: (request, response) => void api.answer(request, response),
         onUpgrade: (request, socket, head) => void api.answerUpgrade(request, { socket, head }),
@@ -80,30 +96,32 @@ async function startFace(settings: KubernetesSettings, context: ServedFaceContex
 async function buildApi(
   context: ServedFaceContext,
   options: {
-    readonly signal: AbortSignal;
     readonly serviceRange: AddressRange;
     readonly audit: AuditLog | undefined;
     readonly address: () => string;
   },
 ): Promise<Api> {
-  const { access, clock, random, logger, metrics, node } = context;
+  const { access, clock, random, node } = context;
   const schemas = tableSchemas;
-  const cluster = await Cluster.open(context, options.signal);
-  const { store, registry, authorizer, definitions } = cluster;
+  const cluster = await Cluster.open(context, options.serviceRange);
+  const { store, registry, authorizer, definitions, streams, endpoints, apiServices, dial } = cluster;
   const nowMs = (): number => clock.wallMs();
   const authenticator = new Authenticator(access, (...name) => cluster.find(...name), nowMs);
-  const streams = new PodStreams(store, context.agents, context.nodes);
-  const endpoints = new Endpoints(store, cluster.kind("", "Pod"), streams);
-  const admission = clusterAdmission(cluster, context, { schemas, endpoints, serviceRange: options.serviceRange });
-  const writer = new Writer({ store, schemas, admission, authorizer, clock, random });
-  const work = { clock, logger, signal: options.signal };
-  serveDefinitions({ definitions, store, registry, writer, nowMs }, work);
-  aggregateRoles(cluster.clusterRoles, writer, work);
-  signClientCertificates({ requests: cluster.signingRequests, access, writer, nowMs }, work);
+  const admission = clusterAdmission(cluster, context, { schemas, serviceRange: options.serviceRange });
+  const quotas = new Quotas(cluster.quotas, store, clock);
+  const writer = new Writer({ store, schemas, admission, quotas, authorizer, clock, random });
+  serveDefinitions({ definitions, store, registry, writer, nowMs }, context);
+  aggregateRoles(cluster.clusterRoles, writer, context);
+  signClientCertificates({ requests: cluster.signingRequests, access, writer, nowMs }, context);
+  publishApiEndpoints(cluster, context, options.serviceRange);
+  completePending(store, context, podAdmission(cluster.kind("", "Pod"), writer, context));
+  completePending(store, context, tokenSecrets(cluster, context));
+  const isPrimary = (): boolean => isPrimaryServer(context);
+  const aggregator = new Aggregator({ ...context, apiServices, registry, writer, dial, isPrimary });
   const reader = new ObjectReader(schemas, defaultLimits.bodyBytes);
   const watcher = new Watcher(store, clock, random);
-  const parts: ResourceParts = { store, writer, reader, schemas, lister: new Lister(store), watcher, nowMs };
-  const discovery = new Discovery(registry, options.address);
+  const parts: ResourceParts = { store, writer, admission, reader, schemas, lister: new Lister(store), watcher, nowMs };
+  const discovery = new Discovery(aggregator, options.address);
   const openApi = new OpenApi(registry, nowMs);
   const paths = {
     discovery,
@@ -113,8 +131,12 @@ async function buildApi(
     serveOpenApi: (exchange: Exchange) => openApi.serve(exchange),
   };
   return new Api({
-    ...{ registry, authenticator, authorizer, clock, random, logger, metrics },
-    ...(options.audit === undefined ? {} : { audit: options.audit }),
+    ...context,
+    registry,
+    authenticator,
+    authorizer,
+    audit: options.audit,
+    serveRemote: (exchange) => aggregator.proxy(exchange),
     limits: defaultLimits,
     encodeProtobuf: (object) => schemas.encodeProtobuf(object),
     serveResource: resourceRoutes({
@@ -123,7 +145,7 @@ async function buildApi(
       reviews: new Reviews(reader, authorizer, authenticator),
       streams,
       endpoints,
-      metrics: new PodMetrics(store, context.agents, context.nodes, clock),
+      metrics: new PodMetrics(store, context),
       tokens: new ServiceAccountTokens(access, registry, parts),
     }),
     servePath: (exchange) => servePath(exchange, paths),

@@ -1,5 +1,5 @@
 import type { ClusterAccess } from "@revoada/fabric";
-import { stringify } from "yaml";
+import { writeYaml } from "@revoada/format";
 
 /** The gossip key under which a node tells where it serves the Kubernetes API. */
 export const kubernetesEndpointKey = "face.kubernetes";
@@ -25,7 +25,7 @@ export async function createKubeconfig(access: ClusterAccess, order: KubeconfigO
     name: index === 0 ? clusterName : `${clusterName}-${node}`,
     url,
   }));
-  return stringify({
+  return writeYaml({
     apiVersion: "v1",
     kind: "Config",
     clusters: contexts.map(({ name, url }) => ({

@@ -19,18 +19,30 @@ const maxKnownTokens = 1000;
 /** A token that was good a moment ago need not be verified again. Objects that it is bound to are looked up each time. */
 const knownTokenMs = 10_000;
 
+const certificateUsers = new WeakMap<TLSSocket, { readonly user: User; readonly expiresMs: number }>();
+
 function textsOf(value: unknown): readonly string[] {
   const all: readonly unknown[] = Array.isArray(value) ? value : [value];
   return all.filter((one): one is string => typeof one === "string");
 }
 
 /** Who a client certificate is for: its CN is the user, each O a group. */
-export function certificateUser(socket: unknown): User | undefined {
+function certificateUser(socket: unknown, nowMs: number): User | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
-  const { subject } = socket.getPeerCertificate();
-  const [name] = textsOf(subject?.CN);
-  if (name === undefined || name === "") return undefined;
-  return { name, groups: [...new Set([...textsOf(subject.O), authenticatedGroup])] };
+  let known = certificateUsers.get(socket);
+  if (known === undefined) {
+    const { subject, valid_to: validTo } = socket.getPeerCertificate();
+    const [name] = textsOf(subject?.CN);
+    if (name === undefined || name === "") return undefined;
+    known = {
+      user: { name, groups: [...new Set([...textsOf(subject.O), authenticatedGroup])] },
+      expiresMs: Date.parse(validTo),
+    };
+    certificateUsers.set(socket, known);
+  }
+  // A connection can outlive its certificate.
+  if (nowMs > known.expiresMs) throw unauthorized();
+  return known.user;
 }
 
 /** Tells who sends a request, by its certificate or its token. */
@@ -48,7 +60,7 @@ export class Authenticator {
 
   /** Rejects with a 401 for a token that is not good; who shows nothing is {@link anonymous}. */
   async authenticate(request: IncomingMessage): Promise<User> {
-    const user = certificateUser(request.socket);
+    const user = certificateUser(request.socket, this.#nowMs());
     if (user !== undefined) return user;
     const token = /^bearer +(\S+) *$/i.exec(request.headers.authorization ?? "")?.[1];
     if (token === undefined) {

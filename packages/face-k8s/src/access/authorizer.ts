@@ -115,17 +115,17 @@ export class Authorizer {
     if (namespace !== "") yield* this.#bound(this.#policy.bindings(namespace), user, namespace);
   }
 
-  /** The rules that a binding gives. */
-  rulesOfBinding(binding: KubeObject, namespace: string): readonly PolicyRule[] {
+  /** The role that a binding refers to, if it exists. */
+  roleOfBinding(binding: KubeObject, namespace: string): KubeObject | undefined {
     const reference = mapAt(binding, "roleRef");
     const kind = textAt(reference, "kind") === "Role" ? "Role" : "ClusterRole";
-    return rulesOf(this.#policy.role(kind, namespace, textAt(reference, "name")));
+    return this.#policy.role(kind, namespace, textAt(reference, "name"));
   }
 
   *#bound(bindings: Iterable<KubeObject>, user: User, namespace: string): Generator<PolicyRule, void, undefined> {
     for (const binding of bindings) {
       if (listAt(binding, "subjects").some((subject) => isSubject(subject, user, namespace)))
-        yield* this.rulesOfBinding(binding, namespace);
+        yield* rulesOf(this.roleOfBinding(binding, namespace));
     }
   }
 }

@@ -145,6 +145,19 @@ export const defaultRoles: readonly KubeObject[] = [
     rules("create / authentication.k8s.io / tokenreviews", "create / authorization.k8s.io / subjectaccessreviews"),
   ),
   role("system:node", nodeRules),
+  {
+    apiVersion: `${rbac}/v1`,
+    kind: "Role",
+    metadata: { ...marks, name: "extension-apiserver-authentication-reader", namespace: "kube-system" },
+    rules: [
+      {
+        verbs: read,
+        apiGroups: [""],
+        resources: ["configmaps"],
+        resourceNames: ["extension-apiserver-authentication"],
+      },
+    ],
+  },
   aggregated("admin", "admin"),
   aggregated("edit", "edit"),
   aggregated("view", "view"),
@@ -178,5 +191,6 @@ export const defaultBindings: readonly KubeObject[] = [
   binding("system:public-info-viewer", "system:authenticated", "system:unauthenticated"),
   binding("system:monitoring", "system:monitoring"),
   binding("system:service-account-issuer-discovery", "system:serviceaccounts"),
-  binding("system:node", "system:nodes"),
+  // As in Kubernetes, this binding has no subjects: the role can read every Secret.
+  binding("system:node"),
 ];

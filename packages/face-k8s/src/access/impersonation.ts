@@ -60,7 +60,8 @@ function wantedUser(exchange: Exchange): Wanted | undefined {
 }
 
 /** The user to act as, where the headers name one that the caller may be. Rejects with a 403 otherwise. */
-export async function impersonated(exchange: Exchange, authorizer: Authorizer): Promise<User | undefined> {
+export function impersonated(exchange: Exchange, authorizer: Authorizer): User | undefined {
+  if (!Object.keys(exchange.request.headers).some((header) => header.startsWith("impersonate-"))) return undefined;
   const wanted = wantedUser(exchange);
   if (wanted === undefined) return undefined;
   const caller = exchange.user;

@@ -1,5 +1,4 @@
 import type { Policy } from "./authorizer.ts";
-import type { KubeObject } from "../api/object.ts";
 import type { Informer } from "../store/informer.ts";
 
 /** Roles and bindings as informers know them. */
@@ -15,8 +14,6 @@ export function livePolicy({ roles, clusterRoles, bindings, clusterBindings }: P
   return {
     role: (kind, namespace, name) => (kind === "Role" ? roles.get(namespace, name) : clusterRoles.get("", name)),
     clusterBindings: () => clusterBindings.all(),
-    *bindings(namespace): Generator<KubeObject, void, undefined> {
-      for (const binding of bindings.all()) if (binding.metadata.namespace === namespace) yield binding;
-    },
+    bindings: (namespace) => bindings.inNamespace(namespace),
   };
 }

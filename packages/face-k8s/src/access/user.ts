@@ -14,6 +14,12 @@ export const mastersGroup = "system:masters";
 /** Who shows neither a certificate nor a token. The standard roles let them see health and version. */
 export const anonymous: User = { name: "system:anonymous", groups: [unauthenticatedGroup] };
 
+/** The API server itself, when it calls agents. */
+export const apiServerUser: User = { name: "system:apiserver", groups: [mastersGroup] };
+
+/** The common name of the certificate whose identity headers extension servers trust. */
+export const frontProxyName = "system:front-proxy";
+
 const accountPrefix = "system:serviceaccount:";
 
 /** The user that programs of a service account are. */

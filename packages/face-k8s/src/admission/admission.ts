@@ -1,6 +1,6 @@
 import type { ResourceRef } from "@revoada/fabric";
 import type { KubeObject } from "../api/object.ts";
-import type { DeleteOptions, WriteOptions } from "../api/options.ts";
+import type { WriteOptions } from "../api/options.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { WriteTarget } from "../write/writer.ts";
 
@@ -49,7 +49,8 @@ export class Admission {
   ): Promise<KubeObject> {
     let next = object;
     for (const rule of this.#rules) {
-      const changed = await rule.mutate?.({ ...requestOf(target, next, previous, isDryRun), object: next });
+      if (rule.mutate === undefined) continue;
+      const changed = await rule.mutate({ ...requestOf(target, next, previous, isDryRun), object: next });
       if (changed !== undefined) next = changed;
     }
     return next;
@@ -61,7 +62,7 @@ export class Admission {
     previous: KubeObject | undefined,
     { isDryRun }: Pick<WriteOptions, "isDryRun">,
   ): Promise<void> {
-    for (const rule of this.#rules) await rule.validate?.(requestOf(target, object, previous, isDryRun));
+    await this.review(requestOf(target, object, previous, isDryRun));
   }
 
   /** What has to be written, or to go, together with a change. `object` is absent for a deletion. */
@@ -77,8 +78,8 @@ export class Admission {
     return this.#rules.flatMap((rule) => rule.alongside?.(request) ?? []);
   }
 
-  async admitDeletion(target: WriteTarget, previous: KubeObject, { isDryRun }: DeleteOptions): Promise<void> {
-    const request: AdmissionRequest = { target, operation: "DELETE", previous, isDryRun };
+  /** Runs the validating plugins. Deletions, evictions and connections have no other phase. */
+  async review(request: AdmissionRequest): Promise<void> {
     for (const rule of this.#rules) await rule.validate?.(request);
   }
 }

@@ -1,6 +1,7 @@
 import { type LabelSelector, matchesLabels } from "@revoada/workload";
-import { type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
+import { type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { apiVersionOf, type Kind } from "../kinds/kind.ts";
+import { scaled, scaleOf } from "../kinds/scale.ts";
 import type { ExpressionCompiler, RequestAuthorizer } from "../schema/index.ts";
 import type { AdmissionRequest } from "./admission.ts";
 
@@ -8,6 +9,10 @@ import type { AdmissionRequest } from "./admission.ts";
 export interface ClusterFacts {
   /** The versions of a kind that show the same objects, its own among them. */
   readonly equivalents: (kind: Kind) => readonly Kind[];
+  readonly convert: (kind: Kind, object: KubeObject) => Promise<KubeObject>;
+  /** Prunes and defaults a mutated object again. */
+  readonly reshape: (kind: Kind, object: Json) => KubeObject;
+  readonly newUid: () => string;
   readonly namespace: (name: string) => KubeObject | undefined;
   /** What the author of a request may do. */
   readonly authorizer: (target: AdmissionRequest["target"]) => RequestAuthorizer;
@@ -68,7 +73,35 @@ export function matchedKind(
   return isSelected && isInNamespaces(mapAt(criteria, "namespaceSelector"), request, facts) ? found : undefined;
 }
 
-const typeOf = ({ group, version, kind }: Kind): object => ({ group, version, kind });
+/** The request's objects in the version that a rule matched; null if absent. */
+export async function matchedObjects(
+  { target, object, previous }: AdmissionRequest,
+  kind: Kind,
+  facts: ClusterFacts,
+): Promise<{ readonly object: KubeObject | null; readonly oldObject: KubeObject | null }> {
+  const convert = async (given: KubeObject | undefined): Promise<KubeObject | null> => {
+    if (given === undefined) return null;
+    const converted = kind === target.kind ? given : await facts.convert(kind, given);
+    return target.subresource === "scale" ? scaleOf(kind, converted) : converted;
+  };
+  return { object: await convert(object), oldObject: await convert(previous) };
+}
+
+/** Converts a mutated result of {@link matchedObjects} back to the request's object. */
+export async function unmatchedObject(
+  { target, object }: AdmissionRequest & { readonly object: KubeObject },
+  mutated: KubeObject,
+  facts: ClusterFacts,
+): Promise<KubeObject> {
+  if (target.subresource === "scale") return scaled(target.kind, object, mutated);
+  return facts.reshape(target.kind, await facts.convert(target.kind, mutated));
+}
+
+function typeOf(served: Kind, subresource: string): object {
+  const { group, version, kind } = served.subresources.find(({ name }) => name === subresource)?.type ?? served;
+  return { group, version, kind };
+}
+
 const resourceOf = ({ group, version, plural }: Kind): object => ({ group, version, resource: plural });
 
 /** A request as webhooks and expressions see it. */
@@ -79,9 +112,9 @@ export function describeRequest(request: AdmissionRequest, kind: Kind, uid: stri
   const part = subresource === "" ? {} : { subResource: subresource, requestSubResource: subresource };
   return {
     uid,
-    kind: typeOf(kind),
+    kind: typeOf(kind, subresource),
     resource: resourceOf(kind),
-    requestKind: typeOf(target.kind),
+    requestKind: typeOf(target.kind, subresource),
     requestResource: resourceOf(target.kind),
     ...part,
     name: target.name,

@@ -12,7 +12,7 @@ export function namespaceRule(find: (name: string) => Promise<KubeObject | undef
       const { kind, namespace, name } = target;
       if (operation === "DELETE" && kind.kind === "Namespace" && kind.group === "" && protectedNamespaces.has(name))
         throw forbiddenStatus(resourceName(kind), name, "this namespace may not be deleted");
-      if (operation !== "CREATE" || !kind.isNamespaced) return;
+      if (operation !== "CREATE" || !kind.isNamespaced || target.subresource !== "") return;
       const found = await find(namespace);
       if (found === undefined) throw notFound({ group: "", resource: "namespaces" }, namespace);
       if (textAt(found, "status", "phase") !== "Terminating" && found.metadata.deletionTimestamp === undefined) return;

@@ -1,32 +1,37 @@
 import type { ResourceRef } from "@revoada/fabric";
 import { type LabelSelector, matchesLabels } from "@revoada/workload";
-import { isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
+import { equal, isMap, type Json, jsonValue, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { forbiddenStatus, StatusError } from "../api/status.ts";
-import { inVersion } from "../kinds/conversion.ts";
+import { jsonPatch } from "../api/patch-json.ts";
+import { policyCompiler as compiler } from "../schema/cel/mutations.ts";
 import { type Kind, resourceName } from "../kinds/kind.ts";
 import { ruleValue } from "../schema/cel/rule-values.ts";
-import { describeFailure, ExpressionCompiler } from "../schema/index.ts";
+import { describeFailure } from "../schema/index.ts";
 import type { AdmissionRequest, AdmissionRule } from "./admission.ts";
-import { type ClusterFacts, describeRequest, matchedKind, meetsConditions } from "./matching.ts";
+import {
+  type ClusterFacts,
+  describeRequest,
+  matchedKind,
+  matchedObjects,
+  meetsConditions,
+  unmatchedObject,
+} from "./matching.ts";
 
 /** What policies are judged by. */
 export interface PolicyParts extends ClusterFacts {
-  readonly policies: () => Iterable<KubeObject>;
-  readonly bindings: () => Iterable<KubeObject>;
+  /** Pairs of a policy and a binding to it. */
+  readonly bound: (type: "mutating" | "validating") => readonly (readonly [KubeObject, KubeObject])[];
+  /** Merges an apply configuration into an object, without changing its managed fields. */
+  readonly merge: (kind: Kind, object: KubeObject, configuration: Json) => KubeObject;
   /** Objects that policies take their parameters from: one, or all of a namespace. */
   readonly parameters: (
     kind: { readonly apiVersion: string; readonly kind: string },
     from: Partial<Pick<ResourceRef, "namespace" | "name">>,
     signal: AbortSignal,
   ) => Promise<readonly KubeObject[]>;
-  readonly newUid: () => string;
 }
 
 type Values = Readonly<Record<string, unknown>>;
-
-const compiler = new ExpressionCompiler([
-  ...["object", "oldObject", "request", "params", "namespaceObject", "variables", "authorizer"],
-]);
 
 const statusCodes: Readonly<Record<string, number>> = {
   Forbidden: 403,
@@ -101,18 +106,66 @@ export class AdmissionPolicies implements AdmissionRule {
   async validate(request: AdmissionRequest): Promise<void> {
     // Nobody could repair a policy that had a say in its own object.
     if (request.target.kind.group === "admissionregistration.k8s.io") return;
-    const policies = new Map([...this.#parts.policies()].map((policy) => [policy.metadata.name ?? "", policy]));
-    if (policies.size === 0) return;
     let refusal: StatusError | undefined;
-    for (const binding of this.#parts.bindings()) {
-      const policy = policies.get(textAt(binding, "spec", "policyName"));
-      if (policy === undefined) continue;
+    for (const [policy, binding] of this.#parts.bound("validating")) {
       for (const failure of await this.#judge(policy, binding, request)) {
         const refused = act(policy, binding, request, failure);
         refusal ??= refused;
       }
     }
     if (refusal !== undefined) throw refusal;
+  }
+
+  async mutate(request: AdmissionRequest & { readonly object: KubeObject }): Promise<KubeObject> {
+    let { object } = request;
+    if (request.target.kind.group === "admissionregistration.k8s.io") return object;
+    const bound = this.#parts.bound("mutating");
+    let lastChange = 0;
+    for (const [index, [policy, binding]] of bound.entries()) {
+      const next = await this.#mutate(policy, binding, { ...request, object });
+      if (!equal(next, object)) lastChange = index;
+      object = next;
+    }
+    for (const [policy, binding] of bound.slice(0, lastChange))
+      if (textAt(policy, "spec", "reinvocationPolicy") === "IfNeeded")
+        object = await this.#mutate(policy, binding, { ...request, object });
+    return object;
+  }
+
+  async #mutate(
+    policy: KubeObject,
+    binding: KubeObject,
+    request: AdmissionRequest & { readonly object: KubeObject },
+  ): Promise<KubeObject> {
+    const kind = this.#match(policy, binding, request);
+    if (kind === undefined) return request.object;
+    try {
+      let object = (await matchedObjects(request, kind, this.#parts)).object as KubeObject;
+      for (const given of await this.#values(policy, binding, request, kind)) {
+        if (!meetsConditions(listAt(policy, "spec", "matchConditions"), compiler, given)) continue;
+        for (const mutation of listAt(policy, "spec", "mutations")) {
+          const isPatch = textAt(mutation, "patchType") === "JSONPatch";
+          const values = { ...given, object: ruleValue(undefined, object) };
+          const expression = compiler.compile(
+            textAt(mutation, isPatch ? "jsonPatch" : "applyConfiguration", "expression"),
+          );
+          const result = jsonValue(expression.evaluate({ ...values, variables: variablesOf(policy, values) }));
+          object = isPatch ? patchIfTestsPass(object, result) : this.#parts.merge(kind, object, result as Json);
+        }
+      }
+      return await unmatchedObject(request, object, this.#parts);
+    } catch (error) {
+      if (textAt(policy, "spec", "failurePolicy") === "Ignore") return request.object;
+      const text = `policy '${policy.metadata.name}' with binding '${binding.metadata.name}' denied request: ${describeFailure(error)}`;
+      throw denial(request, text, "Invalid");
+    }
+  }
+
+  #match(policy: KubeObject, binding: KubeObject, request: AdmissionRequest): Kind | undefined {
+    return (
+      this.#kindOf(mapAt(binding, "spec", "matchResources"), request) &&
+      this.#kindOf(mapAt(policy, "spec", "matchConstraints"), request)
+    );
   }
 
   #kindOf(constraints: unknown, request: AdmissionRequest): Kind | undefined {
@@ -124,27 +177,32 @@ export class AdmissionPolicies implements AdmissionRule {
   }
 
   async #judge(policy: KubeObject, binding: KubeObject, request: AdmissionRequest): Promise<readonly Failure[]> {
-    const kind = this.#kindOf(mapAt(policy, "spec", "matchConstraints"), request);
-    if (kind === undefined || this.#kindOf(mapAt(binding, "spec", "matchResources"), request) === undefined) return [];
-    const shown = (object: KubeObject | undefined): unknown => (object === undefined ? null : inVersion(kind, object));
-    const { target } = request;
-    const values = {
-      object: shown(request.object),
-      oldObject: shown(request.previous),
-      request: describeRequest(request, kind, this.#parts.newUid()),
-      namespaceObject: (kind.isNamespaced ? this.#parts.namespace(target.namespace) : undefined) ?? null,
-    };
-    let parameters: readonly unknown[];
+    const kind = this.#match(policy, binding, request);
+    if (kind === undefined) return [];
     try {
-      parameters = await this.#parameters(policy, binding, target);
+      return (await this.#values(policy, binding, request, kind)).flatMap((values) => failuresOf(policy, values));
     } catch (error) {
       if (textAt(policy, "spec", "failurePolicy") === "Ignore") return [];
       return [{ text: `failed to configure binding: ${describeFailure(error)}`, reason: "Invalid", isFinal: true }];
     }
+  }
+
+  /** The CEL variables for each evaluation of a policy: one per parameter object. */
+  async #values(
+    policy: KubeObject,
+    binding: KubeObject,
+    request: AdmissionRequest,
+    kind: Kind,
+  ): Promise<readonly Values[]> {
+    const { target } = request;
+    const values = {
+      ...(await matchedObjects(request, kind, this.#parts)),
+      request: describeRequest(request, kind, this.#parts.newUid()),
+      namespaceObject: (kind.isNamespaced ? this.#parts.namespace(target.namespace) : undefined) ?? null,
+    };
     const authorizer = this.#parts.authorizer(target);
-    return parameters.flatMap((params) =>
-      failuresOf(policy, { ...(ruleValue(undefined, { ...values, params }) as Values), authorizer }),
-    );
+    const parameters = await this.#parameters(policy, binding, target);
+    return parameters.map((params) => ({ ...(ruleValue(undefined, { ...values, params }) as Values), authorizer }));
   }
 
   /** What the policy is judged with: one object each, or nothing. */
@@ -173,15 +231,28 @@ export class AdmissionPolicies implements AdmissionRule {
 function act(
   policy: KubeObject,
   binding: KubeObject,
-  { target, object }: AdmissionRequest,
+  request: AdmissionRequest,
   failure: Failure,
 ): StatusError | undefined {
   const actions = listAt(binding, "spec", "validationActions");
   const who = `ValidatingAdmissionPolicy '${policy.metadata.name}' with binding '${binding.metadata.name}'`;
-  if (actions.includes("Warn")) target.warn(`Validation failed for ${who}: ${failure.text}`);
+  if (actions.includes("Warn")) request.target.warn(`Validation failed for ${who}: ${failure.text}`);
   if (!actions.includes("Deny") && failure.isFinal !== true) return undefined;
-  const name = object?.metadata.name ?? target.name;
-  const text = `${who} denied request: ${failure.text}`;
-  const refusal = forbiddenStatus(resourceName(target.kind), name, text, [{ message: text }]);
-  return new StatusError(statusCodes[failure.reason] ?? 422, failure.reason, refusal.message, refusal.details);
+  return denial(request, `${who} denied request: ${failure.text}`, failure.reason);
+}
+
+function denial({ target }: AdmissionRequest, text: string, reason: string): StatusError {
+  const { message, details } = forbiddenStatus(resourceName(target.kind), target.name, text, [{ message: text }]);
+  return new StatusError(statusCodes[reason] ?? 422, reason, message, details);
+}
+
+/** A failed `test` operation makes a policy's patch a no-op. */
+function patchIfTestsPass(object: KubeObject, patch: unknown): KubeObject {
+  try {
+    return jsonPatch(object, patch) as KubeObject;
+  } catch (error) {
+    if (error instanceof StatusError && typeof error.cause === "string" && error.cause.startsWith("testing value"))
+      return object;
+    throw error;
+  }
 }

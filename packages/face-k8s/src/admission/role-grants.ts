@@ -1,7 +1,7 @@
 import { type Authorizer, type PolicyRule, rulesOf } from "../access/authorizer.ts";
 import { describeGrant, missingRules } from "../access/grants.ts";
 import { equal, type KubeObject, textAt } from "../api/object.ts";
-import { forbiddenStatus } from "../api/status.ts";
+import { forbiddenStatus, notFound } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
 import type { AdmissionRequest, AdmissionRule } from "./admission.ts";
 
@@ -40,8 +40,12 @@ export function roleGrantRule(authorizer: Authorizer): AdmissionRule {
       }
       if (isSame(object, previous, "roleRef", "subjects")) return;
       const resource = textAt(object, "roleRef", "kind") === "Role" ? "roles" : "clusterroles";
-      if (!may(request, "bind", resource, textAt(object, "roleRef", "name")))
-        check(request, authorizer.rulesOfBinding(object, target.namespace));
+      const roleName = textAt(object, "roleRef", "name");
+      if (may(request, "bind", resource, roleName)) return;
+      const role = authorizer.roleOfBinding(object, target.namespace);
+      // A role that is created later could grant anything.
+      if (role === undefined) throw notFound({ group: rbac, resource }, roleName);
+      check(request, rulesOf(role));
     },
   };
 }

@@ -1,9 +1,8 @@
-import type { ServedFaceContext } from "@revoada/fabric";
-import { serviceAccountUser, type User } from "../access/user.ts";
+import type { Random, ServedFaceContext } from "@revoada/fabric";
+import { serviceAccountUser } from "../access/user.ts";
 import type { Cluster } from "../cluster.ts";
-import { notFound } from "../api/status.ts";
+import { type KubeObject, mapAt, textAt } from "../api/object.ts";
 import { RequestAuthorizer } from "../schema/index.ts";
-import type { Endpoints } from "../serve/proxy.ts";
 import { completed, type KindSchemas } from "../write/kind-schemas.ts";
 import { randomUid } from "../write/random-names.ts";
 import { Admission } from "./admission.ts";
@@ -11,27 +10,22 @@ import { definitionRule } from "./definitions.ts";
 import { formationRule } from "./formation-nodes.ts";
 import type { ClusterFacts } from "./matching.ts";
 import { namespaceRule } from "./namespaces.ts";
-import { priorityRule } from "./pod-priority.ts";
+import { defaultClassRule, limitRangeRule, podDefaultsRule, podSecurityRule } from "./pods.ts";
 import { AdmissionPolicies } from "./policies.ts";
 import { roleGrantRule } from "./role-grants.ts";
-import { serviceAccountRule } from "./service-accounts.ts";
 import { signingRequestRule } from "./signing-requests.ts";
 import { type AddressRange, ServiceAddresses } from "./service-addresses.ts";
-import type { ServiceDialer } from "./webhook-call.ts";
 import { Webhooks } from "./webhooks.ts";
 
-/** Who the API is where it calls webhooks. */
-const apiServer: User = { name: "system:apiserver", groups: ["system:masters"] };
-
-/** All rules that hold for writes, in the order in which they are asked: the cluster's own come before those of its users. */
-export function clusterAdmission(
-  cluster: Cluster,
-  { random, logger, nodes }: Pick<ServedFaceContext, "random" | "logger" | "nodes">,
-  options: { readonly schemas: KindSchemas; readonly endpoints: Endpoints; readonly serviceRange: AddressRange },
-): Admission {
-  const { store, registry, authorizer, namespaces, priorities, services, addresses } = cluster;
-  const { schemas, endpoints, serviceRange } = options;
-  const facts: ClusterFacts = {
+function clusterFacts(
+  { store, registry, authorizer, namespaces }: Cluster,
+  schemas: KindSchemas,
+  random: Random,
+): ClusterFacts {
+  return {
+    convert: (kind, object) => store.convert(kind, object),
+    reshape: (kind, object) => completed(schemas, kind, schemas.shape(kind, object).object),
+    newUid: () => randomUid(random),
     namespace: (name) => namespaces.get("", name),
     equivalents: (kind) =>
       registry.all.filter(
@@ -47,17 +41,59 @@ export function clusterAdmission(
         { group, resource, subresource, namespace, name },
       ),
   };
-  const newUid = (): string => randomUid(random);
-  const dial: ServiceDialer = async ({ namespace, name, port }, signal) => {
-    const service = services.get(namespace, name);
-    if (service === undefined) throw notFound({ group: "", resource: "services" }, name);
-    return endpoints.toService({ user: apiServer, signal }, service, String(port));
-  };
+}
+
+function admissionPolicies(
+  { store, registry, policies }: Cluster,
+  facts: ClusterFacts,
+  schemas: KindSchemas,
+): AdmissionPolicies {
+  return new AdmissionPolicies({
+    ...facts,
+    bound: (type) =>
+      [...policies[type].bindings.all()].flatMap((binding) => {
+        const policy = policies[type].definitions.get("", textAt(binding, "spec", "policyName"));
+        return policy === undefined ? [] : [[policy, binding] as const];
+      }),
+    merge(kind, object, given) {
+      const configuration = {
+        apiVersion: object.apiVersion,
+        kind: object.kind,
+        ...given,
+        metadata: mapAt(given, "metadata"),
+      } as KubeObject;
+      const merged = schemas.apply(kind, object, configuration, {
+        manager: "admission",
+        subresource: "",
+        time: "",
+        force: true,
+      });
+      return { ...merged, metadata: { ...merged.metadata, managedFields: object.metadata.managedFields ?? [] } };
+    },
+    async parameters(type, { namespace = "", name }, signal) {
+      const kind = registry.ofObject(type);
+      if (kind === undefined) throw new Error(`the parameter kind ${type.kind} is not served`);
+      const { objects } = await store.everything(kind, signal, kind.isNamespaced ? namespace : "");
+      return objects.flatMap(({ object }) => (name === undefined || object.metadata.name === name ? object : []));
+    },
+  });
+}
+
+/** The admission chain: built-in plugins first, then policies and webhooks. */
+export function clusterAdmission(
+  cluster: Cluster,
+  { random, logger, nodes }: Pick<ServedFaceContext, "random" | "logger" | "nodes">,
+  { schemas, serviceRange }: { readonly schemas: KindSchemas; readonly serviceRange: AddressRange },
+): Admission {
+  const { authorizer, namespaces, services, addresses } = cluster;
+  const facts = clusterFacts(cluster, schemas, random);
   return new Admission([
     namespaceRule(async (name) => namespaces.get("", name) ?? cluster.find("Namespace", "", name)),
     definitionRule((name) => cluster.definitions.get("", name)),
-    serviceAccountRule((namespace, name) => cluster.find("ServiceAccount", namespace, name)),
-    priorityRule(() => priorities.all()),
+    podDefaultsRule(cluster),
+    defaultClassRule(cluster),
+    limitRangeRule(cluster),
+    podSecurityRule(cluster),
     roleGrantRule(authorizer),
     signingRequestRule(authorizer),
     new ServiceAddresses({
@@ -67,26 +103,16 @@ export function clusterAdmission(
       addresses: addresses.kind,
       isTaken: (address) => addresses.get("", address) !== undefined,
     }),
+    admissionPolicies(cluster, facts, schemas),
     new Webhooks({
       ...facts,
       mutating: () => cluster.mutatingWebhooks.all(),
       validating: () => cluster.validatingWebhooks.all(),
-      reshape: (kind, object) => completed(schemas, kind, schemas.shape(kind, object).object),
-      ...{ dial, newUid, logger },
+      dial: cluster.dial,
+      logger,
     }),
-    new AdmissionPolicies({
-      ...facts,
-      policies: () => cluster.policies.all(),
-      bindings: () => cluster.policyBindings.all(),
-      parameters: async ({ apiVersion, kind }, { namespace = "", name }, signal) => {
-        const [version = "", group = ""] = apiVersion.split("/").toReversed();
-        const found = registry.byKind(group, version, kind);
-        if (found === undefined) throw new Error(`the kind ${kind} of the policy's parameters is not served`);
-        const all = await store.everything(found, signal, found.isNamespaced ? namespace : "");
-        return all.objects.flatMap(({ object }) => (name === undefined || object.metadata.name === name ? object : []));
-      },
-      newUid,
-    }),
+    // Again, for containers that were injected above.
+    podDefaultsRule(cluster),
     // The last one: nothing else may refuse what the formation has been told.
     formationRule(nodes),
   ]);

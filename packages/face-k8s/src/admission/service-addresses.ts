@@ -1,3 +1,4 @@
+import { isIP } from "node:net";
 import type { Random } from "@revoada/fabric";
 import { invalid, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type Json, type KubeObject, listAt, textAt } from "../api/object.ts";
@@ -7,6 +8,7 @@ import type { AdmissionRequest, AdmissionRule, Companion } from "./admission.ts"
 
 const firstNodePort = 30_000;
 const nodePorts = 2768;
+const dnsOffset = 10;
 const attempts = 256;
 
 /** An IPv4 network such as `10.96.0.0/16`. */
@@ -60,6 +62,7 @@ export class ServiceAddresses implements AdmissionRule {
       return;
     }
     const given = textAt(spec, "clusterIP") || textAt(spec, "clusterIPs", 0) || textAt(previous, "spec", "clusterIP");
+    if (addressOf(previous) === "" && isIP(given) !== 0) this.#checkRequested(object, given);
     spec["clusterIP"] = given === "" ? this.#freeAddress() : given;
     if (!Array.isArray(spec["clusterIPs"])) spec["clusterIPs"] = [spec["clusterIP"]];
     spec["ipFamilies"] ??= [String(spec["clusterIP"]).includes(":") ? "IPv6" : "IPv4"];
@@ -84,12 +87,26 @@ export class ServiceAddresses implements AdmissionRule {
     return companions;
   }
 
+  #checkRequested({ metadata }: KubeObject, address: string): void {
+    const { range, isTaken } = this.#parts;
+    const offset = address.split(".").reduce((sum, part) => sum * 256 + Number(part), 0) - range.start;
+    const isInRange = offset > 0 && offset < range.size - 1;
+    if (isInRange && !isTaken(address)) return;
+    const reason = isInRange
+      ? "provided IP is already allocated"
+      : "the provided network does not match the current range";
+    throw invalidObject("", "Service", metadata.name ?? "", [
+      invalid("spec.clusterIPs", [address], `failed to allocate IP ${address}: ${reason}`),
+    ]);
+  }
+
   #freeAddress(): string {
     const { range, random, isTaken } = this.#parts;
     for (let attempt = 0; attempt < attempts; attempt += 1) {
-      // Neither the network's own address, nor the first one, which is the API's, nor the last.
-      const address = formatAddress(range.start + 2 + (random.uint32() % (range.size - 3)));
-      if (!isTaken(address)) return address;
+      // Skips the network and broadcast addresses, and those of the API (1) and of the cluster DNS.
+      const offset = 2 + (random.uint32() % (range.size - 3));
+      const address = formatAddress(range.start + offset);
+      if (offset !== dnsOffset && !isTaken(address)) return address;
     }
     throw internalError("failed to allocate a serviceIP: range is full");
   }
@@ -97,7 +114,9 @@ export class ServiceAddresses implements AdmissionRule {
   #givePorts(object: KubeObject, spec: Json, previous: KubeObject | undefined, type: string): void {
     const ports = listAt(spec, "ports");
     if (!isExposed(type)) {
-      for (const port of ports) if (isMap(port)) delete port["nodePort"];
+      // Only a change of type drops node ports; validation refuses them otherwise.
+      if (isExposed(textAt(previous, "spec", "type")))
+        for (const port of ports) if (isMap(port)) delete port["nodePort"];
       return;
     }
     const { name, namespace } = object.metadata;
@@ -105,20 +124,26 @@ export class ServiceAddresses implements AdmissionRule {
       ({ metadata }) => metadata.name !== name || metadata.namespace !== namespace,
     );
     const taken = new Set(others.flatMap((one) => listAt(one, "spec", "ports").map((port) => at(port, "nodePort"))));
+    // One Service may use a port for both TCP and UDP, so its own ports only count for random allocation.
+    const avoided = new Set([
+      ...taken,
+      ...[...ports, ...listAt(previous, "spec", "ports")].map((port) => at(port, "nodePort")),
+    ]);
     const faults: FieldError[] = [];
     for (const [index, port] of ports.entries()) {
       if (!isMap(port)) continue;
       const path = `spec.ports[${index}].nodePort`;
       const old = listAt(previous, "spec", "ports").find((one) => at(one, "port") === port["port"]);
       const wanted = port["nodePort"] ?? at(old, "nodePort");
-      if (typeof wanted !== "number" || wanted === 0) port["nodePort"] = this.#freePort(taken);
+      if (wanted === undefined && spec["allocateLoadBalancerNodePorts"] === false) continue;
+      if (typeof wanted !== "number" || wanted === 0) port["nodePort"] = this.#freePort(avoided);
       else if (taken.has(wanted)) faults.push(invalid(path, wanted, "provided port is already allocated"));
       else if (wanted < firstNodePort || wanted >= firstNodePort + nodePorts)
         faults.push(
           invalid(path, wanted, "provided port is not in the valid range. The range of valid ports is 30000-32767"),
         );
       else port["nodePort"] = wanted;
-      taken.add(port["nodePort"]);
+      avoided.add(port["nodePort"]);
     }
     if (faults.length > 0) throw invalidObject("", "Service", name ?? "", faults);
   }
@@ -142,7 +167,8 @@ function addressOf(service: KubeObject | undefined): string {
   return address === "None" ? "" : address;
 }
 
-function addressObject(address: string, { metadata }: KubeObject): KubeObject {
+/** The IPAddress object that reserves a Service's address. */
+export function addressObject(address: string, { metadata }: KubeObject): KubeObject {
   const { name = "", namespace = "" } = metadata;
   return {
     apiVersion: "networking.k8s.io/v1",

@@ -1,6 +1,6 @@
 import type { Authorizer } from "../access/authorizer.ts";
-import { mastersGroup } from "../access/user.ts";
-import { isMap, textAt } from "../api/object.ts";
+import { frontProxyName, mastersGroup } from "../access/user.ts";
+import { at, equal, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import { clientSigner, requestedUser } from "../controllers/client-certificates.ts";
 import { resourceName } from "../kinds/kind.ts";
@@ -8,43 +8,48 @@ import type { AdmissionRule } from "./admission.ts";
 
 const group = "certificates.k8s.io";
 
-/** Notes who asks for a certificate, and lets only those approve who may approve for its signer. Nobody gets one that gives all rights. */
+function decisions(request: KubeObject | undefined): readonly unknown[] {
+  return listAt(request, "status", "conditions").filter((condition) =>
+    /^(Approved|Denied)$/.test(textAt(condition, "type")),
+  );
+}
+
+/** Records the requester of a certificate, refuses privileged subjects, and checks the `approve` and `sign` permissions for the signer. */
 export function signingRequestRule(authorizer: Authorizer): AdmissionRule {
   return {
     mutate({ target, operation, object }) {
-      const spec = object["spec"];
-      if (target.kind.group !== group || operation !== "CREATE" || !isMap(spec)) return;
+      if (target.kind.group !== group || operation !== "CREATE") return;
       const { name, uid, groups, extra } = target.user;
-      Object.assign(spec, { username: name, groups: [...groups] }, uid === undefined ? {} : { uid });
-      if (extra !== undefined && Object.keys(extra).length > 0) spec["extra"] = extra;
+      Object.assign(mapAt(object, "spec"), { username: name, groups: [...groups], uid, extra });
     },
-    validate({ target, operation, object }) {
+    async validate({ target, operation, object, previous }) {
       const { kind, subresource, user, name } = target;
       if (kind.group !== group || object === undefined) return;
       const signerName = textAt(object, "spec", "signerName");
       const refuse = (why: string): Error => forbiddenStatus(resourceName(kind), name, why);
-      if (operation === "CREATE" && signerName === clientSigner && isForMasters(object))
-        throw refuse(`use of ${clientSigner} signer with ${mastersGroup} group is not allowed`);
-      if (subresource !== "approval") return;
-      const attributes = {
-        type: "resource",
-        verb: "approve",
-        group,
-        resource: "signers",
-        subresource: "",
-        namespace: "",
-      } as const;
-      const signers = [signerName, `${signerName.split("/")[0]}/*`];
-      if (!signers.some((signer) => authorizer.isAllowed(user, { ...attributes, name: signer })))
-        throw refuse(`user not permitted to approve requests with signerName ${JSON.stringify(signerName)}`);
+      if (operation === "CREATE" && signerName === clientSigner) {
+        const subject = await requestedUser(object).catch(() => undefined);
+        if (subject?.groups.includes(mastersGroup))
+          throw refuse(`use of ${clientSigner} signer with ${mastersGroup} group is not allowed`);
+        if (subject?.name === frontProxyName) throw refuse(`the name ${frontProxyName} is reserved`);
+      }
+      const requireVerb = (verb: string): void => {
+        const isAllowed = [signerName, `${signerName.split("/")[0]}/*`].some((signer) =>
+          authorizer.isAllowed(user, {
+            type: "resource",
+            verb,
+            group,
+            resource: "signers",
+            subresource: "",
+            namespace: "",
+            name: signer,
+          }),
+        );
+        if (!isAllowed)
+          throw refuse(`user not permitted to ${verb} requests with signerName ${JSON.stringify(signerName)}`);
+      };
+      if (subresource === "approval" || !equal(decisions(object), decisions(previous))) requireVerb("approve");
+      if (at(object, "status", "certificate") !== at(previous, "status", "certificate")) requireVerb("sign");
     },
   };
-}
-
-function isForMasters(request: Parameters<typeof requestedUser>[0]): boolean {
-  try {
-    return requestedUser(request).groups.includes(mastersGroup);
-  } catch {
-    return false;
-  }
 }

@@ -2,13 +2,18 @@ import type { Logger } from "@revoada/fabric";
 import { isMap, type Json, type KubeObject, listAt, mapAt, numberAt, textAt } from "../api/object.ts";
 import { jsonPatch } from "../api/patch-json.ts";
 import { badRequest, internalError, StatusError } from "../api/status.ts";
-import { inVersion } from "../kinds/conversion.ts";
-import type { Kind } from "../kinds/kind.ts";
+import { callWebhook, type ServiceDialer } from "../http/backend.ts";
 import { ruleValue } from "../schema/cel/rule-values.ts";
 import { ExpressionCompiler } from "../schema/index.ts";
 import type { AdmissionRequest, AdmissionRule } from "./admission.ts";
-import { type ClusterFacts, describeRequest, matchedKind, meetsConditions } from "./matching.ts";
-import { callWebhook, type ServiceDialer } from "./webhook-call.ts";
+import {
+  type ClusterFacts,
+  describeRequest,
+  matchedKind,
+  matchedObjects,
+  meetsConditions,
+  unmatchedObject,
+} from "./matching.ts";
 
 /** What webhooks are called with. */
 export interface WebhookParts extends ClusterFacts {
@@ -16,19 +21,19 @@ export interface WebhookParts extends ClusterFacts {
   readonly mutating: () => Iterable<KubeObject>;
   readonly validating: () => Iterable<KubeObject>;
   readonly dial: ServiceDialer;
-  /** Gives an object that a webhook has changed the shape of its kind again. */
-  readonly reshape: (kind: Kind, object: Json) => KubeObject;
-  readonly newUid: () => string;
   readonly logger: Logger;
 }
 
-const review = { apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview" };
 const defaultSeconds = 10;
 const conditionCompiler = new ExpressionCompiler(["object", "oldObject", "request", "authorizer"]);
 
 /** Nobody could repair a webhook that had a say in its own configuration. */
 function isExempt({ target }: AdmissionRequest): boolean {
   return target.kind.group === "admissionregistration.k8s.io";
+}
+
+function reviewVersion(webhook: unknown): string {
+  return `admission.k8s.io/${listAt(webhook, "admissionReviewVersions").includes("v1") ? "v1" : "v1beta1"}`;
 }
 
 function denial(name: string, answer: unknown): StatusError {
@@ -75,20 +80,28 @@ export class Webhooks implements AdmissionRule {
 
   async validate(request: AdmissionRequest): Promise<void> {
     if (isExempt(request)) return;
-    const webhooks = webhooksOf(this.#parts.validating());
+    // Mutating webhooks see deletions and connections too, and can deny them.
+    const isUnmutated = request.operation === "DELETE" || request.operation === "CONNECT";
+    const webhooks = [
+      ...(isUnmutated ? webhooksOf(this.#parts.mutating()) : []),
+      ...webhooksOf(this.#parts.validating()),
+    ];
+    if (webhooks.length === 0) return;
     const outcomes = await Promise.allSettled(webhooks.map((webhook) => this.#ask(webhook, request)));
     for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
   }
 
   /** The object as a webhook wants it; undefined where it changes nothing. */
-  async #change(webhook: unknown, request: AdmissionRequest): Promise<KubeObject | undefined> {
+  async #change(
+    webhook: unknown,
+    request: AdmissionRequest & { readonly object: KubeObject },
+  ): Promise<KubeObject | undefined> {
     const asked = await this.#ask(webhook, request);
     const patch = textAt(asked?.answer, "patch");
     if (asked === undefined || patch === "") return undefined;
-    const { kind } = request.target;
     try {
       const changed = jsonPatch(asked.object, JSON.parse(Buffer.from(patch, "base64").toString())) as KubeObject;
-      return this.#parts.reshape(kind, inVersion(kind, changed));
+      return await unmatchedObject(request, changed, this.#parts);
     } catch (error) {
       throw internalError(error instanceof Error ? error.message : String(error), error);
     }
@@ -98,24 +111,26 @@ export class Webhooks implements AdmissionRule {
   async #ask(
     webhook: unknown,
     request: AdmissionRequest,
-  ): Promise<{ readonly answer: Json; readonly object: KubeObject | undefined } | undefined> {
+  ): Promise<{ readonly answer: Json; readonly object: KubeObject | null } | undefined> {
     const { target, isDryRun } = request;
     const kind = matchedKind(listAt(webhook, "rules"), webhook, request, this.#parts);
     if (kind === undefined) return undefined;
     const name = textAt(webhook, "name");
-    const shown = (object: KubeObject | undefined): KubeObject | undefined =>
-      object === undefined ? undefined : inVersion(kind, object);
-    const [object, oldObject] = [shown(request.object), shown(request.previous)];
+    const { object, oldObject } = await matchedObjects(request, kind, this.#parts);
     const description = describeRequest(request, kind, this.#parts.newUid());
     let answer: Json;
     try {
-      const values = { object: object ?? null, oldObject: oldObject ?? null, request: description };
+      const values = { object, oldObject, request: description };
       const conditions = listAt(webhook, "matchConditions");
       const given = { ...(ruleValue(undefined, values) as Json), authorizer: this.#parts.authorizer(target) };
       if (!meetsConditions(conditions, conditionCompiler, given)) return undefined;
       if (isDryRun && !["None", "NoneOnDryRun"].includes(textAt(webhook, "sideEffects")))
         throw badRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`);
-      const sent = { ...review, request: { ...description, object: object ?? null, oldObject: oldObject ?? null } };
+      const sent = {
+        apiVersion: reviewVersion(webhook),
+        kind: "AdmissionReview",
+        request: { ...description, object, oldObject },
+      };
       const received = await callWebhook(mapAt(webhook, "clientConfig"), sent, {
         dial: this.#parts.dial,
         timeoutMs: numberAt(webhook, ["timeoutSeconds"], defaultSeconds) * 1000,

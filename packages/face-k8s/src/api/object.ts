@@ -1,3 +1,5 @@
+import type { KubernetesObject } from "@revoada/workload";
+
 /** An object of the API: a map, as JSON has it. Objects that come out of the store are shared: copy before you change one. */
 export type Json = { [key: string]: unknown };
 
@@ -34,6 +36,16 @@ export interface KubeObject extends Json {
   apiVersion?: string;
   kind?: string;
   metadata: ObjectMeta;
+}
+
+/** Views an object that has passed its schema as a type of `@revoada/workload`. */
+export function typed<Type extends KubernetesObject = KubernetesObject>(object: KubeObject): Type {
+  return object as unknown as Type;
+}
+
+/** The inverse of {@link typed}. */
+export function untyped(object: KubernetesObject): KubeObject {
+  return object as unknown as KubeObject;
 }
 
 /** True for maps, not for lists, null or bytes. */
@@ -87,7 +99,11 @@ export function copy<Value>(value: Value): Value {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
   if (Array.isArray(value)) return value.map((item) => copy(item as unknown)) as Value;
   const result: Json = {};
-  for (const [key, item] of Object.entries(value)) if (item !== undefined) result[key] = copy(item as unknown);
+  for (const key of Object.keys(value)) {
+    const item = (value as Json)[key];
+    // Assigning `__proto__` would create inherited fields that validation sees and storage drops.
+    if (item !== undefined && key !== "__proto__") result[key] = copy(item);
+  }
   return result as Value;
 }
 
@@ -101,4 +117,13 @@ export function equal(one: unknown, other: unknown): boolean {
   const keysOf = (map: Json): readonly string[] => Object.keys(map).filter((key) => map[key] !== undefined);
   const keys = keysOf(left);
   return keys.length === keysOf(right).length && keys.every((key) => equal(left[key], right[key]));
+}
+
+/** Converts a YAML or CEL value, which may hold big integers and Maps, to JSON. */
+export function jsonValue(value: unknown): unknown {
+  if (typeof value === "bigint") return Number(value);
+  if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) return value.map(jsonValue);
+  const entries = value instanceof Map ? [...(value as Map<string, unknown>)] : Object.entries(value);
+  return Object.fromEntries(entries.map(([key, item]) => [key, jsonValue(item)]));
 }

@@ -7,12 +7,14 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
   const result: Json = isMap(target) ? { ...target } : {};
   for (const [key, value] of Object.entries(patch)) {
     if (value === null) delete result[key];
-    else result[key] = mergePatch(result[key], value);
+    else if (key !== "__proto__") result[key] = mergePatch(result[key], value);
   }
   return result;
 }
 
 const maxOperations = 10_000;
+/** Repeated `copy` operations grow a document exponentially. */
+const maxCopiedBytes = 3 * 1024 * 1024;
 
 /** A patch that is well formed and does not fit the object. */
 function rejected(cause: string): StatusError {
@@ -105,5 +107,14 @@ export function jsonPatch(target: unknown, patch: unknown): unknown {
       "RequestEntityTooLarge",
       `Request entity too large: The allowed maximum operations in a JSON patch is ${maxOperations}, got ${patch.length}`,
     );
-  return patch.reduce<unknown>(perform, copy(target));
+  let document = copy(target);
+  let copiedBytes = 0;
+  for (const operation of patch) {
+    if (operation["op"] === "copy")
+      copiedBytes += JSON.stringify(read(document, segmentsOf(operation["from"])) ?? null).length;
+    if (copiedBytes > maxCopiedBytes) throw rejected(`copy operations add more than ${maxCopiedBytes} bytes`);
+    document = perform(document, operation);
+  }
+  if (!isMap(document)) throw rejected("the result is not an object");
+  return document;
 }

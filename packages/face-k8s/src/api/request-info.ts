@@ -1,3 +1,5 @@
+import { parseFieldSelector } from "./field-selector.ts";
+
 /** A request for a resource, as its path, method and query say. */
 export interface ResourceRequest {
   readonly type: "resource";
@@ -55,13 +57,19 @@ export function pathSegments(path: string): readonly string[] | undefined {
     segments.push(segment);
   }
   if (segments.at(-1) === "") segments.pop();
-  return segments;
+  // The path after `proxy` belongs to the backend.
+  const empty = segments.indexOf("");
+  return empty < 0 || (segments[6] === "proxy" && empty > 6) ? segments : undefined;
 }
 
 /** The only object that a field selector can match, where it says `metadata.name=x`. */
 function selectedName(query: URLSearchParams): string {
-  const wanted = /(?:^|,)metadata\.name==?([^,=!]+)(?:,|$)/.exec(query.get("fieldSelector") ?? "");
-  return wanted?.[1] ?? "";
+  try {
+    // Authorization must read the selector exactly as the list does.
+    return parseFieldSelector(query.get("fieldSelector") ?? "", () => String).exact.get("metadata.name") ?? "";
+  } catch {
+    return "";
+  }
 }
 
 function resourceRequest(
@@ -71,7 +79,7 @@ function resourceRequest(
   parts: readonly string[],
   query: URLSearchParams,
 ): ResourceRequest {
-  const isOldWatch = parts[0] === "watch";
+  const isOldWatch = parts[0] === "watch" && method === "GET";
   let rest = isOldWatch ? parts.slice(1) : parts;
   let namespace = "";
   if (rest[0] === "namespaces" && rest.length > 1) {
@@ -83,7 +91,7 @@ function resourceRequest(
   let name = item;
   if (name === "" && verb === "get") verb = flag(query, "watch") ? "watch" : "list";
   if (name === "" && verb === "delete") verb = "deletecollection";
-  if (name === "" && (verb === "list" || verb === "watch" || verb === "deletecollection")) name = selectedName(query);
+  if (name === "" && (verb === "list" || verb === "watch")) name = selectedName(query);
   const isItem = item !== "";
   return {
     type: "resource",

@@ -1,4 +1,4 @@
-import { FabricError } from "@revoada/fabric";
+import { FabricError, isFabricError } from "@revoada/fabric";
 import { causeReason, type FieldError } from "./field-error.ts";
 
 /** A resource as messages name it: `deployments` of group `apps`. */
@@ -59,6 +59,11 @@ export function statusBody(error: StatusError): Record<string, unknown> {
     ...(error.details === undefined ? {} : { details: error.details }),
     code: error.httpStatus,
   };
+}
+
+/** The message of anything that was thrown. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }
 
 function qualified({ group, resource }: ResourceName): string {
@@ -177,4 +182,19 @@ export function invalidObject(group: string, kind: string, name: string, errors:
     ...about({ group, resource: kind }, name),
     causes,
   });
+}
+
+/** The Status for any error, including those of the catalog and of agents. */
+export function statusOf(error: unknown): StatusError {
+  if (error instanceof StatusError) return error;
+  const message = messageOf(error);
+  if (!isFabricError(error)) return internalError(message, error);
+  if (error.code === "CATALOG_TOO_LARGE")
+    return new StatusError(413, "RequestEntityTooLarge", `Request entity too large: ${message}`);
+  if (error.code === "FABRIC_INVALID_VALUE") return badRequest(message, error);
+  // Without Retry-After, on which client-go would repeat a write that may have been committed.
+  if (error.code.endsWith("_OUTCOME_UNKNOWN")) return new StatusError(504, "Timeout", `Timeout: ${message}`, {});
+  if (error.retryable)
+    return new StatusError(503, "ServiceUnavailable", message, { retryAfterSeconds: 1 }, { cause: error });
+  return internalError(message, error);
 }

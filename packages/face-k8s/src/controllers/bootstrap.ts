@@ -1,6 +1,7 @@
 import { timestamp } from "@revoada/workload";
-import type { Clock, Random } from "@revoada/fabric";
+import type { ServedFaceContext } from "@revoada/fabric";
 import { defaultBindings, defaultRoles } from "../access/default-roles.ts";
+import { addressObject, type AddressRange, formatAddress } from "../admission/service-addresses.ts";
 import type { KubeObject } from "../api/object.ts";
 import { formationKinds } from "./formation-kinds.ts";
 import { refOf } from "../kinds/kind.ts";
@@ -38,21 +39,70 @@ const initialObjects: readonly KubeObject[] = [
   priority("system-node-critical", 2_000_001_000, "For pods without which their node does not work"),
 ];
 
-/** Makes what every cluster has from the start, where it is missing. What people changed of it stays changed. */
-export async function createInitialObjects(parts: {
-  readonly store: Store;
-  readonly registry: KindRegistry;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly signal: AbortSignal;
-}): Promise<void> {
-  const { store, registry, clock, random, signal } = parts;
-  for (const object of initialObjects) {
-    const [version = "", group = ""] = (object.apiVersion ?? "").split("/").toReversed();
-    const kind = registry.byKind(group, version, object.kind ?? "");
-    const { name = "" } = object.metadata;
-    if (kind === undefined || (await store.stored(kind, "", name, { signal })) !== undefined) continue;
-    const metadata = { ...object.metadata, uid: randomUid(random), creationTimestamp: timestamp(clock.wallMs()) };
-    await store.write([{ ref: refOf(kind, "", name), expect: 0, object: { ...object, metadata } }], signal);
-  }
+/** The service range, and the Service `kubernetes` on its first address. */
+function serviceObjects({ start, size }: AddressRange): readonly KubeObject[] {
+  const clusterIP = formatAddress(start + 1);
+  const service = {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name: "kubernetes", namespace: "default", labels: { component: "apiserver", provider: "kubernetes" } },
+    spec: {
+      type: "ClusterIP",
+      clusterIP,
+      clusterIPs: [clusterIP],
+      ipFamilies: ["IPv4"],
+      ipFamilyPolicy: "SingleStack",
+      internalTrafficPolicy: "Cluster",
+      sessionAffinity: "None",
+      ports: [{ name: "https", port: 443, protocol: "TCP", targetPort: 6443 }],
+    },
+    status: { loadBalancer: {} },
+  };
+  const cidrs = [`${formatAddress(start)}/${32 - Math.log2(size)}`];
+  return [
+    service,
+    addressObject(clusterIP, service),
+    { apiVersion: "networking.k8s.io/v1", kind: "ServiceCIDR", metadata: { name: "kubernetes" }, spec: { cidrs } },
+  ];
+}
+
+/** The metrics API has none, so that metrics-server can create its own. The core group's name `v1.` is not a valid catalog key. */
+function localApiServices({ groups }: KindRegistry): readonly KubeObject[] {
+  return groups
+    .filter(({ name, isCustom }) => !isCustom && name !== "" && name !== "metrics.k8s.io")
+    .flatMap(({ name: group, versions }) =>
+      versions.map(({ version }) => ({
+        apiVersion: "apiregistration.k8s.io/v1",
+        kind: "APIService",
+        metadata: { name: `${version}.${group}` },
+        spec: { group, version, groupPriorityMinimum: 17_000, versionPriority: 15 },
+      })),
+    );
+}
+
+/** Adds a uid and a creation time to an object that bypasses the write path. */
+export function withIdentity(
+  object: KubeObject,
+  { clock, random }: Pick<ServedFaceContext, "clock" | "random">,
+): KubeObject {
+  return {
+    ...object,
+    metadata: { ...object.metadata, uid: randomUid(random), creationTimestamp: timestamp(clock.wallMs()) },
+  };
+}
+
+/** Creates the standard namespaces, roles and other initial objects that are missing. Existing ones are left unchanged. */
+export async function createInitialObjects(
+  { store, registry }: { readonly store: Store; readonly registry: KindRegistry },
+  context: ServedFaceContext,
+  serviceRange: AddressRange,
+): Promise<void> {
+  const { signal } = context;
+  const create = async (object: KubeObject): Promise<void> => {
+    const kind = registry.ofObject(object);
+    const { name = "", namespace: scope = "" } = object.metadata;
+    if (kind === undefined || (await store.stored(kind, scope, name, { signal })) !== undefined) return;
+    await store.write([{ ref: refOf(kind, scope, name), expect: 0, object: withIdentity(object, context) }], signal);
+  };
+  await Promise.all([...initialObjects, ...localApiServices(registry), ...serviceObjects(serviceRange)].map(create));
 }

@@ -1,11 +1,9 @@
 import type { ClusterAccess, FaceUser } from "@revoada/fabric";
-import { timestamp } from "@revoada/workload";
-import { Pkcs10CertificateRequest } from "../access/x509.ts";
+import { timestamp, type TaskContext, WorkQueue } from "@revoada/workload";
 import { copy, type KubeObject, listAt, mapAt, numberAt, textAt } from "../api/object.ts";
 import type { Informer } from "../store/informer.ts";
 import { ignoreGone, type Writer } from "../write/writer.ts";
 import { controllerOptions, controllerTarget } from "./system-user.ts";
-import { type WorkOptions, WorkQueue } from "./work-queue.ts";
 
 const name = "csrsigning";
 /** The only signer of the cluster: it makes certificates for clients of the API. */
@@ -13,7 +11,8 @@ export const clientSigner = "kubernetes.io/kube-apiserver-client";
 const yearSeconds = 365 * 24 * 3600;
 
 /** Whom a request asks a certificate for. Throws where it cannot be read. */
-export function requestedUser(request: KubeObject): FaceUser {
+export async function requestedUser(request: KubeObject): Promise<FaceUser> {
+  const { Pkcs10CertificateRequest } = await import("../access/x509.ts");
   const pem = Buffer.from(textAt(request, "spec", "request"), "base64").toString();
   const { subjectName } = new Pkcs10CertificateRequest(pem);
   return { name: subjectName.getField("CN")[0] ?? "", groups: subjectName.getField("O") };
@@ -34,15 +33,15 @@ export function signClientCertificates(
     readonly writer: Writer;
     readonly nowMs: () => number;
   },
-  options: WorkOptions,
+  options: TaskContext,
 ): void {
   const { requests, access, writer, nowMs } = parts;
   const statusOf = async (request: KubeObject): Promise<object> => {
     const pem = Buffer.from(textAt(request, "spec", "request"), "base64").toString();
-    const ttlMs = numberAt(request, ["spec", "expirationSeconds"], yearSeconds) * 1000;
+    const ttlMs = Math.min(numberAt(request, ["spec", "expirationSeconds"], yearSeconds), yearSeconds) * 1000;
     let user: FaceUser;
     try {
-      user = requestedUser(request);
+      user = await requestedUser(request);
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
       const failed = { type: "Failed", status: "True", reason: "SignerValidationFailure", message };
@@ -56,7 +55,7 @@ export function signClientCertificates(
     }
     return { certificate: Buffer.from(await access.signClient(pem, user, { ttlMs })).toString("base64") };
   };
-  const look = async (key: string, signal: AbortSignal): Promise<void> => {
+  const reconcile = async (key: string, signal: AbortSignal): Promise<void> => {
     const request = requests.get("", key);
     if (request === undefined || !isWaiting(request)) return;
     const status = await statusOf(request);
@@ -65,6 +64,6 @@ export function signClientCertificates(
       isWaiting(current) ? { ...copy(current), status: { ...mapAt(current, "status"), ...status } } : current;
     await ignoreGone(writer.update(target, change, controllerOptions(name)));
   };
-  const queue = new WorkQueue(name, look, options);
+  const queue = new WorkQueue(options, (key) => reconcile(key, options.signal));
   requests.onChange(({ ref }) => queue.add(ref.name));
 }

@@ -1,12 +1,12 @@
-import { timestamp } from "@revoada/workload";
-import { copy, equal, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
+import { timestamp, type TaskContext, WorkQueue } from "@revoada/workload";
+import { equal, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { cleanupFinalizer, customKinds, isEstablished } from "../kinds/custom-kinds.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
 import type { Informer } from "../store/informer.ts";
 import type { Store } from "../store/store.ts";
+import { KeyedLock } from "../write/keyed-lock.ts";
 import { ignoreGone, type Writer } from "../write/writer.ts";
 import { controllerOptions, controllerTarget } from "./system-user.ts";
-import { type WorkOptions, WorkQueue } from "./work-queue.ts";
 
 const name = "custom-resource-definitions";
 /** How long to wait for the finalizers of objects whose definition is to go. */
@@ -22,16 +22,15 @@ export interface DefinitionParts {
 }
 
 /** Serves what is defined: accepts the names of new definitions, and takes those that are deleted away with their objects. */
-export function serveDefinitions(parts: DefinitionParts, options: WorkOptions): void {
+export function serveDefinitions(parts: DefinitionParts, options: TaskContext): void {
   const { definitions, registry } = parts;
   const controller = new DefinitionController(parts);
-  const queue: WorkQueue = new WorkQueue(
-    name,
-    async (key, signal) => {
-      if ((await controller.look(key, signal)) === "waiting") queue.addLater(key, cleanupPauseMs);
-    },
-    options,
-  );
+  // One at a time per API group, so that two definitions cannot both be granted the same names.
+  const lock = new KeyedLock();
+  const queue = new WorkQueue(options, async (key) => {
+    const outcome = await lock.run(key.slice(key.indexOf(".")), () => controller.reconcile(key, options.signal));
+    return outcome === "waiting" ? cleanupPauseMs : undefined;
+  });
   const update = (): void => {
     const served = [...definitions.all()].filter(isEstablished);
     registry.setCustom(served.flatMap(customKinds));
@@ -39,6 +38,8 @@ export function serveDefinitions(parts: DefinitionParts, options: WorkOptions): 
   definitions.onChange(({ ref }) => {
     update();
     queue.add(ref.name);
+    // Another definition may have been waiting for these names.
+    for (const other of definitions.all()) if (!isEstablished(other)) queue.add(other.metadata.name ?? "");
   });
 }
 
@@ -50,7 +51,7 @@ class DefinitionController {
   }
 
   /** Resolves with `"waiting"` where objects still hold a definition that is to go. */
-  async look(definition: string, signal: AbortSignal): Promise<"done" | "waiting"> {
+  async reconcile(definition: string, signal: AbortSignal): Promise<"done" | "waiting"> {
     const found = this.#parts.definitions.get("", definition);
     if (found === undefined) return "done";
     if (found.metadata.deletionTimestamp === undefined) await this.#accept(definition, signal);
@@ -64,15 +65,19 @@ class DefinitionController {
     const accept = (current: KubeObject): KubeObject => {
       const others = [...definitions.all()].filter((one) => one.metadata.name !== definition && isEstablished(one));
       const status = acceptedStatus(current, others, timestamp(nowMs()));
-      return { ...copy(current), status };
+      return { ...current, status };
     };
+    const cached = definitions.get("", definition);
+    if (cached === undefined || equal(accept(cached)["status"], cached["status"])) return;
     await ignoreGone(writer.update(target, accept, controllerOptions(name)));
   }
 
   async #clean(definition: KubeObject, signal: AbortSignal): Promise<"done" | "waiting"> {
     const { definitions, store, registry, writer } = this.#parts;
     const [group, kind] = [textAt(definition, "spec", "group"), textAt(definition, "spec", "names", "kind")];
-    const own = registry.stored({ group, kind });
+    // The storage version needs no conversion webhook, which may have been uninstalled already.
+    const preferred = registry.stored({ group, kind });
+    const own = registry.byKind(group, preferred?.custom?.storageVersion ?? "", kind) ?? preferred;
     if (own !== undefined && own.custom?.definition === definition.metadata.name) {
       const { objects } = await store.everything(own, signal);
       for (const { ref, object } of objects)

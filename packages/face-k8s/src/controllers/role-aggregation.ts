@@ -1,9 +1,8 @@
-import { type LabelSelector, matchesLabels } from "@revoada/workload";
+import { type LabelSelector, matchesLabels, type TaskContext, WorkQueue } from "@revoada/workload";
 import { equal, type KubeObject, listAt } from "../api/object.ts";
 import type { Informer } from "../store/informer.ts";
 import { ignoreGone, type Writer } from "../write/writer.ts";
 import { controllerOptions, controllerTarget } from "./system-user.ts";
-import { type WorkOptions, WorkQueue } from "./work-queue.ts";
 
 const name = "clusterrole-aggregation-controller";
 
@@ -21,8 +20,8 @@ function sumOf(role: KubeObject, all: Iterable<KubeObject>): readonly unknown[] 
 }
 
 /** Keeps roles such as `admin` and `edit` the sum of the roles that their `aggregationRule` selects. */
-export function aggregateRoles(roles: Informer, writer: Writer, options: WorkOptions): void {
-  const look = async (key: string, signal: AbortSignal): Promise<void> => {
+export function aggregateRoles(roles: Informer, writer: Writer, options: TaskContext): void {
+  const reconcile = async (key: string, signal: AbortSignal): Promise<void> => {
     const role = roles.get("", key);
     if (role?.["aggregationRule"] === undefined) return;
     const rules = sumOf(role, roles.all());
@@ -30,7 +29,7 @@ export function aggregateRoles(roles: Informer, writer: Writer, options: WorkOpt
     const target = controllerTarget(name, roles.kind, { name: key }, signal);
     await ignoreGone(writer.update(target, (current) => ({ ...current, rules }), controllerOptions(name)));
   };
-  const queue = new WorkQueue(name, look, options);
+  const queue = new WorkQueue(options, (key) => reconcile(key, options.signal));
   roles.onChange(() => {
     for (const role of roles.all()) if (role["aggregationRule"] !== undefined) queue.add(role.metadata.name ?? "");
   });

@@ -6,6 +6,7 @@ export async function readBody(request: IncomingMessage, limitBytes: number, sig
   if (Number(request.headers["content-length"] ?? 0) > limitBytes) throw tooLarge(limitBytes);
   if (request.headers["content-encoding"] !== undefined && request.headers["content-encoding"] !== "identity")
     throw badRequest(`the content encoding ${request.headers["content-encoding"]} is not supported`);
+  signal.throwIfAborted();
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let length = 0;

@@ -2,7 +2,9 @@ import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { stringify } from "yaml";
+import type { PlainValue } from "@revoada/fabric";
+import { writeYaml } from "@revoada/format";
+import { copy } from "../api/object.ts";
 import type { Answer } from "../api/accept.ts";
 import { pathSegments, requestInfo, type RequestInfo } from "../api/request-info.ts";
 import { type StatusError, statusBody } from "../api/status.ts";
@@ -20,6 +22,8 @@ export interface UpgradeRequest {
 /** A path that cannot be read is about nothing. */
 const noPath: readonly string[] = [""];
 
+const maxWarningBytes = 4096;
+
 /** One request and its answer. */
 export class Exchange {
   readonly request: IncomingMessage;
@@ -34,6 +38,7 @@ export class Exchange {
   readonly #encodeProtobuf: ProtobufEncoder;
   readonly #warnings = new Set<string>();
   readonly #upgrade: UpgradeRequest | undefined;
+  #warningBytes = 0;
   #isTaken = false;
   #user: User | undefined;
   #actsAs: User | undefined;
@@ -117,12 +122,18 @@ export class Exchange {
 
   /** Tells the client something that is not wrong enough to refuse the request; kubectl prints it. */
   warn(text: string): void {
-    this.#warnings.add(text);
+    if (this.#warningBytes >= maxWarningBytes) return;
+    // Node writes headers as Latin-1 and throws on control characters; clients read UTF-8.
+    const quoted = JSON.stringify(text.slice(0, maxWarningBytes).replaceAll(/\p{Cc}/gu, " "));
+    const header = Buffer.from(`299 - ${quoted}`).toString("latin1");
+    if (!this.#warnings.has(header)) this.#warningBytes += header.length;
+    this.#warnings.add(header);
   }
 
   /** Sends an object as the client wants it. */
   send(status: number, object: Readonly<Record<string, unknown>>, answer: Answer = { encoding: "json" }): void {
-    if (answer.encoding === "yaml") return this.sendText(status, stringify(object), "application/yaml");
+    if (answer.encoding === "yaml")
+      return this.sendText(status, writeYaml(copy(object) as PlainValue), "application/yaml");
     if (answer.encoding === "protobuf") {
       const bytes = this.#encodeProtobuf(object);
       if (bytes !== undefined) return this.#end(status, bytes, "application/vnd.kubernetes.protobuf");
@@ -164,7 +175,7 @@ export class Exchange {
   }
 
   #writeHead(status: number, type: string): void {
-    for (const warning of this.#warnings) this.response.appendHeader("warning", `299 - ${JSON.stringify(warning)}`);
+    for (const warning of this.#warnings) this.response.appendHeader("warning", warning);
     if (status !== 304) this.response.setHeader("content-type", type);
     this.response.setHeader("cache-control", this.response.getHeader("cache-control") ?? "no-cache, private");
     this.response.writeHead(status);
@@ -173,6 +184,7 @@ export class Exchange {
   #end(status: number, body: string | Uint8Array, type: string): void {
     if (status !== 304) this.response.setHeader("content-length", Buffer.byteLength(body));
     this.#writeHead(status, type);
-    this.response.end(this.method === "HEAD" ? undefined : body);
+    // With a string body, Node would encode the headers as UTF-8 a second time.
+    this.response.end(this.#warnings.size === 0 ? body : Buffer.from(body));
   }
 }

@@ -1,41 +1,66 @@
+import type { Clock } from "@revoada/fabric";
 import { tooManyRequests } from "../api/status.ts";
 
-/** What one server takes before it refuses. Defaults are those of Kubernetes where it has one. */
+/** The limits of one server. The defaults are those of kube-apiserver, where it has one. */
 export interface ServerLimits {
   readonly bodyBytes: number;
   readonly headerBytes: number;
-  /** Requests under way that change something, and those that do not; watches and streams do not count. */
-  readonly changes: number;
+  /** Mutating requests in flight. */
+  readonly writes: number;
   readonly reads: number;
+  /** Watches and streams; fewer than `connections`, so that other requests still get through. */
+  readonly longRunning: number;
   readonly connections: number;
-  /** How long a request may take that is no watch or stream. */
+  /** The timeout of requests other than watches and streams. */
   readonly requestMs: number;
 }
 
 export const defaultLimits: ServerLimits = {
   bodyBytes: 3 * 1024 * 1024,
   headerBytes: 64 * 1024,
-  changes: 200,
+  writes: 200,
   reads: 400,
+  longRunning: 8_000,
   connections: 10_000,
   requestMs: 60_000,
 };
 
-/** Counts requests under way. */
-export class Admission {
-  readonly #limit: number;
-  #underWay = 0;
+const maxWaitMs = 2_000;
+const maxWaiting = 1_000;
 
-  constructor(limit: number) {
-    this.#limit = limit;
+/** Bounds the requests in flight. A burst waits briefly in a queue; sustained overload gets 429. */
+export class ConcurrencyLimit {
+  readonly #clock: Clock;
+  readonly #waiting = new Set<() => void>();
+  #free: number;
+
+  constructor(limit: number, clock: Clock) {
+    this.#free = limit;
+    this.#clock = clock;
   }
 
-  /** Takes a place until the returned function is called. Throws a 429 where none is free. */
-  enter(): () => void {
-    if (this.#underWay >= this.#limit) throw tooManyRequests("Too many requests, please try again later.", 1);
-    this.#underWay += 1;
-    return () => {
-      this.#underWay -= 1;
-    };
+  async run(work: () => Promise<void>): Promise<void> {
+    if (this.#free > 0) this.#free -= 1;
+    else if (this.#waiting.size >= maxWaiting || !(await this.#wait()))
+      throw tooManyRequests("Too many requests, please try again later.", 1);
+    try {
+      await work();
+    } finally {
+      const [next] = this.#waiting;
+      if (next === undefined) this.#free += 1;
+      else next();
+    }
+  }
+
+  #wait(): Promise<boolean> {
+    return new Promise((resolve) => {
+      const settle = (isAdmitted = true): void => {
+        cancel();
+        this.#waiting.delete(settle);
+        resolve(isAdmitted);
+      };
+      const cancel = this.#clock.schedule(maxWaitMs, () => settle(false));
+      this.#waiting.add(settle);
+    });
   }
 }

@@ -71,6 +71,7 @@ export class ApiServer implements AsyncDisposable {
       rejectUnauthorized: false,
       minVersion: "TLSv1.2",
       maxHeaderSize: limits.headerBytes,
+      handshakeTimeout: 30_000,
       headersTimeout: 30_000,
       requestTimeout: limits.requestMs,
       keepAliveTimeout: 120_000,

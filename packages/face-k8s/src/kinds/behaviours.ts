@@ -1,4 +1,16 @@
-import { at, copy, isMap, type Json, type KubeObject, listAt, mapAt, textAt, scalarText } from "../api/object.ts";
+import { qosClassOf, withJobSelector } from "@revoada/workload";
+import {
+  at,
+  copy,
+  isMap,
+  type Json,
+  type KubeObject,
+  listAt,
+  mapAt,
+  textAt,
+  scalarText,
+  typed,
+} from "../api/object.ts";
 import type { FieldReader } from "../api/field-selector.ts";
 import { cleanupFinalizer } from "./custom-kinds.ts";
 import type { Behaviour } from "./behaviour.ts";
@@ -36,32 +48,15 @@ const replicaFields = {
   "status.replicas": (object: unknown): string => scalarText(at(object, "status", "replicas"), "0"),
 };
 
-/** Best effort, burstable or guaranteed: how a pod's requests and limits compare. */
-function qualityOf(pod: KubeObject): string {
-  const containers = [...listAt(pod, "spec", "initContainers"), ...listAt(pod, "spec", "containers")];
-  const parts = containers.map((one) => ({
-    limits: mapAt(one, "resources", "limits"),
-    requests: mapAt(one, "resources", "requests"),
-  }));
-  const names = ["cpu", "memory"];
-  if (
-    parts.every(({ limits, requests }) =>
-      names.every((name) => limits[name] === undefined && requests[name] === undefined),
-    )
-  )
-    return "BestEffort";
-  const isWhole = parts.every(({ limits, requests }) =>
-    names.every((name) => limits[name] !== undefined && (requests[name] ?? limits[name]) === limits[name]),
-  );
-  return isWhole ? "Guaranteed" : "Burstable";
-}
-
 const pod: Behaviour = {
   hasGeneration: true,
   returnsDeleted: true,
   fields: podFields,
   prepare: (object) => {
-    object["status"] = { phase: "Pending", qosClass: qualityOf(object) };
+    object["status"] = {
+      phase: "Pending",
+      qosClass: qosClassOf({ spec: { containers: [], ...mapAt(object, "spec") } }),
+    };
   },
 };
 
@@ -109,12 +104,21 @@ const returned: Behaviour = { returnsDeleted: true };
 const pending: Behaviour = { ...returned, prepare: (object) => void (object["status"] = { phase: "Pending" }) };
 const made: Behaviour = { createsOnUpdate: true };
 
+function storageVersions(object: KubeObject): readonly string[] {
+  return listAt(object, "spec", "versions").flatMap((version) =>
+    at(version, "storage") === true ? [textAt(version, "name")] : [],
+  );
+}
+
 const definition: Behaviour = {
   ...versioned,
   prepare: (object) => {
-    const stored = listAt(object, "spec", "versions").filter((version) => at(version, "storage") === true);
-    const storedVersions = stored.map((version) => textAt(version, "name"));
+    const storedVersions = storageVersions(object);
     object["status"] = { conditions: [], acceptedNames: { plural: "", kind: "" }, storedVersions };
+  },
+  prepareUpdate: (next) => {
+    const status = mapAt(next, "status");
+    status["storedVersions"] = [...new Set([...listAt(status, "storedVersions"), ...storageVersions(next)])];
   },
   finalizers: [cleanupFinalizer],
 };
@@ -171,6 +175,13 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
   "batch/CronJob": counted,
   "batch/Job": {
     ...counted,
+    prepare: (object) => {
+      object["status"] = {};
+      if (at(object, "spec", "selector") !== undefined) return;
+      const { spec } = withJobSelector(typed(object));
+      object["spec"] = spec;
+      object.metadata.labels ??= { ...spec.template.metadata?.labels };
+    },
     fields: { "status.successful": (object) => scalarText(at(object, "status", "succeeded"), "0") },
   },
   "certificates.k8s.io/CertificateSigningRequest": signingRequest,

@@ -21,6 +21,11 @@ function customOf(definition: KubeObject, version: Json, storageVersion: string)
   return {
     definition: definition.metadata.name ?? "",
     storageVersion,
+    revision: Number(definition.metadata.resourceVersion ?? 0),
+    conversionWebhook:
+      at(definition, "spec", "conversion", "strategy") === "Webhook"
+        ? at(definition, "spec", "conversion", "webhook", "clientConfig")
+        : undefined,
     columns: listAt(version, "additionalPrinterColumns") as readonly PrinterColumn[],
     ...(isMap(scale) ? { scale: scale as unknown as ScalePaths } : {}),
     selectableFields: listAt(version, "selectableFields").map((field) => textAt(field, "jsonPath")),

@@ -56,6 +56,10 @@ export interface Kind extends TypeName {
 export interface CustomKind {
   /** The name of its definition. */
   readonly definition: string;
+  /** The revision of its definition. Older objects may lack newer defaults. */
+  readonly revision: number;
+  /** The `clientConfig` of its conversion webhook, if it has one. */
+  readonly conversionWebhook?: unknown;
   readonly storageVersion: string;
   readonly columns: readonly PrinterColumn[];
   readonly scale?: ScalePaths;
@@ -87,4 +91,9 @@ export function refOf(kind: Kind, namespace: string, name: string): ResourceRef 
 
 export function hasSubresource(kind: Kind, name: string): boolean {
   return kind.subresources.some((one) => one.name === name);
+}
+
+/** `deployments.apps`, or `pods` in the core group. */
+export function qualifiedPlural({ plural, group }: Kind): string {
+  return group === "" ? plural : `${plural}.${group}`;
 }

@@ -25,7 +25,8 @@ export function compareVersions(one: string, other: string): number {
   return one < other ? -1 : one > other ? 1 : 0;
 }
 
-function groupKinds(kinds: readonly Kind[]): readonly Group[] {
+/** Groups kinds by API group and version. */
+export function groupKinds(kinds: readonly Kind[]): readonly Group[] {
   const groups = new Map<string, Map<string, Kind[]>>();
   for (const kind of kinds) {
     const versions = groups.get(kind.group) ?? new Map<string, Kind[]>();
@@ -59,7 +60,11 @@ export class KindRegistry {
 
   /** Replaces the kinds of custom resources. A kind that is built in stays as it is. */
   setCustom(custom: readonly Kind[]): void {
-    this.#all = [...builtinKinds, ...custom];
+    const shadowsBuiltin = (kind: Kind): boolean =>
+      builtinKinds.some(
+        (builtin) => builtin.group === kind.group && (builtin.plural === kind.plural || builtin.kind === kind.kind),
+      );
+    this.#all = [...builtinKinds, ...custom.filter((kind) => !shadowsBuiltin(kind))];
     this.#byPath = new Map(this.#all.map((kind) => [`${kind.group}/${kind.version}/${kind.plural}`, kind]));
     this.#byType = new Map(this.#all.map((kind) => [`${kind.group}/${kind.version}/${kind.kind}`, kind]));
     this.#groups = groupKinds(this.#all);
@@ -99,6 +104,12 @@ export class KindRegistry {
   /** The kind that an object says that it has. */
   byKind(group: string, version: string, kind: string): Kind | undefined {
     return this.#byType.get(`${group}/${version}/${kind}`);
+  }
+
+  /** The kind that `apiVersion` and `kind` name. */
+  ofObject({ apiVersion = "", kind = "" }: { readonly apiVersion?: string; readonly kind?: string }): Kind | undefined {
+    const [version = "", group = ""] = apiVersion.split("/").toReversed();
+    return this.byKind(group, version, kind);
   }
 
   /** The kind of a stored object, in the version that is preferred; undefined where no API serves it. */

@@ -34,6 +34,6 @@ export { openApiV2, openApiV3 } from "./openapi/document.ts";
 export { encodeOpenApiV2 } from "./openapi/protobuf.ts";
 export { decodeProtobuf, isProtobuf } from "./protobuf-decode.ts";
 export { encodeProtobuf } from "./protobuf-encode.ts";
-export { compareQuantities, readQuantity, writeQuantity } from "./quantity.ts";
+export { compareQuantities, readQuantity, writeQuantity } from "@revoada/workload";
 export { type ShapedBody, completeShape, shapeBody } from "./shape.ts";
 export type { FieldSchema, StructSchema, TypeReference } from "./type-table.ts";

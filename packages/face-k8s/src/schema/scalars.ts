@@ -3,7 +3,7 @@
  */
 import { BodyInvalidError } from "./errors.ts";
 import { isMap } from "../api/object.ts";
-import { readQuantity, writeQuantity } from "./quantity.ts";
+import { readQuantity, writeQuantity } from "@revoada/workload";
 import { normalMicroTime, normalTime, readDuration, writeDuration } from "./times.ts";
 import type { ScalarName } from "./type-table.ts";
 

@@ -1,15 +1,14 @@
 import { type IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { isFabricError, type Clock, type Logger, type Metrics, type Random } from "@revoada/fabric";
-import type { Attributes } from "../access/authorizer.ts";
+import type { Clock, Logger, Metrics, Random } from "@revoada/fabric";
 import { type Authorizer, requireRight } from "../access/authorizer.ts";
 import type { Authenticator } from "../access/authenticator.ts";
 import { impersonated } from "../access/impersonation.ts";
 import type { RequestInfo } from "../api/request-info.ts";
-import { internalError, noSuchResource, StatusError } from "../api/status.ts";
+import { noSuchResource, StatusError, statusOf } from "../api/status.ts";
 import type { AuditLog } from "../http/audit.ts";
 import { Exchange, type ProtobufEncoder, type UpgradeRequest } from "../http/exchange.ts";
-import { Admission as Places, type ServerLimits } from "../http/limits.ts";
+import { ConcurrencyLimit, type ServerLimits } from "../http/limits.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
 import { randomUid } from "../write/random-names.ts";
 import { checkPath, type ResourceCall } from "./resources.ts";
@@ -25,7 +24,9 @@ export interface ApiParts {
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly encodeProtobuf: ProtobufEncoder;
-  readonly audit?: AuditLog;
+  readonly audit: AuditLog | undefined;
+  /** Proxies a request to an extension server; undefined for local APIs. */
+  readonly serveRemote: (exchange: Exchange) => Promise<void> | undefined;
   /** Answers requests for objects and their parts. */
   readonly serveResource: (call: ResourceCall) => Promise<void>;
   /** Answers everything else. Resolves with false for a path that is nothing. */
@@ -40,38 +41,36 @@ function isLong({ info, query }: Exchange): boolean {
   return info.verb === "watch" || streams.has(info.subresource) || (info.subresource === "log" && query.has("follow"));
 }
 
-function attributesOf(info: RequestInfo): Attributes {
-  return info.type === "path" ? { type: "path", verb: info.verb, path: info.path } : info;
-}
-
-/** What a client is told of an error of the catalog or of an agent. */
-function statusOf(error: unknown): StatusError {
-  if (error instanceof StatusError) return error;
-  if (isFabricError(error) && error.retryable)
-    return new StatusError(503, "ServiceUnavailable", error.message, { retryAfterSeconds: 1 }, { cause: error });
-  return internalError(error instanceof Error ? error.message : String(error), error);
-}
+const clientClosed = new StatusError(499, "ClientClosed", "the client closed the connection");
+const timedOut = new StatusError(504, "Timeout", "Timeout: request did not complete within the allotted timeout", {});
+const healthPath = /^\/(healthz|livez|readyz)$/;
 
 /** Takes every request: finds out who asks, whether he may, and who answers. */
 export class Api {
   readonly #parts: ApiParts;
-  readonly #changes: Places;
-  readonly #reads: Places;
-  readonly #stop = new AbortController();
+  readonly #writes: ConcurrencyLimit;
+  readonly #reads: ConcurrencyLimit;
+  readonly #longRunning: ConcurrencyLimit;
+  readonly #inFlight = new Set<AbortController>();
 
   constructor(parts: ApiParts) {
+    const { limits, clock } = parts;
     this.#parts = parts;
-    this.#changes = new Places(parts.limits.changes);
-    this.#reads = new Places(parts.limits.reads);
+    this.#writes = new ConcurrencyLimit(limits.writes, clock);
+    this.#reads = new ConcurrencyLimit(limits.reads, clock);
+    this.#longRunning = new ConcurrencyLimit(limits.longRunning, clock);
   }
 
   /** Ends every request that is under way. */
   stop(): void {
-    this.#stop.abort(new StatusError(503, "ServiceUnavailable", "the server is stopping"));
+    const stopping = new StatusError(503, "ServiceUnavailable", "the server is stopping");
+    for (const request of this.#inFlight) request.abort(stopping);
   }
 
   /** Answers a request that asks to go on in another protocol. */
   async answerUpgrade(request: IncomingMessage, upgrade: UpgradeRequest): Promise<void> {
+    // Node removes its own error listener from an upgraded socket.
+    upgrade.socket.on("error", () => upgrade.socket.destroy());
     const response = new ServerResponse(request);
     response.shouldKeepAlive = false;
     response.assignSocket(upgrade.socket as Socket);
@@ -84,23 +83,22 @@ export class Api {
     const startedMs = clock.wallMs();
     const ended = new AbortController();
     const connection = upgrade?.socket ?? response;
-    connection.once("close", () => ended.abort(new StatusError(499, "ClientClosed", "the client has gone")));
-    const signal = AbortSignal.any([ended.signal, this.#stop.signal]);
+    connection.once("close", () => this.#inFlight.has(ended) && ended.abort(clientClosed));
+    this.#inFlight.add(ended);
+    const { signal } = ended;
     const exchange = new Exchange(request, response, { signal, encodeProtobuf, upgrade });
     const id = exchange.header("audit-id") ?? randomUid(random);
     exchange.setHeader("audit-id", id);
-    const cancel = isLong(exchange)
-      ? undefined
-      : clock.schedule(limits.requestMs, () => {
-          const text = "Timeout: request did not complete within the allotted timeout";
-          ended.abort(new StatusError(504, "Timeout", text, {}));
-        });
+    const cancel = isLong(exchange) ? undefined : clock.schedule(limits.requestMs, () => ended.abort(timedOut));
     try {
       await this.#serve(exchange);
     } catch (error) {
       this.#refuse(exchange, signal.aborted ? signal.reason : error);
     } finally {
-      cancel?.();
+      this.#inFlight.delete(ended);
+      // Streams and watches may have started work that ends only with the signal.
+      if (cancel === undefined) ended.abort(clientClosed);
+      else cancel();
       audit?.note(exchange, { startedMs, endedMs: clock.wallMs(), id });
       const labels = { verb: exchange.info.verb, code: String(response.statusCode) };
       metrics.count("revoada_kubernetes_requests_total", 1, labels);
@@ -113,7 +111,7 @@ export class Api {
       this.#parts.logger.error("a request failed", { method: exchange.method, path: exchange.path, error });
     if (exchange.isTaken || exchange.response.writableEnded || exchange.response.destroyed) return;
     // What is left of the body would be taken for the next request.
-    if (!exchange.request.complete) {
+    if (!exchange.request.complete && !exchange.response.headersSent) {
       exchange.setHeader("connection", "close");
       exchange.request.resume();
     }
@@ -121,28 +119,34 @@ export class Api {
   }
 
   async #serve(exchange: Exchange): Promise<void> {
-    const leave = isLong(exchange) ? undefined : this.#enter(exchange);
-    try {
-      await this.authorize(exchange);
-      const { info } = exchange;
-      if (info.type === "resource") await this.#resource(exchange, info);
-      else if (!(await this.#parts.servePath(exchange))) exchange.sendText(404, "404 page not found\n");
-    } finally {
-      leave?.();
-    }
+    await this.#authorize(exchange);
+    // Probes bypass the limits, so that a busy server is not taken for a dead one.
+    if (healthPath.test(exchange.path)) return this.#route(exchange);
+    const isRead = exchange.method === "GET" || exchange.method === "HEAD";
+    const limit = isLong(exchange) ? this.#longRunning : isRead ? this.#reads : this.#writes;
+    return limit.run(() => this.#route(exchange));
   }
 
-  #enter({ method }: Exchange): () => void {
-    return method === "GET" || method === "HEAD" ? this.#reads.enter() : this.#changes.enter();
+  async #route(exchange: Exchange): Promise<void> {
+    exchange.signal.throwIfAborted();
+    const { info } = exchange;
+    const proxied = this.#parts.serveRemote(exchange);
+    if (proxied !== undefined) await proxied;
+    else if (info.type === "resource") await this.#resource(exchange, info);
+    else if (!(await this.#parts.servePath(exchange))) exchange.sendText(404, "404 page not found\n");
   }
 
   /** Rejects with a 401 or a 403 unless the user may do what he asks for. */
-  async authorize(exchange: Exchange): Promise<void> {
+  async #authorize(exchange: Exchange): Promise<void> {
     const { authenticator, authorizer } = this.#parts;
     exchange.authenticated(await authenticator.authenticate(exchange.request));
-    const other = await impersonated(exchange, authorizer);
+    const other = impersonated(exchange, authorizer);
     if (other !== undefined) exchange.impersonating(other);
-    requireRight(authorizer, exchange.user, attributesOf(exchange.info));
+    const { info, user } = exchange;
+    requireRight(authorizer, user, info);
+    // A WebSocket upgrade is a GET, which must not let read-only users run commands.
+    if (info.type === "resource" && streams.has(info.subresource) && info.subresource !== "proxy")
+      requireRight(authorizer, user, { ...info, verb: "create" });
   }
 
   async #resource(exchange: Exchange, info: Extract<RequestInfo, { readonly type: "resource" }>): Promise<void> {

@@ -112,13 +112,13 @@ function aggregated(groups: readonly Group[]): Json {
 
 /** Tells clients which groups, versions and resources there are, in the old form and in the aggregated one. */
 export class Discovery {
-  readonly #registry: KindRegistry;
+  readonly #registry: Pick<KindRegistry, "groups" | "generation">;
   readonly #address: () => string;
   readonly #texts = new Map<string, { readonly text: string; readonly tag: string }>();
   #generation = -1;
 
   /** `address`: host and port of this server, as clients are told. */
-  constructor(registry: KindRegistry, address: () => string) {
+  constructor(registry: Pick<KindRegistry, "groups" | "generation">, address: () => string) {
     this.#registry = registry;
     this.#address = address;
   }
@@ -165,12 +165,14 @@ export class Discovery {
   }
 
   #coreVersion(version: string, more: string | undefined): Json | undefined {
-    const found = this.#registry.group("")?.versions.find((one) => one.version === version);
+    const found = this.#registry.groups
+      .find(({ name }) => name === "")
+      ?.versions.find((one) => one.version === version);
     return found === undefined || more !== undefined ? undefined : resourceList(found.kinds, version);
   }
 
   #group(name: string, version: string | undefined): Json | undefined {
-    const group = name === "" ? undefined : this.#registry.group(name);
+    const group = name === "" ? undefined : this.#registry.groups.find((candidate) => candidate.name === name);
     if (group === undefined) return undefined;
     if (version === undefined) return { kind: "APIGroup", apiVersion: "v1", ...groupEntry(group) };
     const found = group.versions.find((one) => one.version === version);

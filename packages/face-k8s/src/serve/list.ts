@@ -105,8 +105,13 @@ export class Lister {
     const { signal } = exchange;
     const { namespace, name } = selection;
     if (name !== "" && (namespace !== "" || !kind.isNamespaced) && revision === undefined) {
+      // A watch from the list's revision must not miss a change that happened during the read.
+      const before = freshness === "any" ? this.#store.revision() : await this.#store.latestRevision(signal);
       const found = await this.#store.stored(kind, namespace, name, { freshness, signal });
-      return { revision: this.#store.revision(), items: found === undefined ? [] : [found] };
+      return {
+        revision: Math.max(before, found?.revision ?? 0) as Revision,
+        items: found === undefined ? [] : [found],
+      };
     }
     const kept = revision === undefined ? undefined : this.#snapshots.get(keyOf(kind, selection), revision);
     if (kept !== undefined) return kept;
@@ -126,7 +131,7 @@ export class Lister {
 }
 
 function keyOf(kind: Kind, { namespace }: Selection): string {
-  return `${kind.storageGroup}/${kind.kind}/${namespace}`;
+  return `${kind.storageGroup}/${kind.version}/${kind.kind}/${namespace}`;
 }
 
 function firstAfter(items: readonly CatalogObject[], after: CatalogObject["ref"]): number {

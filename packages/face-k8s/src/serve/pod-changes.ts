@@ -7,7 +7,7 @@ import {
   timestamp,
 } from "@revoada/workload";
 import { negotiate } from "../api/accept.ts";
-import { copy, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
+import { at, copy, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { deleteOptions, writeOptions } from "../api/options.ts";
 import { badRequest, conflict, notFound, StatusError } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
@@ -34,6 +34,8 @@ export async function bindPod(call: ResourceCall, name: string, binding: Json, p
       throw refuse(`pod ${name} is being deleted, cannot be assigned to a host`);
     const assigned = textAt(current, "spec", "nodeName");
     if (assigned !== "") throw refuse(`pod ${name} is already assigned to node ${JSON.stringify(assigned)}`);
+    if (listAt(current, "spec", "schedulingGates").length > 0)
+      throw refuse(`pod ${name} has non-empty .spec.schedulingGates`);
     const next = copy(current);
     next["spec"] = { ...mapAt(next, "spec"), nodeName: node };
     const conditions = listAt(next, "status", "conditions").filter((one) => textAt(one, "type") !== "PodScheduled");
@@ -79,6 +81,18 @@ export class Evictions {
     const given = isMap(eviction["deleteOptions"]) ? eviction["deleteOptions"] : {};
     const dryRun = [...exchange.query.getAll("dryRun"), ...listAt(given, "dryRun").map(String)];
     const options = deleteOptions(new URLSearchParams(), { ...given, dryRun });
+    const object = {
+      apiVersion: "policy/v1",
+      kind: "Eviction",
+      metadata: { name: info.name, namespace: info.namespace },
+      deleteOptions: given,
+    };
+    await this.#parts.admission.review({
+      target: targetOf(call),
+      operation: "CREATE",
+      object,
+      isDryRun: options.isDryRun,
+    });
     const phase = textAt(found.object, "status", "phase");
     const isRunning = phase !== "Succeeded" && phase !== "Failed" && phase !== "Pending";
     if (isRunning && found.object.metadata.deletionTimestamp === undefined)
@@ -94,7 +108,7 @@ export class Evictions {
     const { signal } = call.exchange;
     const { objects } = await this.#parts.store.everything(budgets, signal, call.info.namespace);
     const own = objects.filter(({ object }) =>
-      matchesLabels(mapAt(object, "spec", "selector") as LabelSelector, pod.metadata.labels),
+      matchesLabels(at(object, "spec", "selector") as LabelSelector | undefined, pod.metadata.labels),
     );
     if (own.length > 1)
       throw new StatusError(

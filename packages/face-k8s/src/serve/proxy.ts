@@ -1,10 +1,8 @@
-import { request as httpRequest, type IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { pipeline } from "node:stream/promises";
 import { matchesLabels, reachedPort, type Pod } from "@revoada/workload";
 import { at, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { badRequest, methodNotAllowed, notFound, StatusError } from "../api/status.ts";
-import type { Exchange } from "../http/exchange.ts";
+import { forward, secure } from "../http/backend.ts";
 import { type Kind, resourceName } from "../kinds/kind.ts";
 import type { Store } from "../store/store.ts";
 import { agentDuplex } from "../stream/agent-duplex.ts";
@@ -12,19 +10,8 @@ import { hasCondition } from "../print/format.ts";
 import type { Caller, PodStreams } from "./pod-streams.ts";
 import type { ResourceCall } from "./resources.ts";
 
-/** Headers that are about one connection (RFC 9110 §7.6.1), or that say who asks. */
-const ownHeaders = new Set([
-  "authorization",
-  "connection",
-  "host",
-  "keep-alive",
-  "te",
-  "trailer",
-  "transfer-encoding",
-  "upgrade",
-]);
-
 interface Target {
+  readonly isSecure: boolean;
   readonly name: string;
   /** A number or a name; empty for the first one. */
   readonly port: string;
@@ -36,8 +23,7 @@ function targetOf(text: string): Target {
   const [scheme, name, port] = parts.length === 3 ? parts : ["", ...parts];
   if (name === undefined || name === "" || parts.length > 3)
     throw badRequest(`invalid request ${JSON.stringify(text)}`);
-  if (scheme === "https") throw badRequest("pods and services are reached by http only");
-  return { name, port: port ?? "" };
+  return { isSecure: scheme === "https", name, port: port ?? "" };
 }
 
 function unavailable(service: string): StatusError {
@@ -74,6 +60,7 @@ export class Endpoints {
       ({ object }) =>
         Object.keys(selector).length > 0 &&
         matchesLabels({ matchLabels: selector }, object.metadata.labels) &&
+        object.metadata.deletionTimestamp === undefined &&
         hasCondition(object["status"], "Ready"),
     )?.object;
     if (pod === undefined || port === undefined) throw unavailable(name);
@@ -93,14 +80,19 @@ export class Proxy {
 
   async serve({ exchange, info, kind }: ResourceCall): Promise<void> {
     if (kind.kind === "Node") throw methodNotAllowed();
-    const { name, port } = targetOf(info.name);
+    const { name, port, isSecure } = targetOf(info.name);
     const found = await this.#store.get(kind, info.namespace, name, { signal: exchange.signal });
     if (found === undefined) throw notFound(resourceName(kind), name);
     const connection =
       kind.kind === "Pod"
         ? await this.#endpoints.toPod(exchange, found.object, port)
         : await this.#endpoints.toService(exchange, found.object, port);
-    await forward(exchange, connection, `/${info.rest.map(encodeURIComponent).join("/")}`);
+    const trailingSlash = info.rest.length > 0 && exchange.path.endsWith("/") ? "/" : "";
+    const path = `/${info.rest.map(encodeURIComponent).join("/")}${trailingSlash}${exchange.url.slice(exchange.path.length)}`;
+    // Like kube-apiserver, do not verify the pod's certificate: no name or authority is known for it.
+    await forward(exchange, isSecure ? secure(connection, { rejectUnauthorized: false }) : connection, path, {
+      host: "localhost",
+    });
   }
 }
 
@@ -110,31 +102,4 @@ function podPort(pod: KubeObject, wanted: string): number {
   const found = wanted === "" ? ports[0] : ports.find((port) => textAt(port, "name") === wanted);
   const number = /^\d+$/.test(wanted) ? Number(wanted) : at(found, "containerPort");
   return reachedPort(pod as unknown as Pod, typeof number === "number" ? number : 80);
-}
-
-async function forward(exchange: Exchange, connection: Duplex, path: string): Promise<void> {
-  const { request, response } = exchange;
-  const query = exchange.url.slice(exchange.path.length);
-  const headers = Object.fromEntries(Object.entries(request.headers).filter(([name]) => !ownHeaders.has(name)));
-  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    const outgoing = httpRequest({
-      createConnection: () => connection,
-      method: exchange.method,
-      path: `${path}${query}`,
-      headers: { ...headers, host: "localhost" },
-      signal: exchange.signal,
-    });
-    outgoing.once("response", resolve);
-    outgoing.once("error", (error) =>
-      reject(
-        new StatusError(502, "ServiceUnavailable", `error trying to reach service: ${error.message}`, undefined, {
-          cause: error,
-        }),
-      ),
-    );
-    request.pipe(outgoing);
-  });
-  const shown = Object.entries(answer.headers).filter(([name]) => !ownHeaders.has(name));
-  response.writeHead(answer.statusCode ?? 502, Object.fromEntries(shown));
-  await pipeline(answer, response);
 }

@@ -1,4 +1,5 @@
 import { timestamp } from "@revoada/workload";
+import type { Admission } from "../admission/admission.ts";
 import { negotiate } from "../api/accept.ts";
 import { jsonPatch, mergePatch } from "../api/patch-json.ts";
 import { invalid } from "../api/field-error.ts";
@@ -19,7 +20,7 @@ import type { Exchange } from "../http/exchange.ts";
 import { behaviourOf } from "../kinds/behaviours.ts";
 import { hasSubresource, type Kind, resourceName } from "../kinds/kind.ts";
 import type { Freshness, Store } from "../store/store.ts";
-import { parseText } from "../write/body.ts";
+import { checkDepth, parseText } from "../write/body.ts";
 import type { KindSchemas } from "../write/kind-schemas.ts";
 import type { ObjectReader } from "../write/read-object.ts";
 import type { Writer, WriteTarget, Written } from "../write/writer.ts";
@@ -39,6 +40,7 @@ export interface ResourceCall {
 export interface ResourceParts {
   readonly store: Store;
   readonly writer: Writer;
+  readonly admission: Admission;
   readonly reader: ObjectReader;
   readonly schemas: KindSchemas;
   readonly lister: Lister;
@@ -170,6 +172,8 @@ export class Resources {
     const options = this.#writeOptions(call, "PatchOptions", type === "apply");
     const { value: patch, duplicates } = parseText(bytes, type === "apply" ? "either" : "json");
     const { writer, reader } = this.#parts;
+    if (type === "apply" && duplicates.length > 0 && options.fieldValidation === "Strict")
+      throw badRequest(`error strict decoding YAML: duplicate field ${JSON.stringify(duplicates[0])}`);
     const written =
       type === "apply"
         ? await this.#apply(call, patch, options)
@@ -177,6 +181,7 @@ export class Resources {
             targetOf(call),
             (current) => {
               const next = this.#patched(kind, type, current, patch);
+              checkDepth(next);
               checkSameObject(kind, next, current);
               return reader.shaped(exchange, kind, next, {
                 validation: options.fieldValidation,
@@ -262,7 +267,8 @@ export class Resources {
   }
 }
 
-function patchType(exchange: Exchange, kind: Kind): PatchType {
+/** The patch type of a request. Throws a 415 for one that the kind does not support. */
+export function patchType(exchange: Exchange, kind: Pick<Kind, "custom">): PatchType {
   const type = (exchange.header("content-type") ?? "").split(";")[0]?.trim().toLowerCase();
   const [found] = Object.entries(patchTypes).find(([, name]) => name === type) ?? [];
   const isFit = found !== undefined && (found !== "strategic" || kind.custom === undefined);
@@ -277,6 +283,7 @@ export function checkPath({ exchange, info, kind }: ResourceCall): void {
   const isNamespace = kind.kind === "Namespace" && kind.group === "";
   if (!kind.isNamespaced && info.namespace !== "" && !isNamespace) throw noSuchResource();
   if (kind.isNamespaced && info.isItem && info.namespace === "") throw noSuchResource();
+  if (info.rest.length > 0 && info.subresource !== "proxy") throw noSuchResource();
   if (info.subresource !== "") {
     if (!hasSubresource(kind, info.subresource)) throw noSuchResource();
     return;

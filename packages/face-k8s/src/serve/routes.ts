@@ -3,12 +3,13 @@ import { bindPod, Evictions } from "./pod-changes.ts";
 import type { PodMetrics } from "./pod-metrics.ts";
 import type { PodStreams } from "./pod-streams.ts";
 import { type Endpoints, Proxy } from "./proxy.ts";
-import { type ResourceCall, type ResourceParts, Resources } from "./resources.ts";
+import { type ResourceCall, type ResourceParts, Resources, targetOf } from "./resources.ts";
 import type { Reviews } from "./reviews.ts";
 import { serveScale } from "./scale.ts";
 import type { ServiceAccountTokens } from "./service-account-tokens.ts";
 import { methodNotAllowed } from "../api/status.ts";
-import { textAt } from "../api/object.ts";
+import { type KubeObject, textAt } from "../api/object.ts";
+import { flag } from "../api/request-info.ts";
 
 type Route = (call: ResourceCall) => Promise<void>;
 
@@ -16,6 +17,22 @@ type Route = (call: ResourceCall) => Promise<void>;
 const plainParts = new Set(["", "status", "finalize", "approval", "ephemeralcontainers", "resize"]);
 
 const reviewGroups = new Set(["authentication.k8s.io", "authorization.k8s.io"]);
+
+/** The object that admission sees for a connection to a pod or Service; undefined for other requests. */
+function connectOptions({ info, kind, exchange: { query } }: ResourceCall): KubeObject | undefined {
+  const type = kind.subresources.find(({ name }) => name === info.subresource)?.type?.kind;
+  if (type === undefined || !type.endsWith("Options")) return undefined;
+  const options = { apiVersion: "v1", kind: type, metadata: {} };
+  if (info.subresource === "proxy") return { ...options, path: `/${info.rest.join("/")}` };
+  if (info.subresource === "portforward") return options;
+  const flags = ["stdin", "stdout", "stderr", "tty"].map((name) => [name, flag(query, name)] as const);
+  return {
+    ...options,
+    ...Object.fromEntries(flags),
+    container: query.get("container") ?? "",
+    command: query.getAll("command"),
+  };
+}
 
 /** Leads a request to what answers it: the one generic path, or what a part of a kind needs. */
 export function resourceRoutes(options: {
@@ -49,16 +66,19 @@ export function resourceRoutes(options: {
     token: (call) => tokens.serve(call),
   };
   return async (call) => {
-    const { info, kind, exchange } = call;
+    const { info, kind } = call;
     const { subresource } = info;
     if (subresource === "" && reviewGroups.has(kind.group)) return reviews.serve(call);
-    if (subresource === "" && kind.kind === "Binding") return bind(call);
+    if (subresource === "" && kind.type === "core.v1.Binding") return bind(call);
     if (kind.group === "metrics.k8s.io") return metrics.serve(call);
     const own = kind.subresources.find(({ name }) => name === subresource);
     if (own !== undefined && !own.verbs.includes(info.verb)) throw methodNotAllowed();
     if (plainParts.has(subresource)) return resources.serve(call);
     const route = routes[subresource];
     if (route === undefined) throw methodNotAllowed();
-    return route({ ...call, exchange });
+    const object = connectOptions(call);
+    if (object !== undefined)
+      await parts.admission.review({ target: targetOf(call), operation: "CONNECT", object, isDryRun: false });
+    return route(call);
   };
 }

@@ -1,83 +1,14 @@
-import { formatSelector } from "@revoada/workload";
 import { negotiate } from "../api/accept.ts";
-import { invalid } from "../api/field-error.ts";
-import { at, copy, isMap, type Json, type KubeObject, mapAt, scalarText } from "../api/object.ts";
+import type { KubeObject } from "../api/object.ts";
 import { writeOptions } from "../api/options.ts";
 import { jsonPatch, mergePatch } from "../api/patch-json.ts";
-import { badRequest, invalidObject, methodNotAllowed, notFound } from "../api/status.ts";
-import { type Kind, resourceName, type TypeName } from "../kinds/kind.ts";
+import { methodNotAllowed, notFound } from "../api/status.ts";
+import { resourceName, type TypeName } from "../kinds/kind.ts";
+import { scaled, scaleOf } from "../kinds/scale.ts";
 import { parseText } from "../write/body.ts";
-import { type ResourceCall, type ResourceParts, targetOf } from "./resources.ts";
+import { patchType, type ResourceCall, type ResourceParts, targetOf } from "./resources.ts";
 
 const scaleType: TypeName = { group: "autoscaling", version: "v1", kind: "Scale" };
-
-/** Where a kind keeps the number of its replicas. */
-function pathsOf(kind: Kind): {
-  readonly spec: readonly string[];
-  readonly status: readonly string[];
-  readonly selector?: readonly string[];
-} {
-  const scale = kind.custom?.scale;
-  const path = (text: string): readonly string[] => text.split(".").filter((part) => part !== "");
-  if (scale === undefined) return { spec: ["spec", "replicas"], status: ["status", "replicas"] };
-  return {
-    spec: path(scale.specReplicasPath),
-    status: path(scale.statusReplicasPath),
-    ...(scale.labelSelectorPath === undefined ? {} : { selector: path(scale.labelSelectorPath) }),
-  };
-}
-
-function selectorOf(kind: Kind, object: KubeObject): string {
-  const { selector } = pathsOf(kind);
-  if (selector !== undefined) return scalarText(at(object, ...selector), "");
-  if (kind.custom !== undefined) return "";
-  const own = mapAt(object, "spec", "selector");
-  return formatSelector(kind.kind === "ReplicationController" ? { matchLabels: own } : own);
-}
-
-function scaleOf(kind: Kind, object: KubeObject): KubeObject {
-  const { spec, status } = pathsOf(kind);
-  const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata;
-  const wanted = Number(at(object, ...spec) ?? 0);
-  const selector = selectorOf(kind, object);
-  return {
-    kind: "Scale",
-    apiVersion: "autoscaling/v1",
-    metadata: { name, namespace, uid, resourceVersion, creationTimestamp } as KubeObject["metadata"],
-    spec: wanted === 0 ? {} : { replicas: wanted },
-    status: { replicas: Number(at(object, ...status) ?? 0), ...(selector === "" ? {} : { selector }) },
-  };
-}
-
-function setAt(object: Json, path: readonly string[], value: unknown): void {
-  let current = object;
-  for (const key of path.slice(0, -1)) {
-    if (!isMap(current[key])) current[key] = {};
-    current = current[key] as Json;
-  }
-  current[path.at(-1) as string] = value;
-}
-
-/** The object with the replicas that a Scale asks for. */
-function scaled(kind: Kind, current: KubeObject, scale: unknown): KubeObject {
-  const replicas = at(scale, "spec", "replicas") ?? 0;
-  const name = current.metadata.name ?? "";
-  if (typeof replicas !== "number" || !Number.isInteger(replicas))
-    throw badRequest(`Scale in version "v1" cannot be handled as a Scale: spec.replicas is no number`);
-  if (replicas < 0) {
-    const fault = invalid("spec.replicas", replicas, "must be greater than or equal to 0");
-    throw invalidObject("autoscaling", "Scale", name, [fault]);
-  }
-  const next = copy(current);
-  setAt(next, pathsOf(kind).spec, replicas);
-  next.metadata = { ...next.metadata, name: scalarText(at(scale, "metadata", "name"), name) };
-  const version = at(scale, "metadata", "resourceVersion");
-  if (typeof version === "string" && version !== "") next.metadata.resourceVersion = version;
-  else delete next.metadata.resourceVersion;
-  if (kind.custom !== undefined && next.metadata.resourceVersion === undefined)
-    next.metadata.resourceVersion = current.metadata.resourceVersion as string;
-  return next;
-}
 
 /** Reads and changes how many replicas something has, whatever it is. */
 export async function serveScale(call: ResourceCall, parts: ResourceParts): Promise<void> {
@@ -101,13 +32,14 @@ export async function serveScale(call: ResourceCall, parts: ResourceParts): Prom
       return;
     }
     case "PATCH": {
-      const options = writeOptions(exchange.query, "PatchOptions", request);
-      const { value: patch } = parseText(await reader.bytes(exchange), "json");
-      const isList = (exchange.header("content-type") ?? "").startsWith("application/json-patch+json");
+      // A Scale has one writable field, so all patch types but JSON patch amount to a merge.
+      const type = patchType(exchange, {});
+      const options = writeOptions(exchange.query, "PatchOptions", { ...request, isApply: type === "apply" });
+      const { value: patch } = parseText(await reader.bytes(exchange), type === "apply" ? "either" : "json");
       const change = (current: KubeObject): KubeObject => {
         const { resourceVersion: _, ...metadata } = current.metadata;
         const scale = scaleOf(kind, { ...current, metadata });
-        return scaled(kind, current, isList ? jsonPatch(scale, patch) : mergePatch(scale, patch));
+        return scaled(kind, current, type === "json" ? jsonPatch(scale, patch) : mergePatch(scale, patch));
       };
       const { object } = await writer.update(targetOf(call), change, options);
       exchange.send(200, scaleOf(kind, object), answer);

@@ -35,6 +35,7 @@ export class Selection {
   }
 
   matches(object: KubeObject): boolean {
+    if (this.namespace !== "" && object.metadata.namespace !== this.namespace) return false;
     if (this.isPlain) return true;
     return (
       (this.name === "" || object.metadata.name === this.name) &&

@@ -1,9 +1,10 @@
 import type { Clock, ObjectChange, Random, Revision } from "@revoada/fabric";
 import type { Json, KubeObject } from "../api/object.ts";
 import type { ListOptions } from "../api/options.ts";
-import { StatusError, statusBody } from "../api/status.ts";
+import { StatusError, statusBody, statusOf } from "../api/status.ts";
 import type { Exchange } from "../http/exchange.ts";
 import { apiVersionOf, type Kind } from "../kinds/kind.ts";
+import { FeedBehindError } from "../store/feed.ts";
 import { isCompacted, type Store } from "../store/store.ts";
 import { parseVersion } from "./list.ts";
 import type { Presentation } from "./presentation.ts";
@@ -14,11 +15,23 @@ type EventType = "ADDED" | "MODIFIED" | "DELETED";
 interface WatchEvent {
   readonly type: EventType;
   readonly object: KubeObject;
+  text?: string;
+}
+
+/** The events that one change can be for different selectors. */
+interface ChangeEvents {
+  readonly kind: Kind;
+  readonly added: WatchEvent | undefined;
+  readonly modified: WatchEvent | undefined;
+  readonly deleted: WatchEvent | undefined;
 }
 
 const bookmarkMs = 60_000;
 /** How long a watch lasts that says nothing about it: this long at least, and twice as long at most. */
 const minWatchMs = 30 * 60_000;
+
+const maxWatchMs = 7 * 86_400_000;
+const flushLength = 65_536;
 
 const initialEnd = "k8s.io/initial-events-end";
 
@@ -28,7 +41,7 @@ export class Watcher {
   readonly #clock: Clock;
   readonly #random: Random;
   /** The text of an event is made once for all who watch. */
-  readonly #texts = new WeakMap<ObjectChange, Map<string, string>>();
+  readonly #events = new WeakMap<ObjectChange, ChangeEvents>();
 
   constructor(store: Store, clock: Clock, random: Random) {
     this.#store = store;
@@ -48,7 +61,7 @@ export class Watcher {
     const timeoutMs =
       options.timeoutSeconds === undefined || options.timeoutSeconds <= 0
         ? minWatchMs * (1 + this.#random.float())
-        : options.timeoutSeconds * 1000;
+        : Math.min(options.timeoutSeconds * 1000, maxWatchMs);
     const cancel = this.#clock.schedule(timeoutMs, () => timeout.abort());
     const signal = AbortSignal.any([exchange.signal, timeout.signal]);
     exchange.begin(200, "application/json");
@@ -56,12 +69,11 @@ export class Watcher {
     try {
       const start = options.sendInitialEvents
         ? await this.#sendCurrent(stream, kind, selection, options, signal)
-        : version;
+        : version || (await this.#store.latestRevision(signal));
       await this.#follow(stream, kind, selection, { after: start, bookmarks: options.allowBookmarks, signal });
     } catch (error) {
-      if (!isCompacted(error)) throw error;
-      const text = "The resourceVersion for the provided watch is too old.";
-      await stream.send("ERROR", statusBody(new StatusError(410, "Expired", text)));
+      const expired = new StatusError(410, "Expired", "The resourceVersion for the provided watch is too old.");
+      if (!signal.aborted) await stream.send("ERROR", statusBody(isCompacted(error) ? expired : statusOf(error)));
     } finally {
       cancel();
     }
@@ -93,15 +105,18 @@ export class Watcher {
   ): Promise<void> {
     let markedMs = this.#clock.monotonicMs();
     for await (const { revision, changes } of this.#store.follow(kind, options.after, options.signal)) {
-      const texts = changes.flatMap((change) => {
+      let text = "";
+      for (const change of changes) {
         const event = this.#event(kind, selection, change);
-        return event === undefined
-          ? []
-          : stream.isPlain
-            ? this.#text(kind, change, event)
-            : stream.text(event.type, event.object);
-      });
-      if (texts.length > 0) await stream.write(texts.join(""));
+        if (event === undefined) continue;
+        text += stream.isPlain
+          ? (event.text ??= eventText(event.type, event.object))
+          : stream.text(event.type, event.object);
+        if (text.length < flushLength) continue;
+        await stream.write(text);
+        text = "";
+      }
+      if (text !== "") await stream.write(text);
       if (!options.bookmarks || this.#clock.monotonicMs() - markedMs < bookmarkMs) continue;
       markedMs = this.#clock.monotonicMs();
       await stream.bookmark(kind, revision);
@@ -114,26 +129,28 @@ export class Watcher {
       const ref = change.type === "put" ? change.object.ref : change.ref;
       if (ref.namespace !== selection.namespace) return undefined;
     }
-    const revision = change.type === "put" ? change.object.revision : change.revision;
-    const previous = change.previous === undefined ? undefined : this.#store.present(kind, change.previous, revision);
-    const wasSeen = previous !== undefined && selection.matches(previous);
-    if (change.type === "put") {
-      const object = this.#store.present(kind, change.object);
-      if (selection.matches(object)) return { type: wasSeen ? "MODIFIED" : "ADDED", object };
-    }
-    return wasSeen ? { type: "DELETED", object: previous } : undefined;
+    const { added, modified, deleted } = this.#eventsOf(kind, change);
+    const wasSelected = deleted !== undefined && selection.matches(deleted.object);
+    if (added !== undefined && selection.matches(added.object)) return wasSelected ? modified : added;
+    return wasSelected ? deleted : undefined;
   }
 
-  #text(kind: Kind, change: ObjectChange, { type, object }: WatchEvent): string {
-    const key = `${type} ${apiVersionOf(kind)}`;
-    const known = this.#texts.get(change) ?? new Map<string, string>();
-    this.#texts.set(change, known);
-    let text = known.get(key);
-    if (text === undefined) {
-      text = eventText(type, object);
-      known.set(key, text);
-    }
-    return text;
+  #eventsOf(kind: Kind, change: ObjectChange): ChangeEvents {
+    const cached = this.#events.get(change);
+    if (cached?.kind === kind) return cached;
+    const next = change.type === "put" ? change.object : undefined;
+    const revision = change.type === "put" ? change.object.revision : change.revision;
+    // The catalog omits previous values in very large transactions. Without one, the event would be wrong or lost.
+    if (change.previous === undefined && next?.createRevision !== revision) throw new FeedBehindError(revision);
+    const object = next && this.#store.present(kind, next);
+    const events: ChangeEvents = {
+      kind,
+      added: object && { type: "ADDED", object },
+      modified: object && { type: "MODIFIED", object },
+      deleted: change.previous && { type: "DELETED", object: this.#store.present(kind, change.previous, revision) },
+    };
+    this.#events.set(change, events);
+    return events;
   }
 }
 

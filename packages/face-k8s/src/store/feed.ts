@@ -6,118 +6,117 @@ import {
   type Revision,
 } from "@revoada/fabric";
 
-/** Changes of one revision, or the news that there were none up to it. */
+/** All changes since the previous batch, up to `revision`. Empty for a progress notification. */
 export interface FeedBatch {
   readonly revision: Revision;
   readonly changes: readonly ObjectChange[];
 }
 
-/** A reader fell so far behind that changes it has not seen are no longer kept. */
+/** A watch cannot continue without losing events. The client must list again. */
 export class FeedBehindError extends FabricError {
   constructor(revision: Revision) {
-    super("K8S_WATCH_BEHIND", `the changes after revision ${revision} are no longer kept`, { retryable: true });
+    super("K8S_WATCH_BEHIND", `the changes after revision ${revision} are no longer available`, { retryable: true });
   }
 }
 
-const maxChanges = 8192;
+/** The batches that may wait for one reader. */
+const maxPending = 256;
+
+class Reader {
+  readonly pending: FeedBatch[] = [];
+  wake: (() => void) | undefined;
+}
 
 /**
- * The changes of one kind, read once from the catalog and shared by all who watch it.
+ * Shares one catalog watch among all watchers of a kind, so that each change is decoded and encoded once.
  *
- * Readers hold a position in one log of the latest changes, so that a slow one costs no memory: when its position leaves the log, its reading ends with
- * `K8S_WATCH_BEHIND`. A reader that begins before the log has a watch of its own.
+ * A reader that starts in the past or falls behind reads from the catalog's history, and joins the shared watch when it has caught up.
  */
 export class KindFeed {
   readonly #objects: ObjectCatalog;
   readonly #selector: ResourceSelector;
-  readonly #signal: AbortSignal;
-  readonly #log: FeedBatch[] = [];
-  #changes = 0;
-  /** How many batches have left the log. */
-  #dropped = 0;
-  /** All changes after this revision are in the log. */
-  #start: Revision | undefined;
-  /** Nothing up to this revision is missing. */
-  #revision = 0 as Revision;
-  #failure: Error | undefined;
-  #wake = Promise.withResolvers<void>();
+  readonly #readers = new Set<Reader>();
+  /** The shared watch and the revision of its last change. It runs while it has readers. */
+  #shared: { readonly stop: AbortController; revision: Revision } | undefined;
 
-  constructor(objects: ObjectCatalog, selector: ResourceSelector, signal: AbortSignal) {
+  constructor(objects: ObjectCatalog, selector: ResourceSelector) {
     this.#objects = objects;
     this.#selector = selector;
-    this.#signal = signal;
   }
 
-  /** True once the catalog's watch is over: new readers need another feed. */
-  get hasEnded(): boolean {
-    return this.#failure !== undefined;
-  }
-
-  /** Yields what changed after `revision`, in order, until `signal` aborts. Throws as `ObjectCatalog.watch` does. */
+  /** Yields the changes after a revision, in order, until `signal` aborts. Throws as `ObjectCatalog.watch` does. */
   async *follow(after: Revision, signal: AbortSignal): AsyncGenerator<FeedBatch, void, undefined> {
-    this.#start ??= this.#run(Math.min(after, this.#objects.revision()) as Revision);
-    if (after < this.#start) {
-      yield* this.#ownWatch(after, signal);
-      return;
-    }
-    let position = this.#dropped + this.#log.findLastIndex(({ revision }) => revision <= after) + 1;
-    let seen = after;
-    const wake = (): void => this.#notify();
-    signal.addEventListener("abort", wake, { once: true });
-    while (!signal.aborted) {
-      if (position < this.#dropped) throw new FeedBehindError(seen);
-      const batch = this.#log[position - this.#dropped];
-      if (batch !== undefined) {
-        position += 1;
-        // The log may still be catching up with what this reader has seen.
-        if (batch.revision <= seen) continue;
-        seen = batch.revision;
-        yield batch;
-      } else if (this.#revision > seen) {
-        seen = this.#revision;
-        yield { revision: seen, changes: [] };
-      } else if (this.#failure === undefined) await this.#wake.promise;
-      else throw this.#failure;
+    for (let seen = after; !signal.aborted;) {
+      if (this.#isCaughtUp(seen)) seen = yield* this.#readShared(seen, signal);
+      if (!signal.aborted) seen = yield* this.#readHistory(seen, signal);
     }
   }
 
-  async *#ownWatch(after: Revision, signal: AbortSignal): AsyncGenerator<FeedBatch, void, undefined> {
-    const fromRevision = (after + 1) as Revision;
-    for await (const batch of this.#objects.watch(this.#selector, { fromRevision, signal }))
+  #isCaughtUp(seen: Revision): boolean {
+    return seen >= (this.#shared?.revision ?? 0);
+  }
+
+  async *#readHistory(after: Revision, signal: AbortSignal): AsyncGenerator<FeedBatch, Revision> {
+    for await (const batch of this.#objects.watch(this.#selector, { fromRevision: (after + 1) as Revision, signal })) {
+      if (batch.revision <= after) continue;
       yield { revision: batch.revision, changes: batch.type === "changes" ? batch.changes : [] };
+      if (this.#isCaughtUp(batch.revision)) return batch.revision;
+    }
+    if (signal.aborted) return after;
+    throw new FeedBehindError(after);
   }
 
-  #run(after: Revision): Revision {
-    const read = async (): Promise<void> => {
-      const options = { fromRevision: (after + 1) as Revision, signal: this.#signal };
-      for await (const batch of this.#objects.watch(this.#selector, options)) {
-        if (batch.type === "changes") this.#append(batch);
-        this.#revision = batch.revision;
-        this.#notify();
+  async *#readShared(after: Revision, signal: AbortSignal): AsyncGenerator<FeedBatch, Revision> {
+    const reader = new Reader();
+    const leave = (): void => this.#remove(reader);
+    this.#readers.add(reader);
+    if (this.#shared === undefined) void this.#share(Math.min(after, this.#objects.revision()) as Revision);
+    signal.addEventListener("abort", leave);
+    let seen = after;
+    try {
+      while (this.#readers.has(reader)) {
+        if (reader.pending.length === 0) await new Promise<void>((resolve) => (reader.wake = resolve));
+        const batches = reader.pending.splice(0).filter(({ revision }) => revision > after);
+        const last = batches.at(-1);
+        if (last === undefined) continue;
+        seen = last.revision;
+        yield batches.length === 1 ? last : { revision: seen, changes: batches.flatMap(({ changes }) => changes) };
       }
-      throw new FeedBehindError(this.#revision);
-    };
-    read().catch((error: unknown) => {
-      this.#failure = error instanceof Error ? error : new FeedBehindError(this.#revision);
-      this.#notify();
-    });
-    return after;
-  }
-
-  #append(batch: FeedBatch): void {
-    this.#log.push(batch);
-    this.#changes += batch.changes.length;
-    while (this.#changes > maxChanges && this.#log.length > 1) {
-      const oldest = this.#log.shift() as FeedBatch;
-      this.#changes -= oldest.changes.length;
-      this.#dropped += 1;
-      this.#start = oldest.revision;
+      return seen;
+    } finally {
+      signal.removeEventListener("abort", leave);
+      leave();
     }
   }
 
-  #notify(): void {
-    const { resolve } = this.#wake;
-    this.#wake = Promise.withResolvers<void>();
-    resolve();
+  async #share(after: Revision): Promise<void> {
+    const shared = { stop: new AbortController(), revision: after };
+    const { signal } = shared.stop;
+    this.#shared = shared;
+    try {
+      for await (const batch of this.#objects.watch(this.#selector, {
+        fromRevision: (after + 1) as Revision,
+        signal,
+      })) {
+        if (signal.aborted) break;
+        if (batch.type === "changes") shared.revision = batch.revision;
+        const published = batch.type === "changes" ? batch : { revision: batch.revision, changes: [] };
+        for (const reader of this.#readers) {
+          if (reader.pending.push(published) > maxPending) this.#remove(reader);
+          else reader.wake?.();
+        }
+      }
+    } catch {
+      // Each reader continues from history, which reports the error to those that it affects.
+    }
+    if (!signal.aborted) for (const reader of this.#readers) this.#remove(reader);
+  }
+
+  #remove(reader: Reader): void {
+    reader.pending.length = 0;
+    reader.wake?.();
+    if (!this.#readers.delete(reader) || this.#readers.size > 0) return;
+    this.#shared?.stop.abort();
+    this.#shared = undefined;
   }
 }

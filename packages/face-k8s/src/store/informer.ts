@@ -1,4 +1,5 @@
-import { formatResourceRef, type Clock, type Logger, type ResourceRef, type Revision } from "@revoada/fabric";
+import { formatResourceRef, type Logger, type ResourceRef, type Revision } from "@revoada/fabric";
+import { keepWatching, type TaskContext } from "@revoada/workload";
 import type { KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Store } from "./store.ts";
@@ -10,29 +11,23 @@ export interface Notice {
   readonly previous?: KubeObject;
 }
 
-const firstRetryMs = 100;
-const maxRetryMs = 5_000;
-
 /** All objects of one kind, kept in memory and up to date: for what every request has to look at, and for controllers. */
 export class Informer {
   readonly kind: Kind;
   readonly #store: Store;
-  readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #objects = new Map<string, { readonly ref: ResourceRef; readonly object: KubeObject }>();
   readonly #listeners = new Set<(notice: Notice) => void>();
   readonly #ready = Promise.withResolvers<void>();
+  #byNamespace: ReadonlyMap<string | undefined, readonly KubeObject[]> | undefined;
 
-  constructor(
-    kind: Kind,
-    store: Store,
-    options: { readonly clock: Clock; readonly logger: Logger; readonly signal: AbortSignal },
-  ) {
+  constructor(kind: Kind, store: Store, options: TaskContext) {
     this.kind = kind;
     this.#store = store;
-    this.#clock = options.clock;
     this.#logger = options.logger;
-    void this.#run(options.signal);
+    void keepWatching(`failed to watch ${kind.plural}`, options, () => this.#listAndWatch(options.signal)).then(
+      this.#ready.resolve,
+    );
   }
 
   /** Resolves once everything that was there at the start is known. */
@@ -42,6 +37,11 @@ export class Informer {
 
   *all(): Generator<KubeObject, void, undefined> {
     for (const { object } of this.#objects.values()) yield object;
+  }
+
+  inNamespace(namespace: string): readonly KubeObject[] {
+    this.#byNamespace ??= Map.groupBy(this.all(), ({ metadata }) => metadata.namespace);
+    return this.#byNamespace.get(namespace) ?? [];
   }
 
   get(namespace: string, name: string): KubeObject | undefined {
@@ -55,24 +55,13 @@ export class Informer {
     return () => this.#listeners.delete(listener);
   }
 
-  async #run(signal: AbortSignal): Promise<void> {
-    let delayMs = firstRetryMs;
-    while (!signal.aborted) {
-      try {
-        const revision = await this.#load(signal);
-        this.#ready.resolve();
-        delayMs = firstRetryMs;
-        for await (const batch of this.#store.follow(this.kind, revision, signal)) {
-          for (const change of batch.changes) {
-            if (change.type === "delete") this.#remove(change.ref);
-            else this.#put(change.object.ref, this.#store.present(this.kind, change.object));
-          }
-        }
-      } catch (error) {
-        if (signal.aborted) return;
-        this.#logger.debug("a list or watch ended and begins anew", { kind: this.kind.kind, error });
-        await this.#pause(delayMs, signal);
-        delayMs = Math.min(delayMs * 2, maxRetryMs);
+  async #listAndWatch(signal: AbortSignal): Promise<void> {
+    const revision = await this.#load(signal);
+    this.#ready.resolve();
+    for await (const { changes } of this.#store.follow(this.kind, revision, signal)) {
+      for (const change of changes) {
+        if (change.type === "delete") this.#remove(change.ref);
+        else this.#put(change.object.ref, this.#store.present(this.kind, change.object));
       }
     }
   }
@@ -104,6 +93,7 @@ export class Informer {
   }
 
   #tell(notice: Notice): void {
+    this.#byNamespace = undefined;
     for (const listener of this.#listeners) {
       try {
         listener(notice);
@@ -111,18 +101,6 @@ export class Informer {
         this.#logger.error("a listener failed", { object: formatResourceRef(notice.ref), error });
       }
     }
-  }
-
-  #pause(delayMs: number, signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const finish = (): void => {
-        cancel();
-        signal.removeEventListener("abort", finish);
-        resolve();
-      };
-      const cancel = this.#clock.schedule(delayMs, finish);
-      signal.addEventListener("abort", finish);
-    });
   }
 }
 

@@ -10,12 +10,14 @@ import {
   type ResourceSelector,
   type Revision,
 } from "@revoada/fabric";
-import { isMap, type KubeObject } from "../api/object.ts";
+import { isMap, type Json, type KubeObject } from "../api/object.ts";
 import { tooLargeVersion } from "../api/status.ts";
 import { inStoredVersion, inVersion } from "../kinds/conversion.ts";
 import { apiVersionOf, refOf, type Kind } from "../kinds/kind.ts";
 import { KindFeed, type FeedBatch } from "./feed.ts";
 import { byName, type Snapshot } from "./snapshots.ts";
+import type { Converter } from "../kinds/conversion-webhook.ts";
+import { completeCustomValue } from "../schema/index.ts";
 
 /** An object with the revision that a write has to expect. */
 export interface Found {
@@ -38,6 +40,7 @@ export type Freshness = "newest" | "any" | { readonly notBefore: Revision };
 
 /** A number of objects that one read takes from the catalog. */
 const pageSize = 1000;
+const conversionBatch = 50;
 
 /** Objects that another face or `revoada apply` stored have no uid: this one is theirs for as long as they exist. */
 function uidOf({ ref, createRevision }: CatalogObject): string {
@@ -57,12 +60,14 @@ function uidOf({ ref, createRevision }: CatalogObject): string {
 /** Reads and writes objects of the shared catalog as the API shows them. */
 export class Store {
   readonly #objects: ObjectCatalog;
-  readonly #signal: AbortSignal;
+  readonly #converter: Converter;
   readonly #feeds = new Map<string, KindFeed>();
+  /** Results of conversion webhooks, by API version. */
+  readonly #converted = new WeakMap<CatalogObject, Map<string, KubeObject>>();
 
-  constructor(objects: ObjectCatalog, signal: AbortSignal) {
+  constructor(objects: ObjectCatalog, converter: Converter) {
     this.#objects = objects;
-    this.#signal = signal;
+    this.#converter = converter;
   }
 
   revision(): Revision {
@@ -71,9 +76,49 @@ export class Store {
 
   /** A stored object as the API shows it. Its parts are shared with the catalog: copy before you change one. */
   present(kind: Kind, stored: CatalogObject, revision: Revision = stored.revision): KubeObject {
-    const { ref, value } = stored;
+    const { custom } = kind;
+    if (custom === undefined) return inVersion(kind, this.#withMetadata(kind, stored, revision));
+    const converted = this.#converted.get(stored)?.get(kind.version);
+    const object = inVersion(kind, this.#withMetadata(kind, stored, revision, converted));
+    return stored.revision < custom.revision ? (completeCustomValue(custom.schema, object) as KubeObject) : object;
+  }
+
+  /** Converts an object to a version of its kind, by the conversion webhook if there is one. */
+  async convert(kind: Kind, object: KubeObject, version: string = kind.version): Promise<KubeObject> {
+    const apiVersion = apiVersionOf({ group: kind.group, version });
+    if (object.apiVersion === apiVersion) return object;
+    if (kind.custom?.conversionWebhook === undefined) return inVersion({ ...kind, version }, object);
+    return (await this.#converter(kind, [object], apiVersion))[0] as KubeObject;
+  }
+
+  /** Calls the conversion webhook for objects that were just read, so that {@link present} can stay synchronous. */
+  async #preconvert(kind: Kind, items: readonly CatalogObject[]): Promise<void> {
+    if (kind.custom?.conversionWebhook === undefined) return;
+    const apiVersion = apiVersionOf(kind);
+    const pending = items.filter(
+      (item) => item.value["apiVersion"] !== apiVersion && !this.#converted.get(item)?.has(kind.version),
+    );
+    while (pending.length > 0) {
+      const batch = pending.splice(0, conversionBatch);
+      const converted = await this.#converter(
+        kind,
+        batch.map((item) => this.#withMetadata(kind, item, item.revision)),
+        apiVersion,
+      );
+      for (const [index, item] of batch.entries())
+        this.#converted.set(item, new Map(this.#converted.get(item)).set(kind.version, converted[index] as KubeObject));
+    }
+  }
+
+  #withMetadata(
+    kind: Kind,
+    stored: CatalogObject,
+    revision: Revision,
+    value: Readonly<Json> = stored.value,
+  ): KubeObject {
+    const { ref } = stored;
     const metadata = isMap(value["metadata"]) ? value["metadata"] : {};
-    const object: KubeObject = {
+    return {
       ...value,
       apiVersion: typeof value["apiVersion"] === "string" ? value["apiVersion"] : apiVersionOf(kind),
       kind: kind.kind,
@@ -86,7 +131,6 @@ export class Store {
         resourceVersion: String(revision),
       },
     };
-    return inVersion(kind, object);
   }
 
   /** An object as the catalog has it. A name that nothing can have finds nothing. */
@@ -97,12 +141,14 @@ export class Store {
     options: { readonly freshness?: Freshness; readonly signal?: AbortSignal } = {},
   ): Promise<CatalogObject | undefined> {
     const { freshness = "newest", signal } = options;
-    this.#checkRevision(freshness);
+    if (typeof freshness !== "string") await this.#reach(freshness.notBefore, signal);
     try {
-      return await this.#objects.get(refOf(kind, namespace, name), {
+      const found = await this.#objects.get(refOf(kind, namespace, name), {
         consistency: freshness === "newest" ? "linearizable" : "stale",
         ...(signal === undefined ? {} : { signal }),
       });
+      if (found !== undefined && kind.custom !== undefined) await this.#preconvert(kind, [found]);
+      return found;
     } catch (error) {
       if (isFabricError(error, "FABRIC_INVALID_VALUE")) return undefined;
       throw error;
@@ -128,7 +174,8 @@ export class Store {
     options: { readonly revision?: Revision; readonly freshness?: Freshness; readonly signal: AbortSignal },
   ): Promise<Snapshot> {
     const { freshness = "newest", revision, signal } = options;
-    this.#checkRevision(freshness);
+    if (typeof freshness !== "string") await this.#reach(freshness.notBefore, signal);
+    if (revision !== undefined) await this.#reach(revision, signal);
     const selector = this.#selector(kind, namespace);
     const consistency = freshness === "newest" && revision === undefined ? "linearizable" : "stale";
     const read = { limit: pageSize, signal };
@@ -147,6 +194,7 @@ export class Store {
       });
       items.push(...page.items);
     }
+    await this.#preconvert(kind, items);
     return { revision: page.revision, items: items.sort(byName) };
   }
 
@@ -164,11 +212,32 @@ export class Store {
   follow(kind: Kind, after: Revision, signal: AbortSignal): AsyncIterable<FeedBatch> {
     const key = `${kind.storageGroup}/${kind.kind}`;
     let feed = this.#feeds.get(key);
-    if (feed === undefined || feed.hasEnded) {
-      feed = new KindFeed(this.#objects, this.#selector(kind, ""), this.#signal);
+    if (feed === undefined) {
+      feed = new KindFeed(this.#objects, this.#selector(kind, ""));
       this.#feeds.set(key, feed);
     }
-    return feed.follow(after, signal);
+    const batches = feed.follow(after, signal);
+    return kind.custom?.conversionWebhook === undefined ? batches : this.#preconverted(kind, batches);
+  }
+
+  async *#preconverted(kind: Kind, batches: AsyncIterable<FeedBatch>): AsyncGenerator<FeedBatch> {
+    for await (const batch of batches) {
+      const states = batch.changes.flatMap((change) => [
+        change.previous,
+        change.type === "put" ? change.object : undefined,
+      ]);
+      await this.#preconvert(
+        kind,
+        states.filter((state) => state !== undefined),
+      );
+      yield batch;
+    }
+  }
+
+  /** The cluster's latest revision. This node has applied it when the promise resolves. */
+  async latestRevision(signal?: AbortSignal): Promise<Revision> {
+    // Bindings are never stored, so this is a linearizable read of an empty range.
+    return (await this.#objects.list({ group: "", kind: "Binding" }, { limit: 1, ...(signal && { signal }) })).revision;
   }
 
   /**
@@ -191,10 +260,11 @@ export class Store {
     return { group: kind.storageGroup, kind: kind.kind, ...(namespace === "" ? {} : { namespace }) };
   }
 
-  #checkRevision(freshness: Freshness): void {
-    if (typeof freshness === "string") return;
-    const current = this.#objects.revision();
-    if (freshness.notBefore > current) throw tooLargeVersion(String(freshness.notBefore), current);
+  /** Waits for this replica to reach a revision that the client may have got from another node. */
+  async #reach(revision: Revision, signal: AbortSignal | undefined): Promise<void> {
+    if (revision <= this.#objects.revision()) return;
+    const latest = await this.latestRevision(signal);
+    if (revision > latest) throw tooLargeVersion(String(revision), latest);
   }
 }
 

@@ -8,15 +8,24 @@ async function* bytesOf(remote: AgentStream): AsyncGenerator<Uint8Array, void, u
   }
 }
 
-async function sendAll(remote: AgentStream, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-  for await (const bytes of chunks) await remote.send({ channel: "stdin", bytes });
-  await remote.send({ channel: "stdin", bytes: new Uint8Array() });
-}
-
-/** A connection to a port of a pod, as a stream that HTTP can be spoken over. */
+/** Wraps a forwarded pod port as a byte stream. Destroying it closes the agent's stream. */
 export function agentDuplex(remote: AgentStream): Duplex {
-  return Duplex.from({
-    readable: bytesOf(remote),
-    writable: (chunks: AsyncIterable<Uint8Array>) => sendAll(remote, chunks),
+  const incoming = bytesOf(remote);
+  const send = (bytes: Uint8Array, done: (error?: Error) => void): void =>
+    void remote.send({ channel: "stdin", bytes }).then(() => done(), done);
+  return new Duplex({
+    read() {
+      incoming.next().then(
+        ({ value }) => this.push(value ?? null),
+        (error: Error) => this.destroy(error),
+      );
+    },
+    // An empty frame means end of input.
+    write: (bytes: Uint8Array, _encoding, done) => (bytes.length === 0 ? done() : send(bytes, done)),
+    final: (done) => send(new Uint8Array(), done),
+    destroy(error, done) {
+      const finish = (): void => done(error);
+      remote[Symbol.asyncDispose]().then(finish, finish);
+    },
   });
 }

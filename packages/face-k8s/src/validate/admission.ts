@@ -4,6 +4,7 @@
 import { duplicate, type FieldError, forbidden, invalid, required, tooMany, unsupported } from "../api/field-error.ts";
 import { checkDns1035Name, checkPathSegment, checkQualifiedName, checkSubdomainName } from "../api/names.ts";
 import { at, isMap, type KubeObject, listAt, textAt } from "../api/object.ts";
+import { policyCompiler } from "../schema/cel/mutations.ts";
 import { ExpressionCompiler } from "../schema/index.ts";
 import { type Faults, invalidEach, numberOf, oneOf, validPort, validSelector } from "./faults.ts";
 
@@ -304,13 +305,8 @@ function auditFaults(path: string, policy: KubeObject, own: ExpressionCompiler):
   });
 }
 
-/** Checks a ValidatingAdmissionPolicy. */
-export function policyFaults(policy: KubeObject): Faults {
-  const spec = at(policy, "spec");
-  const own = isMap(at(spec, "paramKind")) ? compilerWithParams : compiler;
+function commonPolicyFaults(spec: unknown, own: ExpressionCompiler): Faults {
   const constraints = at(spec, "matchConstraints");
-  const [validations, audits] = [listAt(spec, "validations"), listAt(spec, "auditAnnotations")];
-  const missing = "validations or auditAnnotations must contain at least one item";
   return [
     ...oneOf("spec.failurePolicy", at(spec, "failurePolicy"), failurePolicies),
     ...paramKindFaults("spec.paramKind", at(spec, "paramKind")),
@@ -320,6 +316,37 @@ export function policyFaults(policy: KubeObject): Faults {
       : []),
     ...conditionFaults("spec.matchConditions", listAt(spec, "matchConditions"), own),
     ...variableFaults("spec.variables", listAt(spec, "variables"), own),
+  ];
+}
+
+/** Checks a MutatingAdmissionPolicy. */
+export function mutatingPolicyFaults({ spec }: KubeObject): Faults {
+  const mutations = listAt(spec, "mutations");
+  return [
+    ...commonPolicyFaults(spec, policyCompiler),
+    ...(mutations.length === 0 ? [required("spec.mutations", "mutations must contain at least one item")] : []),
+    ...mutations.flatMap((mutation, index) => {
+      const path = `spec.mutations[${index}]`;
+      const field = at(mutation, "patchType") === "JSONPatch" ? "jsonPatch" : "applyConfiguration";
+      const expression = textAt(mutation, field, "expression");
+      return [
+        ...oneOf(`${path}.patchType`, at(mutation, "patchType"), ["ApplyConfiguration", "JSONPatch"]),
+        ...(expression === ""
+          ? [required(`${path}.${field}.expression`)]
+          : expressionFaults(`${path}.${field}.expression`, expression, policyCompiler)),
+      ];
+    }),
+  ];
+}
+
+/** Checks a ValidatingAdmissionPolicy. */
+export function policyFaults(policy: KubeObject): Faults {
+  const spec = at(policy, "spec");
+  const own = isMap(at(spec, "paramKind")) ? compilerWithParams : compiler;
+  const [validations, audits] = [listAt(spec, "validations"), listAt(spec, "auditAnnotations")];
+  const missing = "validations or auditAnnotations must contain at least one item";
+  return [
+    ...commonPolicyFaults(spec, own),
     ...(validations.length + audits.length === 0
       ? [required("spec.validations", missing), required("spec.auditAnnotations", missing)]
       : validations.flatMap((validation, index) => validationFaults(`spec.validations[${index}]`, validation, own))),
@@ -366,4 +393,18 @@ function paramRefFaults(path: string, reference: Readonly<Record<string, unknown
     ...validSelector(`${path}.selector`, selector),
     ...oneOf(`${path}.parameterNotFoundAction`, reference["parameterNotFoundAction"], ["Allow", "Deny"]),
   ];
+}
+
+/** Checks an APIService. */
+export function apiServiceFaults({ metadata, spec }: KubeObject): Faults {
+  const expected = `${textAt(spec, "version")}.${textAt(spec, "group")}`;
+  const faults: FieldError[] = [];
+  if (metadata.name !== expected)
+    faults.push(invalid("metadata.name", metadata.name, `must be spec.version+"."+spec.group: "${expected}"`));
+  if (!isMap(at(spec, "service"))) return faults;
+  for (const field of ["namespace", "name"])
+    if (textAt(spec, "service", field) === "") faults.push(required(`spec.service.${field}`));
+  if (at(spec, "insecureSkipTLSVerify") === true && textAt(spec, "caBundle") !== "")
+    faults.push(invalid("spec.insecureSkipTLSVerify", true, "may not be true if caBundle is present"));
+  return faults;
 }

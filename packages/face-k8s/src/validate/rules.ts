@@ -5,7 +5,13 @@ import { checkLabelName, checkPathSegment, checkSubdomainName, type NameCheck } 
 import { equal, type KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 import { definitionFaults, definitionUpdateFaults } from "../schema/index.ts";
-import { policyBindingFaults, policyFaults, webhookConfigurationFaults } from "./admission.ts";
+import {
+  apiServiceFaults,
+  mutatingPolicyFaults,
+  policyBindingFaults,
+  policyFaults,
+  webhookConfigurationFaults,
+} from "./admission.ts";
 import { autoscalerFaults } from "./autoscaler.ts";
 import { claimFaults, claimUpdateFaults, volumeFaults, volumeUpdateFaults } from "./claims.ts";
 import {
@@ -104,6 +110,8 @@ const core: Readonly<Record<string, Rules>> = {
 };
 
 const others: Readonly<Record<string, Rules>> = {
+  "apiregistration.k8s.io/APIService": { faults: apiServiceFaults },
+  "admissionregistration.k8s.io/MutatingAdmissionPolicy": { faults: mutatingPolicyFaults },
   "admissionregistration.k8s.io/MutatingWebhookConfiguration": { faults: webhookConfigurationFaults },
   "admissionregistration.k8s.io/ValidatingAdmissionPolicy": { faults: policyFaults },
   "admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding": { faults: policyBindingFaults },
@@ -141,6 +149,7 @@ const others: Readonly<Record<string, Rules>> = {
 };
 
 const none: Rules = {};
+const withoutEffect = /^(flowcontrol\.|resource\.|storage\.v1\.(CSI|Volume)|networking\.v1\.NetworkPolicy)/;
 
 function rulesOf({ custom, storageGroup, kind }: Kind): Rules {
   if (custom !== undefined) return none;
@@ -174,5 +183,6 @@ export function changeFaults(kind: Kind, part: string, next: KubeObject, previou
 
 /** What the author of a good object should know. */
 export function warningsOf(kind: Kind, object: KubeObject): readonly string[] {
+  if (withoutEffect.test(kind.type)) return [`${kind.kind} objects are stored but have no effect on this cluster`];
   return rulesOf(kind).warnings?.(object) ?? [];
 }

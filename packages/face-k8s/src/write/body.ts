@@ -1,8 +1,8 @@
-import { LineCounter, parseDocument } from "yaml";
+import { decodeText, readYaml } from "@revoada/format";
 import { mediaRanges } from "../api/accept.ts";
 import { duplicateFields } from "../api/duplicate-fields.ts";
-import { isMap, type Json } from "../api/object.ts";
-import { badRequest, unsupportedMediaType } from "../api/status.ts";
+import { isMap, type Json, jsonValue } from "../api/object.ts";
+import { badRequest, messageOf, unsupportedMediaType } from "../api/status.ts";
 
 /** Levels of maps and lists that a body may have. The deepest definitions of custom resources that people publish have fewer than 100. */
 const maxDepth = 200;
@@ -14,7 +14,8 @@ export interface RawBody {
   readonly duplicates: readonly string[];
 }
 
-function checkDepth(value: unknown): void {
+/** Throws a 400 for a value that is nested too deeply. */
+export function checkDepth(value: unknown): void {
   const open: (readonly [unknown, number])[] = [[value, 0]];
   for (let next = open.pop(); next !== undefined; next = open.pop()) {
     const [current, depth] = next;
@@ -35,31 +36,20 @@ function parseJson(text: string): RawBody {
   return { value, duplicates: duplicateFields(text, value) };
 }
 
-function parseYaml(text: string): RawBody {
-  const document = parseDocument(text, {
-    uniqueKeys: false,
-    merge: true,
-    lineCounter: new LineCounter(),
-    prettyErrors: true,
-  });
-  const [error] = document.errors;
-  if (error !== undefined)
-    throw badRequest(`error converting YAML to JSON: yaml: ${error.message.split("\n")[0]}`, error);
-  let value: unknown;
+function parseYaml(bytes: Buffer): RawBody {
   try {
-    value = document.toJS({ maxAliasCount: 100 });
-  } catch (failure) {
-    throw badRequest(`error converting YAML to JSON: yaml: ${(failure as Error).message}`, failure);
+    const [document] = readYaml(decodeText(bytes, "body"));
+    return { value: jsonValue(document?.value), duplicates: [] };
+  } catch (error) {
+    throw badRequest(`error converting YAML to JSON: yaml: ${messageOf(error)}`, error);
   }
-  checkDepth(value);
-  return { value, duplicates: [] };
 }
 
 /** Reads JSON or YAML; JSON is YAML, so `"either"` takes both. Throws a 400 that says what is wrong. */
 export function parseText(bytes: Buffer, format: "json" | "yaml" | "either"): RawBody {
-  const text = bytes.toString("utf8");
-  const isJson = format === "json" || (format === "either" && /^\s*[{[]/.test(text));
-  return isJson ? parseJson(text) : parseYaml(text);
+  const text = bytes.toString("utf8").replace(/^\ufeff/, "");
+  const isJson = format === "json" || (format === "either" && /^\s*\{\s*"/.test(text));
+  return isJson ? parseJson(text) : parseYaml(bytes);
 }
 
 /** The format that a Content-Type names. Throws a 415 for one that is not known. */

@@ -7,10 +7,12 @@ import { alreadyExists, badRequest, conflict, invalidObject, notFound, StatusErr
 import { type Authorizer, requireRight } from "../access/authorizer.ts";
 import type { User } from "../access/user.ts";
 import type { Admission } from "../admission/admission.ts";
+import type { Quotas } from "../admission/quotas.ts";
 import { behaviourOf } from "../kinds/behaviours.ts";
-import { type Kind, refOf, resourceName } from "../kinds/kind.ts";
+import { hasSubresource, type Kind, refOf, resourceName } from "../kinds/kind.ts";
 import type { Found, Store, StoreWrite } from "../store/store.ts";
 import { changeFaults, objectFaults, warningsOf } from "../validate/rules.ts";
+import { KeyedLock } from "./keyed-lock.ts";
 import { completed, type KindSchemas } from "./kind-schemas.ts";
 import { randomName, randomUid } from "./random-names.ts";
 import { onlyPart } from "./parts.ts";
@@ -40,7 +42,7 @@ export type Change = (current: KubeObject) => KubeObject | Promise<KubeObject>;
 /** `isApply`: who manages which field has been noted already. */
 type TrackedOptions = WriteOptions & { readonly isApply?: boolean };
 
-const maxAttempts = 16;
+const maxAttempts = 64;
 const maxNameAttempts = 8;
 
 /**
@@ -51,6 +53,8 @@ export class Writer {
   readonly #store: Store;
   readonly #schemas: KindSchemas;
   readonly #admission: Admission;
+  readonly #quotas: Quotas;
+  readonly #contended = new KeyedLock();
   readonly #authorizer: Authorizer;
   readonly #clock: Clock;
   readonly #random: Random;
@@ -59,6 +63,7 @@ export class Writer {
     readonly store: Store;
     readonly schemas: KindSchemas;
     readonly admission: Admission;
+    readonly quotas: Quotas;
     readonly authorizer: Authorizer;
     readonly clock: Clock;
     readonly random: Random;
@@ -66,6 +71,7 @@ export class Writer {
     this.#store = parts.store;
     this.#schemas = parts.schemas;
     this.#admission = parts.admission;
+    this.#quotas = parts.quotas;
     this.#authorizer = parts.authorizer;
     this.#clock = parts.clock;
     this.#random = parts.random;
@@ -78,7 +84,7 @@ export class Writer {
 
   async #create(target: WriteTarget, given: KubeObject, options: TrackedOptions): Promise<Written> {
     const { kind } = target;
-    const object = copy(given);
+    const object = { ...given };
     if (given.metadata.resourceVersion)
       throw new StatusError(500, "", "resourceVersion should not be set on objects to be created");
     this.#fillMetadata(target, object);
@@ -125,33 +131,63 @@ export class Writer {
     options: TrackedOptions,
     create?: () => KubeObject,
   ): Promise<Written> {
-    const { kind, namespace, name, signal } = target;
-    for (let attempt = 1; ; attempt += 1) {
-      const found = await this.#store.get(kind, namespace, name, {
-        freshness: attempt === 1 ? "any" : "newest",
-        signal,
-      });
-      if (found === undefined) {
-        // The first look may have been at an old state.
-        if (attempt === 1) continue;
-        if (create === undefined || target.subresource !== "") throw notFound(resourceName(kind), name);
-        requireRight(this.#authorizer, target.user, {
-          ...{ type: "resource", verb: "create", group: kind.group, resource: kind.plural, subresource: "" },
-          ...{ namespace, name },
-        });
-        return this.#create(target, create(), options);
+    const { kind, namespace, name } = target;
+    const attempt = (): Promise<Written | undefined> => this.#tryChange(target, change, options, create);
+    // After a lost race, this server's writers of the object take turns instead of starving each other.
+    const retry = async (): Promise<Written> => {
+      for (let count = 1; count < maxAttempts; count += 1) {
+        const written = await attempt();
+        if (written !== undefined) return written;
       }
-      const given = await change(found.object);
-      this.#checkIdentity(target, given, found);
-      const wanted = given.metadata.resourceVersion ?? "";
-      const isStale = wanted !== "" && wanted !== String(found.revision);
-      if (isStale && attempt > 1) throw conflict(resourceName(kind), name);
-      if (isStale) continue;
-      const next = await this.#prepareChanged(target, copy(given), found, options);
-      const written = await this.#replace(target, next, found, options);
-      if (written !== undefined) return written;
-      if (attempt >= maxAttempts) throw conflict(resourceName(kind), name);
+      throw conflict(resourceName(kind), name);
+    };
+    return (await attempt()) ?? this.#contended.run(`${kind.kind}/${namespace}/${name}`, retry);
+  }
+
+  /** Resolves with undefined if another write got in between. */
+  async #tryChange(
+    target: WriteTarget,
+    change: Change,
+    options: TrackedOptions,
+    create: (() => KubeObject) | undefined,
+  ): Promise<Written | undefined> {
+    const { kind, namespace, name, signal } = target;
+    // The read is linearizable: a no-op or a refusal writes nothing, so no compare would detect stale state.
+    const found = await this.#store.get(kind, namespace, name, { signal });
+    if (found === undefined) {
+      if (create === undefined || target.subresource !== "") throw notFound(resourceName(kind), name);
+      requireRight(this.#authorizer, target.user, {
+        type: "resource",
+        verb: "create",
+        group: kind.group,
+        resource: kind.plural,
+        subresource: "",
+        namespace,
+        name,
+      });
+      const object = create();
+      checkName(target, object.metadata.name || name);
+      return this.#create(target, object, options).catch((error: unknown) => {
+        if (error instanceof StatusError && error.reason === "AlreadyExists") return undefined;
+        throw error;
+      });
     }
+    const given = await change(found.object);
+    this.#checkIdentity(target, given, found);
+    const wanted = given.metadata.resourceVersion ?? "";
+    if (!/^\d*$/.test(wanted))
+      throw new StatusError(500, "", `strconv.ParseUint: parsing ${JSON.stringify(wanted)}: invalid syntax`);
+    if (Number(wanted) !== 0 && Number(wanted) !== found.revision) throw conflict(resourceName(kind), name);
+    return this.#replace(target, await this.#prepareChanged(target, copy(given), found, options), found, options);
+  }
+
+  /** Admits `object` as if it were being created, and stores it in place of `found`. Resolves with false if `found` is outdated. */
+  async admitStored(target: WriteTarget, object: KubeObject, found: Found, options: WriteOptions): Promise<boolean> {
+    const admitted = await this.#prepareNew(target, object, options);
+    return (
+      (await this.#commit(target, { ref: found.ref, expect: found.revision, object: admitted }, found.object)) !==
+      undefined
+    );
   }
 
   /** Deletes an object, or marks it where something has to be done first. */
@@ -164,7 +200,7 @@ export class Writer {
       const found = await this.#store.get(kind, namespace, name, { signal });
       if (found === undefined) throw notFound(resourceName(kind), name);
       checkPreconditions(kind, name, found, options);
-      await this.#admission.admitDeletion(target, found.object, options);
+      await this.#admission.review({ target, operation: "DELETE", previous: found.object, isDryRun: options.isDryRun });
       const outcome = startDeletion(kind, found.object, options, this.#clock.wallMs());
       if (options.isDryRun || outcome === "unchanged")
         return {
@@ -217,6 +253,7 @@ export class Writer {
     const ref = refOf(kind, namespace, next.metadata.name as string);
     if (options.isDryRun) {
       if ((await this.#store.get(kind, namespace, ref.name, { signal })) !== undefined) return undefined;
+      await this.#quotas.charge({ ...target, name: ref.name }, next, undefined, async () => undefined);
       return { object: next, isNew: true };
     }
     const revision = await this.#commit({ ...target, name: ref.name }, { ref, expect: 0, object: next });
@@ -225,8 +262,7 @@ export class Writer {
 
   #checkIdentity(target: WriteTarget, given: KubeObject, found: Found): void {
     const { kind, name } = target;
-    const own = given.metadata.name ?? "";
-    if (own !== name) throw badRequest(`the name of the object (${own}) does not match the name on the URL (${name})`);
+    checkName(target, given.metadata.name ?? "");
     checkNamespace(target, given);
     const { uid = "" } = given.metadata;
     const actual = found.object.metadata.uid ?? "";
@@ -256,7 +292,7 @@ export class Writer {
     next = this.#track(target, previous, next, options);
     next = await this.#admission.mutate(target, next, previous, options);
     if (subresource === "") behaviour.prepareUpdate?.(next, previous);
-    if (behaviour.hasGeneration === true) next.metadata.generation = generationOf(next, previous);
+    if (behaviour.hasGeneration === true) next.metadata.generation = generationOf(kind, next, previous);
     const faults = [...changeFaults(kind, subresource, next, previous), ...this.#schemas.faults(kind, next, previous)];
     if (faults.length > 0) throw invalidObject(kind.group, kind.kind, target.name, faults);
     if (subresource === "") for (const text of warningsOf(kind, next)) target.warn(text);
@@ -283,13 +319,20 @@ export class Writer {
   }
 
   /** Writes an object, and what has to be written or to go with it. */
-  #commit(target: WriteTarget, write: StoreWrite, previous?: KubeObject): Promise<Revision | undefined> {
+  async #commit(target: WriteTarget, write: StoreWrite, previous?: KubeObject): Promise<Revision | undefined> {
+    const { kind, signal } = target;
+    const stored =
+      kind.custom && write.object
+        ? { ...write, object: await this.#store.convert(kind, write.object, kind.custom.storageVersion) }
+        : write;
     const companions = this.#admission.alongside(target, write.object, previous).map(({ ref, object }): StoreWrite => {
       if (object === undefined) return { ref };
       const metadata = { ...object.metadata, ...this.#newIdentity() };
       return { ref, expect: 0, object: { ...object, metadata } };
     });
-    return this.#store.write([write, ...companions], target.signal);
+    return this.#quotas.charge(target, write.object, previous, (quotas) =>
+      this.#store.write([stored, ...companions, ...quotas], signal),
+    );
   }
 
   #newIdentity(): Pick<KubeObject["metadata"], "uid" | "creationTimestamp"> {
@@ -314,6 +357,11 @@ export async function ignoreGone(write: Promise<unknown>): Promise<void> {
   } catch (error) {
     if (!(error instanceof StatusError && (error.httpStatus === 404 || error.httpStatus === 409))) throw error;
   }
+}
+
+function checkName({ name }: WriteTarget, given: string): void {
+  if (given !== name)
+    throw badRequest(`the name of the object (${given}) does not match the name on the URL (${name})`);
 }
 
 function checkNamespace({ kind, namespace }: WriteTarget, object: KubeObject): void {
@@ -341,8 +389,9 @@ function keepSystemFields(next: KubeObject, previous: KubeObject): void {
 }
 
 /** Everything but metadata and status is what somebody asked for: a change of it is a new generation. */
-function generationOf(next: KubeObject, previous: KubeObject): number {
-  const asked = (object: KubeObject): object => ({ ...object, metadata: undefined, status: undefined });
+function generationOf(kind: Kind, next: KubeObject, previous: KubeObject): number {
+  const ignored = hasSubresource(kind, "status") ? { metadata: undefined, status: undefined } : { metadata: undefined };
+  const asked = (object: KubeObject): object => ({ ...object, ...ignored });
   const { generation = 1 } = previous.metadata;
   const isMarked = next.metadata.deletionTimestamp !== previous.metadata.deletionTimestamp;
   return equal(asked(next), asked(previous)) && !isMarked ? generation : generation + 1;

@@ -1,6 +1,14 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { at, textAt } from "../../src/api/object.ts";
-import { adminClient, type Answer, type Client, clientOf, clientWith } from "../support/client.ts";
+import {
+  adminClient,
+  type Answer,
+  type Client,
+  clientOf,
+  clientWith,
+  eventually,
+  mergePatch,
+} from "../support/client.ts";
 import { startTestFace, type TestFace } from "../support/test-face.ts";
 
 let face: TestFace;
@@ -147,4 +155,67 @@ test("rights hold for a path however it is written", async () => {
   ];
   for (const path of tricks) expect([path, await statusOf(path)]).toEqual([path, expect.toSatisfy((it) => it >= 400)]);
   expect(await statusOf(`${inDefault}/configmaps`, "DELETE")).toBe(403);
+});
+
+async function userWith(name: string, rule: object): Promise<Client> {
+  await create(`${rbac}/namespaces/default/roles`, { metadata: { name }, rules: [{ apiGroups: [""], ...rule }] });
+  await bind(name, name, "Role");
+  return clientOf(face, { name, groups: [] });
+}
+
+test("the watch permission does not allow writes under the /watch prefix", async () => {
+  await create(`${inDefault}/configmaps`, { metadata: { name: "kept" } });
+  const watcher = await userWith("watcher", { resources: ["configmaps"], verbs: ["watch"] });
+  for (const call of [{ method: "DELETE" }, mergePatch({ data: { a: "b" } })])
+    expect((await watcher("/api/v1/watch/namespaces/default/configmaps/kept", call)).status).toBe(403);
+});
+
+test("a permission for one name does not extend to other objects by selector or by apply", async () => {
+  const user = await userWith("named", {
+    resources: ["secrets"],
+    resourceNames: ["own"],
+    verbs: ["list", "patch", "create"],
+  });
+  const list = (selector: string) => user(`${inDefault}/secrets?fieldSelector=${encodeURIComponent(selector)}`);
+  expect((await list("metadata.name=own")).status).toBe(200);
+  expect((await list(String.raw`type!=x\,metadata.name=own`)).status).toBe(403);
+  const body = { apiVersion: "v1", kind: "Secret", metadata: { name: "other" } };
+  const headers = { "content-type": "application/apply-patch+yaml" };
+  expect((await user(`${inDefault}/secrets/own?fieldManager=m`, { method: "PATCH", headers, body })).status).toBe(400);
+});
+
+test("read access to all resources allows neither exec nor any patch type", async () => {
+  const reader = await userWith("reader-of-all", { resources: ["*"], verbs: ["get"] });
+  expect((await reader(`${inDefault}/pods/p/exec?command=id`)).json["message"]).toContain("cannot create");
+  for (const type of ["merge-patch+json", "json-patch+json", "strategic-merge-patch+json", "apply-patch+yaml"])
+    expect(
+      (
+        await reader(`${inDefault}/pods/p`, {
+          method: "PATCH",
+          headers: { "content-type": `application/${type}` },
+          body: {},
+        })
+      ).status,
+    ).toBe(403);
+});
+
+test("binding a role that does not exist requires the bind permission", async () => {
+  const binder = await userWith("binder-only", {
+    apiGroups: ["rbac.authorization.k8s.io"],
+    resources: ["rolebindings"],
+    verbs: ["create"],
+  });
+  const body = { metadata: { name: "early" }, roleRef: { kind: "ClusterRole", name: "future" } };
+  expect((await binder(`${rbac}/namespaces/default/rolebindings`, { method: "POST", body })).status).toBe(404);
+});
+
+test("a service account token Secret is filled, and deleting it revokes the token", async () => {
+  const metadata = { name: "legacy", annotations: { "kubernetes.io/service-account.name": "default" } };
+  const path = `${inDefault}/secrets/legacy`;
+  await create(`${inDefault}/secrets`, { metadata, type: "kubernetes.io/service-account-token" });
+  await eventually(ask, path).toHaveProperty("data.token");
+  const client = clientWith(face, { token: atob(textAt((await ask(path)).json, "data", "token")) });
+  expect((await client("/api")).status).toBe(200);
+  await ask(path, { method: "DELETE" });
+  expect((await client("/api")).status).toBe(401);
 });

@@ -3,7 +3,8 @@ import { request } from "node:https";
 import { createInterface } from "node:readline";
 import { buffer } from "node:stream/consumers";
 import type { FaceUser } from "@revoada/fabric";
-import { type Json, type KubeObject } from "../../src/api/object.ts";
+import { expect } from "vitest";
+import type { Json, KubeObject } from "../../src/api/object.ts";
 import type { TestFace } from "./test-face.ts";
 
 export interface Answer {
@@ -80,6 +81,22 @@ const administrator: FaceUser = { name: "admin", groups: ["system:masters"] };
 /** Asks a face as an administrator. */
 export function adminClient(face: TestFace): Promise<Client> {
   return clientOf(face, administrator);
+}
+
+/** Creates an object and throws unless that succeeds. */
+export async function created(client: Client, path: string, body: object): Promise<KubeObject> {
+  const answer = await client(path, { method: "POST", body });
+  if (answer.status !== 201) throw new Error(`POST ${path}: ${answer.body.toString()}`);
+  return answer.json as KubeObject;
+}
+
+export function mergePatch(body: object): Call {
+  return { method: "PATCH", headers: { "content-type": "application/merge-patch+json" }, body };
+}
+
+/** Polls a path until the chained matcher passes. */
+export function eventually(client: Client, path: string) {
+  return expect.poll(async () => (await client(path)).json, { timeout: 15_000 });
 }
 
 export interface WatchEvent {

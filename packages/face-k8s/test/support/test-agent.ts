@@ -41,6 +41,7 @@ function framesOf(call: AgentCall, input: ByteQueue): AsyncIterable<AgentFrame> 
       return programOf(call.command, input);
     case "port-forward":
       return portOf(input);
+    case "worker":
     case "attach":
       return programOf([call.verb], input);
     case "statistics":

@@ -31,7 +31,8 @@ export async function startTestFace(options: TestFaceOptions = {}): Promise<Test
   const access = await TestAccess.create();
   const catalog = memoryCatalog();
   const { settings = {}, hasControllers = false, ...given } = options;
-  const context = memoryFaceContext({
+  const stop = new AbortController();
+  const base = memoryFaceContext({
     directory,
     catalog,
     access,
@@ -40,6 +41,7 @@ export async function startTestFace(options: TestFaceOptions = {}): Promise<Test
     formats: defaultFormats(),
     ...given,
   });
+  const context = { ...base, signal: stop.signal };
   const started = await servedFace({ listen: "127.0.0.1:0", ...settings }).start(context);
   const controllers = hasControllers ? await startControllers(catalog, context) : undefined;
   const [endpoint] = started.endpoints;
@@ -49,6 +51,7 @@ export async function startTestFace(options: TestFaceOptions = {}): Promise<Test
     catalog,
     context,
     async [Symbol.asyncDispose]() {
+      stop.abort();
       await controllers?.[Symbol.asyncDispose]();
       await started[Symbol.asyncDispose]();
       await rm(directory, { recursive: true, force: true });

@@ -52,6 +52,9 @@ addCollections(base);
 addKubernetesTypes(base);
 addFormats(base);
 addAuthorizer(base);
+base.registerFunction("escapeJsonPatchKey(string): string", (key: string) =>
+  key.replaceAll("~", "~0").replaceAll("/", "~1"),
+);
 
 /** Says what is wrong with an expression, and shows where, as other implementations of CEL do. */
 function compileError(text: string, error: unknown): Error {
@@ -78,8 +81,11 @@ export function describeFailure(error: unknown): string {
 export class ExpressionCompiler {
   readonly #environment: Environment;
   readonly #compiled = new Map<string, Expression>();
+  readonly #rewrite: (text: string) => string;
 
-  constructor(variables: readonly string[]) {
+  /** `rewrite` translates syntax that the library lacks. */
+  constructor(variables: readonly string[], rewrite: (text: string) => string = (text) => text) {
+    this.#rewrite = rewrite;
     this.#environment = base.clone();
     for (const name of variables) this.#environment.registerVariable(name, "dyn");
   }
@@ -88,7 +94,7 @@ export class ExpressionCompiler {
   compile(text: string): Expression {
     const known = this.#compiled.get(text);
     if (known !== undefined) return known;
-    const made = this.#make(text);
+    const made = this.#make(this.#rewrite(text));
     if (this.#compiled.size >= maxCached) this.#compiled.clear();
     this.#compiled.set(text, made);
     return made;

@@ -2,7 +2,7 @@
  * The types that Kubernetes adds to CEL: amounts and URLs.
  */
 import type { Environment } from "@marcbachmann/cel-js";
-import { type ExactQuantity, readQuantity } from "../../schema/quantity.ts";
+import { type ExactQuantity, readQuantity } from "@revoada/workload";
 import { addNetworks } from "./networks.ts";
 
 const one = 10n ** 9n;

@@ -47,12 +47,16 @@ function typeFaults(schema: CustomSchema, value: unknown, path: string): Faults 
 function textFaults(schema: CustomSchema, value: string, path: string): Faults {
   const { minLength = 0, maxLength = Infinity, pattern, format } = schema;
   const length = /[\ud800-\udbff]/.test(value) ? [...value].length : value.length;
-  return [
+  // Kubernetes reports only the first of these.
+  const bounds = [
     ...(length > maxLength ? [tooLong(path, maxLength)] : []),
     ...(length < minLength ? [breaks(path, value, `should be at least ${minLength} chars long`)] : []),
     ...(pattern === undefined || matchesPattern(pattern, value)
       ? []
       : [breaks(path, value, `should match '${pattern}'`)]),
+  ];
+  return [
+    ...bounds.slice(0, 1),
     ...(format === undefined || hasFormat(value, format) ? [] : [ofOtherType(path, format, value)]),
   ];
 }

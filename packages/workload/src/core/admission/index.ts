@@ -1,3 +1,4 @@
+export { qosClassOf } from "../controllers/new-pod.ts";
 export * from "./admit-pod.ts";
 export * from "./exact-quantity.ts";
 export * from "./limit-range.ts";

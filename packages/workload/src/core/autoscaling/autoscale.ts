@@ -1,7 +1,7 @@
 import { parseQuantity } from "../../helpers/quantity.ts";
 import type { HorizontalPodAutoscalerSpec, MetricSpec, ScalingPolicy, ScalingRules } from "../../types/autoscaling.ts";
 import type { Condition } from "../../types/meta.ts";
-import { replicasFor, type PodLoad } from "./metric-replicas.ts";
+import { metricStatus, replicasFor, type PodLoad } from "./metric-replicas.ts";
 
 /** A number of pods at a time: what was recommended, or by how many the number changed. */
 export interface ScalingNote {
@@ -30,6 +30,8 @@ export interface AutoscalerDecision {
   readonly replicas: number;
   /** `AbleToScale`, `ScalingActive`, `ScalingLimited`. */
   readonly conditions: readonly Condition[];
+  /** The measured value of each metric, for `status.currentMetrics`. */
+  readonly currentMetrics: readonly unknown[];
   readonly memory: AutoscalerMemory;
 }
 
@@ -106,6 +108,7 @@ export function autoscale(view: AutoscalerView): AutoscalerDecision {
     return {
       replicas,
       memory,
+      currentMetrics: [],
       conditions: [
         condition(
           "ScalingActive",
@@ -133,6 +136,7 @@ export function autoscale(view: AutoscalerView): AutoscalerDecision {
   const changes = next === replicas ? memory.changes : [...memory.changes, { atMs: wallMs, replicas: next - replicas }];
   return {
     replicas: next,
+    currentMetrics: (spec.metrics ?? defaultMetrics).map((metric) => metricStatus(metric, view.loads)),
     memory: { recommendations: keep(recommendations), changes: keep(changes) },
     conditions: [
       condition("AbleToScale", true, "ReadyForNewScale", "recommended size matches current size"),

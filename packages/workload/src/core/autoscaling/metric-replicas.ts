@@ -2,6 +2,7 @@ import { parseQuantity } from "../../helpers/quantity.ts";
 import { isPodActive, isPodReady } from "../../helpers/pods.ts";
 import type { MetricSpec, MetricTarget } from "../../types/autoscaling.ts";
 import type { Pod } from "../../types/pod.ts";
+import { writeQuantity } from "../admission/exact-quantity.ts";
 
 /** What the containers of a pod use now: CPUs, or bytes of memory. */
 export interface PodLoad {
@@ -101,4 +102,32 @@ export function replicasFor(
 /** Rounds up, but not for what binary fractions add. */
 function ceiling(value: number): number {
   return Math.ceil(value - 1e-9);
+}
+
+/** The average of a metric over the ready pods, as a `MetricStatus`. Its type is empty if nothing was measured. */
+export function metricStatus(metric: MetricSpec, loads: readonly PodLoad[]): unknown {
+  const measured = measuredOf(metric);
+  const ready = loads.filter(
+    (load) => measured && isPodActive(load.pod) && isPodReady(load.pod) && usedBy(load, measured) !== undefined,
+  );
+  if (measured === undefined || ready.length === 0) return { type: "" };
+  const total = (amountOf: typeof usedBy): number =>
+    ready.reduce((sum, load) => sum + (amountOf(load, measured) ?? 0), 0);
+  const [used, requested] = [total(usedBy), total(requestedBy)];
+  const { resource: name, container, target } = measured;
+  const current = {
+    averageValue: writeQuantity({
+      nano: BigInt(Math.round((1000 * used) / ready.length)) * 1_000_000n,
+      format: "decimal",
+    }),
+    ...(target.type === "Utilization" && requested > 0
+      ? { averageUtilization: Math.floor((100 * used) / requested) }
+      : {}),
+  };
+  return {
+    type: metric.type,
+    ...(container === undefined
+      ? { resource: { name, current } }
+      : { containerResource: { name, container, current } }),
+  };
 }

@@ -3,6 +3,9 @@ import type { Pod } from "../../../types/pod.ts";
 /** The annotation and label that say which part of an indexed job a pod does. */
 export const indexMark = "batch.kubernetes.io/job-completion-index";
 
+/** Bounds the expansion of a range that a user wrote. */
+const maxIndex = 1_000_000;
+
 /** The part of an indexed job that a pod does. */
 export function indexOf({ metadata }: Pod): number | undefined {
   const text = metadata.annotations?.[indexMark] ?? metadata.labels?.[indexMark];
@@ -13,7 +16,7 @@ export function indexOf({ metadata }: Pod): number | undefined {
 export function parseIndexes(text = ""): ReadonlySet<number> {
   const indexes = new Set<number>();
   for (const [, first, last] of text.matchAll(/(\d+)(?:-(\d+))?/g))
-    for (let index = Number(first); index <= Number(last ?? first); index += 1) indexes.add(index);
+    for (let index = Number(first); index <= Math.min(Number(last ?? first), maxIndex); index += 1) indexes.add(index);
   return indexes;
 }
 

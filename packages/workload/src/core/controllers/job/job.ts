@@ -8,24 +8,16 @@ import type { Pod } from "../../../types/pod.ts";
 import { foregroundFinalizer } from "../garbage.ts";
 import { claimOwned } from "../owned.ts";
 import { Plan, type Moment } from "../plan.ts";
-import { formatIndexes, indexOf, parseIndexes } from "./indexes.ts";
+import { formatIndexes, indexOf } from "./indexes.ts";
 import { jobPod, withJobSelector } from "./job-pod.ts";
+import { countPods, type Tally, type Verdict, verdictOf } from "./outcome.ts";
 
 const component = "job-controller";
-/** On pods whose end stands in the status of their job, so that it is counted once. */
-const countedAnnotation = "revoada.dev/counted";
 /** How long a failed pod's successor waits: twice as long after each failure. */
 const minBackoffMs = 10_000;
 const maxBackoffMs = 600_000;
 /** Pods that are made or deleted in one step. */
 const maxBurst = 50;
-
-/** How a job ended, or why it is about to fail. */
-interface Verdict {
-  readonly type: "Complete" | "Failed";
-  readonly reason: string;
-  readonly message: string;
-}
 
 /** True where a job has ended, one way or the other. */
 export function isJobFinished({ status }: Job): boolean {
@@ -38,56 +30,13 @@ function endOf(pod: Pod): number {
   return end > 0 ? end : (timeOf(pod.metadata.creationTimestamp) ?? 0);
 }
 
-/** What has become of a job's pods so far. */
-interface Tally {
-  readonly succeeded: number;
-  readonly failed: number;
-  readonly completed: ReadonlySet<number>;
-}
-
-/** Adds the pods that have ended since to what the status counts, and marks them. */
-function count(job: Job, pods: readonly Pod[], plan: Plan): Tally {
-  const { status = {}, spec } = job;
-  const completed = new Set(parseIndexes(status.completedIndexes));
-  let { succeeded = 0, failed = 0 } = status;
-  for (const pod of pods) {
-    if (!isPodFinished(pod) || pod.metadata.annotations?.[countedAnnotation] !== undefined) continue;
-    const annotations = { ...pod.metadata.annotations, [countedAnnotation]: "true" };
-    plan.put({ ...pod, metadata: { ...pod.metadata, annotations } });
-    if (pod.status?.phase === "Failed") failed += 1;
-    else if (spec.completionMode !== "Indexed") succeeded += 1;
-    else completed.add(indexOf(pod) ?? -1);
-  }
-  completed.delete(-1);
-  return { succeeded: spec.completionMode === "Indexed" ? completed.size : succeeded, failed, completed };
-}
-
-function verdictOf(job: Job, tally: Tally, active: readonly Pod[], plan: Plan): Verdict | undefined {
-  const { backoffLimit = 6, completions, activeDeadlineSeconds, template } = job.spec;
-  const restarts = active
-    .flatMap(({ status }) => status?.containerStatuses ?? [])
-    .reduce((total, { restartCount }) => total + restartCount, 0);
-  const hasRestarted = template.spec.restartPolicy === "OnFailure" && restarts > 0 && restarts >= backoffLimit;
-  if (tally.failed > backoffLimit || hasRestarted)
-    return { type: "Failed", reason: "BackoffLimitExceeded", message: "Job has reached the specified backoff limit" };
-  const startedMs = timeOf(job.status?.startTime) ?? plan.moment.wallMs;
-  if (activeDeadlineSeconds !== undefined) {
-    const deadlineMs = startedMs + activeDeadlineSeconds * 1000;
-    plan.again(deadlineMs);
-    if (plan.moment.wallMs >= deadlineMs)
-      return { type: "Failed", reason: "DeadlineExceeded", message: "Job was active longer than specified deadline" };
-  }
-  const isDone =
-    completions === undefined ? tally.succeeded > 0 && active.length === 0 : tally.succeeded >= completions;
-  if (!isDone) return undefined;
-  return { type: "Complete", reason: "CompletionsReached", message: "Reached expected number of succeeded pods" };
-}
-
 /** When the next pod may be made after others have failed. */
-function retryAtMs(pods: readonly Pod[], { failed }: Tally): number {
-  const ends = pods.filter(({ status }) => status?.phase === "Failed").map(endOf);
-  if (failed === 0 || ends.length === 0) return 0;
-  return Math.max(...ends) + Math.min(maxBackoffMs, minBackoffMs * 2 ** (failed - 1));
+function retryAtMs(pods: readonly Pod[]): number {
+  const endsIn = (phase: string): readonly number[] => pods.filter(({ status }) => status?.phase === phase).map(endOf);
+  const lastSuccessMs = Math.max(0, ...endsIn("Succeeded"));
+  const failures = endsIn("Failed").filter((endMs) => endMs >= lastSuccessMs);
+  if (failures.length === 0) return 0;
+  return Math.max(...failures) + Math.min(maxBackoffMs, minBackoffMs * 2 ** (failures.length - 1));
 }
 
 /** Makes and deletes pods until as many run as are wanted, and returns those that run then. */
@@ -101,18 +50,29 @@ function scale(job: Job, pods: readonly Pod[], tally: Tally, plan: Plan): readon
     const surplus = active.toSorted((one, other) => Number(isPodReady(one)) - Number(isPodReady(other)));
     return remove(job, active, surplus.slice(0, active.length - Math.max(0, wanted)), plan);
   }
-  const missing = Math.min(maxBurst, wanted - active.length);
-  const atMs = retryAtMs(pods, tally);
-  plan.again(atMs);
-  if (missing === 0 || plan.moment.wallMs < atMs) return active;
+  const occupying = job.spec.podReplacementPolicy === "Failed" ? pods.filter((pod) => !isPodFinished(pod)) : active;
+  const missing = Math.min(maxBurst, wanted - occupying.length);
+  const isBackingOff = (related: readonly Pod[]): boolean => {
+    const atMs = retryAtMs(related);
+    plan.again(atMs);
+    return plan.moment.wallMs < atMs;
+  };
+  const isPerIndex = completionMode === "Indexed" && job.spec.backoffLimitPerIndex !== undefined;
+  if (missing <= 0 || (!isPerIndex && isBackingOff(pods))) return active;
   const busy = new Set(pods.filter((pod) => !isPodFinished(pod)).map(indexOf));
   const created: Pod[] = [];
   for (let index = 0; created.length < missing; index += 1) {
     if (completionMode === "Indexed" && index >= (completions ?? 0)) break;
     if (completionMode === "Indexed" && (busy.has(index) || tally.completed.has(index))) continue;
-    const pod = jobPod(job, completionMode === "Indexed" ? index : undefined, plan.moment);
+    if (isPerIndex && (tally.failedIndexes.has(index) || isBackingOff(pods.filter((pod) => indexOf(pod) === index))))
+      continue;
+    const pod = plan.createPod(
+      jobPod(job, completionMode === "Indexed" ? index : undefined, plan.moment),
+      job,
+      component,
+    );
+    if (pod === undefined) break;
     created.push(pod);
-    plan.put(pod);
     tell(job, "SuccessfulCreate", `Created pod: ${pod.metadata.name}`, plan);
   }
   return [...active, ...created];
@@ -127,7 +87,7 @@ function remove(job: Job, active: readonly Pod[], surplus: readonly Pod[], plan:
 }
 
 function tell(job: Job, reason: string, message: string, plan: Plan): void {
-  const type = reason === "BackoffLimitExceeded" || reason === "DeadlineExceeded" ? "Warning" : "Normal";
+  const type = reason === "Completed" || reason.startsWith("Successful") ? "Normal" : "Warning";
   plan.event({ about: job, type, reason, message, component });
 }
 
@@ -181,21 +141,12 @@ function statusOf(
     ready: running.filter(isPodReady).length,
     terminating,
     ...(tally.succeeded === 0 ? {} : { succeeded: tally.succeeded }),
+    ...(tally.failedIndexes.size === 0 ? {} : { failedIndexes: formatIndexes(tally.failedIndexes) }),
     ...(tally.failed === 0 ? {} : { failed: tally.failed }),
     ...(completionMode === "Indexed" && tally.completed.size > 0
       ? { completedIndexes: formatIndexes(tally.completed) }
       : {}),
   };
-}
-
-/** Fields that are stored and have no effect. */
-const withoutEffect = ["podFailurePolicy", "successPolicy", "backoffLimitPerIndex", "maxFailedIndexes"] as const;
-
-function warn(job: Job, plan: Plan): void {
-  const given = withoutEffect.filter((field) => job.spec[field] !== undefined);
-  if (given.length === 0 || job.status?.startTime !== undefined) return;
-  const message = `${given.map((field) => `spec.${field}`).join(", ")} has no effect on this cluster`;
-  plan.event({ about: job, type: "Warning", reason: "FieldWithoutEffect", message, component });
 }
 
 /** The next step of a job: pods until enough of them have succeeded, or too many have failed. */
@@ -207,9 +158,9 @@ export function reconcileJob(given: Job, candidates: readonly Pod[], moment: Mom
     expire(job, plan);
     return plan;
   }
-  if (job.metadata.deletionTimestamp !== undefined) return plan;
-  warn(job, plan);
-  const tally = count(job, pods, plan);
+  const isManagedElsewhere = job.spec.managedBy !== undefined && job.spec.managedBy !== "kubernetes.io/job-controller";
+  if (isManagedElsewhere || job.metadata.deletionTimestamp !== undefined) return plan;
+  const tally = countPods(job, pods, plan);
   const active = pods.filter(isPodActive);
   const verdict = verdictOf(job, tally, active, plan);
   const isStopped = verdict !== undefined || job.spec.suspend === true;

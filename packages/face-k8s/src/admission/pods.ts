@@ -1,0 +1,116 @@
+import {
+  admissionGate,
+  completePod,
+  defaultAccount,
+  limitRangeRefusal,
+  type Pod,
+  podSecurityViolation,
+  type PodSpec,
+  serviceAccountNameOf,
+} from "@revoada/workload";
+import { at, copy, equal, isMap, type KubeObject, listAt, mapAt, textAt, typed, untyped } from "../api/object.ts";
+import { forbiddenStatus } from "../api/status.ts";
+import type { Cluster } from "../cluster.ts";
+import { resourceName } from "../kinds/kind.ts";
+import type { WriteTarget } from "../write/writer.ts";
+import type { AdmissionRule } from "./admission.ts";
+
+const podType = "core.v1.Pod";
+const claimType = "core.v1.PersistentVolumeClaim";
+
+function refuse({ kind, name }: WriteTarget, reason: string | undefined): void {
+  if (reason !== undefined) throw forbiddenStatus(resourceName(kind), name, reason);
+}
+
+/** True for a controller's pod that webhooks and policies have not admitted yet. */
+export function awaitsAdmission(pod: unknown): boolean {
+  return listAt(pod, "spec", "schedulingGates").some((gate) => textAt(gate, "name") === admissionGate);
+}
+
+/** Adds the service account, its token, the priority and default resources to a new pod. */
+export function podDefaultsRule(cluster: Cluster): AdmissionRule {
+  return {
+    async mutate({ target, operation, object }) {
+      const { kind, namespace } = target;
+      if (kind.type !== podType || operation !== "CREATE" || listAt(object, "spec", "containers").length === 0)
+        return undefined;
+      const pod: Pod = typed(object);
+      const name = serviceAccountNameOf(pod);
+      const account = await cluster.find("ServiceAccount", namespace, name);
+      const completed = completePod(pod, {
+        account: (account && typed(account)) ?? (name === "default" ? defaultAccount : undefined),
+        priorityClasses: [...cluster.priorities.all()].map(typed),
+        limitRanges: cluster.limitRanges.inNamespace(namespace).map(typed),
+      });
+      return "refusal" in completed ? refuse(target, completed.refusal) : copy(untyped(completed.pod));
+    },
+  };
+}
+
+/** Enforces LimitRanges on pods and claims. */
+export function limitRangeRule({ limitRanges }: Cluster): AdmissionRule {
+  return {
+    validate({ target, operation, object, previous }) {
+      const { kind, namespace, subresource } = target;
+      const isSized =
+        (kind.type === podType && subresource === (operation === "CREATE" ? "" : "resize")) ||
+        (kind.type === claimType && !equal(at(object, "spec", "resources"), at(previous, "spec", "resources")));
+      if (isSized && object !== undefined)
+        refuse(target, limitRangeRefusal(typed(object), limitRanges.inNamespace(namespace).map(typed)));
+    },
+  };
+}
+
+/** Enforces the namespace's Pod Security level on pods, and warns about pod templates. */
+export function podSecurityRule({ namespaces }: Cluster): AdmissionRule {
+  return {
+    validate({ target, operation, object, previous }) {
+      const { kind, subresource } = target;
+      if (object === undefined || kind.custom !== undefined || operation === "CONNECT") return;
+      const isPod = kind.type === podType;
+      if (isPod && awaitsAdmission(previous) && !awaitsAdmission(object))
+        refuse(target, `only the API server may remove the scheduling gate ${admissionGate}`);
+      const hasSameImages = ["containers", "initContainers", "ephemeralContainers"].every((list) =>
+        equal(at(object, "spec", list), at(previous, "spec", list)),
+      );
+      if (isPod ? hasSameImages : subresource !== "") return;
+      const spec = isPod ? object["spec"] : at(at(object, "spec", "jobTemplate") ?? object, "spec", "template", "spec");
+      const namespace = namespaces.get("", target.namespace);
+      if (!isMap(spec) || namespace === undefined) return;
+      const [enforced, warned] = (["enforce", "warn"] as const).map((mode) =>
+        podSecurityViolation(spec as unknown as PodSpec, typed(namespace), mode),
+      );
+      if (isPod) refuse(target, enforced && `violates ${enforced}`);
+      const warning = warned ?? enforced;
+      if (warning !== undefined) target.warn(`would violate ${warning}`);
+    },
+  };
+}
+
+const defaultClasses: Readonly<Record<string, readonly [group: string, kind: string, field: string]>> = {
+  [claimType]: ["storage.k8s.io", "StorageClass", "storageClassName"],
+  "networking.v1.Ingress": ["networking.k8s.io", "IngressClass", "ingressClassName"],
+};
+
+/** Gives a new claim or Ingress without a class the newest default class. */
+export function defaultClassRule(cluster: Cluster): AdmissionRule {
+  return {
+    async mutate({ target, operation, object }) {
+      const entry = defaultClasses[target.kind.type];
+      if (entry === undefined || operation !== "CREATE") return;
+      const [group, kind, field] = entry;
+      const spec = mapAt(object, "spec");
+      if (spec[field] !== undefined || object.metadata.annotations?.["kubernetes.io/ingress.class"] !== undefined)
+        return;
+      const { objects } = await cluster.store.everything(cluster.kind(group, kind), target.signal);
+      const createdAt = (candidate: KubeObject): string => candidate.metadata.creationTimestamp ?? "";
+      const [newest] = objects
+        .map((found) => found.object)
+        .filter(
+          ({ metadata }) => metadata.annotations?.[`${kind.toLowerCase()}.kubernetes.io/is-default-class`] === "true",
+        )
+        .toSorted((a, b) => createdAt(b).localeCompare(createdAt(a)));
+      if (newest !== undefined) spec[field] = newest.metadata.name;
+    },
+  };
+}

@@ -1,0 +1,176 @@
+import type { CatalogObject, ObjectWrite } from "@revoada/fabric";
+import {
+  autoscale,
+  type AutoscalerMemory,
+  changedRef,
+  type Condition,
+  type FaceControllerContext,
+  groupOf,
+  type HorizontalPodAutoscaler,
+  Informer,
+  objectOf,
+  type Pod,
+  type PodLoad,
+  timestamp,
+  valueOf,
+  withCondition,
+  WorkQueue,
+} from "@revoada/workload";
+import { parseLabelSelector } from "../api/label-selector.ts";
+import { at, equal, numberAt, textAt, typed, untyped } from "../api/object.ts";
+import { builtinKinds } from "../kinds/builtin.ts";
+import { inStoredVersion } from "../kinds/conversion.ts";
+import { customKinds } from "../kinds/custom-kinds.ts";
+import { hasSubresource, type Kind, refOf } from "../kinds/kind.ts";
+import { scaled, scaleOf } from "../kinds/scale.ts";
+import { UsageSampler } from "../stream/usage-sampler.ts";
+import { recordEvent } from "./events.ts";
+
+const selector = { group: "autoscaling", kind: "HorizontalPodAutoscaler" };
+const component = "horizontal-pod-autoscaler";
+/** Kubernetes' default sync period. */
+const syncMs = 15_000;
+const conflictRetryMs = 500;
+
+type Status = NonNullable<HorizontalPodAutoscaler["status"]>;
+
+/** Scales the targets of HorizontalPodAutoscalers by the CPU and memory usage that agents report. */
+export function runAutoscalers(context: FaceControllerContext): void {
+  const controller = new Autoscalers(context);
+  const queue = new WorkQueue(context, (key) => controller.reconcile(key));
+  new Informer(context, [selector]).onChange((changes) => {
+    for (const change of changes) {
+      const { namespace, name } = changedRef(change);
+      const isStatusOnly = change.type === "put" && equal(change.object.value["spec"], change.previous?.value["spec"]);
+      if (!isStatusOnly) queue.add(`${namespace}/${name}`);
+    }
+  });
+}
+
+class Autoscalers {
+  readonly #context: FaceControllerContext;
+  readonly #sampler: UsageSampler;
+  readonly #memories = new Map<string, AutoscalerMemory>();
+
+  constructor(context: FaceControllerContext) {
+    this.#context = context;
+    this.#sampler = new UsageSampler(context);
+  }
+
+  async reconcile(key: string): Promise<number | void> {
+    const { objects, clock, signal } = this.#context;
+    const [namespace = "", name = ""] = key.split("/");
+    const stored = await objects.get({ ...selector, namespace, name }, { signal });
+    if (stored === undefined) return void this.#memories.delete(key);
+    const autoscaler = autoscalerOf(stored);
+    const { spec } = autoscaler;
+    const kind = await this.#scalableKind(spec.scaleTargetRef);
+    const target = kind && (await objects.get(refOf(kind, namespace, spec.scaleTargetRef.name), { signal }));
+    if (kind === undefined || target === undefined) {
+      const message = `the HPA controller was unable to get the target's current scale: ${spec.scaleTargetRef.kind} "${spec.scaleTargetRef.name}" not found or not scalable`;
+      await this.#write(stored, {
+        desiredReplicas: 0,
+        conditions: [{ type: "AbleToScale", status: "False", reason: "FailedGetScale", message }],
+      });
+      return syncMs;
+    }
+    const scale = scaleOf(kind, untyped(objectOf(target)));
+    const replicas = numberAt(scale, ["spec", "replicas"]);
+    const loads = await this.#loads(namespace, textAt(scale, "status", "selector"));
+    const wallMs = clock.wallMs();
+    // The current size counts as a recommendation, so that a new master does not scale down before the stabilization window has passed.
+    const memory = this.#memories.get(key) ?? { recommendations: [{ atMs: wallMs, replicas }], changes: [] };
+    const decision = autoscale({ spec, replicas, loads, memory, wallMs });
+    const isRescaled = decision.replicas !== replicas;
+    if (isRescaled && !(await this.#rescale(kind, target, decision.replicas))) return conflictRetryMs;
+    this.#memories.set(key, decision.memory);
+    await this.#write(stored, {
+      currentReplicas: replicas,
+      desiredReplicas: decision.replicas,
+      currentMetrics: decision.currentMetrics,
+      conditions: decision.conditions,
+      ...(isRescaled ? { lastScaleTime: timestamp(wallMs) } : {}),
+    });
+    if (isRescaled)
+      await recordEvent(this.#context, {
+        about: autoscaler,
+        type: "Normal",
+        reason: "SuccessfulRescale",
+        message: `New size: ${decision.replicas}`,
+        component,
+      });
+    return syncMs;
+  }
+
+  async #scalableKind({
+    apiVersion = "v1",
+    kind,
+  }: HorizontalPodAutoscaler["spec"]["scaleTargetRef"]): Promise<Kind | undefined> {
+    const { objects, signal } = this.#context;
+    const matches = (candidate: Kind): boolean =>
+      candidate.group === (groupOf(apiVersion) ?? "") && candidate.kind === kind && hasSubresource(candidate, "scale");
+    const builtin = builtinKinds.find(matches);
+    if (builtin !== undefined) return builtin;
+    const { items } = await objects.list(
+      { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition" },
+      { signal },
+    );
+    return items
+      .flatMap((item) => customKinds(untyped(objectOf(item))))
+      .find((custom) => matches(custom) && custom.version === custom.custom?.storageVersion);
+  }
+
+  async #loads(namespace: string, podSelector: string): Promise<readonly PodLoad[]> {
+    const { objects, nodes, signal } = this.#context;
+    if (podSelector === "") return [];
+    const labels = parseLabelSelector(podSelector);
+    const { items } = await objects.list({ group: "", kind: "Pod", namespace }, { signal });
+    const pods = items.map((item) => objectOf<Pod>(item)).filter(({ metadata }) => labels.matches(metadata.labels));
+    const hosts = nodes.list().filter(({ name }) => pods.some(({ spec }) => spec.nodeName === name));
+    const usages = new Map(
+      (await this.#sampler.measure(hosts))
+        .flatMap((node) => node.pods)
+        .map(({ pod, containers }) => [pod.uid, containers]),
+    );
+    return pods.map((pod) => {
+      const containers = usages.get(pod.metadata.uid ?? "") ?? [];
+      return {
+        pod,
+        usage: Object.fromEntries(
+          containers.map(({ name, cpu, memoryBytes }) => [name, { cpu: cpu / 1e9, memory: memoryBytes }]),
+        ),
+      };
+    });
+  }
+
+  /** Sets the replicas, unless the target's spec changed while usage was measured. */
+  async #rescale(kind: Kind, measured: CatalogObject, replicas: number): Promise<boolean> {
+    const { objects, signal } = this.#context;
+    const current = await objects.get(measured.ref, { signal });
+    if (current === undefined || !equal(at(current.value, "spec"), at(measured.value, "spec"))) return false;
+    const next = scaled(kind, untyped(objectOf(current)), { spec: { replicas } });
+    delete next.metadata.resourceVersion;
+    next.metadata.generation = (next.metadata.generation ?? 0) + 1;
+    const write: ObjectWrite = { type: "put", ref: current.ref, value: valueOf(typed(next)) };
+    return (await objects.write({ expect: [current], writes: [write] }, { signal })).succeeded;
+  }
+
+  async #write(stored: CatalogObject, status: Status): Promise<void> {
+    const { objects, clock, signal } = this.#context;
+    const autoscaler = autoscalerOf(stored);
+    let conditions: readonly Condition[] = autoscaler.status?.conditions ?? [];
+    for (const condition of status.conditions ?? [])
+      conditions = withCondition(conditions, condition, timestamp(clock.wallMs()));
+    const next: HorizontalPodAutoscaler = { ...autoscaler, status: { ...autoscaler.status, ...status, conditions } };
+    if (!equal(next, autoscaler))
+      await objects.write(
+        { expect: [stored], writes: [{ type: "put", ref: stored.ref, value: valueOf(next) }] },
+        { signal },
+      );
+  }
+}
+
+/** `revoada apply` may have stored it as `autoscaling/v1`. */
+function autoscalerOf(stored: CatalogObject): HorizontalPodAutoscaler {
+  return typed(inStoredVersion(untyped(objectOf(stored))));
+}

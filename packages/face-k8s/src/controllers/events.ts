@@ -1,0 +1,24 @@
+import { type ServedFaceContext, updateObject } from "@revoada/fabric";
+import {
+  countedEvent,
+  type Event,
+  eventName,
+  eventNamespace,
+  type EventRecord,
+  objectOf,
+  valueOf,
+} from "@revoada/workload";
+
+/** Writes an Event, or increments the count of an equal one. */
+export async function recordEvent(
+  { objects, clock, signal }: Pick<ServedFaceContext, "objects" | "clock" | "signal">,
+  record: EventRecord,
+): Promise<void> {
+  const ref = { kind: "Event", namespace: eventNamespace(record.about), name: eventName(record) };
+  await updateObject(
+    objects,
+    ref,
+    (current) => valueOf(countedEvent(current && objectOf<Event>(current), record, clock.wallMs())),
+    { signal },
+  );
+}

@@ -1,0 +1,45 @@
+import type { CatalogObject, Revision, ServedFaceContext } from "@revoada/fabric";
+import { keepWatching, WorkQueue } from "@revoada/workload";
+import type { Kind } from "../kinds/kind.ts";
+import type { Found, Store } from "../store/store.ts";
+import { isPrimaryServer } from "./api-endpoints.ts";
+
+const recheckMs = 1_000;
+
+/** A controller for the few objects of a kind that need one step to be complete. */
+export interface Completion {
+  readonly kind: Kind;
+  isPending(object: unknown): boolean;
+  /** May resolve with the delay before the next attempt. */
+  complete(found: Found): Promise<number | void>;
+}
+
+/** Runs a {@link Completion} on the primary API server, without caching the kind. */
+export function completePending(store: Store, context: ServedFaceContext, completion: Completion): void {
+  const { objects, signal } = context;
+  const { kind } = completion;
+  const queue = new WorkQueue(context, async (key) => {
+    const [namespace = "", name = ""] = key.split("/");
+    const found = await store.get(kind, namespace, name, { signal });
+    if (found === undefined || !completion.isPending(found.object)) return undefined;
+    return isPrimaryServer(context) ? completion.complete(found) : recheckMs;
+  });
+  const consider = (object: CatalogObject): void => {
+    try {
+      if (completion.isPending(object.value)) queue.add(`${object.ref.namespace}/${object.ref.name}`);
+    } catch {
+      // An object that cannot be decoded or decrypted must not block the others.
+    }
+  };
+  void keepWatching(`failed to watch ${kind.plural}`, context, async () => {
+    const listed = await store
+      .snapshot(kind, "", { signal })
+      .then(({ revision, items }) => (items.forEach(consider), revision));
+    for await (const batch of objects.watch(
+      { group: kind.group, kind: kind.kind },
+      { fromRevision: (listed + 1) as Revision, signal },
+    ))
+      if (batch.type === "changes")
+        for (const change of batch.changes) if (change.type === "put") consider(change.object);
+  });
+}

@@ -1,0 +1,54 @@
+import type { ServedFaceContext } from "@revoada/fabric";
+import { admissionGate, controllerOf } from "@revoada/workload";
+import { serviceAccountUser } from "../access/user.ts";
+import { awaitsAdmission } from "../admission/pods.ts";
+import { copy, listAt, mapAt, textAt, typed } from "../api/object.ts";
+import { StatusError } from "../api/status.ts";
+import type { Kind } from "../kinds/kind.ts";
+import type { Writer } from "../write/writer.ts";
+import { recordEvent } from "./events.ts";
+import type { Completion } from "./pending-objects.ts";
+import { controllerOptions, controllerTarget } from "./system-user.ts";
+
+const retryMs = 5_000;
+/** The service accounts of Kubernetes' controllers, which policies often name, where they differ from `KIND-controller`. */
+const accountNames: Readonly<Record<string, string>> = {
+  DaemonSet: "daemon-set-controller",
+  ReplicationController: "replication-controller",
+};
+
+/**
+ * Runs admission on pods that controllers created. Controllers write to the catalog directly, so they gate a pod while webhooks or policies apply to pods.
+ * A refused pod stays gated, with the reason in an event.
+ */
+export function podAdmission(kind: Kind, writer: Writer, context: ServedFaceContext): Completion {
+  return {
+    kind,
+    isPending: (pod) => awaitsAdmission(pod) && textAt(pod, "metadata", "deletionTimestamp") === "",
+    async complete(found) {
+      const pod = copy(found.object);
+      const gates = listAt(pod, "spec", "schedulingGates").filter((gate) => textAt(gate, "name") !== admissionGate);
+      mapAt(pod, "spec")["schedulingGates"] = gates.length === 0 ? undefined : gates;
+      delete pod.metadata.resourceVersion;
+      const owner = controllerOf(typed(pod))?.kind ?? "Pod";
+      const component = accountNames[owner] ?? `${owner.toLowerCase()}-controller`;
+      const target = {
+        ...controllerTarget(component, kind, found.ref, context.signal),
+        user: serviceAccountUser("kube-system", component),
+      };
+      try {
+        return (await writer.admitStored(target, pod, found, controllerOptions(component))) ? undefined : 0;
+      } catch (error) {
+        if (!(error instanceof StatusError)) throw error;
+        await recordEvent(context, {
+          about: typed(pod),
+          type: "Warning",
+          reason: "FailedCreate",
+          message: `Error creating: ${error.message}`,
+          component,
+        });
+        return retryMs;
+      }
+    },
+  };
+}

@@ -1,0 +1,88 @@
+import type { ResourceSelector, Revision } from "@revoada/fabric";
+import {
+  changedRef,
+  type FaceControllerContext,
+  keepWatching,
+  type KubernetesObject,
+  objectOf,
+  quotaResource,
+  quotaStatus,
+  type ResourceQuota,
+  sleep,
+  valueOf,
+  WorkQueue,
+} from "@revoada/workload";
+import { equal, textAt } from "../api/object.ts";
+import { checkSubdomainName } from "../api/names.ts";
+import { builtinKinds } from "../kinds/builtin.ts";
+import { qualifiedPlural } from "../kinds/kind.ts";
+
+const quotaSelector = { group: "", kind: "ResourceQuota" };
+/** The pause after recounting a namespace, which coalesces bursts of changes. */
+const pauseMs = 100;
+
+async function selectorOf(
+  { objects, signal }: FaceControllerContext,
+  resource: string,
+): Promise<ResourceSelector | undefined> {
+  const builtin = builtinKinds.find((kind) => qualifiedPlural(kind) === resource);
+  if (builtin !== undefined) return { group: builtin.storageGroup, kind: builtin.kind };
+  if (checkSubdomainName(resource, false).length > 0) return undefined;
+  const definition = await objects.get(
+    { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition", name: resource },
+    { signal },
+  );
+  return (
+    definition && {
+      group: textAt(definition.value, "spec", "group"),
+      kind: textAt(definition.value, "spec", "names", "kind"),
+    }
+  );
+}
+
+/** Recounts the quotas of a namespace at one revision. A write that conflicts with a concurrent charge is dropped, since that charge triggers another count. Resolves with whether the namespace has quotas. */
+async function recount(context: FaceControllerContext, namespace: string): Promise<boolean> {
+  const { objects, signal } = context;
+  const { items, revision } = await objects.list({ ...quotaSelector, namespace }, { signal });
+  const counted = new Map<string, readonly KubernetesObject[]>();
+  for (const item of items) {
+    const quota = objectOf<ResourceQuota>(item);
+    for (const resource of Object.keys(quota.spec?.hard ?? {}).map(quotaResource)) {
+      const selector = counted.has(resource) ? undefined : await selectorOf(context, resource);
+      if (selector === undefined) continue;
+      const page = await objects.list({ ...selector, namespace }, { revision, signal });
+      counted.set(
+        resource,
+        page.items.map((object) => objectOf(object)),
+      );
+    }
+    const next: ResourceQuota = { ...quota, status: quotaStatus(quota, counted) };
+    if (!equal(next.status, quota.status))
+      await objects.write(
+        { expect: [item], writes: [{ type: "put", ref: item.ref, value: valueOf(next) }] },
+        { signal },
+      );
+  }
+  return items.length > 0;
+}
+
+/** Keeps `status.used` of ResourceQuotas equal to the objects that exist. */
+export function trackQuotaUsage(context: FaceControllerContext): void {
+  const { objects, signal } = context;
+  const limited = new Set<string>();
+  const queue = new WorkQueue(context, async (namespace) => {
+    limited.add(namespace);
+    if (!(await recount(context, namespace))) limited.delete(namespace);
+    await sleep(pauseMs, context);
+  });
+  void keepWatching("failed to watch quota usage", context, async () => {
+    const { items, revision } = await objects.list(quotaSelector, { signal });
+    for (const { ref } of items) queue.add(ref.namespace ?? "");
+    for await (const batch of objects.watch({}, { fromRevision: (revision + 1) as Revision, signal })) {
+      if (batch.type !== "changes") continue;
+      for (const { kind, namespace = "" } of batch.changes.map(changedRef))
+        if (kind === quotaSelector.kind || (limited.has(namespace) && kind !== "Event" && kind !== "Lease"))
+          queue.add(namespace);
+    }
+  });
+}

@@ -1,0 +1,141 @@
+/** HTTP requests from the API server to webhooks, extension servers and pods. */
+import { request as httpRequest, type IncomingMessage, type RequestOptions } from "node:http";
+import { isIP } from "node:net";
+import { type Duplex, Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { connect, type ConnectionOptions } from "node:tls";
+import { isMap, type Json, numberAt, textAt } from "../api/object.ts";
+import { messageOf, StatusError } from "../api/status.ts";
+import type { Exchange } from "./exchange.ts";
+
+/** Opens a connection to a Service. */
+export type ServiceDialer = (
+  service: { readonly namespace: string; readonly name: string; readonly port: number },
+  signal: AbortSignal,
+) => Promise<Duplex>;
+
+const maxResponseBytes = 32 * 1024 * 1024;
+/** Hop-by-hop headers (RFC 9110 §7.6.1), credentials, and headers that assert an identity. */
+const privateHeader =
+  /^(authorization|connection|host|keep-alive|te|trailer|transfer-encoding|upgrade|(impersonate|x-remote)-.*)$/;
+
+/** The URL of a webhook's `clientConfig` or an APIService's `spec`. */
+export function backendUrl(config: unknown): URL {
+  const address = textAt(config, "url");
+  if (address !== "") return new URL(address);
+  const { namespace, name, port } = serviceOf(config);
+  const url = new URL(`https://${name}.${namespace}.svc:${port}`);
+  url.pathname = textAt(config, "service", "path") || "/";
+  return url;
+}
+
+function serviceOf(config: unknown): Parameters<ServiceDialer>[0] {
+  const text = (field: string): string => textAt(config, "service", field);
+  return { namespace: text("namespace"), name: text("name"), port: numberAt(config, ["service", "port"], 443) };
+}
+
+/** Starts TLS over an open connection, and closes the connection with it. */
+export function secure(socket: Duplex, options: ConnectionOptions): Duplex {
+  return connect({ ...options, socket }).once("close", () => socket.destroy());
+}
+
+/** Connects to the URL or Service of `config` and verifies the server against its `caBundle`. */
+export async function connectBackend(
+  config: unknown,
+  dial: ServiceDialer,
+  signal: AbortSignal,
+  tls: ConnectionOptions = {},
+): Promise<Duplex> {
+  const url = backendUrl(config);
+  const host = url.hostname.replaceAll(/[[\]]/g, "");
+  const authority = textAt(config, "caBundle");
+  const options = {
+    ...tls,
+    host,
+    ...(isIP(host) === 0 ? { servername: host } : {}),
+    ...(authority === "" ? {} : { ca: Buffer.from(authority, "base64") }),
+  };
+  if (textAt(config, "url") !== "") return connect({ ...options, port: Number(url.port || 443) });
+  return secure(await dial(serviceOf(config), signal), options);
+}
+
+function send(
+  connection: Duplex,
+  options: RequestOptions,
+  body: string | Readable | undefined,
+): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    // Node uses `createConnection` only if `agent` is not set.
+    const request = httpRequest({ ...options, createConnection: () => connection }, resolve).on("error", reject);
+    if (body instanceof Readable) body.pipe(request);
+    else request.end(body);
+  });
+}
+
+/** Sends one request, expects a JSON object in response, and closes the connection. */
+export async function requestJson(connection: Duplex, options: RequestOptions, body?: Json): Promise<Json> {
+  try {
+    const response = await send(connection, options, body && JSON.stringify(body));
+    const chunks: Buffer[] = [];
+    let length = 0;
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      length += chunk.length;
+      if (length > maxResponseBytes) throw new Error(`the response exceeds ${maxResponseBytes} bytes`);
+      chunks.push(chunk);
+    }
+    const text = Buffer.concat(chunks).toString();
+    if (response.statusCode !== 200) throw new Error(`bad status ${response.statusCode}: ${text.slice(0, 200)}`);
+    const parsed: unknown = JSON.parse(text);
+    if (!isMap(parsed)) throw new Error("the response is not a JSON object");
+    return parsed;
+  } finally {
+    connection.destroy();
+  }
+}
+
+/** Posts a review to a webhook and resolves with its response. */
+export async function callWebhook(
+  config: unknown,
+  review: Json,
+  options: { readonly dial: ServiceDialer; readonly timeoutMs: number; readonly signal: AbortSignal },
+): Promise<Json> {
+  const timeout = AbortSignal.timeout(options.timeoutMs);
+  const signal = AbortSignal.any([options.signal, timeout]);
+  const url = backendUrl(config);
+  const headers = { host: url.host, "content-type": "application/json", accept: "application/json" };
+  try {
+    const connection = await connectBackend(config, options.dial, signal);
+    return await requestJson(connection, { method: "POST", path: url.pathname, headers, signal }, review);
+  } catch (error) {
+    const reason = timeout.aborted ? "context deadline exceeded" : messageOf(error);
+    throw new Error(`failed to call webhook: Post "${url.href}": ${reason}`, { cause: error });
+  }
+}
+
+function publicHeaders({ headers }: IncomingMessage): IncomingMessage["headers"] {
+  return Object.fromEntries(Object.entries(headers).filter(([name]) => !privateHeader.test(name)));
+}
+
+/** Proxies a request over `connection`, streams the response back, and closes the connection. */
+export async function forward(
+  exchange: Exchange,
+  connection: Duplex,
+  path: string,
+  added: IncomingMessage["headers"],
+): Promise<void> {
+  const { request, response, method, signal } = exchange;
+  // Node sends the body of a GET or DELETE unframed by default, and the backend would read it as a second request.
+  const framing = request.headers["transfer-encoding"] === undefined ? {} : { "transfer-encoding": "chunked" };
+  const headers = { ...publicHeaders(request), ...framing, ...added };
+  try {
+    const upstream = await send(connection, { method, path, headers, signal }, request);
+    response.writeHead(upstream.statusCode ?? 502, publicHeaders(upstream)).flushHeaders();
+    await pipeline(upstream, response);
+  } catch (cause) {
+    throw new StatusError(503, "ServiceUnavailable", `error trying to reach service: ${messageOf(cause)}`, undefined, {
+      cause,
+    });
+  } finally {
+    connection.destroy();
+  }
+}

@@ -1,0 +1,201 @@
+import { KeyObject } from "node:crypto";
+import type { Duplex } from "node:stream";
+import type { ClusterAccess } from "@revoada/fabric";
+import { type Condition, type TaskContext, timestamp, withCondition, WorkQueue } from "@revoada/workload";
+import { frontProxyName, mastersGroup, type User } from "../access/user.ts";
+import { at, equal, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
+import { messageOf, StatusError } from "../api/status.ts";
+import { controllerOptions, controllerTarget } from "../controllers/system-user.ts";
+import { backendUrl, connectBackend, forward, requestJson, type ServiceDialer } from "../http/backend.ts";
+import type { Exchange } from "../http/exchange.ts";
+import type { Kind } from "../kinds/kind.ts";
+import { groupKinds, type Group, type KindRegistry } from "../kinds/registry.ts";
+import type { Informer } from "../store/informer.ts";
+import { ignoreGone, type Writer } from "../write/writer.ts";
+
+const manager = "kube-aggregator";
+const aggregatorUser: User = { name: "system:kube-aggregator", groups: [mastersGroup] };
+const probeTimeoutMs = 5_000;
+const availableProbeMs = 30_000;
+const unavailableProbeMs = 2_000;
+const certificateTtlMs = 86_400_000;
+
+export interface AggregatorOptions extends TaskContext {
+  readonly apiServices: Informer;
+  readonly registry: KindRegistry;
+  readonly writer: Writer;
+  readonly dial: ServiceDialer;
+  readonly access: Pick<ClusterAccess, "signClient">;
+  readonly isPrimary: () => boolean;
+}
+
+function identityHeaders({ name, groups, extra = {} }: User, spec: Json): Record<string, string | string[]> {
+  const extras = Object.entries(extra).map(([key, values]): [string, string[]] => [
+    `x-remote-extra-${encodeURIComponent(key)}`,
+    [...values],
+  ]);
+  return {
+    host: backendUrl(spec).host,
+    "x-remote-user": name,
+    "x-remote-group": [...groups],
+    ...Object.fromEntries(extras),
+  };
+}
+
+/** Reads an extension server's APIResourceList. */
+function discoveredKinds(group: string, version: string, list: Json): readonly Kind[] {
+  const resources = listAt(list, "resources").map((resource) => ({
+    resource,
+    path: textAt(resource, "name").split("/"),
+  }));
+  const strings = (resource: unknown, field: string): readonly string[] => listAt(resource, field).map(String);
+  return resources
+    .filter(({ path }) => path.length === 1)
+    .map(({ resource, path: [plural = ""] }) => ({
+      group,
+      version,
+      plural,
+      type: "",
+      storageGroup: group,
+      kind: textAt(resource, "kind"),
+      listKind: `${textAt(resource, "kind")}List`,
+      singular: textAt(resource, "singularName"),
+      isNamespaced: at(resource, "namespaced") === true,
+      shortNames: strings(resource, "shortNames"),
+      categories: strings(resource, "categories"),
+      verbs: strings(resource, "verbs"),
+      subresources: resources.flatMap(({ resource: sub, path: [parent, name] }) =>
+        parent === plural && name !== undefined ? [{ name, verbs: strings(sub, "verbs") }] : [],
+      ),
+    }));
+}
+
+/** The aggregation layer: probes the extension servers that APIServices name, adds them to discovery, and proxies their requests. */
+export class Aggregator {
+  readonly #options: AggregatorOptions;
+  /** The kinds of available APIServices, by name. */
+  readonly #discovered = new Map<string, readonly Kind[]>();
+  #generation = 0;
+  #credentials: { readonly cert: string; readonly key: string; readonly renewMs: number } | undefined;
+
+  constructor(options: AggregatorOptions) {
+    this.#options = options;
+    const queue = new WorkQueue(options, (name) => this.#reconcile(name));
+    options.apiServices.onChange(({ ref, object, previous }) => {
+      if (!equal(object?.["spec"], previous?.["spec"])) queue.add(ref.name);
+    });
+  }
+
+  /** Changes whenever {@link groups} does. */
+  get generation(): number {
+    return this.#generation + this.#options.registry.generation;
+  }
+
+  /** All served groups, local and remote. */
+  get groups(): readonly Group[] {
+    const { registry } = this.#options;
+    if (this.#discovered.size === 0) return registry.groups;
+    const local = registry.all.filter(({ group, version }) => !this.#discovered.has(`${version}.${group}`));
+    return groupKinds([...local, ...[...this.#discovered.values()].flat()]);
+  }
+
+  /** Proxies an authorized request if an extension server owns its path; returns undefined otherwise. */
+  proxy(exchange: Exchange): Promise<void> | undefined {
+    const [root, group, version] = exchange.segments;
+    const spec = root === "apis" ? this.#remoteSpec(`${version}.${group}`) : undefined;
+    if (spec === undefined || spec["group"] !== group) return undefined;
+    if (!this.#discovered.has(`${version}.${group}`))
+      throw new StatusError(503, "ServiceUnavailable", "service unavailable");
+    return this.#connect(spec, exchange.signal).then((connection) =>
+      forward(exchange, connection, exchange.url, identityHeaders(exchange.user, spec)),
+    );
+  }
+
+  /** Built-in groups cannot be redirected, except for the metrics API. */
+  #remoteSpec(name: string): Json | undefined {
+    const spec = mapAt(this.#options.apiServices.get("", name), "spec");
+    if (!isMap(spec["service"])) return undefined;
+    const group = textAt(spec, "group");
+    return group === "metrics.k8s.io" || this.#options.registry.group(group)?.isCustom !== false ? spec : undefined;
+  }
+
+  async #reconcile(name: string): Promise<number | void> {
+    const spec = this.#remoteSpec(name);
+    if (spec === undefined)
+      return this.#record(name, undefined, {
+        status: "True",
+        reason: "Local",
+        message: "Local APIServices are always available",
+      });
+    const [group, version] = [textAt(spec, "group"), textAt(spec, "version")];
+    let list: Json;
+    try {
+      const signal = AbortSignal.timeout(probeTimeoutMs);
+      const headers = { ...identityHeaders(aggregatorUser, spec), accept: "application/json" };
+      list = await requestJson(await this.#connect(spec, signal), {
+        path: `/apis/${group}/${version}`,
+        headers,
+        signal,
+      });
+    } catch (error) {
+      await this.#record(name, undefined, {
+        status: "False",
+        reason: "FailedDiscoveryCheck",
+        message: messageOf(error),
+      });
+      return unavailableProbeMs;
+    }
+    await this.#record(name, discoveredKinds(group, version, list), {
+      status: "True",
+      reason: "Passed",
+      message: "all checks passed",
+    });
+    return availableProbeMs;
+  }
+
+  async #record(name: string, kinds: readonly Kind[] | undefined, available: Omit<Condition, "type">): Promise<void> {
+    const { apiServices, writer, clock, signal, isPrimary } = this.#options;
+    if (!equal(kinds, this.#discovered.get(name))) this.#generation += 1;
+    if (kinds === undefined) this.#discovered.delete(name);
+    else this.#discovered.set(name, kinds);
+    const before = listAt(apiServices.get("", name), "status", "conditions") as readonly Condition[];
+    const conditions = withCondition(before, { type: "Available", ...available }, timestamp(clock.wallMs()));
+    if (conditions === before || !isPrimary()) return;
+    const target = controllerTarget(manager, apiServices.kind, { name }, signal, "status");
+    await ignoreGone(
+      writer.update(
+        target,
+        (current): KubeObject => ({ ...current, status: { conditions } }),
+        controllerOptions(manager),
+      ),
+    );
+  }
+
+  async #connect(spec: Json, signal: AbortSignal): Promise<Duplex> {
+    const { dial, access, clock } = this.#options;
+    if (this.#credentials === undefined || clock.wallMs() > this.#credentials.renewMs)
+      this.#credentials = { ...(await frontProxyCredentials(access)), renewMs: clock.wallMs() + certificateTtlMs / 2 };
+    const { cert, key } = this.#credentials;
+    return connectBackend(spec, dial, signal, {
+      cert,
+      key,
+      rejectUnauthorized: spec["insecureSkipTLSVerify"] !== true,
+    });
+  }
+}
+
+/** The client certificate that makes extension servers trust the `X-Remote-*` headers. */
+async function frontProxyCredentials(
+  access: AggregatorOptions["access"],
+): Promise<{ readonly cert: string; readonly key: string }> {
+  const { Pkcs10CertificateRequestGenerator } = await import("../access/x509.ts");
+  const signingAlgorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
+  const keys = await crypto.subtle.generateKey(signingAlgorithm, true, ["sign", "verify"]);
+  const request = await Pkcs10CertificateRequestGenerator.create({ keys, signingAlgorithm });
+  const cert = await access.signClient(
+    request.toString("pem"),
+    { name: frontProxyName, groups: [] },
+    { ttlMs: certificateTtlMs },
+  );
+  return { cert, key: KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }).toString() };
+}
