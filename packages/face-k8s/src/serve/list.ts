@@ -1,18 +1,22 @@
+import { setImmediate } from "node:timers/promises";
 import type { CatalogObject, Revision } from "@revoada/fabric";
 import { isFabricError } from "@revoada/fabric";
 import { decodeContinuation, encodeContinuation } from "../api/continue-token.ts";
-import type { Json } from "../api/object.ts";
+import type { Json, KubeObject } from "../api/object.ts";
 import type { ListOptions } from "../api/options.ts";
 import { badRequest, StatusError, tooLargeVersion } from "../api/status.ts";
 import type { Exchange } from "../http/exchange.ts";
 import { type Kind, refOf } from "../kinds/kind.ts";
 import { byName, type Snapshot, Snapshots } from "../store/snapshots.ts";
 import { type Freshness, isCompacted, type Store } from "../store/store.ts";
+import { ItemCache } from "./item-cache.ts";
 import type { Presentation } from "./presentation.ts";
 import type { Selection } from "./selection.ts";
 
-/** Objects that are sent at once. */
-const chunkSize = 500;
+/** A list is sent in chunks of about this size. */
+const chunkBytes = 256 * 1024;
+const itemsPerTurn = 1_000;
+const comma = Buffer.from(",");
 
 const expiredText = "The resourceVersion for the provided list is too old.";
 const expiredTokenText =
@@ -59,6 +63,7 @@ function expired(options: ListOptions, selection: Selection, kind: Kind): Status
 export class Lister {
   readonly #store: Store;
   readonly #snapshots = new Snapshots();
+  readonly #cache = new ItemCache();
 
   constructor(store: Store) {
     this.#store = store;
@@ -78,21 +83,35 @@ export class Lister {
     const { revision, items } = await this.#snapshot(exchange, kind, selection, start, options);
     const first = start.after === undefined ? 0 : firstAfter(items, start.after);
     const key = keyOf(kind, selection);
+    const labels = rows.isStreamed && presentation.answer.as === undefined ? selection.onlyLabels : undefined;
+    const select = (item: CatalogObject): Json | Buffer | undefined => {
+      if (labels !== undefined) {
+        const encoded = this.#cache.get(
+          kind,
+          item,
+          () => presentation.item(this.#store.present(kind, item)) as KubeObject,
+        );
+        return labels.matches(encoded.labels) ? encoded.json : undefined;
+      }
+      const object = this.#store.present(kind, item);
+      return selection.matches(object) ? presentation.item(object) : undefined;
+    };
     let count = 0;
     for (let index = first; index < items.length; index += 1) {
       const item = items[index] as CatalogObject;
-      const object = this.#store.present(kind, item);
-      if (!selection.matches(object)) continue;
-      await rows.add(presentation.item(object));
+      if ((index + 1) % itemsPerTurn === 0) await setImmediate();
+      const row = select(item);
+      if (row === undefined) continue;
+      if (rows.add(row)) await rows.flush();
       count += 1;
       const rest = items.length - index - 1;
       if (count < limit || rest === 0) continue;
       this.#snapshots.keep(key, { revision, items });
-      await rows.end(revision, encodeContinuation(item.ref, revision), selection.isPlain ? rest : undefined);
+      rows.end(revision, encodeContinuation(item.ref, revision), selection.isPlain ? rest : undefined);
       return;
     }
     this.#snapshots.drop(key, revision);
-    await rows.end(revision);
+    rows.end(revision);
   }
 
   async #snapshot(
@@ -144,44 +163,49 @@ function firstAfter(items: readonly CatalogObject[], after: CatalogObject["ref"]
 class ListWriter {
   readonly #exchange: Exchange;
   readonly #presentation: Presentation;
-  readonly #isJson: boolean;
-  #items: Json[] = [];
-  #isBegun = false;
+  readonly isStreamed: boolean;
+  readonly #items: unknown[] = [];
+  readonly #chunks: Buffer[];
+  #bytes = 0;
+  #count = 0;
 
   constructor(exchange: Exchange, presentation: Presentation) {
+    const { head, items } = presentation.list();
     this.#exchange = exchange;
     this.#presentation = presentation;
-    // Refuses before anything is read.
-    presentation.list();
-    this.#isJson = presentation.answer.encoding === "json" && !exchange.query.has("pretty");
+    this.#chunks = [Buffer.from(`${JSON.stringify(head).slice(0, -1)},"${items}":[`)];
+    this.isStreamed = presentation.answer.encoding === "json" && !exchange.query.has("pretty");
   }
 
-  async add(item: Json): Promise<void> {
-    this.#items.push(item);
-    if (this.#isJson && this.#items.length >= chunkSize) await this.#flush();
+  /** Adds an item, which may be encoded already if the list is streamed. Returns true when a chunk is ready for {@link flush}. */
+  add(item: Json | Buffer): boolean {
+    if (!this.isStreamed) {
+      this.#items.push(item);
+      return false;
+    }
+    const json = Buffer.isBuffer(item) ? item : Buffer.from(JSON.stringify(item));
+    if (this.#count++ > 0) this.#chunks.push(comma);
+    this.#chunks.push(json);
+    this.#bytes += json.length;
+    return this.#bytes >= chunkBytes;
   }
 
-  async #flush(): Promise<void> {
-    if (this.#items.length === 0) return;
-    const text = this.#items.map((item) => JSON.stringify(item)).join(",");
-    this.#items = [];
-    if (this.#isBegun) return this.#exchange.write(`,${text}`);
-    this.#isBegun = true;
-    const { head, items } = this.#presentation.list();
-    this.#exchange.begin(200, "application/json");
-    await this.#exchange.write(`${JSON.stringify(head).slice(0, -1)},"${items}":[${text}`);
+  async flush(): Promise<void> {
+    if (!this.#exchange.response.headersSent) this.#exchange.begin(200, "application/json");
+    this.#bytes = 0;
+    await this.#exchange.write(Buffer.concat(this.#chunks.splice(0)));
   }
 
-  async end(revision: Revision, token?: string, remaining?: number): Promise<void> {
+  end(revision: Revision, token?: string, remaining?: number): void {
     const metadata = {
       resourceVersion: String(revision),
       ...(token === undefined ? {} : { continue: token }),
       ...(remaining === undefined ? {} : { remainingItemCount: remaining }),
     };
-    if (this.#isBegun) {
-      await this.#flush();
-      await this.#exchange.write(`],"metadata":${JSON.stringify(metadata)}}\n`);
-      this.#exchange.end();
+    if (this.isStreamed) {
+      const rest = Buffer.concat([...this.#chunks, Buffer.from(`],"metadata":${JSON.stringify(metadata)}}\n`)]);
+      if (this.#exchange.response.headersSent) this.#exchange.response.end(rest);
+      else this.#exchange.sendText(200, rest, "application/json");
       return;
     }
     const { head, items } = this.#presentation.list();

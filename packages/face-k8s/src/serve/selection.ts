@@ -34,6 +34,11 @@ export class Selection {
     this.isPlain = this.#labels.isEmpty && this.#fields.isEmpty && path.name === "";
   }
 
+  /** The label selector, if the path and labels are all that select. */
+  get onlyLabels(): LabelMatcher | undefined {
+    return this.#fields.isEmpty && this.name === "" ? this.#labels : undefined;
+  }
+
   matches(object: KubeObject): boolean {
     if (this.namespace !== "" && object.metadata.namespace !== this.namespace) return false;
     if (this.isPlain) return true;

@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { createHash } from "node:crypto";
 import {
   formatResourceRef,
@@ -186,6 +187,8 @@ export class Store {
     });
     const items = [...page.items];
     while (page.next !== undefined) {
+      // Lets heartbeats and other requests run during a long list.
+      await setImmediate();
       page = await this.#objects.list(selector, {
         ...read,
         consistency: "stale",
