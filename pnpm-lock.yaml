@@ -701,9 +701,6 @@ importers:
       ws:
         specifier: 'catalog:'
         version: 8.23.3
-      yaml:
-        specifier: 'catalog:'
-        version: 2.9.1
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
