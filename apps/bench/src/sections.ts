@@ -36,6 +36,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     "catch-up": async (scope) => ({ catchUp: await measureCatchUp(scope) }),
   },
   faces: { faces: async (scope) => ({ faces: await measureFaces(scope) }) },
+  objects: table("objects", () => import("./faces/objects.ts")),
   groups: { groups: async (scope) => ({ groups: await measureGroups(scope) }) },
   snapshots: { snapshots: async (scope) => ({ snapshots: await measureSnapshots(scope) }) },
   losses: {
