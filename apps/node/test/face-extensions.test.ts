@@ -1,0 +1,107 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { silentLogger } from "@revoada/fabric";
+import { memoryFaceContext, seededRandom, virtualClock } from "@revoada/fabric/memory";
+import { defaultFormats } from "@revoada/format";
+import { Informer } from "@revoada/workload";
+import { beforeEach, describe, expect, test, vi } from "vitest";
+import { agentExtensions, faceExtensions } from "../src/faces/extensions.ts";
+import { runFaceControllers } from "../src/faces/face-controllers.ts";
+import { staticManifests } from "../src/faces/static-manifests.ts";
+
+let directory: string;
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "revoada-extensions-"));
+  return () => rmSync(directory, { recursive: true });
+});
+
+function write(path: string, content: string | Buffer): void {
+  mkdirSync(dirname(join(directory, path)), { recursive: true });
+  writeFileSync(join(directory, path), content);
+}
+
+describe("a third-party face", () => {
+  const faces = [{ package: "widgets", serve: false }];
+
+  beforeEach(() => {
+    const exports = { ".": "./index.js", "./controller": "./index.js", "./worker": "./index.js" };
+    write("node_modules/widgets/package.json", JSON.stringify({ type: "module", exports }));
+    write(
+      "node_modules/widgets/index.js",
+      `export const servedFace = () => ({ manifest: { name: "widgets", api: "1", group: "example.dev" } });
+       export const podWorker = () => ({});
+       export async function start({ objects }) {
+         const mark = (name) => objects.write({ writes: [{ type: "put", ref: { kind: "Mark", name }, value: {} }] });
+         await mark("started");
+         return { [Symbol.asyncDispose]: () => mark("stopped") };
+       }`,
+    );
+    const cwd = vi.spyOn(process, "cwd").mockReturnValue(directory);
+    return () => cwd.mockRestore();
+  });
+
+  test("has its controller run from its first object until the duty ends", async () => {
+    const stop = new AbortController();
+    const clock = virtualClock();
+    const info = vi.fn<() => void>();
+    const logger = { ...silentLogger, child: () => ({ ...silentLogger, info }) };
+    const context = memoryFaceContext({
+      clock,
+      logger,
+      random: seededRandom(1),
+      formats: defaultFormats(),
+      directory,
+      signal: stop.signal,
+    });
+    const running = runFaceControllers(await faceExtensions(faces), context);
+    await clock.advanceAsync(1_000);
+    expect(info).not.toHaveBeenCalled();
+    const ref = { group: "example.dev", kind: "Widget", name: "first" };
+    const { revision } = await context.objects.write({ writes: [{ type: "put", ref, value: {} }] });
+    await new Informer(context, []).synced(revision + 1);
+    stop.abort();
+    await running;
+    const { items } = await context.objects.list({ kind: "Mark" });
+    expect(items.map((item) => item.ref.name)).toEqual(["started", "stopped"]);
+    expect(info).toHaveBeenCalledOnce();
+  });
+
+  test("has its worker loaded only on a node that lists it", async () => {
+    const node = { directory, processes: "on" } as const;
+    await expect(agentExtensions({ ...node, faces }).loadWorker?.("widgets")).resolves.toHaveProperty("podWorker");
+    await expect(agentExtensions(node).loadWorker?.("widgets")).rejects.toThrow("`faces` setting does not list it");
+  });
+});
+
+describe("static manifests", () => {
+  const pod =
+    "apiVersion: v1\nkind: Pod\nmetadata: {name: boot}\nspec: {containers: [{name: main, command: [date]}]}\n";
+
+  test("are read as Windows saves them, and only again after a change", async () => {
+    write("boot.YAML", Buffer.from(`\uFEFF${pod.replaceAll("\n", "\r\n")}`, "utf16le"));
+    write(".hidden.yaml", pod.replace("boot", "hidden"));
+    const read = staticManifests(directory);
+    const pods = await read(silentLogger);
+    expect(pods).toMatchObject([{ metadata: { name: "boot" } }]);
+    expect(await read(silentLogger)).toBe(pods);
+    rmSync(join(directory, "boot.YAML"));
+    expect(await read(silentLogger)).toEqual([]);
+  });
+
+  test.for([
+    ["boot.yaml", "kind: ["],
+    ["only Pods can run without a quorum", pod.replace("Pod", "Deployment")],
+    ["expected a list", pod.replace("[date]", "date")],
+    ["cannot be a singleton", pod.replace("boot", 'boot, annotations: {revoada.dev/singleton: "true"}')],
+  ] as const)("keep their pods after an invalid edit, and log %j", async ([message, text]) => {
+    write("boot.yaml", pod);
+    const read = staticManifests(directory);
+    const pods = await read(silentLogger);
+    write("boot.yaml", text);
+    const error = vi.fn<() => void>();
+    expect(await read({ ...silentLogger, error })).toEqual(pods);
+    expect(JSON.stringify(error.mock.calls)).toContain(message);
+  });
+});
