@@ -107,6 +107,10 @@ function updateStrategy(inherited: UpdateStrategy | null): Decoder<UpdateStrateg
   };
 }
 
+function jobUpdate(type: string): Decoder<UpdateStrategy | null> {
+return updateStrategy(type === "service" ? struct(updateFields)(updateDefaults, "") : null);
+}
+
 function taskGroup(job: JobHead): Decoder<TaskGroup> {
   const restart = struct(restartFields, isBatch(job) ? { Attempts: 3, Interval: 24 * hour } : { Attempts: 2, Interval: 30 * minute });
   const migrate = struct(migrateFields, struct(migrateFields, migrateDefaults)(job.Migrate, "Job.Migrate"));
@@ -133,7 +137,7 @@ export function canonicalize(value: unknown, namespace?: string): JobSpec {
   const identity = { ID: text, Name: textOr(ID), Namespace: namespace === undefined ? textOr("default") : () => namespace, Type: () => Type };
   const head = struct<JobHead>({
     ...identity,
-    Update: updateStrategy(Type === "service" ? struct(updateFields)(updateDefaults, "") : null),
+    Update: jobUpdate(Type),
     Reschedule: optional(object), Migrate: optional(object),
   })(value, "Job");
   const job = struct<JobSpec>({
@@ -146,4 +150,17 @@ export function canonicalize(value: unknown, namespace?: string): JobSpec {
     Multiregion: optional(object), Meta: textMap, ParentID: text, Dispatched: flag, DispatchIdempotencyToken: text, Payload: optional(base64),
   })(value, "Job");
   return job.Datacenters.length === 0 ? { ...job, Datacenters: ["*"] } : job;
+}
+
+/** A job as Nomad's client library canonicalizes it, which differs from the server's form in a few fields. */
+export function withClientDefaults(given: Fields): Fields {
+  const job = canonicalize(given);
+  const withoutZeros = (task: Task): object => ({ ...task, Resources: { ...task.Resources, MemoryMaxMB: task.Resources.MemoryMaxMB || null, DiskMB: null, IOPS: null } });
+  return {
+    ...given, ...job,
+    Datacenters: given["Datacenters"],
+    Update: jobUpdate(job.Type)(given["Update"], "Job.Update"),
+    TaskGroups: job.TaskGroups.map((group) => ({ ...group, Tasks: group.Tasks.map(withoutZeros) })),
+    Status: "", StatusDescription: "", Stable: false, Version: 0, CreateIndex: 0, ModifyIndex: 0, JobModifyIndex: 0,
+  };
 }

@@ -1,5 +1,5 @@
 import { type Fields, mapValues } from "../decode.ts";
-import { region } from "../names.ts";
+import { hostAndPort, region } from "../names.ts";
 import { propertiesOf } from "./nodes.ts";
 import { cpuMHzOf, innerPort } from "./pods.ts";
 import type { Allocation, ClientNode, Job } from "../state/records.ts";
@@ -15,10 +15,6 @@ export interface Assignment {
 }
 
 type Entry = readonly [name: string, value: string | number];
-
-export function hostAndPort(host: string, port: number): string {
-  return `${host.includes(":") ? `[${host}]` : host}:${port}`;
-}
 
 function portEntries({ group, allocation }: Assignment): readonly Entry[] {
   return allocation.ports.flatMap((port) => {

@@ -39,12 +39,12 @@ export function propertiesOf(node: ClientNode): Fields<string> {
 }
 
 function attributesOf({ metadata, status }: Node, address: string, capacity: ClientNode["capacity"]): Fields<string> {
-  const { operatingSystem = "linux", kernelVersion = "", architecture = "" } = status?.nodeInfo ?? {};
+  const { operatingSystem = "linux", kernelVersion = "", architecture = "", osImage = operatingSystem } = status?.nodeInfo ?? {};
   const runtimes = new Set(status?.runtimeHandlers?.map(({ name }) => name));
   return {
     "kernel.name": operatingSystem, "kernel.version": kernelVersion,
     "kernel.arch": architecture.replace("amd64", "x86_64").replace("arm64", "aarch64"),
-    "cpu.arch": architecture, "cpu.numcores": String(Math.ceil(capacity.cpuMHz / coreMHz)), "cpu.frequency": String(coreMHz), "cpu.totalcompute": String(capacity.cpuMHz),
+    "os.name": osImage.replace(/ .*/, "").toLowerCase(), "cpu.arch": architecture, "cpu.numcores": String(Math.ceil(capacity.cpuMHz / coreMHz)), "cpu.frequency": String(coreMHz), "cpu.totalcompute": String(capacity.cpuMHz),
     "memory.totalbytes": String(capacity.memoryMB * mebibyte),
     "nomad.version": nomadVersion, "nomad.service_discovery": "true",
     "unique.hostname": metadata.name, "unique.network.ip-address": address,
@@ -80,8 +80,8 @@ export function addNodeEvent(tx: Transaction, node: ClientNode, Subsystem: strin
   tx.patch("nodes", node, { Events: [...Events, { Message, Subsystem, Timestamp: isoTime(tx.nowMs), CreateIndex: tx.revision }].slice(-keptEvents) });
 }
 
-function clientId({ spec }: Node): string {
-  return formatUuid(spec?.providerID?.slice(providerPrefix.length) ?? "");
+/** Nomad's id of a node: the first half of the cluster's, as a UUID. */
+export function clientId(node: Node | undefined): string { return formatUuid(node?.spec?.providerID?.slice(providerPrefix.length) ?? "");
 }
 
 /** Brings one node record up to date with its Node object. */

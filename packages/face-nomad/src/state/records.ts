@@ -1,5 +1,5 @@
 // The records behind the API. Capitalized fields are served as they are; the others are internal.
-import type { Fields } from "../decode.ts";
+import { type Fields, mapValues } from "../decode.ts";
 import type { JobSpec } from "../job/types.ts";
 
 /** Indexes are revisions of the catalog. */
@@ -11,6 +11,12 @@ export interface Indexed {
 /** In a top-level `…Index` field, stands for the revision at which the record will be committed. */
 export const commitIndex = -1;
 export const newRecord: Indexed = { CreateIndex: commitIndex, ModifyIndex: commitIndex };
+
+/** A record as it reads after it was committed at `index`. */
+export function atIndex<Row>(row: Row, index: number): Row {
+  const resolved = mapValues(row as Fields, (value, key) => (value === commitIndex && key.endsWith("Index") ? index : value));
+  return { ...resolved, ModifyIndex: index } as Row;
+}
 
 export interface OfJob {
   readonly Namespace: string;

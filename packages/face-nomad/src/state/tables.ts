@@ -1,10 +1,10 @@
 // How each kind of row is keyed, indexed and stored as an object of the catalog.
 import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
 import { controllerOf, type Deployment as KubeDeployment, type KubernetesObject, type Node, objectOf, type Pod, refOf, type Secret } from "@revoada/workload";
-import { type Fields, mapValues } from "../decode.ts";
+
 import type { JobManifest } from "../job/manifest.ts";
 import { apiGroup, apiVersion, digest, formatUuid, isUuid, objectName, scoped } from "../names.ts";
-import { type AclPolicy, type AclRole, type AclToken, type Allocation, type ClientNode, commitIndex, type Deployment, type Evaluation, type Indexed, type Job, type JobActivity, type JobSummary, type Namespace, type NodePool, type OfJob, type SchedulerConfig, type ServiceRegistration, type Submission, type Variable } from "./records.ts";
+import { type AclPolicy, type AclRole, type AclToken, type Allocation, type ClientNode, atIndex, type Deployment, type Evaluation, type Indexed, type Job, type JobActivity, type JobSummary, type Namespace, type NodePool, type OfJob, type SchedulerConfig, type ServiceRegistration, type Submission, type Variable } from "./records.ts";
 
 /** The row type of each table. */
 export interface Rows {
@@ -57,10 +57,7 @@ function plain<Value>(value: Value): Value {
   return JSON.parse(JSON.stringify(value, (_key, item: unknown) => (typeof item === "bigint" ? Number(item) : item))) as Value;
 }
 
-function withIndexes<Row>(fields: unknown, { revision }: CatalogObject): Row {
-  const resolved = mapValues(fields as Fields, (value, key) => (value === commitIndex && key.endsWith("Index") ? revision : value));
-  return { ...resolved, ModifyIndex: revision } as Row;
-}
+
 
 const noIndexes = (): IndexValues => ({});
 
@@ -68,7 +65,7 @@ function record<Row>(kind: string, key: (row: Row) => string, indexes: (row: Row
   return {
     group: apiGroup, kind, key, indexes,
     encode: (row) => ({ apiVersion, kind, metadata: { name: objectName(key(row)), uid: recordUid(kind, key(row)) }, record: row }),
-    decode: (object) => withIndexes(plain(object.value["record"]), object),
+    decode: (object) => atIndex(plain(object.value["record"]) as Row, object.revision),
   };
 }
 
@@ -90,7 +87,7 @@ function secret<Row>(type: "variable" | "token", key: (row: Row) => string, name
       data: { record: Buffer.from(JSON.stringify(row)).toString("base64") },
     }),
     decode(object) {
-      const row = withIndexes<Row>(JSON.parse(Buffer.from(objectOf<Secret>(object).data?.["record"] ?? "", "base64").toString()), object);
+      const row = atIndex<Row>(JSON.parse(Buffer.from(objectOf<Secret>(object).data?.["record"] ?? "", "base64").toString()), object.revision);
       // Otherwise the right to create a Secret in any one namespace would be enough to forge a token.
       if (object.ref.namespace !== namespace(row) || object.ref.name !== secretName(type, key(row))) throw new Error(`the ${type} does not belong in this Secret`);
       return row;

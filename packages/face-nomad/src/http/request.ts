@@ -1,0 +1,127 @@
+import { once } from "node:events";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { ServedFaceContext } from "@revoada/fabric";
+import { authenticate, type Rights, unrestricted } from "../acl/authorize.ts";
+import { type Decoder, struct } from "../decode.ts";
+import { fail, messageOf, quote } from "../errors.ts";
+import type { NomadSettings } from "../settings.ts";
+import type { Committed, Store } from "../state/store.ts";
+import type { Transaction } from "../state/transaction.ts";
+
+/** What all requests share. */
+export interface Api {
+  readonly context: ServedFaceContext;
+  readonly settings: NomadSettings;
+  readonly store: Store;
+}
+
+/** Returns the value to send as JSON, or undefined for an empty body or one that it has streamed. */
+export type Handler = (request: Request) => unknown;
+
+/** Handlers by method and path. `PUT` includes `POST`; a `*` in the path is {@link Request.id} and may hold slashes. */
+export type Routes = Readonly<Record<`${"GET" | "PUT" | "DELETE"} /${string}`, Handler>>;
+
+const maxBodyBytes = 4 * 1024 * 1024;
+
+export class Request {
+  readonly api: Api;
+  readonly message: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly path: string;
+  readonly query: URLSearchParams;
+  /** Aborts when the client is gone or the response is complete. */
+  readonly signal: AbortSignal;
+  id = "";
+  secret: string;
+  #body = "";
+
+  constructor(api: Api, message: IncomingMessage, response: ServerResponse) {
+    const { url = "", headers } = message;
+    const closed = new AbortController();
+    response.once("close", () => closed.abort("closed"));
+    this.api = api;
+    this.message = message;
+    this.response = response;
+    this.path = url.replace(/\?.*/, "");
+    this.query = new URLSearchParams(url.slice(this.path.length));
+    this.signal = closed.signal;
+    this.secret = String(headers["x-nomad-token"] ?? /^bearer (.*)/i.exec(headers.authorization ?? "")?.[1] ?? "").trim();
+  }
+
+  /** Resolved at each use, so that a revoked token also ends the queries and streams that it opened. */
+  get rights(): Rights {
+    const { settings, store, context } = this.api;
+    return settings.acl ? authenticate(store.state, this.secret, context.clock.wallMs()) : unrestricted;
+  }
+
+  get namespace(): string {
+    return this.param("namespace") || "default";
+  }
+
+  get hasBody(): boolean {
+    return this.#body !== "";
+  }
+
+  param(name: string): string {
+    return this.query.get(name) ?? "";
+  }
+
+  flag(name: string, fallback = false): boolean {
+    const value = this.param(name);
+    if (value === "") return fallback;
+    if (/^([01tf]|true|false)$/i.test(value)) return /^[1t]/i.test(value);
+    return fail(400, `Failed to parse value of ${quote(name)} (${value}) as a bool: strconv.ParseBool: parsing ${quote(value)}: invalid syntax`);
+  }
+
+  /** A parameter that is a whole number. `problem` starts the error message. */
+  number(name: string, problem: string): number | undefined {
+    const value = this.param(name);
+    if (!/^\d*$/.test(value)) fail(400, `${problem}: parsing ${quote(value)}: invalid syntax`);
+    return value === "" ? undefined : Number(value);
+  }
+
+  async receiveBody(): Promise<void> {
+    const chunks: Buffer[] = [];
+    let size = 0;
+    for await (const chunk of this.message as AsyncIterable<Buffer>) {
+      size += chunk.length;
+      if (size <= maxBodyBytes) chunks.push(chunk);
+    }
+    if (size > maxBodyBytes) fail(413, `Request body is larger than ${maxBodyBytes} bytes`);
+    const bytes = Buffer.concat(chunks);
+    // Both decoders drop a byte order mark.
+    this.#body = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes);
+  }
+
+  body<Value>(fields: { readonly [Key in keyof Value]: Decoder<Value[Key]> }): Value {
+    if (!this.hasBody) fail(400, "Request body is empty");
+    try {
+      return struct(fields)(JSON.parse(this.#body), "");
+    } catch (error) {
+      return fail(400, messageOf(error));
+    }
+  }
+
+  /** Commits a transaction and reports its index in the response. */
+  async commit<Result>(eventType: string, change: (tx: Transaction) => Result): Promise<Committed<Result>> {
+    const committed = await this.api.store.update(eventType, change);
+    this.response.setHeader("X-Nomad-Index", committed.index);
+    return committed;
+  }
+
+  /** Repeats a change that stops when its transaction is full, until it has nothing left to write. */
+  async commitAll(eventType: string, change: (tx: Transaction) => void): Promise<number> {
+    for (;;) {
+      const { result: isFull, index } = await this.commit(eventType, (tx) => {
+        change(tx);
+        return tx.isFull;
+      });
+      if (!isFull) return index;
+    }
+  }
+
+/** Sends part of a streamed body, and waits while the client is behind. */
+  async send(chunk: string | Uint8Array): Promise<void> {
+    if (!this.response.write(chunk)) await once(this.response, "drain", { signal: this.signal });
+  }
+}
