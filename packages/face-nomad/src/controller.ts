@@ -25,11 +25,19 @@ import type { Transaction } from "./state/transaction.ts";
 /** One transaction, and the type of the events that it causes. */
 type Step = readonly [eventType: string, change: (tx: Transaction, key: string) => void];
 
-const nodeSteps: readonly Step[] = [["NodePoolUpserted", createDefaults], ["NodeRegistration", syncNodes], ["NodeDrain", drainNodes]];
+const nodeSteps: readonly Step[] = [
+  ["NodePoolUpserted", createDefaults],
+  ["NodeRegistration", syncNodes],
+  ["NodeDrain", drainNodes],
+];
 const manifestSteps: readonly Step[] = [["JobRegistered", applyManifest]];
 const jobSteps: readonly Step[] = [
-  ["AllocationUpdated", observeAllocations], ["DeploymentStatusUpdate", watchDeployment], ["PlanResult", scheduleJob],
-  ["JobRegistered", launchIfDue], ["EvaluationUpdated", deriveJob], ["JobBatchDeregistered", collectGarbage],
+  ["AllocationUpdated", observeAllocations],
+  ["DeploymentStatusUpdate", watchDeployment],
+  ["PlanResult", scheduleJob],
+  ["JobRegistered", launchIfDue],
+  ["EvaluationUpdated", deriveJob],
+  ["JobBatchDeregistered", collectGarbage],
 ];
 
 class Controller {
@@ -45,7 +53,10 @@ class Controller {
 
   constructor(context: StoreContext) {
     this.#context = context;
-    this.#store = new Store(context, tableNames.filter((table) => schemas[table].kind !== "Secret"));
+    this.#store = new Store(
+      context,
+      tableNames.filter((table) => schemas[table].kind !== "Secret"),
+    );
     this.#nodes = new WorkQueue(context, (key) => this.#run(nodeSteps, key));
     this.#manifests = new WorkQueue(context, (key) => this.#run(manifestSteps, key));
     this.#jobs = new WorkQueue(context, (key) => this.#run(jobSteps, key));
@@ -80,7 +91,8 @@ class Controller {
         return this.#manifests.add(objectKey(row));
       case "namespaces":
       case "pools":
-        for (const manifest of state.all("manifests")) if (manifest.status?.phase === "refused") this.#manifests.add(objectKey(manifest));
+        for (const manifest of state.all("manifests"))
+          if (manifest.status?.phase === "refused") this.#manifests.add(objectKey(manifest));
         return;
       case "jobs":
         if (isSystem(row) && state.get(table, jobKey(row)) !== undefined) this.#systemJobs.add(jobKey(row));
@@ -101,7 +113,10 @@ class Controller {
       case "pods": {
         const allocation = state.get("allocations", row.metadata.uid ?? "");
         if (allocation !== undefined) this.#jobs.add(ownerKey(allocation));
-        const freesCapacity = isPodFinished(row) || row.metadata.annotations?.[stopAnnotation] !== undefined || state.get(table, objectKey(row)) === undefined;
+        const freesCapacity =
+          isPodFinished(row) ||
+          row.metadata.annotations?.[stopAnnotation] !== undefined ||
+          state.get(table, objectKey(row)) === undefined;
         return this.#addJobs(freesCapacity ? this.#waiting.values() : []);
       }
       case "kubeNodes":

@@ -17,7 +17,9 @@ function isAbsent(value: unknown): value is null | undefined {
 function checked<Value>(expected: string, test: (value: unknown) => boolean, fallback: Value): Decoder<Value> {
   return (value, path) => {
     if (isAbsent(value)) return fallback;
-    return test(value) ? (value as Value) : fail(400, `${path || "body"}: expected ${expected}, got ${describeValue(value)}`);
+    return test(value)
+      ? (value as Value)
+      : fail(400, `${path || "body"}: expected ${expected}, got ${describeValue(value)}`);
   };
 }
 
@@ -27,7 +29,11 @@ export const base64: Decoder<string> = checked(
   (value) => typeof value === "string" && value.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(value),
   "",
 );
-export const integer: Decoder<number> = checked("an integer", (value) => Number.isInteger(value) && Math.abs(value as number) < 2 ** 63, 0);
+export const integer: Decoder<number> = checked(
+  "an integer",
+  (value) => Number.isInteger(value) && Math.abs(value as number) < 2 ** 63,
+  0,
+);
 export const flag: Decoder<boolean> = checked("a boolean", (value) => typeof value === "boolean", false);
 export const object: Decoder<Fields> = checked("an object", isFields, {});
 const array = checked<readonly unknown[]>("a list", Array.isArray, []);
@@ -55,7 +61,10 @@ export function blocks<Value>(decode: Decoder<Value>): Decoder<readonly Value[]>
   return (value, path) => list(decode)([value ?? []].flat(), path);
 }
 
-export function mapValues<From, To>(fields: Fields<From>, change: (value: From, key: string) => To): Record<string, To> {
+export function mapValues<From, To>(
+  fields: Fields<From>,
+  change: (value: From, key: string) => To,
+): Record<string, To> {
   return Object.fromEntries(Object.entries(fields).map(([key, value]) => [key, change(value, key)]));
 }
 
@@ -88,6 +97,9 @@ export function pick<Value, Key extends keyof Value>(value: Value, ...keys: read
   return Object.fromEntries(keys.map((key) => [key, value[key]])) as Pick<Value, Key>;
 }
 
-export function omit<Value extends object, Key extends keyof Value>(value: Value, ...keys: readonly Key[]): Omit<Value, Key> {
+export function omit<Value extends object, Key extends keyof Value>(
+  value: Value,
+  ...keys: readonly Key[]
+): Omit<Value, Key> {
   return Object.fromEntries(Object.entries(value).filter(([key]) => !keys.includes(key as Key))) as Omit<Value, Key>;
 }

@@ -11,5 +11,8 @@ import { parseSettings } from "./settings.ts";
 /** Creates the face. Throws `FABRIC_INVALID_VALUE` for a setting that is unknown or malformed. */
 export function servedFace(settings: ServedFaceSettings = {}): ServedFace {
   const checked = parseSettings(settings);
-  return { manifest: { name: "nomad", api: `Nomad ${nomadVersion}` }, start: (context) => startServer(context, checked) };
+  return {
+    manifest: { name: "nomad", api: `Nomad ${nomadVersion}` },
+    start: (context) => startServer(context, checked),
+  };
 }

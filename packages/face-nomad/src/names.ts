@@ -23,7 +23,9 @@ function sortKeys(_key: string, value: unknown): unknown {
 
 /** The SHA-256 of a JSON value in hex, independent of key order. */
 export function digest(value: unknown): string {
-  return createHash("sha256").update(JSON.stringify(value ?? null, sortKeys)).digest("hex");
+  return createHash("sha256")
+    .update(JSON.stringify(value ?? null, sortKeys))
+    .digest("hex");
 }
 
 /** Formats the first 32 hex digits as a UUID. */
@@ -41,7 +43,13 @@ export function isDnsLabel(text: string): boolean {
 
 /** A readable DNS label of at most 40 characters. Different texts may share one. */
 export function slug(text: string): string {
-  return text.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-").slice(0, 40).replaceAll(/^-|-$/g, "") || "x";
+  return (
+    text
+      .toLowerCase()
+      .replaceAll(/[^a-z0-9]+/g, "-")
+      .slice(0, 40)
+      .replaceAll(/^-|-$/g, "") || "x"
+  );
 }
 
 /** A DNS label that is unique to `text`: the text itself if it is one. */

@@ -20,14 +20,22 @@ export function parseSettings(given: ServedFaceSettings): NomadSettings {
     throw new InvalidValueError(fields.at(name), value, "on or off");
   };
   const listen = fields.take("listen") ?? "127.0.0.1:4646";
-  const [, bracketed, host = bracketed, port] = /^(?:\[([^\]]+)\]|([^:]+)):(\d{1,5})$/.exec(typeof listen === "string" ? listen : "") ?? [];
-  if (host === undefined || Number(port) > 65_535) throw new InvalidValueError(fields.at("listen"), listen, "host:port, such as 127.0.0.1:4646");
+  const [, bracketed, host = bracketed, port] =
+    /^(?:\[([^\]]+)\]|([^:]+)):(\d{1,5})$/.exec(typeof listen === "string" ? listen : "") ?? [];
+  if (host === undefined || Number(port) > 65_535)
+    throw new InvalidValueError(fields.at("listen"), listen, "host:port, such as 127.0.0.1:4646");
   const listed = fields.take("names") ?? [];
   const names = typeof listed === "string" ? listed.split(",") : listed;
   if (!Array.isArray(names) || names.some((name) => typeof name !== "string" || name === ""))
     throw new InvalidValueError(fields.at("names"), listed, "a list of DNS names and IP addresses");
   const isLoopback = /^(127(\.\d+){3}|::1|localhost)$/.test(host);
-  const settings = { host, port: Number(port), acl: toggle("acl", true), tls: toggle("tls", !isLoopback), names: names as string[] };
+  const settings = {
+    host,
+    port: Number(port),
+    acl: toggle("acl", true),
+    tls: toggle("tls", !isLoopback),
+    names: names as string[],
+  };
   fields.finish();
   return settings;
 }

@@ -4,7 +4,15 @@ export const second = 1e9;
 export const minute = 60e9;
 export const hour = 3600e9;
 
-const units: Readonly<Record<string, number>> = { ns: 1, us: 1e3, µs: 1e3, ms: millisecond, s: second, m: minute, h: hour };
+const units: Readonly<Record<string, number>> = {
+  ns: 1,
+  us: 1e3,
+  µs: 1e3,
+  ms: millisecond,
+  s: second,
+  m: minute,
+  h: hour,
+};
 
 /** Parses a Go duration such as `1m30s` into nanoseconds. */
 export function parseDuration(text: string): number | undefined {
@@ -38,4 +46,3 @@ export function toNs(ms: number): number {
 export function isoTime(ms: number): string {
   return new Date(ms).toISOString();
 }
-

@@ -4,7 +4,15 @@
  * @packageDocumentation
  */
 import type { AgentFrame, RunStatus } from "@revoada/fabric";
-import { type FaceWorker, type FaceWorkerContext, type Pod, type PodStatus, retry, timestamp, withCondition } from "@revoada/workload";
+import {
+  type FaceWorker,
+  type FaceWorkerContext,
+  type Pod,
+  type PodStatus,
+  retry,
+  timestamp,
+  withCondition,
+} from "@revoada/workload";
 import { messageOf } from "./errors.ts";
 import { clientStatusOf, reportAnnotation, stopAnnotation, versionAnnotation } from "./scheduler/pods.ts";
 import { AllocationRunner } from "./worker/allocation-runner.ts";
@@ -41,7 +49,11 @@ class AllocationWorker implements FaceWorker {
     this.#agent = agent;
     this.#version = agent.pod().metadata.annotations?.[versionAnnotation];
     this.#finished = retry("failed to start an allocation", agent, async () => {
-      this.#runner ??= new AllocationRunner({ agent, assignment: await readAssignment(agent), directory: new AllocationDirectory(rootOf(agent, agent.uid)) });
+      this.#runner ??= new AllocationRunner({
+        agent,
+        assignment: await readAssignment(agent),
+        directory: new AllocationDirectory(rootOf(agent, agent.uid)),
+      });
       this.update(agent.pod());
       await succeedPrevious(this.#runner.context, AbortSignal.any([this.#stopped.signal, agent.signal]));
     }).then(() => this.#runner?.run());
@@ -53,7 +65,9 @@ class AllocationWorker implements FaceWorker {
     if (this.#stopped.signal.aborted) void runner?.stop(annotations[stopAnnotation] === "now");
     if (runner === undefined || annotations[versionAnnotation] === this.#version) return;
     this.#version = annotations[versionAnnotation];
-    void retry("failed to update an allocation", this.#agent, async () => runner.updateInPlace(await readAssignment(this.#agent)));
+    void retry("failed to update an allocation", this.#agent, async () =>
+      runner.updateInPlace(await readAssignment(this.#agent)),
+    );
   }
 
   onRun(run: RunStatus): void {
@@ -70,13 +84,23 @@ class AllocationWorker implements FaceWorker {
     if (this.#runner === undefined) return this.#agent.pod().status ?? derived;
     const { tasks, checksPass } = this.#runner.report();
     const status = clientStatusOf(tasks);
-    const isReady = checksPass && !this.#stopped.signal.aborted && this.#runner.runners.every(({ task, isRunning }) => isRunning || task.Lifecycle?.Sidecar === false);
+    const isReady =
+      checksPass &&
+      !this.#stopped.signal.aborted &&
+      this.#runner.runners.every(({ task, isRunning }) => isRunning || task.Lifecycle?.Sidecar === false);
     const ready = { type: "Ready", status: isReady ? "True" : "False" } as const;
     const others = (derived.conditions ?? []).filter(({ type }) => type !== ready.type);
     const before = this.#agent.pod().status?.conditions?.filter(({ type }) => type === ready.type);
     return {
       ...derived,
-      phase: status === "complete" ? "Succeeded" : status === "failed" ? "Failed" : this.#agent.runs().size > 0 ? "Running" : "Pending",
+      phase:
+        status === "complete"
+          ? "Succeeded"
+          : status === "failed"
+            ? "Failed"
+            : this.#agent.runs().size > 0
+              ? "Running"
+              : "Pending",
       ...(status === "complete" ? { reason: "Completed" } : {}),
       conditions: [...others, ...withCondition(before, ready, timestamp(this.#agent.clock.wallMs()))],
     };
@@ -91,14 +115,19 @@ class AllocationWorker implements FaceWorker {
     try {
       if (this.#runner === undefined) throw new Error("the allocation has not started yet");
       if (call.verb === "read") {
-        for await (const bytes of readFile(this.#runner.context.directory, call, { clock: this.#agent.clock, signal })) yield { channel: "stdout", bytes };
+        for await (const bytes of readFile(this.#runner.context.directory, call, { clock: this.#agent.clock, signal }))
+          yield { channel: "stdout", bytes };
         return;
       }
       const json = Buffer.from(JSON.stringify((await answer(this.#runner, call)) ?? null));
-      for (let offset = 0; offset < json.length; offset += frameBytes) yield { channel: "stdout", bytes: json.subarray(offset, offset + frameBytes) };
+      for (let offset = 0; offset < json.length; offset += frameBytes)
+        yield { channel: "stdout", bytes: json.subarray(offset, offset + frameBytes) };
     } catch (error) {
       const isMissing = (error as NodeJS.ErrnoException).code === "ENOENT" && "path" in call;
-      yield { channel: "stderr", bytes: Buffer.from(isMissing ? `stat ${call.path}: no such file or directory` : messageOf(error)) };
+      yield {
+        channel: "stderr",
+        bytes: Buffer.from(isMissing ? `stat ${call.path}: no such file or directory` : messageOf(error)),
+      };
     }
   }
 }

@@ -41,7 +41,9 @@ export class Rights {
   /** Only the most specific matching rules count, and among them `deny` wins. `any` asks for any capability. */
   may(capability: string, type: Rule["type"], name = "", path = ""): boolean {
     if (this.isManagement) return true;
-    const matching = this.policies.flatMap(rulesOf).filter((rule) => rule.type === type && matchesGlob(rule.pattern, name) && matchesGlob(rule.path ?? "", path));
+    const matching = this.policies
+      .flatMap(rulesOf)
+      .filter((rule) => rule.type === type && matchesGlob(rule.pattern, name) && matchesGlob(rule.path ?? "", path));
     const best = Math.max(...matching.map(specificity));
     const granted = matching.filter((rule) => specificity(rule) === best).flatMap(({ capabilities }) => capabilities);
     return !granted.includes("deny") && (capability === "any" ? granted.length > 0 : granted.includes(capability));
@@ -61,7 +63,8 @@ export const unrestricted: Rights = new Rights("management");
 
 /** The rights of a token's secret. Without one, those of the policy named `anonymous`. */
 export function authenticate(state: State, secret: string, nowMs: number): Rights {
-  const named = (names: readonly string[]): readonly AclPolicy[] => [...new Set(names)].flatMap((name) => state.get("policies", name) ?? []);
+  const named = (names: readonly string[]): readonly AclPolicy[] =>
+    [...new Set(names)].flatMap((name) => state.get("policies", name) ?? []);
   if (secret === "") return new Rights(named(["anonymous"]));
   const token = state.by("tokens", "secret", digest(secret))[0] ?? fail(403, "ACL token not found");
   if (token.ExpirationTime !== null && Date.parse(token.ExpirationTime) <= nowMs) fail(403, "ACL token expired");
@@ -77,7 +80,17 @@ export function taskMayRead(state: State, task: NonNullable<AclPolicy["JobACL"]>
   const isOpen = state.get("bootstrap", onlyRow) === undefined;
   const paths = taskVariablePaths(task.JobID, task.Group, task.Task);
   const rights = new Rights(
-    state.all("policies").filter(({ JobACL: to }) => to?.Namespace === task.Namespace && to.JobID === task.JobID && ["", task.Group].includes(to.Group) && ["", task.Task].includes(to.Task)),
+    state
+      .all("policies")
+      .filter(
+        ({ JobACL: to }) =>
+          to?.Namespace === task.Namespace &&
+          to.JobID === task.JobID &&
+          ["", task.Group].includes(to.Group) &&
+          ["", task.Task].includes(to.Task),
+      ),
   );
-  return ({ Namespace, Path }) => Namespace === task.Namespace && (isOpen || paths.includes(Path) || rights.may("read", "variables", Namespace, Path));
+  return ({ Namespace, Path }) =>
+    Namespace === task.Namespace &&
+    (isOpen || paths.includes(Path) || rights.may("read", "variables", Namespace, Path));
 }

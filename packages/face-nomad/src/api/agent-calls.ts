@@ -46,5 +46,9 @@ export async function* outputOf(request: Request, nodeId: string, call: AgentCal
 }
 
 export function askWorker(request: Request, allocation: Allocation, call: WorkerCall): AsyncGenerator<Uint8Array> {
-  return outputOf(request, allocation.NodeID, { verb: "worker", pod: podNameOf(allocation), request: JSON.stringify(call) });
+  return outputOf(request, allocation.NodeID, {
+    verb: "worker",
+    pod: podNameOf(allocation),
+    request: JSON.stringify(call),
+  });
 }

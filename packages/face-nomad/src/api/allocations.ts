@@ -15,11 +15,20 @@ function readable({ id, rights }: Request, state: State): Allocation {
 }
 
 /** The allocation that a request acts on. The caller needs one of the capabilities. */
-export function targetAllocation({ id, rights, api: { store } }: Request, ...capabilities: readonly string[]): Allocation {
+export function targetAllocation(
+  { id, rights, api: { store } }: Request,
+  ...capabilities: readonly string[]
+): Allocation {
   if (id === "") fail(400, "must provide a valid alloc id");
-  const allocation = withKubernetes(store.query(), store.state).get("allocations", checkedUuid(id, "alloc")) ?? fail(404, `Unknown allocation ${quote(id)}`);
+  const allocation =
+    withKubernetes(store.query(), store.state).get("allocations", checkedUuid(id, "alloc")) ??
+    fail(404, `Unknown allocation ${quote(id)}`);
   rights.requireIn(allocation.Namespace, ...capabilities);
-  if (allocation.lineageId === kubernetesLineage && !capabilities.some((name) => name === "read-job" || name === "read-logs")) refuseReadOnly(allocation.Name);
+  if (
+    allocation.lineageId === kubernetesLineage &&
+    !capabilities.some((name) => name === "read-job" || name === "read-logs")
+  )
+    refuseReadOnly(allocation.Name);
   return allocation;
 }
 
@@ -28,14 +37,22 @@ function list(request: Request, state: State): readonly object[] {
   return pageByCreation(request, inNamespace(request, state.all("allocations"), "read-job"), (allocation) => ({
     ...allocationStub(allocation),
     ...(request.flag("task_states", true) ? {} : { TaskStates: null }),
-    ...(request.flag("resources") ? { AllocatedResources: allocationResources(allocation, state.get("versions", allocation.versionId))["AllocatedResources"] } : {}),
+    ...(request.flag("resources")
+      ? {
+          AllocatedResources: allocationResources(allocation, state.get("versions", allocation.versionId))[
+            "AllocatedResources"
+          ],
+        }
+      : {}),
   }));
 }
 
 async function stop(request: Request): Promise<object> {
   const { result: EvalID, index } = await request.commit("AllocationUpdateDesiredStatus", (tx) => {
     const allocation = targetAllocation(request, "alloc-lifecycle");
-    tx.patch("allocations", allocation, { DesiredTransition: { Migrate: true, NoShutdownDelay: request.flag("no_shutdown_delay") } });
+    tx.patch("allocations", allocation, {
+      DesiredTransition: { Migrate: true, NoShutdownDelay: request.flag("no_shutdown_delay") },
+    });
     const job = tx.get("jobs", ownerKey(allocation)) ?? tx.get("versions", allocation.versionId);
     return job === undefined ? "" : evaluate(tx, job, "alloc-stop");
   });
@@ -45,6 +62,10 @@ async function stop(request: Request): Promise<object> {
 export const allocationRoutes: Routes = {
   "GET /v1/allocations": blocking(list),
   "GET /v1/allocation/*": blocking((request, state) => allocationView(state, readable(request, state))),
-  "GET /v1/allocation/*/services": blocking((request, state) => sortedById(state.by("services", "job", ownerKey(readable(request, state))).filter(({ AllocID }) => AllocID === request.id))),
+  "GET /v1/allocation/*/services": blocking((request, state) =>
+    sortedById(
+      state.by("services", "job", ownerKey(readable(request, state))).filter(({ AllocID }) => AllocID === request.id),
+    ),
+  ),
   "PUT /v1/allocation/*/stop": stop,
 };

@@ -29,15 +29,23 @@ const sampleMs = 200;
 async function loadsOf(request: Request, nodeId: string, allocation?: Allocation): Promise<readonly Load[]> {
   const { context } = request.api;
   const read = async (): Promise<Map<string, PodUsage["containers"][number]>> => {
-    const pods = (await json(outputOf(request, nodeId, { verb: "statistics", ...(allocation && { pod: podNameOf(allocation) }) }))) as PodUsage[];
-    return new Map(pods.flatMap(({ uid, containers }) => containers.map((usage) => [`${uid}/${usage.name}`, usage] as const)));
+    const pods = (await json(
+      outputOf(request, nodeId, { verb: "statistics", ...(allocation && { pod: podNameOf(allocation) }) }),
+    )) as PodUsage[];
+    return new Map(
+      pods.flatMap(({ uid, containers }) => containers.map((usage) => [`${uid}/${usage.name}`, usage] as const)),
+    );
   };
   const before = await read();
   const startMs = context.clock.monotonicMs();
   await sleep(sampleMs, context);
   const after = await read();
   const elapsedNs = toNs(context.clock.monotonicMs() - startMs);
-  return [...after].map(([key, { name, cpuNanoseconds = 0, memoryBytes = 0 }]) => ({ name, memoryBytes, cores: Math.max(0, cpuNanoseconds - (before.get(key)?.cpuNanoseconds ?? 0)) / elapsedNs }));
+  return [...after].map(([key, { name, cpuNanoseconds = 0, memoryBytes = 0 }]) => ({
+    name,
+    memoryBytes,
+    cores: Math.max(0, cpuNanoseconds - (before.get(key)?.cpuNanoseconds ?? 0)) / elapsedNs,
+  }));
 }
 
 function total(loads: readonly Load[], field: "cores" | "memoryBytes"): number {
@@ -46,7 +54,11 @@ function total(loads: readonly Load[], field: "cores" | "memoryBytes"): number {
 
 function resourceUsage(loads: readonly Load[]): object {
   const [cores, bytes] = [total(loads, "cores"), total(loads, "memoryBytes")];
-  return { MemoryStats: { RSS: bytes, Usage: bytes, Measured: ["RSS", "Usage"] }, CpuStats: { Percent: cores * 100, TotalTicks: cores * coreMHz, Measured: ["Percent"] }, DeviceStats: [] };
+  return {
+    MemoryStats: { RSS: bytes, Usage: bytes, Measured: ["RSS", "Usage"] },
+    CpuStats: { Percent: cores * 100, TotalTicks: cores * coreMHz, Measured: ["Percent"] },
+    DeviceStats: [],
+  };
 }
 
 async function allocationStats(request: Request): Promise<object> {
@@ -54,7 +66,13 @@ async function allocationStats(request: Request): Promise<object> {
   const loads = await loadsOf(request, allocation.NodeID, allocation);
   const Timestamp = toNs(request.api.context.clock.wallMs());
   const names = Object.keys(allocation.TaskStates ?? {}).filter((task) => ["", task].includes(request.param("task")));
-  const tasks = names.map((task) => [task, { ResourceUsage: resourceUsage(loads.filter(({ name }) => name === objectName(task))), Timestamp, Pids: {} }] as const);
+  const tasks = names.map(
+    (task) =>
+      [
+        task,
+        { ResourceUsage: resourceUsage(loads.filter(({ name }) => name === objectName(task))), Timestamp, Pids: {} },
+      ] as const,
+  );
   return { ResourceUsage: resourceUsage(loads), Tasks: Object.fromEntries(tasks), Timestamp };
 }
 
@@ -66,19 +84,47 @@ async function localStats({ api: { context } }: Request): Promise<object> {
   const before = cpus();
   await sleep(sampleMs, context);
   const CPU = cpus().map(({ times }, index) => {
-    const [user = 0, nice = 0, system = 0, idle = 0] = (["user", "nice", "sys", "idle"] as const).map((kind) => times[kind] - (before[index]?.times[kind] ?? 0));
+    const [user = 0, nice = 0, system = 0, idle = 0] = (["user", "nice", "sys", "idle"] as const).map(
+      (kind) => times[kind] - (before[index]?.times[kind] ?? 0),
+    );
     const percent = (ms: number): number => (100 * ms) / Math.max(1, user + nice + system + idle);
-    return { CPU: `cpu${index}`, User: percent(user + nice), System: percent(system), Idle: percent(idle), Total: percent(user + nice + system) };
+    return {
+      CPU: `cpu${index}`,
+      User: percent(user + nice),
+      System: percent(system),
+      Idle: percent(idle),
+      Total: percent(user + nice + system),
+    };
   });
   const { bsize, blocks, bfree, bavail } = await statfs(context.node.directory);
-  const disk = { Device: "", Mountpoint: "", Size: blocks * bsize, Used: (blocks - bfree) * bsize, Available: bavail * bsize, UsedPercent: 100 * (1 - bfree / blocks) };
-  return { Memory: memoryStats(totalmem(), totalmem() - freemem()), CPU, CPUTicksConsumed: CPU.reduce((sum, { Total }) => sum + (Total * coreMHz) / 100, 0), DiskStats: [disk], AllocDirStats: disk, Uptime: Math.floor(uptime()) };
+  const disk = {
+    Device: "",
+    Mountpoint: "",
+    Size: blocks * bsize,
+    Used: (blocks - bfree) * bsize,
+    Available: bavail * bsize,
+    UsedPercent: 100 * (1 - bfree / blocks),
+  };
+  return {
+    Memory: memoryStats(totalmem(), totalmem() - freemem()),
+    CPU,
+    CPUTicksConsumed: CPU.reduce((sum, { Total }) => sum + (Total * coreMHz) / 100, 0),
+    DiskStats: [disk],
+    AllocDirStats: disk,
+    Uptime: Math.floor(uptime()),
+  };
 }
 
 /** Of another node, only the use of its pods is known. */
 async function remoteStats(request: Request, node: ClientNode): Promise<object> {
   const loads = await loadsOf(request, node.ID);
-  return { Memory: memoryStats(node.capacity.memoryMB * mebibyte, total(loads, "memoryBytes")), CPU: [], CPUTicksConsumed: total(loads, "cores") * coreMHz, DiskStats: [], Uptime: 0 };
+  return {
+    Memory: memoryStats(node.capacity.memoryMB * mebibyte, total(loads, "memoryBytes")),
+    CPU: [],
+    CPUTicksConsumed: total(loads, "cores") * coreMHz,
+    DiskStats: [],
+    Uptime: 0,
+  };
 }
 
 async function nodeStats(request: Request): Promise<object> {
@@ -89,7 +135,8 @@ async function nodeStats(request: Request): Promise<object> {
   return { ...stats, DeviceStats: [], Timestamp: toNs(context.clock.wallMs()) };
 }
 
-const lacksTask = ({ TaskStates }: Allocation, task: string): boolean => task !== "" && !Object.hasOwn(TaskStates ?? {}, task);
+const lacksTask = ({ TaskStates }: Allocation, task: string): boolean =>
+  task !== "" && !Object.hasOwn(TaskStates ?? {}, task);
 
 async function restart(request: Request): Promise<object> {
   const allocation = targetAllocation(request, "alloc-lifecycle");
@@ -124,13 +171,20 @@ async function collectAllocation(request: Request): Promise<void> {
 async function collectNode(request: Request): Promise<void> {
   request.rights.require("write", "node");
   await request.commitAll("", (tx) => {
-    for (const allocation of tx.by("allocations", "node", requestedNode(request).ID)) if (hasEnded(allocation) && !tx.isFull) deletePod(tx, allocation);
+    for (const allocation of tx.by("allocations", "node", requestedNode(request).ID))
+      if (hasEnded(allocation) && !tx.isFull) deletePod(tx, allocation);
   });
 }
 
 export const clientRoutes: Routes = {
-  "GET /v1/client/stats": nodeStats, "GET /v1/client/gc": collectNode, "PUT /v1/client/gc": collectNode,
-  "GET /v1/client/allocation/*/stats": allocationStats, "GET /v1/client/allocation/*/checks": checks, "GET /v1/allocation/*/checks": checks,
-  "GET /v1/client/allocation/*/gc": collectAllocation, "PUT /v1/client/allocation/*/gc": collectAllocation,
-  "PUT /v1/client/allocation/*/restart": restart, "PUT /v1/client/allocation/*/signal": sendSignal,
+  "GET /v1/client/stats": nodeStats,
+  "GET /v1/client/gc": collectNode,
+  "PUT /v1/client/gc": collectNode,
+  "GET /v1/client/allocation/*/stats": allocationStats,
+  "GET /v1/client/allocation/*/checks": checks,
+  "GET /v1/allocation/*/checks": checks,
+  "GET /v1/client/allocation/*/gc": collectAllocation,
+  "PUT /v1/client/allocation/*/gc": collectAllocation,
+  "PUT /v1/client/allocation/*/restart": restart,
+  "PUT /v1/client/allocation/*/signal": sendSignal,
 };

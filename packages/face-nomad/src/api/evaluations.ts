@@ -1,7 +1,16 @@
 import { denied } from "../acl/authorize.ts";
 import { text, texts } from "../decode.ts";
 import { fail } from "../errors.ts";
-import { blocking, checkedUuid, checkUuidPrefix, filterOf, inNamespace, pageByCreation, queryMeta, sortedById } from "../http/query.ts";
+import {
+  blocking,
+  checkedUuid,
+  checkUuidPrefix,
+  filterOf,
+  inNamespace,
+  pageByCreation,
+  queryMeta,
+  sortedById,
+} from "../http/query.ts";
 import type { Request, Routes } from "../http/request.ts";
 import { schedulerConfig } from "../state/defaults.ts";
 import type { Evaluation } from "../state/records.ts";
@@ -10,7 +19,14 @@ import { ownerKey } from "../state/tables.ts";
 import { allocationStub } from "./views.ts";
 
 /** Filters may name the fields that an evaluation omits. */
-const emptyFields = { StatusDescription: "", NodeID: "", DeploymentID: "", PreviousEval: "", NextEval: "", BlockedEval: "" };
+const emptyFields = {
+  StatusDescription: "",
+  NodeID: "",
+  DeploymentID: "",
+  PreviousEval: "",
+  NextEval: "",
+  BlockedEval: "",
+};
 
 function find({ id, rights }: Request, state: State): Evaluation | undefined {
   const evaluation = state.get("evaluations", checkedUuid(id, "eval"));
@@ -20,7 +36,9 @@ function find({ id, rights }: Request, state: State): Evaluation | undefined {
 
 function list(request: Request, state: State): readonly object[] {
   checkUuidPrefix(request, "eval");
-  const evaluations = inNamespace(request, state.all("evaluations"), "read-job").filter(({ JobID, Status }) => ["", JobID].includes(request.param("job")) && ["", Status].includes(request.param("status")));
+  const evaluations = inNamespace(request, state.all("evaluations"), "read-job").filter(
+    ({ JobID, Status }) => ["", JobID].includes(request.param("job")) && ["", Status].includes(request.param("status")),
+  );
   return pageByCreation(request, evaluations, (evaluation) => ({ ...emptyFields, ...evaluation }));
 }
 
@@ -29,7 +47,9 @@ function read(request: Request, state: State): object {
   if (!request.flag("related")) return evaluation;
   const ofJob = state.by("evaluations", "job", ownerKey(evaluation));
   const related = new Set([evaluation]);
-  for (const one of related) for (const other of ofJob) if (other.PreviousEval === one.ID || [one.PreviousEval, one.BlockedEval].includes(other.ID)) related.add(other);
+  for (const one of related)
+    for (const other of ofJob)
+      if (other.PreviousEval === one.ID || [one.PreviousEval, one.BlockedEval].includes(other.ID)) related.add(other);
   return { ...evaluation, RelatedEvals: [...related].slice(1) };
 }
 
@@ -39,9 +59,13 @@ async function remove(request: Request): Promise<object> {
   if (EvalIDs.length > 0 && Filter !== "") fail(400, "evals cannot be deleted by both ID and filter");
   if (EvalIDs.length === 0 && Filter === "") fail(400, "evals must be deleted by either ID or filter");
   const { state } = request.api.store;
-  if (!schedulerConfig(state).PauseEvalBroker) fail(500, "eval broker is enabled; eval broker must be paused to delete evals");
+  if (!schedulerConfig(state).PauseEvalBroker)
+    fail(500, "eval broker is enabled; eval broker must be paused to delete evals");
   const matches = filterOf(Filter);
-  const chosen = Filter === "" ? EvalIDs.map((id) => state.get("evaluations", id) ?? fail(500, "eval not found")) : state.all("evaluations").filter((one) => matches({ ...emptyFields, ...one }));
+  const chosen =
+    Filter === ""
+      ? EvalIDs.map((id) => state.get("evaluations", id) ?? fail(500, "eval not found"))
+      : state.all("evaluations").filter((one) => matches({ ...emptyFields, ...one }));
   const Index = await request.commitAll("", (tx) => {
     for (const { ID } of chosen) if (!tx.isFull) tx.delete("evaluations", ID);
   });
@@ -51,7 +75,10 @@ async function remove(request: Request): Promise<object> {
 export const evaluationRoutes: Routes = {
   "GET /v1/evaluations": blocking(list),
   "DELETE /v1/evaluations": remove,
-  "GET /v1/evaluations/count": blocking((request, state) => ({ Count: list(request, state).length, ...queryMeta(state.index()) })),
+  "GET /v1/evaluations/count": blocking((request, state) => ({
+    Count: list(request, state).length,
+    ...queryMeta(state.index()),
+  })),
   "GET /v1/evaluation/*": blocking(read),
   "GET /v1/evaluation/*/allocations": blocking((request, state) => {
     const evaluation = find(request, state);

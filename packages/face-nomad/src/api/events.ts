@@ -38,15 +38,64 @@ const replayedRevisions = 100;
 
 const topics: { readonly [Name in TableName]?: Topic<Rows[Name]> } = {
   jobs: { name: "Job", subject: (job) => ({ Key: job.ID, Namespace: job.Namespace, payload: jobView(job) }) },
-  allocations: { name: "Allocation", subject: (row, state) => ({ Key: row.ID, Namespace: row.Namespace, FilterKeys: [row.JobID, row.DeploymentID], payload: { ...served(row), ...allocationResources(row, state.get("versions", row.versionId)) } }) },
-  evaluations: { name: "Evaluation", subject: (row) => ({ Key: row.ID, Namespace: row.Namespace, FilterKeys: [row.JobID, row.DeploymentID ?? ""], payload: row }) },
-  deployments: { name: "Deployment", subject: (row) => ({ Key: row.ID, Namespace: row.Namespace, FilterKeys: [row.JobID], payload: served(row) }) },
-  services: { name: "Service", put: "ServiceRegistration", delete: "ServiceDeregistration", subject: (row) => ({ Key: row.ID, Namespace: row.Namespace, FilterKeys: [row.JobID, row.ServiceName], payload: row }) },
+  allocations: {
+    name: "Allocation",
+    subject: (row, state) => ({
+      Key: row.ID,
+      Namespace: row.Namespace,
+      FilterKeys: [row.JobID, row.DeploymentID],
+      payload: { ...served(row), ...allocationResources(row, state.get("versions", row.versionId)) },
+    }),
+  },
+  evaluations: {
+    name: "Evaluation",
+    subject: (row) => ({
+      Key: row.ID,
+      Namespace: row.Namespace,
+      FilterKeys: [row.JobID, row.DeploymentID ?? ""],
+      payload: row,
+    }),
+  },
+  deployments: {
+    name: "Deployment",
+    subject: (row) => ({ Key: row.ID, Namespace: row.Namespace, FilterKeys: [row.JobID], payload: served(row) }),
+  },
+  services: {
+    name: "Service",
+    put: "ServiceRegistration",
+    delete: "ServiceDeregistration",
+    subject: (row) => ({
+      Key: row.ID,
+      Namespace: row.Namespace,
+      FilterKeys: [row.JobID, row.ServiceName],
+      payload: row,
+    }),
+  },
   nodes: { name: "Node", delete: "NodeDeregistration", subject: (node) => ({ Key: node.ID, payload: nodeView(node) }) },
-  pools: { name: "NodePool", put: "NodePoolUpserted", delete: "NodePoolDeleted", subject: (pool) => ({ Key: pool.Name, payload: pool }) },
-  policies: { name: "ACLPolicy", put: "ACLPolicyUpserted", delete: "ACLPolicyDeleted", subject: (policy) => ({ Key: policy.Name, payload: policy }) },
-  roles: { name: "ACLRole", put: "ACLRoleUpserted", delete: "ACLRoleDeleted", subject: (role) => ({ Key: role.ID, FilterKeys: [role.Name], payload: role }) },
-  tokens: { name: "ACLToken", put: "ACLTokenUpserted", delete: "ACLTokenDeleted", subject: (token) => ({ Key: token.AccessorID, payload: { ...token, SecretID: "" } }) },
+  pools: {
+    name: "NodePool",
+    put: "NodePoolUpserted",
+    delete: "NodePoolDeleted",
+    subject: (pool) => ({ Key: pool.Name, payload: pool }),
+  },
+  policies: {
+    name: "ACLPolicy",
+    put: "ACLPolicyUpserted",
+    delete: "ACLPolicyDeleted",
+    subject: (policy) => ({ Key: policy.Name, payload: policy }),
+  },
+  roles: {
+    name: "ACLRole",
+    put: "ACLRoleUpserted",
+    delete: "ACLRoleDeleted",
+    subject: (role) => ({ Key: role.ID, FilterKeys: [role.Name], payload: role }),
+  },
+  tokens: {
+    name: "ACLToken",
+    put: "ACLTokenUpserted",
+    delete: "ACLTokenDeleted",
+    subject: (token) => ({ Key: token.AccessorID, payload: { ...token, SecretID: "" } }),
+  },
 };
 
 function subjectOf<Name extends TableName>(table: Name, object: CatalogObject, state: State): Subject | undefined {
@@ -54,8 +103,15 @@ function subjectOf<Name extends TableName>(table: Name, object: CatalogObject, s
   return topic?.subject(schemas[table].decode(object), state);
 }
 
-function eventsOf(changes: readonly ObjectChange[], Index: number, state: State, isWanted: (topic: string) => boolean): readonly Event[] {
-  const commit = changes.find((change) => changedRef(change).kind === lastCommitRef.kind && changedRef(change).group === lastCommitRef.group);
+function eventsOf(
+  changes: readonly ObjectChange[],
+  Index: number,
+  state: State,
+  isWanted: (topic: string) => boolean,
+): readonly Event[] {
+  const commit = changes.find(
+    (change) => changedRef(change).kind === lastCommitRef.kind && changedRef(change).group === lastCommitRef.group,
+  );
   if (commit?.type !== "put") return [];
   const commitType = commit.object.value["eventType"] as string;
   return changes.flatMap((change) => {
@@ -69,41 +125,58 @@ function eventsOf(changes: readonly ObjectChange[], Index: number, state: State,
     const { Key, Namespace = "", FilterKeys = null, payload } = subject;
     // Nomad applies a plan and completes its evaluation in two steps, and clients look for both.
     const types = table === "evaluations" && type === "PlanResult" ? [type, "EvaluationUpdated"] : [type];
-    return types.map((Type) => ({ Topic: topic.name, Type, Key, Namespace, FilterKeys, Index, Payload: { [topic.name]: payload } }));
+    return types.map((Type) => ({
+      Topic: topic.name,
+      Type,
+      Key,
+      Namespace,
+      FilterKeys,
+      Index,
+      Payload: { [topic.name]: payload },
+    }));
   });
 }
 
 function maySee(rights: Rights, topic: string, namespace: string): boolean {
-  if (["Job", "Allocation", "Evaluation", "Deployment", "Service"].includes(topic)) return rights.may("read-job", "namespace", namespace);
+  if (["Job", "Allocation", "Evaluation", "Deployment", "Service"].includes(topic))
+    return rights.may("read-job", "namespace", namespace);
   return topic === "Node" ? rights.may("read", "node") : rights.isManagement;
 }
 
 class Subscription {
   readonly #request: Request;
   readonly #filters: readonly { readonly topic: string; readonly key: string }[];
-  
 
   constructor(request: Request) {
     this.#request = request;
     this.#filters = (request.query.has("topic") ? request.query.getAll("topic") : ["*"]).map((text) => {
       const [topic = "", key = "*", ...rest] = text.split(":");
-      return rest.length === 0 ? { topic, key } : fail(400, `Invalid topic query: error parsing topics: Invalid key value pair for topic, topic: ${text}`);
+      return rest.length === 0
+        ? { topic, key }
+        : fail(400, `Invalid topic query: error parsing topics: Invalid key value pair for topic, topic: ${text}`);
     });
     this.#authorize();
   }
 
   /** Streams from `index` on or, like Nomad, from the oldest index that is left. */
   async stream(index: number): Promise<void> {
-    const { api: { context, store }, signal, namespace } = this.#request;
+    const {
+      api: { context, store },
+      signal,
+      namespace,
+    } = this.#request;
     const fromRevision = (await oldestReadable(this.#request, index)) as Revision;
-    const matching = (name: string): readonly string[] => this.#filters.filter(({ topic }) => topic === "*" || topic === name).map(({ key }) => key);
+    const matching = (name: string): readonly string[] =>
+      this.#filters.filter(({ topic }) => topic === "*" || topic === name).map(({ key }) => key);
     for await (const batch of context.objects.watch({}, { fromRevision, signal })) {
       if (batch.type !== "changes") continue;
       await store.synced(batch.revision);
       const rights = this.#authorize();
       const Events = eventsOf(batch.changes, batch.revision, store.state, (name) => matching(name).length > 0).filter(
         ({ Topic: name, Key, FilterKeys, Namespace = "" }) =>
-          (Namespace === "" || [Namespace, "*"].includes(namespace)) && maySee(rights, name, Namespace) && matching(name).some((key) => key === "*" || key === Key || FilterKeys?.includes(key)),
+          (Namespace === "" || [Namespace, "*"].includes(namespace)) &&
+          maySee(rights, name, Namespace) &&
+          matching(name).some((key) => key === "*" || key === Key || FilterKeys?.includes(key)),
       );
       if (Events.length > 0) await this.#request.send(`${JSON.stringify({ Index: batch.revision, Events })}\n`);
     }
@@ -139,7 +212,9 @@ async function sendHeartbeats({ response, signal, api }: Request): Promise<void>
 
 export const eventRoutes: Routes = {
   "GET /v1/event/stream": async (request) => {
-    const index = request.number("index", "Unable to parse index: strconv.Atoi") || Math.max(1, request.api.store.revision - replayedRevisions);
+    const index =
+      request.number("index", "Unable to parse index: strconv.Atoi") ||
+      Math.max(1, request.api.store.revision - replayedRevisions);
     const subscription = new Subscription(request);
     request.response.writeHead(200, { "Content-Type": "application/json", "Cache-Control": "no-cache" });
     void sendHeartbeats(request);

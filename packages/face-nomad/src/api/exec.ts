@@ -19,24 +19,36 @@ const closeCodes = { normal: 1000, refused: 1008, failed: 1011 };
 /** The limit of the WebSocket protocol is 123 bytes. */
 const maxReasonBytes = 120;
 
-const input = struct({ stdin: struct({ data: base64, close: flag }), tty_size: optional(struct({ width: integer, height: integer })) });
+const input = struct({
+  stdin: struct({ data: base64, close: flag }),
+  tty_size: optional(struct({ width: integer, height: integer })),
+});
 
 async function forwardInput(messages: Messages, stream: AgentStream): Promise<void> {
   for await (const [message] of messages) {
     const { stdin, tty_size } = input(JSON.parse(String(message)), "");
     const bytes = Buffer.from(stdin.data, "base64");
     if (tty_size !== null) await stream.send({ channel: "resize", bytes: Buffer.from(JSON.stringify(tty_size)) });
-    for (let offset = 0; offset < bytes.length; offset += frameBytes) await stream.send({ channel: "stdin", bytes: bytes.subarray(offset, offset + frameBytes) });
+    for (let offset = 0; offset < bytes.length; offset += frameBytes)
+      await stream.send({ channel: "stdin", bytes: bytes.subarray(offset, offset + frameBytes) });
     if (stdin.close) await stream.send({ channel: "stdin", bytes: new Uint8Array() });
   }
 }
 
 function messagesOf({ channel, bytes }: AgentFrame): readonly object[] {
   if (channel !== "exit") return [{ [channel]: { data: Buffer.from(bytes).toString("base64") } }];
-  const { code, signal, error } = JSON.parse(Buffer.from(bytes).toString()) as { code?: number; signal?: NodeJS.Signals; error?: string };
+  const { code, signal, error } = JSON.parse(Buffer.from(bytes).toString()) as {
+    code?: number;
+    signal?: NodeJS.Signals;
+    error?: string;
+  };
   if (error !== undefined) fail(500, error);
   const exitCode = code ?? 128 + constants.signals[signal ?? "SIGKILL"];
-  return [{ stdout: { close: true } }, { stderr: { close: true } }, { exited: true, result: exitCode === 0 ? {} : { exit_code: exitCode } }];
+  return [
+    { stdout: { close: true } },
+    { stderr: { close: true } },
+    { exited: true, result: exitCode === 0 ? {} : { exit_code: exitCode } },
+  ];
 }
 
 function start(request: Request, command: readonly string[]): Promise<AgentStream> {
@@ -48,7 +60,14 @@ function start(request: Request, command: readonly string[]): Promise<AgentStrea
   if (task.Driver !== "docker") request.rights.requireIn(allocation.Namespace, "alloc-node-exec");
   if (command.length === 0) fail(400, "command is not present");
   if (own(allocation.TaskStates ?? {}, name)?.State !== "running") fail(404, `task ${quote(name)} is not running.`);
-  return openCall(request, allocation.NodeID, { verb: "exec", pod: podNameOf(allocation), container: objectName(name), command, stdin: true, tty: request.flag("tty") });
+  return openCall(request, allocation.NodeID, {
+    verb: "exec",
+    pod: podNameOf(allocation),
+    container: objectName(name),
+    command,
+    stdin: true,
+    tty: request.flag("tty"),
+  });
 }
 
 async function session(request: Request, socket: WebSocket, command: readonly string[]): Promise<void> {
@@ -63,12 +82,18 @@ async function session(request: Request, socket: WebSocket, command: readonly st
     const stream = await start(request, command);
     forwardInput(messages, stream).catch((error: unknown) => {
       // A command may exit before it has read its input. Only a malformed message ends the session.
-      if (error instanceof SyntaxError || error instanceof ApiError) socket.close(closeCodes.refused, "malformed message");
+      if (error instanceof SyntaxError || error instanceof ApiError)
+        socket.close(closeCodes.refused, "malformed message");
     });
-    for await (const frame of stream.receive()) for (const message of messagesOf(frame)) await new Promise((resolve) => socket.send(JSON.stringify(message), resolve));
+    for await (const frame of stream.receive())
+      for (const message of messagesOf(frame))
+        await new Promise((resolve) => socket.send(JSON.stringify(message), resolve));
     socket.close(closeCodes.normal);
   } catch (error) {
-    socket.close(error instanceof ApiError && error.status < 500 ? closeCodes.refused : closeCodes.failed, Buffer.from(messageOf(error)).toString("utf8", 0, maxReasonBytes));
+    socket.close(
+      error instanceof ApiError && error.status < 500 ? closeCodes.refused : closeCodes.failed,
+      Buffer.from(messageOf(error)).toString("utf8", 0, maxReasonBytes),
+    );
   }
 }
 
@@ -85,10 +110,15 @@ export const execRoutes: Routes = {
     const { message, signal } = request;
     const command = commandOf(request);
     if (message.headers.upgrade === undefined) fail(400, "Bad Request");
-    new WebSocketServer({ noServer: true, maxPayload: 1024 * 1024 }).handleUpgrade(message, message.socket, Buffer.alloc(0), (socket) => {
-      socket.on("error", () => socket.terminate());
-      void session(request, socket, command);
-    });
+    new WebSocketServer({ noServer: true, maxPayload: 1024 * 1024 }).handleUpgrade(
+      message,
+      message.socket,
+      Buffer.alloc(0),
+      (socket) => {
+        socket.on("error", () => socket.terminate());
+        void session(request, socket, command);
+      },
+    );
     if (!signal.aborted) await once(signal, "abort");
   },
 };

@@ -23,11 +23,19 @@ const pathOf = ({ task, stream }: Log): string => `${logDirectory}/${task}.${str
 
 function logsOf({ TaskStates }: Allocation): readonly Log[] {
   const started = Object.entries(TaskStates ?? {}).filter(([, { StartedAt }]) => StartedAt !== null);
-  return started.flatMap(([task]): Log[] => [{ task, stream: "stderr" }, { task, stream: "stdout" }]);
+  return started.flatMap(([task]): Log[] => [
+    { task, stream: "stderr" },
+    { task, stream: "stdout" },
+  ]);
 }
 
 /** Waits for a run of the task that started after `sinceMs`. Returns its start, or undefined if there will be none. */
-async function nextRunMs({ api: { store }, signal }: Request, { ID }: Allocation, task: string, sinceMs: number): Promise<number | undefined> {
+async function nextRunMs(
+  { api: { store }, signal }: Request,
+  { ID }: Allocation,
+  task: string,
+  sinceMs: number,
+): Promise<number | undefined> {
   while (!signal.aborted) {
     const query = store.query();
     const allocation = query.get("allocations", ID);
@@ -41,7 +49,12 @@ async function nextRunMs({ api: { store }, signal }: Request, { ID }: Allocation
 }
 
 /** The output of all kept runs of a task. With `follow`, also of the runs to come. */
-async function* readLog(request: Request, allocation: Allocation, { task, stream }: Log, follow: boolean): AsyncGenerator<Uint8Array> {
+async function* readLog(
+  request: Request,
+  allocation: Allocation,
+  { task, stream }: Log,
+  follow: boolean,
+): AsyncGenerator<Uint8Array> {
   const call = { verb: "logs", pod: podNameOf(allocation), container: objectName(task), stream, follow } as const;
   let startedMs: number | undefined = Date.parse(allocation.TaskStates?.[task]?.StartedAt ?? "");
   for (let allRuns = true; startedMs !== undefined; allRuns = false) {
@@ -57,7 +70,8 @@ async function* readLog(request: Request, allocation: Allocation, { task, stream
 async function* slice(chunks: AsyncIterable<Uint8Array>, start: number, end = Infinity): AsyncGenerator<Uint8Array> {
   let position = 0;
   for await (const chunk of chunks) {
-    if (position + chunk.length > start) yield chunk.subarray(Math.max(0, start - position), Math.min(chunk.length, end - position));
+    if (position + chunk.length > start)
+      yield chunk.subarray(Math.max(0, start - position), Math.min(chunk.length, end - position));
     position += chunk.length;
     if (position >= end) return;
   }
@@ -78,14 +92,23 @@ class AllocationFile {
   }
 
   async stat(): Promise<FileInfo> {
-    if (this.#log === undefined) return (await json(askWorker(this.#request, this.#allocation, { verb: "stat", path: this.path }))) as FileInfo;
+    if (this.#log === undefined)
+      return (await json(askWorker(this.#request, this.#allocation, { verb: "stat", path: this.path }))) as FileInfo;
     let Size = 0;
     for await (const chunk of this.read(0)) Size += chunk.length;
-    return { Name: posix.basename(this.path), IsDir: false, Size, FileMode: "-rw-r--r--", ModTime: isoTime(toMs(this.#allocation.ModifyTime)), ContentType: "text/plain; charset=utf-8" };
+    return {
+      Name: posix.basename(this.path),
+      IsDir: false,
+      Size,
+      FileMode: "-rw-r--r--",
+      ModTime: isoTime(toMs(this.#allocation.ModifyTime)),
+      ContentType: "text/plain; charset=utf-8",
+    };
   }
 
   read(offset: number, follow = false): AsyncIterable<Uint8Array> {
-    if (this.#log === undefined) return askWorker(this.#request, this.#allocation, { verb: "read", path: this.path, offset, follow });
+    if (this.#log === undefined)
+      return askWorker(this.#request, this.#allocation, { verb: "read", path: this.path, offset, follow });
     return slice(readLog(this.#request, this.#allocation, this.#log, follow), offset);
   }
 }
@@ -100,7 +123,9 @@ function offsetOf(request: Request): number {
 }
 
 async function sendAll(request: Request, chunks: AsyncIterable<Uint8Array | string>, isLive = false): Promise<void> {
-  request.response.setHeader("Content-Type", "text/plain; charset=utf-8").setHeader("X-Content-Type-Options", "nosniff");
+  request.response
+    .setHeader("Content-Type", "text/plain; charset=utf-8")
+    .setHeader("X-Content-Type-Options", "nosniff");
   if (isLive) request.response.flushHeaders();
   for await (const chunk of chunks) await request.send(chunk);
 }
@@ -125,7 +150,8 @@ function streamLog(request: Request): Promise<void> {
   const stream = request.param("type");
   if (stream !== "stdout" && stream !== "stderr") fail(400, "must provide log type (stdout/stderr)");
   const allocation = targetAllocation(request, "read-logs", "read-fs");
-  const state = allocation.TaskStates && (own(allocation.TaskStates, task) ?? fail(400, `unknown task name ${quote(task)}`));
+  const state =
+    allocation.TaskStates && (own(allocation.TaskStates, task) ?? fail(400, `unknown task name ${quote(task)}`));
   if (!state?.StartedAt) fail(404, `task ${quote(task)} not started yet. No logs available`);
   return streamFile(request, new AllocationFile(request, allocation, pathOf({ task, stream })), request.flag("follow"));
 }
@@ -144,7 +170,15 @@ export const fileRoutes: Routes = {
   "GET /v1/client/fs/ls/*": list,
   "GET /v1/client/fs/stat/*": (request) => requestedFile(request).stat(),
   "GET /v1/client/fs/cat/*": (request) => sendAll(request, requestedFile(request).read(0)),
-  "GET /v1/client/fs/readat/*": (request) => sendAll(request, slice(requestedFile(request).read(offsetOf(request)), 0, request.number("limit", "error parsing limit: strconv.ParseInt") || Infinity)),
+  "GET /v1/client/fs/readat/*": (request) =>
+    sendAll(
+      request,
+      slice(
+        requestedFile(request).read(offsetOf(request)),
+        0,
+        request.number("limit", "error parsing limit: strconv.ParseInt") || Infinity,
+      ),
+    ),
   "GET /v1/client/fs/stream/*": async (request) => {
     const file = requestedFile(request);
     await file.stat();

@@ -15,7 +15,11 @@ function readableKey({ rights, namespace, id }: Request): string {
 }
 
 export function listJobs(request: Request, state: State, jobs: readonly Job[]): readonly object[] {
-  return page(request, jobs, { name: ({ ID }) => ID, token: ({ Namespace, ID }) => `${Namespace}.${ID}`, view: (job) => jobStub(state, job, request.flag("meta")) });
+  return page(request, jobs, {
+    name: ({ ID }) => ID,
+    token: ({ Namespace, ID }) => `${Namespace}.${ID}`,
+    view: (job) => jobStub(state, job, request.flag("meta")),
+  });
 }
 
 /** Without `all`, leaves out the records of an earlier job of the same id that was purged. */
@@ -25,12 +29,16 @@ function ofLineage<Row extends { readonly lineageId: string }>(request: Request,
 }
 
 function deployments(request: Request, state: State): readonly object[] {
-  return ofLineage(request, state.by("deployments", "job", readableKey(request))).sort((a, b) => b.CreateIndex - a.CreateIndex).map(served);
+  return ofLineage(request, state.by("deployments", "job", readableKey(request)))
+    .sort((a, b) => b.CreateIndex - a.CreateIndex)
+    .map(served);
 }
 
 function versions(request: Request, state: Query): object {
   const all = versionsOf(state, state.get("jobs", readableKey(request)) ?? fail(404, "job versions not found"));
-  const diffs = request.flag("diffs") ? all.slice(1).map((older, index) => jobDiff(specOf(older), specOf(all[index] as Job))) : [];
+  const diffs = request.flag("diffs")
+    ? all.slice(1).map((older, index) => jobDiff(specOf(older), specOf(all[index] as Job)))
+    : [];
   return { Versions: all.map(jobView), Diffs: diffs.length === 0 ? null : diffs, ...queryMeta(state.index()) };
 }
 
@@ -42,11 +50,21 @@ function submission(request: Request, state: State): object {
 }
 
 export const jobReadRoutes: Routes = {
-  "GET /v1/jobs": blocking((request, state) => listJobs(request, state, inNamespace(request, state.all("jobs"), "list-jobs"))),
-  "GET /v1/job/*": blocking((request, state) => jobView(state.get("jobs", readableKey(request)) ?? fail(404, "job not found"))),
-  "GET /v1/job/*/summary": blocking((request, state) => state.get("summaries", readableKey(request)) ?? fail(404, "job not found")),
-  "GET /v1/job/*/allocations": blocking((request, state) => sortedById(ofLineage(request, state.by("allocations", "job", readableKey(request)))).map(allocationStub)),
-  "GET /v1/job/*/evaluations": blocking((request, state) => sortedById(state.by("evaluations", "job", readableKey(request)))),
+  "GET /v1/jobs": blocking((request, state) =>
+    listJobs(request, state, inNamespace(request, state.all("jobs"), "list-jobs")),
+  ),
+  "GET /v1/job/*": blocking((request, state) =>
+    jobView(state.get("jobs", readableKey(request)) ?? fail(404, "job not found")),
+  ),
+  "GET /v1/job/*/summary": blocking(
+    (request, state) => state.get("summaries", readableKey(request)) ?? fail(404, "job not found"),
+  ),
+  "GET /v1/job/*/allocations": blocking((request, state) =>
+    sortedById(ofLineage(request, state.by("allocations", "job", readableKey(request)))).map(allocationStub),
+  ),
+  "GET /v1/job/*/evaluations": blocking((request, state) =>
+    sortedById(state.by("evaluations", "job", readableKey(request))),
+  ),
   "GET /v1/job/*/deployments": blocking(deployments),
   "GET /v1/job/*/deployment": blocking((request, state) => deployments(request, state)[0] ?? null),
   "GET /v1/job/*/versions": blocking(versions),

@@ -11,7 +11,18 @@ import { jobProblems, jobWarnings } from "../job/support.ts";
 import type { JobSpec } from "../job/types.ts";
 import { parseJobspec } from "../jobspec/parse.ts";
 import { scoped } from "../names.ts";
-import { admit, deregister, evaluate, launch, markStable, newEvaluation, register, type Registration, specOf, versionsOf } from "../scheduler/jobs.ts";
+import {
+  admit,
+  deregister,
+  evaluate,
+  launch,
+  markStable,
+  newEvaluation,
+  register,
+  type Registration,
+  specOf,
+  versionsOf,
+} from "../scheduler/jobs.ts";
 import type { GroupUpdates } from "../scheduler/plan.ts";
 import { planJob } from "../scheduler/schedule.ts";
 import { schedulerConfig } from "../state/defaults.ts";
@@ -26,7 +37,15 @@ import { withNulls } from "./views.ts";
 
 const maxPayloadBytes = 16_384;
 const maxSubmissionBytes = 1_000_000;
-const updateLabels: Fields<string> = { Ignore: "ignore", Place: "create", Migrate: "migrate", Stop: "destroy", InPlaceUpdate: "in-place update", DestructiveUpdate: "create/destroy update", Canary: "canary" };
+const updateLabels: Fields<string> = {
+  Ignore: "ignore",
+  Place: "create",
+  Migrate: "migrate",
+  Stop: "destroy",
+  InPlaceUpdate: "in-place update",
+  DestructiveUpdate: "create/destroy update",
+  Canary: "canary",
+};
 
 /** The job to change, if it exists. Throws for a Kubernetes Deployment. */
 export function writableJob(tx: Transaction, { namespace, id }: Pick<Request, "namespace" | "id">): Job | undefined {
@@ -40,25 +59,41 @@ export function checkRegistrationEnabled(request: Request, state: State): void {
 }
 
 export function registered({ result: { job, evalId }, index }: Committed<Registration>, Warnings = ""): object {
-  return { EvalID: evalId, EvalCreateIndex: evalId === "" ? 0 : index, JobModifyIndex: atIndex(job, index).JobModifyIndex, Warnings, ...queryMeta(index), KnownLeader: false };
+  return {
+    EvalID: evalId,
+    EvalCreateIndex: evalId === "" ? 0 : index,
+    JobModifyIndex: atIndex(job, index).JobModifyIndex,
+    Warnings,
+    ...queryMeta(index),
+    KnownLeader: false,
+  };
 }
 
 function submittedJob(request: Request): JobSpec {
   const body = request.body({ Job: optional(object), Namespace: text });
-  return canonicalize(body.Job ?? fail(400, "Job must be specified"), request.param("namespace") || body.Namespace || undefined);
+  return canonicalize(
+    body.Job ?? fail(400, "Job must be specified"),
+    request.param("namespace") || body.Namespace || undefined,
+  );
 }
 
 function authorizeSubmission({ rights }: Request, spec: JobSpec): void {
   rights.requireIn(spec.Namespace, "submit-job");
   for (const { Source, ReadOnly } of spec.TaskGroups.flatMap((group) => Object.values(group.Volumes)))
-    if (!ReadOnly || !rights.may("mount-readonly", "host_volume", Source)) rights.require("mount-readwrite", "host_volume", Source);
+    if (!ReadOnly || !rights.may("mount-readonly", "host_volume", Source))
+      rights.require("mount-readwrite", "host_volume", Source);
 }
 
 export function enforceIndex(current: Job | undefined, expected: number): void {
   const prefix = `Enforcing job modify index ${expected}`;
   if ((current?.JobModifyIndex ?? 0) === expected) return;
   if (current === undefined) fail(500, `${prefix}: job does not exist`);
-  fail(500, expected === 0 ? `${prefix}: job already exists` : `${prefix}: job exists with conflicting job modify index: ${current.JobModifyIndex}`);
+  fail(
+    500,
+    expected === 0
+      ? `${prefix}: job already exists`
+      : `${prefix}: job exists with conflicting job modify index: ${current.JobModifyIndex}`,
+  );
 }
 
 /** Checks the priority that a request gives its evaluation; 0 leaves it to the job. */
@@ -70,7 +105,13 @@ function setEvalPriority(tx: Transaction, evalId: string, Priority: number): voi
 
 async function registerJob(request: Request): Promise<object> {
   const spec = submittedJob(request);
-  const options = request.body({ EnforceIndex: flag, JobModifyIndex: integer, PreserveCounts: flag, EvalPriority: integer, Submission: optional(struct({ Source: text, Format: text, Variables: text, VariableFlags: textMap })) });
+  const options = request.body({
+    EnforceIndex: flag,
+    JobModifyIndex: integer,
+    PreserveCounts: flag,
+    EvalPriority: integer,
+    Submission: optional(struct({ Source: text, Format: text, Variables: text, VariableFlags: textMap })),
+  });
   if (spec.ID === "") fail(400, "Job ID hasn't been provided");
   if (request.id !== "" && request.id !== spec.ID) fail(400, "Job ID does not match name");
   authorizeSubmission(request, spec);
@@ -83,8 +124,20 @@ async function registerJob(request: Request): Promise<object> {
     const TaskGroups = spec.TaskGroups.map((group) => ({ ...group, Count: counts.get(group.Name) ?? group.Count }));
     const { job, evalId } = register(tx, { ...spec, TaskGroups, ParentID: current?.ParentID ?? "" });
     setEvalPriority(tx, evalId, options.EvalPriority);
-    if (job !== current && options.Submission !== null && Buffer.byteLength(JSON.stringify(options.Submission)) <= maxSubmissionBytes)
-      tx.put("submissions", { ...options.Submission, Namespace: job.Namespace, JobID: job.ID, Version: job.Version, JobModifyIndex: commitIndex, versionId: job.versionId, ...newRecord });
+    if (
+      job !== current &&
+      options.Submission !== null &&
+      Buffer.byteLength(JSON.stringify(options.Submission)) <= maxSubmissionBytes
+    )
+      tx.put("submissions", {
+        ...options.Submission,
+        Namespace: job.Namespace,
+        JobID: job.ID,
+        Version: job.Version,
+        JobModifyIndex: commitIndex,
+        versionId: job.versionId,
+        ...newRecord,
+      });
     return { job, evalId };
   });
   return registered(committed, jobWarnings(spec));
@@ -95,17 +148,28 @@ async function stopJob(request: Request): Promise<object> {
   const { result: EvalID, index } = await request.commit("JobDeregistered", (tx) => {
     const [job, purge] = [writableJob(tx, request), request.flag("purge")];
     if (job === undefined) return "";
-    for (const allocation of request.flag("no_shutdown_delay") ? tx.by("allocations", "job", jobKey(job)).filter(isLive) : [])
+    for (const allocation of request.flag("no_shutdown_delay")
+      ? tx.by("allocations", "job", jobKey(job)).filter(isLive)
+      : [])
       tx.patch("allocations", allocation, { DesiredTransition: { NoShutdownDelay: true } });
     const evalId = deregister(tx, job, purge);
     setEvalPriority(tx, evalId, request.number("eval_priority", "Failed to parse eval_priority") ?? 0);
     return evalId;
   });
-  return { EvalID, EvalCreateIndex: index, JobModifyIndex: index, VolumeEvalID: "", VolumeEvalIndex: 0, ...queryMeta(index) };
+  return {
+    EvalID,
+    EvalCreateIndex: index,
+    JobModifyIndex: index,
+    VolumeEvalID: "",
+    VolumeEvalIndex: 0,
+    ...queryMeta(index),
+  };
 }
 
 function labelled(updates: GroupUpdates): Fields<number> {
-  return Object.fromEntries(Object.entries(updates).flatMap(([kind, count]) => (count > 0 ? [[updateLabels[kind] ?? kind, count]] : [])));
+  return Object.fromEntries(
+    Object.entries(updates).flatMap(([kind, count]) => (count > 0 ? [[updateLabels[kind] ?? kind, count]] : [])),
+  );
 }
 
 function plan(request: Request): object {
@@ -126,10 +190,24 @@ function plan(request: Request): object {
   return {
     Annotations: { DesiredTGUpdates, PreemptedAllocs: null },
     FailedTGAllocs: withNulls(Object.fromEntries(failures)),
-    CreatedEvals: failures.size === 0 ? null : [newEvaluation(tx, job, "queued-allocs", { Status: "blocked", CreateIndex: 0, ModifyIndex: 0, JobModifyIndex: index })],
-    Diff: request.body({ Diff: flag }).Diff ? jobDiff(current && specOf(current), spec, mapValues(DesiredTGUpdates, labelled)) : null,
+    CreatedEvals:
+      failures.size === 0
+        ? null
+        : [
+            newEvaluation(tx, job, "queued-allocs", {
+              Status: "blocked",
+              CreateIndex: 0,
+              ModifyIndex: 0,
+              JobModifyIndex: index,
+            }),
+          ],
+    Diff: request.body({ Diff: flag }).Diff
+      ? jobDiff(current && specOf(current), spec, mapValues(DesiredTGUpdates, labelled))
+      : null,
     NextPeriodicLaunch: launchMs === Infinity ? null : isoTime(launchMs),
-    JobModifyIndex: index, Warnings: jobWarnings(spec), Index: index,
+    JobModifyIndex: index,
+    Warnings: jobWarnings(spec),
+    Index: index,
   };
 }
 
@@ -137,7 +215,12 @@ function validate(request: Request): object {
   const spec = submittedJob(request);
   request.rights.requireIn(spec.Namespace, "read-job");
   const problems = jobProblems(spec);
-  return { DriverConfigValidated: true, ValidationErrors: withNulls(problems), Error: problems.length === 0 ? "" : errorList(problems), Warnings: jobWarnings(spec) };
+  return {
+    DriverConfigValidated: true,
+    ValidationErrors: withNulls(problems),
+    Error: problems.length === 0 ? "" : errorList(problems),
+    Warnings: jobWarnings(spec),
+  };
 }
 
 function parse(request: Request): unknown {
@@ -162,7 +245,10 @@ function checkJobId(request: Request): void {
 function findVersion(tx: Transaction, request: Request): Job {
   const { JobVersion } = request.body({ JobVersion: integer });
   const job = writableJob(tx, request);
-  return (job && versionsOf(tx, job).find(({ Version }) => Version === JobVersion)) ?? fail(500, `job ${quote(request.id)} in namespace ${quote(request.namespace)} at version ${JobVersion} not found`);
+  return (
+    (job && versionsOf(tx, job).find(({ Version }) => Version === JobVersion)) ??
+    fail(500, `job ${quote(request.id)} in namespace ${quote(request.namespace)} at version ${JobVersion} not found`)
+  );
 }
 
 async function revert(request: Request): Promise<object> {
@@ -172,7 +258,8 @@ async function revert(request: Request): Promise<object> {
     const current = writableJob(tx, request) ?? fail(500, `job ${quote(request.id)} not found`);
     const target = findVersion(tx, request);
     if (target === current) fail(500, "can't revert to current version");
-    if (prior !== null && prior !== current.Version) fail(500, `Current job has version ${current.Version}; enforcing version ${prior}`);
+    if (prior !== null && prior !== current.Version)
+      fail(500, `Current job has version ${current.Version}; enforcing version ${prior}`);
     checkRegistrationEnabled(request, tx);
     authorizeSubmission(request, target);
     admit(tx, target);
@@ -183,26 +270,34 @@ async function revert(request: Request): Promise<object> {
 
 async function setStable(request: Request): Promise<object> {
   checkJobId(request);
-  const { index } = await request.commit("", (tx) => markStable(tx, findVersion(tx, request), request.body({ Stable: flag }).Stable));
+  const { index } = await request.commit("", (tx) =>
+    markStable(tx, findVersion(tx, request), request.body({ Stable: flag }).Stable),
+  );
   return { Index: index };
 }
 
 async function forceEvaluation(request: Request): Promise<object> {
   request.rights.requireIn(request.namespace, "submit-job");
   if (request.hasBody) checkJobId(request);
-  const reschedules = request.hasBody && request.body({ EvalOptions: struct({ ForceReschedule: flag }) }).EvalOptions.ForceReschedule;
+  const reschedules =
+    request.hasBody && request.body({ EvalOptions: struct({ ForceReschedule: flag }) }).EvalOptions.ForceReschedule;
   const committed = await request.commit("AllocationUpdateDesiredStatus", (tx) => {
     const job = writableJob(tx, request) ?? fail(500, "job not found");
     if (job.Periodic !== null) fail(500, "can't evaluate periodic job");
     if (isParameterized(job)) fail(500, "can't evaluate parameterized job");
     for (const allocation of tx.by("allocations", "job", jobKey(job)))
-      if (reschedules && allocation.ClientStatus === "failed" && allocation.NextAllocation === "") tx.patch("allocations", allocation, { DesiredTransition: { ForceReschedule: true } });
+      if (reschedules && allocation.ClientStatus === "failed" && allocation.NextAllocation === "")
+        tx.patch("allocations", allocation, { DesiredTransition: { ForceReschedule: true } });
     return { job, evalId: evaluate(tx, job, "job-register") };
   });
   return registered(committed);
 }
 
-function checkDispatch({ Payload, MetaRequired, MetaOptional }: NonNullable<JobSpec["ParameterizedJob"]>, payload: string, keys: readonly string[]): void {
+function checkDispatch(
+  { Payload, MetaRequired, MetaOptional }: NonNullable<JobSpec["ParameterizedJob"]>,
+  payload: string,
+  keys: readonly string[],
+): void {
   const size = Buffer.byteLength(payload, "base64");
   if (size === 0 && Payload === "required") fail(500, "Payload is not provided but required by parameterized job");
   if (size > 0 && Payload === "forbidden") fail(500, "Payload provided but forbidden by parameterized job");
@@ -215,22 +310,50 @@ function checkDispatch({ Payload, MetaRequired, MetaOptional }: NonNullable<JobS
 
 async function dispatch(request: Request): Promise<object> {
   request.rights.requireIn(request.namespace, "dispatch-job");
-  const { JobID, Payload, Meta, IdPrefixTemplate } = request.body({ JobID: text, Payload: base64, Meta: textMap, IdPrefixTemplate: text });
+  const { JobID, Payload, Meta, IdPrefixTemplate } = request.body({
+    JobID: text,
+    Payload: base64,
+    Meta: textMap,
+    IdPrefixTemplate: text,
+  });
   if (JobID !== "" && JobID !== request.id) fail(400, "Job ID does not match");
   const token = request.param("idempotency_token");
-  const { result: { job, evalId }, index } = await request.commit("JobRegistered", (tx) => {
+  const {
+    result: { job, evalId },
+    index,
+  } = await request.commit("JobRegistered", (tx) => {
     checkRegistrationEnabled(request, tx);
     const parent = writableJob(tx, request) ?? fail(500, "parameterized job not found");
-    if (parent.ParameterizedJob === null || parent.Dispatched) fail(500, `Specified job ${quote(parent.ID)} is not a parameterized job`);
+    if (parent.ParameterizedJob === null || parent.Dispatched)
+      fail(500, `Specified job ${quote(parent.ID)} is not a parameterized job`);
     if (parent.Stop) fail(500, `Specified job ${quote(parent.ID)} is stopped`);
     checkDispatch(parent.ParameterizedJob, Payload, Object.keys(Meta));
     // Concurrent dispatches conflict on the parent's summary, so the later one finds the child of the earlier one.
-    const earlier = tx.by("jobs", "parent", jobKey(parent)).find((child) => token !== "" && child.DispatchIdempotencyToken === token);
+    const earlier = tx
+      .by("jobs", "parent", jobKey(parent))
+      .find((child) => token !== "" && child.DispatchIdempotencyToken === token);
     if (earlier !== undefined) return { job: earlier, evalId: "" };
-    const ID = [`${parent.ID}/dispatch`, IdPrefixTemplate, Math.floor(tx.nowMs / 1000), tx.uuid().slice(0, 8)].filter(Boolean).join("-");
-    return register(tx, { ...specOf(parent), ID, Name: ID, ParentID: parent.ID, Dispatched: true, DispatchIdempotencyToken: token, Payload: Payload || null, Meta: { ...parent.Meta, ...Meta } });
+    const ID = [`${parent.ID}/dispatch`, IdPrefixTemplate, Math.floor(tx.nowMs / 1000), tx.uuid().slice(0, 8)]
+      .filter(Boolean)
+      .join("-");
+    return register(tx, {
+      ...specOf(parent),
+      ID,
+      Name: ID,
+      ParentID: parent.ID,
+      Dispatched: true,
+      DispatchIdempotencyToken: token,
+      Payload: Payload || null,
+      Meta: { ...parent.Meta, ...Meta },
+    });
   });
-  return { DispatchedJobID: job.ID, EvalID: evalId, EvalCreateIndex: evalId === "" ? 0 : index, JobCreateIndex: atIndex(job, index).CreateIndex, Index: index };
+  return {
+    DispatchedJobID: job.ID,
+    EvalID: evalId,
+    EvalCreateIndex: evalId === "" ? 0 : index,
+    JobCreateIndex: atIndex(job, index).CreateIndex,
+    Index: index,
+  };
 }
 
 async function forceLaunch(request: Request): Promise<object> {
@@ -239,13 +362,25 @@ async function forceLaunch(request: Request): Promise<object> {
     const job = writableJob(tx, request) ?? fail(500, "job not found");
     if (job.Periodic === null) fail(500, "can't force launch non-periodic job");
     if (job.Stop || !job.Periodic.Enabled || isParameterized(job))
-      fail(500, `force launch for job ${quote(job.ID)} failed: can't force run non-tracked job ${quote(job.ID)} (${job.Namespace})`);
+      fail(
+        500,
+        `force launch for job ${quote(job.ID)} failed: can't force run non-tracked job ${quote(job.ID)} (${job.Namespace})`,
+      );
     return launch(tx, job, tx.nowMs);
   });
   return { EvalID: result.evalId, EvalCreateIndex: index, Index: index };
 }
 
 export const jobWriteRoutes: Routes = {
-  "PUT /v1/jobs": registerJob, "PUT /v1/jobs/parse": parse, "PUT /v1/validate/job": validate, "PUT /v1/job/*": registerJob, "DELETE /v1/job/*": stopJob,
-  "PUT /v1/job/*/plan": plan, "PUT /v1/job/*/revert": revert, "PUT /v1/job/*/stable": setStable, "PUT /v1/job/*/evaluate": forceEvaluation, "PUT /v1/job/*/dispatch": dispatch, "PUT /v1/job/*/periodic/force": forceLaunch,
+  "PUT /v1/jobs": registerJob,
+  "PUT /v1/jobs/parse": parse,
+  "PUT /v1/validate/job": validate,
+  "PUT /v1/job/*": registerJob,
+  "DELETE /v1/job/*": stopJob,
+  "PUT /v1/job/*/plan": plan,
+  "PUT /v1/job/*/revert": revert,
+  "PUT /v1/job/*/stable": setStable,
+  "PUT /v1/job/*/evaluate": forceEvaluation,
+  "PUT /v1/job/*/dispatch": dispatch,
+  "PUT /v1/job/*/periodic/force": forceLaunch,
 };

@@ -15,7 +15,11 @@ const maxDescriptionLength = 256;
 const builtInPools = new Set(["all", "default"]);
 const byName = { name: ({ Name }: NodePool): string => Name, view: withHash };
 
-function fieldErrors({ Name, Description }: Pick<NodePool, "Name" | "Description">, pattern: RegExp, hint: string): string[] {
+function fieldErrors(
+  { Name, Description }: Pick<NodePool, "Name" | "Description">,
+  pattern: RegExp,
+  hint: string,
+): string[] {
   return [
     ...(pattern.test(Name) ? [] : [`invalid name ${quote(Name)}${hint} ${pattern.source}`]),
     ...(Description.length > maxDescriptionLength ? [`description longer than ${maxDescriptionLength}`] : []),
@@ -24,16 +28,28 @@ function fieldErrors({ Name, Description }: Pick<NodePool, "Name" | "Description
 
 /** Throws if any of the `uses` holds. */
 function checkUnused(subject: string, uses: Readonly<Record<string, boolean>>): void {
-  const errors = Object.keys(uses).filter((use) => uses[use]).map((use) => `${subject} has ${use} in regions: [${region}]`);
+  const errors = Object.keys(uses)
+    .filter((use) => uses[use])
+    .map((use) => `${subject} has ${use} in regions: [${region}]`);
   if (errors.length > 0) fail(500, errorList(errors));
 }
 
 async function putNamespace(request: Request): Promise<void> {
   if (!request.rights.isManagement) denied();
-  const { NodePoolConfiguration, ...given } = request.body({ Name: text, Description: text, Quota: text, Meta: textMap, Capabilities: optional(struct({ EnabledTaskDrivers: texts, DisabledTaskDrivers: texts })), NodePoolConfiguration: optional(object) });
+  const { NodePoolConfiguration, ...given } = request.body({
+    Name: text,
+    Description: text,
+    Quota: text,
+    Meta: textMap,
+    Capabilities: optional(struct({ EnabledTaskDrivers: texts, DisabledTaskDrivers: texts })),
+    NodePoolConfiguration: optional(object),
+  });
   if (request.id !== "" && request.id !== given.Name) fail(400, "Namespace name does not match request path");
   const errors = fieldErrors(given, /^[a-zA-Z0-9-]{1,128}$/, ". Must match regex");
-  if (errors.length === 0 && !isDnsLabel(given.Name)) errors.push("the name must be a lower-case DNS label, because the pods of its jobs are in the Kubernetes namespace of the same name");
+  if (errors.length === 0 && !isDnsLabel(given.Name))
+    errors.push(
+      "the name must be a lower-case DNS label, because the pods of its jobs are in the Kubernetes namespace of the same name",
+    );
   if (given.Quota !== "") errors.push("quotas are not supported");
   if (NodePoolConfiguration !== null) errors.push("node_pool_config is not supported");
   if (errors.length > 0) fail(500, `Invalid namespace ${quote(given.Name)}: ${errorList(errors)}`);
@@ -46,9 +62,14 @@ async function deleteNamespace(request: Request): Promise<void> {
   if (name === "default") fail(500, "can not delete default namespace");
   await request.commit("", (tx) => {
     if (tx.get("namespaces", name) === undefined) fail(500, "namespace not found");
-    checkUnused(`namespace ${quote(name)}`, { "non-terminal jobs": tx.all("jobs").some((job) => job.Namespace === name && job.Status !== "dead") });
+    checkUnused(`namespace ${quote(name)}`, {
+      "non-terminal jobs": tx.all("jobs").some((job) => job.Namespace === name && job.Status !== "dead"),
+    });
     if (tx.all("variables").some(({ Namespace }) => Namespace === name))
-      fail(500, `namespace ${quote(name)} contains at least one variable. All variables in namespace must be deleted before it can be deleted`);
+      fail(
+        500,
+        `namespace ${quote(name)} contains at least one variable. All variables in namespace must be deleted before it can be deleted`,
+      );
     tx.delete("namespaces", name);
   });
 }
@@ -59,7 +80,12 @@ function readPool({ rights, id }: Request, state: State): NodePool {
 }
 
 async function putPool(request: Request): Promise<void> {
-  const { SchedulerConfiguration, ...given } = request.body({ Name: text, Description: text, Meta: textMap, SchedulerConfiguration: optional(object) });
+  const { SchedulerConfiguration, ...given } = request.body({
+    Name: text,
+    Description: text,
+    Meta: textMap,
+    SchedulerConfiguration: optional(object),
+  });
   request.rights.require("write", "node_pool", given.Name);
   if (request.id !== "" && request.id !== given.Name) fail(400, "Node pool name does not match request path");
   const errors = fieldErrors(given, /^[a-zA-Z0-9-_]{1,128}$/, ", must match regex");
@@ -84,21 +110,46 @@ async function deletePool(request: Request): Promise<void> {
 }
 
 export const namespaceRoutes: Routes = {
-  "GET /v1/namespaces": blocking((request, state) => page(request, state.all("namespaces").filter(({ Name }) => request.rights.may("any", "namespace", Name)), byName)),
+  "GET /v1/namespaces": blocking((request, state) =>
+    page(
+      request,
+      state.all("namespaces").filter(({ Name }) => request.rights.may("any", "namespace", Name)),
+      byName,
+    ),
+  ),
   "GET /v1/namespace/*": blocking(({ rights, id }, state) => {
     rights.requireIn(id, "any");
-    return withHash(state.get("namespaces", id || fail(400, "Missing Namespace Name")) ?? fail(404, "Namespace not found"));
+    return withHash(
+      state.get("namespaces", id || fail(400, "Missing Namespace Name")) ?? fail(404, "Namespace not found"),
+    );
   }),
-  "PUT /v1/namespace": putNamespace, "PUT /v1/namespace/*": putNamespace, "DELETE /v1/namespace/*": deleteNamespace,
-  "GET /v1/node/pools": blocking((request, state) => page(request, state.all("pools").filter(({ Name }) => request.rights.may("read", "node_pool", Name)), byName)),
+  "PUT /v1/namespace": putNamespace,
+  "PUT /v1/namespace/*": putNamespace,
+  "DELETE /v1/namespace/*": deleteNamespace,
+  "GET /v1/node/pools": blocking((request, state) =>
+    page(
+      request,
+      state.all("pools").filter(({ Name }) => request.rights.may("read", "node_pool", Name)),
+      byName,
+    ),
+  ),
   "GET /v1/node/pool/*": blocking((request, state) => withHash(readPool(request, state))),
   "GET /v1/node/pool/*/nodes": blocking((request, state) => {
     request.rights.require("read", "node_pool", request.id);
-    return listNodes(request, state.all("nodes").filter((node) => [node.NodePool, "all"].includes(request.id)));
+    return listNodes(
+      request,
+      state.all("nodes").filter((node) => [node.NodePool, "all"].includes(request.id)),
+    );
   }),
   "GET /v1/node/pool/*/jobs": blocking((request, state) => {
     request.rights.require("read", "node_pool", request.id);
-    return listJobs(request, state, inNamespace(request, state.all("jobs"), "list-jobs").filter((job) => job.NodePool === request.id));
+    return listJobs(
+      request,
+      state,
+      inNamespace(request, state.all("jobs"), "list-jobs").filter((job) => job.NodePool === request.id),
+    );
   }),
-  "PUT /v1/node/pools": putPool, "PUT /v1/node/pool/*": putPool, "DELETE /v1/node/pool/*": deletePool,
+  "PUT /v1/node/pools": putPool,
+  "PUT /v1/node/pool/*": putPool,
+  "DELETE /v1/node/pool/*": deletePool,
 };

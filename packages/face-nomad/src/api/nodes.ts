@@ -46,13 +46,21 @@ function readNode({ rights, id, message, api }: Request, state: State): object {
 
 /** Evaluates the system jobs and the jobs that have allocations on a node. */
 function evaluateNode(tx: Transaction, node: ClientNode): readonly string[] {
-  const allocations = tx.by("allocations", "node", node.ID).flatMap((one) => tx.get("jobs", ownerKey(one)) ?? tx.get("versions", one.versionId) ?? []);
+  const allocations = tx
+    .by("allocations", "node", node.ID)
+    .flatMap((one) => tx.get("jobs", ownerKey(one)) ?? tx.get("versions", one.versionId) ?? []);
   const jobs = [...tx.all("jobs").filter((job) => job.Type === "system" && isInScope(job, node)), ...allocations];
-  return [...new Map(jobs.map((job) => [jobKey(job), job])).values()].flatMap((job) => (tx.isFull ? [] : evaluate(tx, job, "node-update", { NodeID: node.ID })));
+  return [...new Map(jobs.map((job) => [jobKey(job), job])).values()].flatMap((job) =>
+    tx.isFull ? [] : evaluate(tx, job, "node-update", { NodeID: node.ID }),
+  );
 }
 
 /** `change` returns true if jobs should be evaluated for the node. */
-async function updateNode(request: Request, eventType: string, change: (tx: Transaction, node: ClientNode) => boolean): Promise<object> {
+async function updateNode(
+  request: Request,
+  eventType: string,
+  change: (tx: Transaction, node: ClientNode) => boolean,
+): Promise<object> {
   request.rights.require("write", "node");
   const { result: EvalIDs, index } = await request.commit(eventType, (tx) => {
     const node = tx.get("nodes", checkedUuid(request.id, "node")) ?? fail(500, "node not found");
@@ -66,7 +74,8 @@ function setEligibility(request: Request): Promise<object> {
   const isEligible = Eligibility === "eligible";
   if (!isEligible && Eligibility !== "ineligible") fail(500, `invalid scheduling eligibility ${quote(Eligibility)}`);
   return updateNode(request, "NodeEligibility", (tx, node) => {
-    if (isEligible && node.DrainStrategy !== null) fail(500, "can not set node's scheduling eligibility to eligible while it is draining");
+    if (isEligible && node.DrainStrategy !== null)
+      fail(500, "can not set node's scheduling eligibility to eligible while it is draining");
     if (node.SchedulingEligibility === Eligibility) return false;
     setEligible(tx, node, isEligible);
     addNodeEvent(tx, node, "Cluster", `Node marked as ${Eligibility} for scheduling`);
@@ -75,7 +84,11 @@ function setEligibility(request: Request): Promise<object> {
 }
 
 function drain(request: Request): Promise<object> {
-  const { DrainSpec, MarkEligible, Meta } = request.body({ DrainSpec: optional(struct({ Deadline: integer, IgnoreSystemJobs: flag })), MarkEligible: flag, Meta: textMap });
+  const { DrainSpec, MarkEligible, Meta } = request.body({
+    DrainSpec: optional(struct({ Deadline: integer, IgnoreSystemJobs: flag })),
+    MarkEligible: flag,
+    Meta: textMap,
+  });
   return updateNode(request, "NodeDrain", (tx, node) => {
     if (DrainSpec === null) {
       if (node.DrainStrategy !== null) endDrain(tx, node, "canceled");
@@ -85,11 +98,26 @@ function drain(request: Request): Promise<object> {
     const StartedAt = node.DrainStrategy?.StartedAt ?? isoTime(tx.nowMs);
     tx.patch("nodes", node, {
       // A deadline of 0 means none, and a negative one means now.
-      DrainStrategy: { ...DrainSpec, StartedAt, ForceDeadline: DrainSpec.Deadline === 0 ? null : isoTime(tx.nowMs + toMs(DrainSpec.Deadline)) },
-      LastDrain: { StartedAt, UpdatedAt: isoTime(tx.nowMs), Status: "draining", AccessorID: request.rights.token?.AccessorID ?? "", Meta },
+      DrainStrategy: {
+        ...DrainSpec,
+        StartedAt,
+        ForceDeadline: DrainSpec.Deadline === 0 ? null : isoTime(tx.nowMs + toMs(DrainSpec.Deadline)),
+      },
+      LastDrain: {
+        StartedAt,
+        UpdatedAt: isoTime(tx.nowMs),
+        Status: "draining",
+        AccessorID: request.rights.token?.AccessorID ?? "",
+        Meta,
+      },
     });
     setEligible(tx, node, false);
-    addNodeEvent(tx, node, "Drain", node.DrainStrategy === null ? "Node drain strategy set" : "Node drain strategy updated");
+    addNodeEvent(
+      tx,
+      node,
+      "Drain",
+      node.DrainStrategy === null ? "Node drain strategy set" : "Node drain strategy updated",
+    );
     return false;
   });
 }
@@ -106,12 +134,19 @@ async function applyMetadata(request: Request): Promise<object> {
   const keys = Object.keys(Meta);
   const invalid = keys.find((key) => !/^[A-Za-z]([\w.-]{0,61}[A-Za-z0-9])?$/.test(key));
   if (keys.length === 0) fail(400, "missing required Meta object");
-  if (invalid !== undefined) fail(400, `${quote(invalid)} is invalid; metadata keys must be valid dotted hcl identifiers`);
+  if (invalid !== undefined)
+    fail(400, `${quote(invalid)} is invalid; metadata keys must be valid dotted hcl identifiers`);
   const { ID, Name } = requestedNode(request, request.param("node_id") || NodeID);
-  const added = withPrefix(metaPrefix, Object.fromEntries(Object.entries(Meta).flatMap(([key, value]) => (value === null ? [] : [[key, value]]))));
+  const added = withPrefix(
+    metaPrefix,
+    Object.fromEntries(Object.entries(Meta).flatMap(([key, value]) => (value === null ? [] : [[key, value]]))),
+  );
   await request.commit("NodeRegistration", (tx) => {
     const source = tx.get("kubeNodes", Name) ?? fail(500, "node not found");
-    const annotations = { ...omit(source.metadata.annotations ?? {}, ...keys.map((key) => metaPrefix + key)), ...added };
+    const annotations = {
+      ...omit(source.metadata.annotations ?? {}, ...keys.map((key) => metaPrefix + key)),
+      ...added,
+    };
     syncNode(tx, tx.patch("kubeNodes", source, { metadata: { ...source.metadata, annotations } }));
   });
   return metadataOf(request, requestedNode(request, ID));
@@ -122,14 +157,19 @@ export const nodeRoutes: Routes = {
   "GET /v1/node/*": blocking(readNode),
   "GET /v1/node/*/allocations": blocking(({ rights, id }, state) => {
     rights.require("read", "node");
-    const allocations = state.by("allocations", "node", id).filter(({ Namespace }) => rights.may("read-job", "namespace", Namespace));
+    const allocations = state
+      .by("allocations", "node", id)
+      .filter(({ Namespace }) => rights.may("read-job", "namespace", Namespace));
     return sortedById(allocations).map((allocation) => allocationView(state, allocation));
   }),
   "PUT /v1/node/*/eligibility": setEligibility,
   "PUT /v1/node/*/drain": drain,
   "PUT /v1/node/*/evaluate": (request) => updateNode(request, "EvaluationUpdated", () => true),
   // A purged Nomad client may register again. A removed member may not, so this is left to the operator.
-  "PUT /v1/node/*/purge": (request) => updateNode(request, "", (_, { Name }) => fail(501, `purging a node is not supported: use "revoada remove ${Name}"`)),
+  "PUT /v1/node/*/purge": (request) =>
+    updateNode(request, "", (_, { Name }) =>
+      fail(501, `purging a node is not supported: use "revoada node remove ${Name}"`),
+    ),
   "GET /v1/client/metadata": (request) => {
     request.rights.require("read", "node");
     return metadataOf(request, requestedNode(request));

@@ -16,9 +16,15 @@ import { checkRegistrationEnabled, enforceIndex, registered, writableJob } from 
 const keptEvents = 20;
 
 export function scalingPolicies(state: State): readonly (ScalingPolicy & Indexed & { readonly Namespace: string })[] {
-  return state.all("jobs").flatMap(({ TaskGroups, Namespace, ParentID, CreateIndex, JobModifyIndex }) =>
-    TaskGroups.flatMap(({ Scaling }) => (Scaling === null || ParentID !== "" ? [] : [{ ...Scaling, Namespace, CreateIndex, ModifyIndex: JobModifyIndex }])),
-  );
+  return state
+    .all("jobs")
+    .flatMap(({ TaskGroups, Namespace, ParentID, CreateIndex, JobModifyIndex }) =>
+      TaskGroups.flatMap(({ Scaling }) =>
+        Scaling === null || ParentID !== ""
+          ? []
+          : [{ ...Scaling, Namespace, CreateIndex, ModifyIndex: JobModifyIndex }],
+      ),
+    );
 }
 
 function status({ rights, namespace, id }: Request, state: State): object {
@@ -27,10 +33,29 @@ function status({ rights, namespace, id }: Request, state: State): object {
   const events = state.get("activities", jobKey(job))?.scalingEvents ?? {};
   const groups = job.TaskGroups.map(({ Name, Count }) => {
     const live = state.by("allocations", "job", jobKey(job)).filter((one) => one.TaskGroup === Name && isLive(one));
-    const [Healthy, Unhealthy] = [true, false].map((health) => live.filter((one) => one.DeploymentStatus?.Healthy === health).length);
-    return [Name, { Desired: Count, Placed: live.length, Running: live.filter((one) => one.ClientStatus === "running").length, Healthy, Unhealthy, Events: own(events, Name) ?? null }] as const;
+    const [Healthy, Unhealthy] = [true, false].map(
+      (health) => live.filter((one) => one.DeploymentStatus?.Healthy === health).length,
+    );
+    return [
+      Name,
+      {
+        Desired: Count,
+        Placed: live.length,
+        Running: live.filter((one) => one.ClientStatus === "running").length,
+        Healthy,
+        Unhealthy,
+        Events: own(events, Name) ?? null,
+      },
+    ] as const;
   });
-  return { JobID: job.ID, Namespace: job.Namespace, JobCreateIndex: job.CreateIndex, JobModifyIndex: job.ModifyIndex, JobStopped: job.Stop, TaskGroups: Object.fromEntries(groups) };
+  return {
+    JobID: job.ID,
+    Namespace: job.Namespace,
+    JobCreateIndex: job.CreateIndex,
+    JobModifyIndex: job.ModifyIndex,
+    JobStopped: job.Stop,
+    TaskGroups: Object.fromEntries(groups),
+  };
 }
 
 function setCount(tx: Transaction, job: Job, group: TaskGroup, Count: number): Registration {
@@ -38,7 +63,8 @@ function setCount(tx: Transaction, job: Job, group: TaskGroup, Count: number): R
   if (job.Type === "system" && Count > 1) fail(400, 'jobs of type "system" can only be scaled between 0 and 1');
   if (Count < Min) fail(400, `group count was less than scaling policy minimum: ${Count} < ${Min}`);
   if (Count > Max) fail(400, `group count was greater than scaling policy maximum: ${Count} > ${Max}`);
-  if (tx.by("deployments", "job", jobKey(job)).some(isActive)) fail(400, "job scaling blocked due to active deployment");
+  if (tx.by("deployments", "job", jobKey(job)).some(isActive))
+    fail(400, "job scaling blocked due to active deployment");
   const spec = { ...specOf(job), TaskGroups: job.TaskGroups.map((one) => (one === group ? { ...one, Count } : one)) };
   checkJob(spec);
   return register(tx, spec, "job-scaling");
@@ -46,7 +72,14 @@ function setCount(tx: Transaction, job: Job, group: TaskGroup, Count: number): R
 
 async function scale(request: Request): Promise<object> {
   request.rights.requireIn(request.namespace, "scale-job", "submit-job");
-  const { Target, JobModifyIndex, ...given } = request.body({ Target: textMap, JobModifyIndex: integer, Count: optional(integer), Message: text, Error: flag, Meta: object });
+  const { Target, JobModifyIndex, ...given } = request.body({
+    Target: textMap,
+    JobModifyIndex: integer,
+    Count: optional(integer),
+    Message: text,
+    Error: flag,
+    Meta: object,
+  });
   if (Target["Job"] && Target["Job"] !== request.id) fail(400, "job ID in payload did not match URL");
   const name = Target["Group"] || fail(400, "missing task group name for scaling action");
   if (given.Count !== null && given.Count < 0) fail(400, "scaling action count can't be negative");
@@ -54,11 +87,18 @@ async function scale(request: Request): Promise<object> {
   const committed = await request.commit("JobRegistered", (tx) => {
     checkRegistrationEnabled(request, tx);
     const job = writableJob(tx, request) ?? fail(404, `job ${quote(request.id)} not found`);
-    const group = findGroup(job, name) ?? fail(400, `task group ${quote(name)} specified for scaling does not exist in job`);
+    const group =
+      findGroup(job, name) ?? fail(400, `task group ${quote(name)} specified for scaling does not exist in job`);
     if (JobModifyIndex > 0) enforceIndex(job, JobModifyIndex);
     const result = given.Count === null ? { job, evalId: "" } : setCount(tx, job, group, given.Count);
     const activity = tx.get("activities", jobKey(job)) ?? { Namespace: job.Namespace, JobID: job.ID, ...newRecord };
-    const event = { ...given, Time: tx.nowNs, PreviousCount: group.Count, EvalID: result.evalId || null, CreateIndex: tx.revision };
+    const event = {
+      ...given,
+      Time: tx.nowNs,
+      PreviousCount: group.Count,
+      EvalID: result.evalId || null,
+      CreateIndex: tx.revision,
+    };
     const events = [event, ...(own(activity.scalingEvents ?? {}, name) ?? [])].slice(0, keptEvents);
     tx.put("activities", { ...activity, scalingEvents: { ...activity.scalingEvents, [name]: events } });
     return result;
@@ -70,11 +110,18 @@ export const scalingRoutes: Routes = {
   "GET /v1/job/*/scale": blocking(status),
   "PUT /v1/job/*/scale": scale,
   "GET /v1/scaling/policies": blocking((request, state) => {
-    const policies = inNamespace(request, scalingPolicies(state), "list-scaling-policies").filter(({ Target, Type }) => ["", Target["Job"]].includes(request.param("job")) && Type.startsWith(request.param("type")));
-    return page(request, policies, { name: ({ ID }) => ID, view: (policy) => pick(policy, "ID", "Enabled", "Type", "Target", "CreateIndex", "ModifyIndex") });
+    const policies = inNamespace(request, scalingPolicies(state), "list-scaling-policies").filter(
+      ({ Target, Type }) =>
+        ["", Target["Job"]].includes(request.param("job")) && Type.startsWith(request.param("type")),
+    );
+    return page(request, policies, {
+      name: ({ ID }) => ID,
+      view: (policy) => pick(policy, "ID", "Enabled", "Type", "Target", "CreateIndex", "ModifyIndex"),
+    });
   }),
   "GET /v1/scaling/policy/*": blocking(({ id, rights }, state) => {
-    const { Namespace, ...policy } = scalingPolicies(state).find(({ ID }) => ID === id) ?? fail(404, "policy not found");
+    const { Namespace, ...policy } =
+      scalingPolicies(state).find(({ ID }) => ID === id) ?? fail(404, "policy not found");
     rights.requireIn(Namespace, "read-scaling-policy");
     return policy;
   }),

@@ -16,7 +16,12 @@ function keyOf({ rights, namespace, id }: Request, capability: string): string {
 
 /** The variables that the caller may list, without their items. */
 export function listableVariables({ rights, namespace }: Request, state: State): readonly Omit<Variable, "Items">[] {
-  return state.all("variables").filter(({ Namespace, Path }) => [Namespace, "*"].includes(namespace) && rights.may("list", "variables", Namespace, Path)).map((variable) => omit(variable, "Items"));
+  return state
+    .all("variables")
+    .filter(
+      ({ Namespace, Path }) => [Namespace, "*"].includes(namespace) && rights.may("list", "variables", Namespace, Path),
+    )
+    .map((variable) => omit(variable, "Items"));
 }
 
 /** A caller that may only write does not get the items back. */
@@ -29,7 +34,15 @@ function compared(request: Request, tx: Transaction, key: string): Variable | un
   const current = tx.get("variables", key);
   const expected = request.number("cas", "can not parse cas: strconv.ParseUint");
   if (expected === undefined || expected === (current?.ModifyIndex ?? 0)) return current;
-  const missing = { Namespace: request.namespace, Path: request.id, Items: null, CreateIndex: 0, ModifyIndex: 0, CreateTime: 0, ModifyTime: 0 };
+  const missing = {
+    Namespace: request.namespace,
+    Path: request.id,
+    Items: null,
+    CreateIndex: 0,
+    ModifyIndex: 0,
+    CreateTime: 0,
+    ModifyTime: 0,
+  };
   request.response.setHeader("X-Nomad-Index", current?.ModifyIndex ?? tx.revision);
   return fail(409, JSON.stringify(current === undefined ? missing : visible(request, current)));
 }
@@ -38,9 +51,16 @@ function checkLocation(namespace: string, path: string): void {
   if (namespace === "*") fail(500, 'can not target wildcard ("*")namespace');
   if (!isDnsLabel(namespace)) fail(500, `invalid namespace ${quote(namespace)}`);
   if (!/^[\w~/-]{1,128}$/.test(path)) fail(500, `invalid path ${quote(path)}`);
-  if (path === "nomad") fail(500, '"nomad" is a reserved top-level directory path, but you may write variables to "nomad/jobs", "nomad/job-templates", or below');
+  if (path === "nomad")
+    fail(
+      500,
+      '"nomad" is a reserved top-level directory path, but you may write variables to "nomad/jobs", "nomad/job-templates", or below',
+    );
   if (path.startsWith("nomad/") && !/^nomad\/(jobs($|\/)|job-templates\/)/.test(path))
-    fail(500, 'only paths at "nomad/jobs" or "nomad/job-templates" and below are valid paths under the top-level "nomad" directory');
+    fail(
+      500,
+      'only paths at "nomad/jobs" or "nomad/job-templates" and below are valid paths under the top-level "nomad" directory',
+    );
 }
 
 async function put(request: Request): Promise<object> {
@@ -48,10 +68,17 @@ async function put(request: Request): Promise<object> {
   if ([...request.query.keys()].some((name) => name.startsWith("lock-"))) fail(501, "variable locks are not supported");
   const { Items } = request.body({ Items: textMap });
   if (Object.keys(Items).length === 0) fail(400, "variable missing required Items object");
-  if (Buffer.byteLength(Object.entries(Items).flat().join("")) > maxBytes) fail(500, "variables are limited to 64KiB in total size");
+  if (Buffer.byteLength(Object.entries(Items).flat().join("")) > maxBytes)
+    fail(500, "variables are limited to 64KiB in total size");
   checkLocation(request.namespace, request.id);
   const { result, index } = await request.commit("", (tx) => {
-    const current = compared(request, tx, key) ?? { Namespace: request.namespace, Path: request.id, CreateTime: tx.nowNs, ModifyTime: tx.nowNs, ...newRecord };
+    const current = compared(request, tx, key) ?? {
+      Namespace: request.namespace,
+      Path: request.id,
+      CreateTime: tx.nowNs,
+      ModifyTime: tx.nowNs,
+      ...newRecord,
+    };
     return tx.put("variables", { ...current, Items, ModifyIndex: commitIndex });
   });
   return visible(request, atIndex(result, index));
@@ -64,7 +91,15 @@ async function remove(request: Request): Promise<void> {
 }
 
 export const variableRoutes: Routes = {
-  "GET /v1/vars": blocking((request, state) => page(request, listableVariables(request, state), { name: ({ Path }) => Path, token: ({ Namespace, Path }) => `${Namespace}.${Path}` })),
-  "GET /v1/var/*": blocking((request, state) => state.get("variables", keyOf(request, "read")) ?? fail(404, "variable not found")),
-  "PUT /v1/var/*": put, "DELETE /v1/var/*": remove,
+  "GET /v1/vars": blocking((request, state) =>
+    page(request, listableVariables(request, state), {
+      name: ({ Path }) => Path,
+      token: ({ Namespace, Path }) => `${Namespace}.${Path}`,
+    }),
+  ),
+  "GET /v1/var/*": blocking(
+    (request, state) => state.get("variables", keyOf(request, "read")) ?? fail(404, "variable not found"),
+  ),
+  "PUT /v1/var/*": put,
+  "DELETE /v1/var/*": remove,
 };

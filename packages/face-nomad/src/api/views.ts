@@ -19,19 +19,50 @@ export function withNulls(value: unknown, key = ""): unknown {
 
 export function jobView(job: Job): object {
   // The command line dereferences these without checking them.
-  return { ...(withNulls(served(job)) as object), ConsulToken: "", ConsulNamespace: "", VaultToken: "", VaultNamespace: "", NomadTokenID: "" };
+  return {
+    ...(withNulls(served(job)) as object),
+    ConsulToken: "",
+    ConsulNamespace: "",
+    VaultToken: "",
+    VaultNamespace: "",
+    NomadTokenID: "",
+  };
 }
 
 export function jobStub(state: State, job: Job, hasMeta: boolean): object {
   return {
-    ...pick(job, "ID", "ParentID", "Name", "Namespace", "Datacenters", "NodePool", "Multiregion", "Type", "Priority", "Stop", "Status", "StatusDescription", "CreateIndex", "ModifyIndex", "JobModifyIndex", "SubmitTime"),
-    Periodic: job.Periodic !== null, ParameterizedJob: isParameterized(job), JobSummary: state.get("summaries", jobKey(job)) ?? null,
+    ...pick(
+      job,
+      "ID",
+      "ParentID",
+      "Name",
+      "Namespace",
+      "Datacenters",
+      "NodePool",
+      "Multiregion",
+      "Type",
+      "Priority",
+      "Stop",
+      "Status",
+      "StatusDescription",
+      "CreateIndex",
+      "ModifyIndex",
+      "JobModifyIndex",
+      "SubmitTime",
+    ),
+    Periodic: job.Periodic !== null,
+    ParameterizedJob: isParameterized(job),
+    JobSummary: state.get("summaries", jobKey(job)) ?? null,
     ...(hasMeta ? { Meta: job.Meta } : {}),
   };
 }
 
 export function allocationStub(allocation: Allocation): object {
-  return { ...served(omit(allocation, "Metrics", "AllocModifyIndex", "DeploymentID", "PreviousAllocation")), PreemptedAllocations: null, PreemptedByAllocation: "" };
+  return {
+    ...served(omit(allocation, "Metrics", "AllocModifyIndex", "DeploymentID", "PreviousAllocation")),
+    PreemptedAllocations: null,
+    PreemptedByAllocation: "",
+  };
 }
 
 /** The resources of an allocation, in the current form and the three deprecated ones. */
@@ -39,20 +70,41 @@ export function allocationResources(allocation: Allocation, job: Job | undefined
   const group = findGroup(job, allocation.TaskGroup);
   if (group === undefined) return {};
   const { ports } = allocation;
-  const assigned = (port: Port): Port => ({ ...port, Value: ports.find(({ Label }) => Label === port.Label)?.Value ?? 0 });
-  const networks = (asked: readonly Network[]): unknown => withNulls(asked.map((network) => ({ ...network, IP: ports[0]?.HostIP ?? "", DynamicPorts: network.DynamicPorts.map(assigned) })));
-  const total = (tasks: readonly Task[], DiskMB: number, asked: readonly Network[]): object => ({
-    CPU: tasks.reduce((sum, task) => sum + cpuMHzOf(task), 0), Cores: 0,
-    MemoryMB: tasks.reduce((sum, task) => sum + task.Resources.MemoryMB, 0), MemoryMaxMB: 0, DiskMB, IOPS: 0, Networks: networks(asked), Devices: null,
+  const assigned = (port: Port): Port => ({
+    ...port,
+    Value: ports.find(({ Label }) => Label === port.Label)?.Value ?? 0,
   });
-  const byTask = (view: (task: Task) => object): Fields => Object.fromEntries(group.Tasks.map((task) => [task.Name, view(task)]));
+  const networks = (asked: readonly Network[]): unknown =>
+    withNulls(
+      asked.map((network) => ({
+        ...network,
+        IP: ports[0]?.HostIP ?? "",
+        DynamicPorts: network.DynamicPorts.map(assigned),
+      })),
+    );
+  const total = (tasks: readonly Task[], DiskMB: number, asked: readonly Network[]): object => ({
+    CPU: tasks.reduce((sum, task) => sum + cpuMHzOf(task), 0),
+    Cores: 0,
+    MemoryMB: tasks.reduce((sum, task) => sum + task.Resources.MemoryMB, 0),
+    MemoryMaxMB: 0,
+    DiskMB,
+    IOPS: 0,
+    Networks: networks(asked),
+    Devices: null,
+  });
+  const byTask = (view: (task: Task) => object): Fields =>
+    Object.fromEntries(group.Tasks.map((task) => [task.Name, view(task)]));
   const DiskMB = group.EphemeralDisk.SizeMB;
   return {
     AllocatedResources: {
       Tasks: byTask((task) => ({
         Cpu: { CpuShares: cpuMHzOf(task), ReservedCores: null },
-        Memory: { MemoryMB: task.Resources.MemoryMB, MemoryMaxMB: allocation.mayOversubscribe ? task.Resources.MemoryMaxMB : 0 },
-        Networks: networks(task.Resources.Networks), Devices: null,
+        Memory: {
+          MemoryMB: task.Resources.MemoryMB,
+          MemoryMaxMB: allocation.mayOversubscribe ? task.Resources.MemoryMaxMB : 0,
+        },
+        Networks: networks(task.Resources.Networks),
+        Devices: null,
       })),
       TaskLifecycles: Object.fromEntries(group.Tasks.map((task) => [task.Name, task.Lifecycle])),
       Shared: { DiskMB, Networks: networks(group.Networks), Ports: withNulls(ports) },
@@ -70,22 +122,63 @@ export function allocationView(state: State, allocation: Allocation): object {
 
 export function nodeResources({ capacity: { cpuMHz, memoryMB, diskMB }, address }: ClientNode): object {
   return {
-    NodeResources: { Cpu: { CpuShares: cpuMHz, TotalCpuCores: Math.ceil(cpuMHz / coreMHz) }, Memory: { MemoryMB: memoryMB }, Disk: { DiskMB: diskMB }, Networks: [{ Mode: "host", IP: address }], Devices: null },
-    ReservedResources: { Cpu: { CpuShares: 0 }, Memory: { MemoryMB: 0 }, Disk: { DiskMB: 0 }, Networks: { ReservedHostPorts: "" } },
+    NodeResources: {
+      Cpu: { CpuShares: cpuMHz, TotalCpuCores: Math.ceil(cpuMHz / coreMHz) },
+      Memory: { MemoryMB: memoryMB },
+      Disk: { DiskMB: diskMB },
+      Networks: [{ Mode: "host", IP: address }],
+      Devices: null,
+    },
+    ReservedResources: {
+      Cpu: { CpuShares: 0 },
+      Memory: { MemoryMB: 0 },
+      Disk: { DiskMB: 0 },
+      Networks: { ReservedHostPorts: "" },
+    },
   };
 }
 
 export function nodeStub(node: ClientNode): object {
-  const driver = (_: string, name: string): object => ({ Attributes: { [`driver.${name}`]: "true" }, Detected: true, Healthy: true, HealthDescription: "Healthy", UpdateTime: isoTime(node.StatusUpdatedAt * 1000) });
+  const driver = (_: string, name: string): object => ({
+    Attributes: { [`driver.${name}`]: "true" },
+    Detected: true,
+    Healthy: true,
+    HealthDescription: "Healthy",
+    UpdateTime: isoTime(node.StatusUpdatedAt * 1000),
+  });
   return {
-    ...pick(node, "ID", "Name", "Datacenter", "NodeClass", "NodePool", "SchedulingEligibility", "Status", "HostVolumes", "LastDrain", "CreateIndex", "ModifyIndex"),
-    Address: node.address, Version: nomadVersion, Drain: node.DrainStrategy !== null, StatusDescription: "", Drivers: mapValues(underPrefix("driver.", node.Attributes), driver),
+    ...pick(
+      node,
+      "ID",
+      "Name",
+      "Datacenter",
+      "NodeClass",
+      "NodePool",
+      "SchedulingEligibility",
+      "Status",
+      "HostVolumes",
+      "LastDrain",
+      "CreateIndex",
+      "ModifyIndex",
+    ),
+    Address: node.address,
+    Version: nomadVersion,
+    Drain: node.DrainStrategy !== null,
+    StatusDescription: "",
+    Drivers: mapValues(underPrefix("driver.", node.Attributes), driver),
   };
 }
 
 export function nodeView(node: ClientNode): object {
   const { cpuMHz, memoryMB, diskMB } = node.capacity;
-  return { ...nodeStub(node), ...served(node), ...nodeResources(node), SecretID: "", Resources: { CPU: cpuMHz, MemoryMB: memoryMB, DiskMB: diskMB }, Reserved: { CPU: 0, MemoryMB: 0, DiskMB: 0 } };
+  return {
+    ...nodeStub(node),
+    ...served(node),
+    ...nodeResources(node),
+    SecretID: "",
+    Resources: { CPU: cpuMHz, MemoryMB: memoryMB, DiskMB: diskMB },
+    Reserved: { CPU: 0, MemoryMB: 0, DiskMB: 0 },
+  };
 }
 
 export function withHash(record: Indexed): object {

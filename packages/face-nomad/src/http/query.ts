@@ -15,7 +15,10 @@ const maxWait = 10 * minute;
 
 /** Runs a query once. Returns the query itself if its index is not above `after`, so that no result is held while waiting. */
 function attempt(request: Request, read: Read, after: number): { readonly value: unknown } | Query {
-  const { response, api: { store } } = request;
+  const {
+    response,
+    api: { store },
+  } = request;
   const query = withKubernetes(store.query(), store.state);
   try {
     const value = read(request, query);
@@ -24,17 +27,24 @@ function attempt(request: Request, read: Read, after: number): { readonly value:
     if (error instanceof ApiError && error.status === 404 && query.index() <= after) return query;
     throw error;
   } finally {
-    response.setHeader("X-Nomad-Index", query.index()).setHeader("X-Nomad-KnownLeader", "true").setHeader("X-Nomad-LastContact", "0");
+    response
+      .setHeader("X-Nomad-Index", query.index())
+      .setHeader("X-Nomad-KnownLeader", "true")
+      .setHeader("X-Nomad-LastContact", "0");
   }
 }
 
 /** Makes a blocking query of `read`: with `?index=N` it answers once something that it reads has changed after N. */
 export function blocking(read: Read): Handler {
   return async (request) => {
-    const { store, context: { clock, random } } = request.api;
+    const {
+      store,
+      context: { clock, random },
+    } = request.api;
     const wait = parseDuration(request.param("wait") || "0") ?? fail(400, "Invalid wait time");
     const index = /^\d*$/.test(request.param("index")) ? Number(request.param("index")) : fail(400, "Invalid index");
-    const deadlineMs = clock.monotonicMs() + toMs(wait > 0 ? Math.min(wait, maxWait) : defaultWait) * (1 + random.float() / 16);
+    const deadlineMs =
+      clock.monotonicMs() + toMs(wait > 0 ? Math.min(wait, maxWait) : defaultWait) * (1 + random.float() / 16);
     while (!request.signal.aborted) {
       const leftMs = deadlineMs - clock.monotonicMs();
       const outcome = attempt(request, read, leftMs > 0 ? index : 0);
@@ -57,10 +67,16 @@ export function checkedUuid(id: string, noun: string): string {
 }
 
 /** The rows of the requested namespace, or for `*` of every namespace in which the caller has the capability. */
-export function inNamespace<Row extends { readonly Namespace: string }>(request: Request, rows: readonly Row[], capability: string): readonly Row[] {
+export function inNamespace<Row extends { readonly Namespace: string }>(
+  request: Request,
+  rows: readonly Row[],
+  capability: string,
+): readonly Row[] {
   const { namespace, rights } = request;
   if (namespace !== "*" || rights.policies.length === 0) rights.requireIn(namespace, capability);
-  return rows.filter(({ Namespace }) => (namespace === "*" ? rights.may(capability, "namespace", Namespace) : Namespace === namespace));
+  return rows.filter(({ Namespace }) =>
+    namespace === "*" ? rights.may(capability, "namespace", Namespace) : Namespace === namespace,
+  );
 }
 
 export interface Listing<Row> {
@@ -81,17 +97,25 @@ function refusing<Result>(prefix: string, run: () => Result): Result {
 
 export function filterOf(expression: string): (item: object) => boolean {
   if (expression === "") return () => true;
-  const matches = refusing("failed to create result paginator: failed to read filter expression", () => compileFilter(expression));
+  const matches = refusing("failed to create result paginator: failed to read filter expression", () =>
+    compileFilter(expression),
+  );
   return (item) => refusing("failed to read result page", () => matches(item));
 }
 
 /** Applies `prefix`, `filter`, `reverse`, `next_token` and `per_page`. */
-export function page<Row extends object>(request: Request, rows: readonly Row[], { name, token = name, view = served }: Listing<Row>): readonly object[] {
+export function page<Row extends object>(
+  request: Request,
+  rows: readonly Row[],
+  { name, token = name, view = served }: Listing<Row>,
+): readonly object[] {
   const [prefix = "", filter = "", start = ""] = ["prefix", "filter", "next_token"].map((key) => request.param(key));
   const matches = filterOf(filter);
   const direction = request.param("reverse") === "true" ? -1 : 1;
   const size = Number(request.param("per_page"));
-  const candidates = rows.filter((row) => name(row).startsWith(prefix) && (start === "" || direction * compareText(token(row), start) >= 0));
+  const candidates = rows.filter(
+    (row) => name(row).startsWith(prefix) && (start === "" || direction * compareText(token(row), start) >= 0),
+  );
   const items: object[] = [];
   request.response.removeHeader("X-Nomad-NextToken");
   for (const row of candidates.sort((a, b) => direction * compareText(token(a), token(b)))) {
@@ -108,12 +132,18 @@ export function page<Row extends object>(request: Request, rows: readonly Row[],
 
 export function checkUuidPrefix(request: Request, noun: string): void {
   const digits = request.param("prefix").replaceAll("-", "");
-  if (digits.length % 2 === 1) fail(500, `${noun} lookup failed: index error: Input (without hyphens) must be even length`);
+  if (digits.length % 2 === 1)
+    fail(500, `${noun} lookup failed: index error: Input (without hyphens) must be even length`);
 }
 
 /** Lists records by creation, or by id if there is a prefix. */
-export function pageByCreation<Row extends Indexed & { readonly ID: string }>(request: Request, rows: readonly Row[], view: (row: Row) => object = served): readonly object[] {
-  const token = ({ ID, CreateIndex }: Row): string => (request.param("prefix") === "" ? `${String(CreateIndex).padStart(16, "0")}.${ID}` : ID);
+export function pageByCreation<Row extends Indexed & { readonly ID: string }>(
+  request: Request,
+  rows: readonly Row[],
+  view: (row: Row) => object = served,
+): readonly object[] {
+  const token = ({ ID, CreateIndex }: Row): string =>
+    request.param("prefix") === "" ? `${String(CreateIndex).padStart(16, "0")}.${ID}` : ID;
   return page(request, rows, { name: ({ ID }) => ID, token, view });
 }
 

@@ -45,7 +45,9 @@ export class Request {
     this.path = url.replace(/\?.*/, "");
     this.query = new URLSearchParams(url.slice(this.path.length));
     this.signal = closed.signal;
-    this.secret = String(headers["x-nomad-token"] ?? /^bearer (.*)/i.exec(headers.authorization ?? "")?.[1] ?? "").trim();
+    this.secret = String(
+      headers["x-nomad-token"] ?? /^bearer (.*)/i.exec(headers.authorization ?? "")?.[1] ?? "",
+    ).trim();
   }
 
   /** Resolved at each use, so that a revoked token also ends the queries and streams that it opened. */
@@ -70,7 +72,10 @@ export class Request {
     const value = this.param(name);
     if (value === "") return fallback;
     if (/^([01tf]|true|false)$/i.test(value)) return /^[1t]/i.test(value);
-    return fail(400, `Failed to parse value of ${quote(name)} (${value}) as a bool: strconv.ParseBool: parsing ${quote(value)}: invalid syntax`);
+    return fail(
+      400,
+      `Failed to parse value of ${quote(name)} (${value}) as a bool: strconv.ParseBool: parsing ${quote(value)}: invalid syntax`,
+    );
   }
 
   /** A parameter that is a whole number. `problem` starts the error message. */
@@ -120,7 +125,7 @@ export class Request {
     }
   }
 
-/** Sends part of a streamed body, and waits while the client is behind. */
+  /** Sends part of a streamed body, and waits while the client is behind. */
   async send(chunk: string | Uint8Array): Promise<void> {
     if (!this.response.write(chunk)) await once(this.response, "drain", { signal: this.signal });
   }

@@ -24,7 +24,26 @@ import { ApiError, fail, messageOf } from "../errors.ts";
 import { region } from "../names.ts";
 import type { Handler, Request, Routes } from "./request.ts";
 
-const routes: Routes = { ...aclRoutes, ...agentRoutes, ...allocationRoutes, ...clientRoutes, ...deploymentRoutes, ...evaluationRoutes, ...eventRoutes, ...execRoutes, ...fileRoutes, ...jobReadRoutes, ...jobWriteRoutes, ...namespaceRoutes, ...nodeRoutes, ...operatorRoutes, ...scalingRoutes, ...searchRoutes, ...serviceRoutes, ...variableRoutes };
+const routes: Routes = {
+  ...aclRoutes,
+  ...agentRoutes,
+  ...allocationRoutes,
+  ...clientRoutes,
+  ...deploymentRoutes,
+  ...evaluationRoutes,
+  ...eventRoutes,
+  ...execRoutes,
+  ...fileRoutes,
+  ...jobReadRoutes,
+  ...jobWriteRoutes,
+  ...namespaceRoutes,
+  ...nodeRoutes,
+  ...operatorRoutes,
+  ...scalingRoutes,
+  ...searchRoutes,
+  ...serviceRoutes,
+  ...variableRoutes,
+};
 
 /** Longest first, so that `/v1/job/X/summary` is not taken for a job named `X/summary`. */
 const patterns = [...new Set(Object.keys(routes).map((key) => key.replace(/^\w+ /, "")))]
@@ -46,7 +65,8 @@ function route(request: Request): Handler {
 function checkOrigin({ message: { method, headers }, path, response, api }: Request): void {
   if (headers.origin === undefined) return;
   const isRead = (method === "GET" || method === "OPTIONS") && headers.upgrade === undefined;
-  if (!isRead && !api.settings.acl && URL.parse(headers.origin)?.host !== headers.host) fail(403, "cross-origin writes require access control");
+  if (!isRead && !api.settings.acl && URL.parse(headers.origin)?.host !== headers.host)
+    fail(403, "cross-origin writes require access control");
   if (!corsPaths.test(path)) return;
   response.setHeader("Access-Control-Allow-Origin", "*");
   if (method !== "OPTIONS") return;
@@ -88,7 +108,12 @@ export async function serve(request: Request): Promise<void> {
     const value = await dispatch(request);
     const isPretty = query.has("pretty") && query.get("pretty") !== "0";
     if (value === undefined) response.end();
-    else await respond(request, "application/json", isPretty ? `${JSON.stringify(value, null, 4)}\n` : JSON.stringify(value));
+    else
+      await respond(
+        request,
+        "application/json",
+        isPretty ? `${JSON.stringify(value, null, 4)}\n` : JSON.stringify(value),
+      );
   } catch (error) {
     if (!isFabricError(error) && !request.signal.aborted) api.context.logger.error("request failed", { path, error });
     if (response.headersSent) return void response.destroy();

@@ -25,7 +25,17 @@ const maxCertificateAgeMs = 86_400_000;
 async function tlsServer({ context, settings }: Api): Promise<Server> {
   const { access, node, nodes, clock, signal } = context;
   const addresses = nodes.list().find(({ id }) => id === node.id)?.addresses ?? [];
-  const names = new Set(["localhost", "127.0.0.1", "::1", "server.global.nomad", "client.global.nomad", node.name, settings.host, ...addresses.map((address) => splitAddress(address).host), ...settings.names]);
+  const names = new Set([
+    "localhost",
+    "127.0.0.1",
+    "::1",
+    "server.global.nomad",
+    "client.global.nomad",
+    node.name,
+    settings.host,
+    ...addresses.map((address) => splitAddress(address).host),
+    ...settings.names,
+  ]);
   const server = createTlsServer();
   let lifetimeMs = 0;
   const renew = async (): Promise<void> => {
@@ -46,7 +56,10 @@ async function tlsServer({ context, settings }: Api): Promise<Server> {
 }
 
 async function listen(api: Api): Promise<Server> {
-  const { settings, context: { signal } } = api;
+  const {
+    settings,
+    context: { signal },
+  } = api;
   const server = settings.tls ? await tlsServer(api) : createServer();
   const sockets = new Set<Socket>();
   server.maxConnections = maxConnections;

@@ -1,44 +1,138 @@
-import { base64, type Decoder, type Fields, flag, integer, list, map, object, optional, or, struct, text, textMap, textOr, texts } from "../decode.ts";
+import {
+  base64,
+  type Decoder,
+  type Fields,
+  flag,
+  integer,
+  list,
+  map,
+  object,
+  optional,
+  or,
+  struct,
+  text,
+  textMap,
+  textOr,
+  texts,
+} from "../decode.ts";
 import { digest, formatUuid, region } from "../names.ts";
 import { hour, minute, second } from "../time.ts";
 import { interpolate, isBatch, isSystem } from "./spec.ts";
-import type { Artifact, Check, JobSpec, Network, ReschedulePolicy, Resources, RestartPolicy, Service, Task, TaskGroup, Template, UpdateStrategy } from "./types.ts";
+import type {
+  Artifact,
+  Check,
+  JobSpec,
+  Network,
+  ReschedulePolicy,
+  Resources,
+  RestartPolicy,
+  Service,
+  Task,
+  TaskGroup,
+  Template,
+  UpdateStrategy,
+} from "./types.ts";
 
 const constraintFields = { LTarget: text, RTarget: text, Operand: text };
 const placementFields = {
   Constraints: list(struct(constraintFields)),
   Affinities: list(struct({ ...constraintFields, Weight: or(integer, 50) })),
 };
-const spreads = list(struct({ Attribute: text, Weight: or(integer, 50), SpreadTarget: list(struct({ Value: text, Percent: integer })) }));
+const spreads = list(
+  struct({ Attribute: text, Weight: or(integer, 50), SpreadTarget: list(struct({ Value: text, Percent: integer })) }),
+);
 
 const migrateFields = { MaxParallel: integer, HealthCheck: text, MinHealthyTime: integer, HealthyDeadline: integer };
-const migrateDefaults = { MaxParallel: 1, HealthCheck: "checks", MinHealthyTime: 10 * second, HealthyDeadline: 5 * minute };
-const updateFields = { Stagger: integer, ...migrateFields, ProgressDeadline: integer, AutoRevert: flag, AutoPromote: flag, Canary: integer };
+const migrateDefaults = {
+  MaxParallel: 1,
+  HealthCheck: "checks",
+  MinHealthyTime: 10 * second,
+  HealthyDeadline: 5 * minute,
+};
+const updateFields = {
+  Stagger: integer,
+  ...migrateFields,
+  ProgressDeadline: integer,
+  AutoRevert: flag,
+  AutoPromote: flag,
+  Canary: integer,
+};
 const updateDefaults = { ...migrateDefaults, Stagger: 30 * second, ProgressDeadline: 10 * minute };
 
-const restartFields = { Attempts: integer, Interval: integer, Delay: or(integer, 15 * second), Mode: or(text, "fail"), RenderTemplates: flag };
-const rescheduleFields = { Attempts: integer, Interval: integer, Delay: integer, DelayFunction: text, MaxDelay: integer, Unlimited: flag };
+const restartFields = {
+  Attempts: integer,
+  Interval: integer,
+  Delay: or(integer, 15 * second),
+  Mode: or(text, "fail"),
+  RenderTemplates: flag,
+};
+const rescheduleFields = {
+  Attempts: integer,
+  Interval: integer,
+  Delay: integer,
+  DelayFunction: text,
+  MaxDelay: integer,
+  Unlimited: flag,
+};
 
 const ports = list(struct({ Label: text, Value: integer, To: integer, HostNetwork: textOr("default") }));
-const networks = list(struct<Network>({ Mode: text, Device: text, CIDR: text, IP: text, Hostname: text, MBits: integer, DNS: optional(object), ReservedPorts: ports, DynamicPorts: ports }));
+const networks = list(
+  struct<Network>({
+    Mode: text,
+    Device: text,
+    CIDR: text,
+    IP: text,
+    Hostname: text,
+    MBits: integer,
+    DNS: optional(object),
+    ReservedPorts: ports,
+    DynamicPorts: ports,
+  }),
+);
 
 const template = struct<Template>({
-  SourcePath: text, DestPath: text, EmbeddedTmpl: text, ChangeMode: or(text, "restart"),
+  SourcePath: text,
+  DestPath: text,
+  EmbeddedTmpl: text,
+  ChangeMode: or(text, "restart"),
   ChangeSignal: (value, path) => text(value, path).toUpperCase(),
   ChangeScript: optional(struct({ Command: text, Args: texts, Timeout: or(integer, 5 * second), FailOnError: flag })),
-  Splay: or(integer, 5 * second), Perms: textOr("0644"), Uid: optional(integer), Gid: optional(integer), LeftDelim: textOr("{{"), RightDelim: textOr("}}"),
-  Envvars: flag, VaultGrace: integer, Wait: optional(struct({ Min: integer, Max: integer })), ErrMissingKey: flag,
+  Splay: or(integer, 5 * second),
+  Perms: textOr("0644"),
+  Uid: optional(integer),
+  Gid: optional(integer),
+  LeftDelim: textOr("{{"),
+  RightDelim: textOr("}}"),
+  Envvars: flag,
+  VaultGrace: integer,
+  Wait: optional(struct({ Min: integer, Max: integer })),
+  ErrMissingKey: flag,
 });
 
 const artifact: Decoder<Artifact> = (value, path) => {
-  const given = struct<Artifact>({ GetterSource: text, GetterOptions: textMap, GetterHeaders: textMap, GetterMode: textOr("any"), RelativeDest: text })(value, path);
+  const given = struct<Artifact>({
+    GetterSource: text,
+    GetterOptions: textMap,
+    GetterHeaders: textMap,
+    GetterMode: textOr("any"),
+    RelativeDest: text,
+  })(value, path);
   const file = given.GetterMode === "file" ? given.GetterSource.replace(/\?.*/, "").split("/").at(-1) : "";
   return { ...given, RelativeDest: given.RelativeDest || `local/${file}` };
 };
 
 const resources: Decoder<Resources> = (value, path) => {
   const { Cores } = struct({ Cores: integer })(value, path);
-  return struct<Resources>({ CPU: or(integer, Cores === 0 ? 100 : 0), Cores: integer, MemoryMB: or(integer, 300), MemoryMaxMB: integer, DiskMB: integer, IOPS: integer, Networks: networks, Devices: list(object) })(value, path);
+  return struct<Resources>({
+    CPU: or(integer, Cores === 0 ? 100 : 0),
+    Cores: integer,
+    MemoryMB: or(integer, 300),
+    MemoryMaxMB: integer,
+    DiskMB: integer,
+    IOPS: integer,
+    Networks: networks,
+    Devices: list(object),
+  })(value, path);
 };
 
 const checkRestartFields = { Limit: integer, Grace: or(integer, second), IgnoreWarnings: flag };
@@ -48,15 +142,43 @@ function service(job: string, group: string, task = ""): Decoder<Service> {
   const base = [job, group, task].filter(Boolean).join("-");
   const names: Fields<string> = { JOB: job, TASKGROUP: group, TASK: task, BASE: base };
   return (value, path) => {
-    const inherited = struct({ Name: textOr(base), OnUpdate: textOr("require_healthy"), TaskName: textOr(task), CheckRestart: optional(struct(checkRestartFields)) })(value, path);
+    const inherited = struct({
+      Name: textOr(base),
+      OnUpdate: textOr("require_healthy"),
+      TaskName: textOr(task),
+      CheckRestart: optional(struct(checkRestartFields)),
+    })(value, path);
     const name = interpolate(inherited.Name, names);
     const shared = { PortLabel: text, OnUpdate: textOr(inherited.OnUpdate), TaskName: textOr(inherited.TaskName) };
     const check = struct<Check>({
-      Name: textOr(`service: "${name}" check`), ...shared, Type: (type, at) => text(type, at).toLowerCase(), Path: text, Protocol: text, Method: text, Body: text, Header: map(texts), AddressMode: text, Interval: integer, Timeout: integer, TLSSkipVerify: flag,
+      Name: textOr(`service: "${name}" check`),
+      ...shared,
+      Type: (type, at) => text(type, at).toLowerCase(),
+      Path: text,
+      Protocol: text,
+      Method: text,
+      Body: text,
+      Header: map(texts),
+      AddressMode: text,
+      Interval: integer,
+      Timeout: integer,
+      TLSSkipVerify: flag,
       CheckRestart: or(struct(checkRestartFields, inherited.CheckRestart ?? {}), inherited.CheckRestart),
     });
     return struct<Service>({
-      Name: () => name, ...shared, Address: text, AddressMode: textOr("auto"), Provider: textOr("consul"), Namespace: textOr("default"), Tags: texts, CanaryTags: texts, EnableTagOverride: flag, Meta: textMap, CanaryMeta: textMap, Checks: list(check), Connect: optional(object),
+      Name: () => name,
+      ...shared,
+      Address: text,
+      AddressMode: textOr("auto"),
+      Provider: textOr("consul"),
+      Namespace: textOr("default"),
+      Tags: texts,
+      CanaryTags: texts,
+      EnableTagOverride: flag,
+      Meta: textMap,
+      CanaryMeta: textMap,
+      Checks: list(check),
+      Connect: optional(object),
     })(value, path);
   };
 }
@@ -65,15 +187,31 @@ function groupTask(job: string, group: string, restart: RestartPolicy): Decoder<
   return (value, path) => {
     const { Name } = struct({ Name: text })(value, path);
     const task = struct<Task>({
-      Name: text, Driver: text, User: text, Kind: text, Config: object, Env: textMap, Meta: textMap, ...placementFields,
-      Services: list(service(job, group, Name)), Templates: list(template), Artifacts: list(artifact), Resources: resources,
+      Name: text,
+      Driver: text,
+      User: text,
+      Kind: text,
+      Config: object,
+      Env: textMap,
+      Meta: textMap,
+      ...placementFields,
+      Services: list(service(job, group, Name)),
+      Templates: list(template),
+      Artifacts: list(artifact),
+      Resources: resources,
       RestartPolicy: struct(restartFields, restart),
       DispatchPayload: optional(struct({ File: text })),
       Lifecycle: optional(struct({ Hook: text, Sidecar: flag })),
       LogConfig: struct({ MaxFiles: or(integer, 10), MaxFileSizeMB: or(integer, 10), Disabled: flag }),
-      Leader: flag, KillSignal: text, KillTimeout: or(integer, 5 * second), ShutdownDelay: integer,
+      Leader: flag,
+      KillSignal: text,
+      KillTimeout: or(integer, 5 * second),
+      ShutdownDelay: integer,
       VolumeMounts: list(struct({ Volume: text, Destination: text, ReadOnly: flag })),
-      Identity: optional(struct({ Env: flag, File: flag })), Identities: list(object), Vault: optional(object), CSIPluginConfig: optional(object),
+      Identity: optional(struct({ Env: flag, File: flag })),
+      Identities: list(object),
+      Vault: optional(object),
+      CSIPluginConfig: optional(object),
     })(value, path);
     return task.Lifecycle?.Hook === "" ? { ...task, Lifecycle: null } : task;
   };
@@ -108,25 +246,55 @@ function updateStrategy(inherited: UpdateStrategy | null): Decoder<UpdateStrateg
 }
 
 function jobUpdate(type: string): Decoder<UpdateStrategy | null> {
-return updateStrategy(type === "service" ? struct(updateFields)(updateDefaults, "") : null);
+  return updateStrategy(type === "service" ? struct(updateFields)(updateDefaults, "") : null);
 }
 
 function taskGroup(job: JobHead): Decoder<TaskGroup> {
-  const restart = struct(restartFields, isBatch(job) ? { Attempts: 3, Interval: 24 * hour } : { Attempts: 2, Interval: 30 * minute });
+  const restart = struct(
+    restartFields,
+    isBatch(job) ? { Attempts: 3, Interval: 24 * hour } : { Attempts: 2, Interval: 30 * minute },
+  );
   const migrate = struct(migrateFields, struct(migrateFields, migrateDefaults)(job.Migrate, "Job.Migrate"));
   return (value, path) => {
-    const head = struct({ Name: text, Count: optional(integer), RestartPolicy: restart, Scaling: struct({ Min: or(integer, 1) }) })(value, path);
+    const head = struct({
+      Name: text,
+      Count: optional(integer),
+      RestartPolicy: restart,
+      Scaling: struct({ Min: or(integer, 1) }),
+    })(value, path);
     const count = head.Count ?? head.Scaling.Min;
     const target = { Namespace: job.Namespace, Job: job.ID, Group: head.Name };
     return struct<TaskGroup>({
-      Name: text, Count: () => count, Tasks: list(groupTask(job.Name, head.Name, head.RestartPolicy)),
-      Update: updateStrategy(job.Update), Migrate: job.Type === "service" ? migrate : optional(migrate), RestartPolicy: restart, ReschedulePolicy: reschedulePolicy(job),
-      ...placementFields, Spreads: spreads,
-      Scaling: optional(struct({ ID: () => formatUuid(digest(target)), Type: textOr("horizontal"), Target: () => target, Policy: object, Min: or(integer, count), Max: or(integer, -1), Enabled: or(flag, true) })),
+      Name: text,
+      Count: () => count,
+      Tasks: list(groupTask(job.Name, head.Name, head.RestartPolicy)),
+      Update: updateStrategy(job.Update),
+      Migrate: job.Type === "service" ? migrate : optional(migrate),
+      RestartPolicy: restart,
+      ReschedulePolicy: reschedulePolicy(job),
+      ...placementFields,
+      Spreads: spreads,
+      Scaling: optional(
+        struct({
+          ID: () => formatUuid(digest(target)),
+          Type: textOr("horizontal"),
+          Target: () => target,
+          Policy: object,
+          Min: or(integer, count),
+          Max: or(integer, -1),
+          Enabled: or(flag, true),
+        }),
+      ),
       EphemeralDisk: struct({ Sticky: flag, SizeMB: or(integer, 300), Migrate: flag }),
-      Meta: textMap, Networks: networks, Services: list(service(job.Name, head.Name)),
+      Meta: textMap,
+      Networks: networks,
+      Services: list(service(job.Name, head.Name)),
       Volumes: map(struct({ Name: text, Type: textOr("host"), Source: text, ReadOnly: flag })),
-      Consul: struct({ Namespace: text }), ShutdownDelay: optional(integer), StopAfterClientDisconnect: optional(integer), MaxClientDisconnect: optional(integer), Disconnect: optional(object),
+      Consul: struct({ Namespace: text }),
+      ShutdownDelay: optional(integer),
+      StopAfterClientDisconnect: optional(integer),
+      MaxClientDisconnect: optional(integer),
+      Disconnect: optional(object),
     })(value, path);
   };
 }
@@ -134,20 +302,48 @@ function taskGroup(job: JobHead): Decoder<TaskGroup> {
 /** Decodes a job of the API and fills in Nomad's defaults; a canonical job stays as it is. `namespace` overrides the job's own. */
 export function canonicalize(value: unknown, namespace?: string): JobSpec {
   const { ID, Type } = struct({ ID: text, Type: textOr("service") })(value, "Job");
-  const identity = { ID: text, Name: textOr(ID), Namespace: namespace === undefined ? textOr("default") : () => namespace, Type: () => Type };
+  const identity = {
+    ID: text,
+    Name: textOr(ID),
+    Namespace: namespace === undefined ? textOr("default") : () => namespace,
+    Type: () => Type,
+  };
   const head = struct<JobHead>({
     ...identity,
     Update: jobUpdate(Type),
-    Reschedule: optional(object), Migrate: optional(object),
+    Reschedule: optional(object),
+    Migrate: optional(object),
   })(value, "Job");
   const job = struct<JobSpec>({
-    ...identity, Region: textOr(region), NodePool: textOr("default"), Priority: (priority, path) => integer(priority, path) || 50,
-    Stop: flag, AllAtOnce: flag, Datacenters: texts, ...placementFields, Spreads: spreads, TaskGroups: list(taskGroup(head)),
+    ...identity,
+    Region: textOr(region),
+    NodePool: textOr("default"),
+    Priority: (priority, path) => integer(priority, path) || 50,
+    Stop: flag,
+    AllAtOnce: flag,
+    Datacenters: texts,
+    ...placementFields,
+    Spreads: spreads,
+    TaskGroups: list(taskGroup(head)),
     // The groups hold the effective strategy. The job keeps only these two fields.
     Update: () => struct(updateFields)({ Stagger: head.Update?.Stagger, MaxParallel: head.Update?.MaxParallel }, ""),
-    Periodic: optional(struct({ Enabled: or(flag, true), Spec: text, Specs: texts, SpecType: or(text, "cron"), ProhibitOverlap: flag, TimeZone: textOr("UTC") })),
+    Periodic: optional(
+      struct({
+        Enabled: or(flag, true),
+        Spec: text,
+        Specs: texts,
+        SpecType: or(text, "cron"),
+        ProhibitOverlap: flag,
+        TimeZone: textOr("UTC"),
+      }),
+    ),
     ParameterizedJob: optional(struct({ Payload: textOr("optional"), MetaRequired: texts, MetaOptional: texts })),
-    Multiregion: optional(object), Meta: textMap, ParentID: text, Dispatched: flag, DispatchIdempotencyToken: text, Payload: optional(base64),
+    Multiregion: optional(object),
+    Meta: textMap,
+    ParentID: text,
+    Dispatched: flag,
+    DispatchIdempotencyToken: text,
+    Payload: optional(base64),
   })(value, "Job");
   return job.Datacenters.length === 0 ? { ...job, Datacenters: ["*"] } : job;
 }
@@ -155,12 +351,22 @@ export function canonicalize(value: unknown, namespace?: string): JobSpec {
 /** A job as Nomad's client library canonicalizes it, which differs from the server's form in a few fields. */
 export function withClientDefaults(given: Fields): Fields {
   const job = canonicalize(given);
-  const withoutZeros = (task: Task): object => ({ ...task, Resources: { ...task.Resources, MemoryMaxMB: task.Resources.MemoryMaxMB || null, DiskMB: null, IOPS: null } });
+  const withoutZeros = (task: Task): object => ({
+    ...task,
+    Resources: { ...task.Resources, MemoryMaxMB: task.Resources.MemoryMaxMB || null, DiskMB: null, IOPS: null },
+  });
   return {
-    ...given, ...job,
+    ...given,
+    ...job,
     Datacenters: given["Datacenters"],
     Update: jobUpdate(job.Type)(given["Update"], "Job.Update"),
     TaskGroups: job.TaskGroups.map((group) => ({ ...group, Tasks: group.Tasks.map(withoutZeros) })),
-    Status: "", StatusDescription: "", Stable: false, Version: 0, CreateIndex: 0, ModifyIndex: 0, JobModifyIndex: 0,
+    Status: "",
+    StatusDescription: "",
+    Stable: false,
+    Version: 0,
+    CreateIndex: 0,
+    ModifyIndex: 0,
+    JobModifyIndex: 0,
   };
 }

@@ -61,11 +61,18 @@ function ordered(operator: string): Test {
 
 /** The operators that fail if either side is unset. */
 const tests: Fields<Test> = {
-  "=": equals, "==": equals, is: equals,
-  "<": ordered("<"), "<=": ordered("<="), ">": ordered(">"), ">=": ordered(">="),
-  version: isInRange, semver: isInRange,
+  "=": equals,
+  "==": equals,
+  is: equals,
+  "<": ordered("<"),
+  "<=": ordered("<="),
+  ">": ordered(">"),
+  ">=": ordered(">="),
+  version: isInRange,
+  semver: isInRange,
   regexp: (left, right) => RE2JS.compile(right).matcher(left).find(),
-  set_contains: containsAll, set_contains_all: containsAll,
+  set_contains: containsAll,
+  set_contains_all: containsAll,
   set_contains_any: (left, right) => members(right).some((member) => members(left).includes(member)),
 };
 
@@ -89,18 +96,21 @@ export function* constraintErrors({ LTarget, RTarget, Operand }: Constraint): Ge
   if (Operand === "") yield "Missing constraint operand";
   if (Operand === "distinct_hosts") return;
   if (Operand === "distinct_property") {
-    if (!/^([1-9]\d*)?$/.test(RTarget)) yield `Distinct Property must have an allowed count of 1 or greater: ${RTarget} < 1`;
+    if (!/^([1-9]\d*)?$/.test(RTarget))
+      yield `Distinct Property must have an allowed count of 1 or greater: ${RTarget} < 1`;
   } else if (Operand === "is_set" || Operand === "is_not_set") {
     if (RTarget !== "") yield `Operator ${quote(Operand)} does not support an RTarget`;
   } else if (Operand === "version" || Operand === "semver") {
-    if (parseRange(RTarget).some(({ bound }) => bound === undefined)) yield `Version constraint is invalid: Malformed constraint: ${RTarget}`;
+    if (parseRange(RTarget).some(({ bound }) => bound === undefined))
+      yield `Version constraint is invalid: Malformed constraint: ${RTarget}`;
   } else if (Operand === "regexp") {
     try {
       RE2JS.compile(RTarget);
     } catch (error) {
       yield `Regular expression failed to compile: ${messageOf(error)}`;
     }
-  } else if (!Object.hasOwn(tests, Operand) && Operand !== "!=" && Operand !== "not") yield `Unknown constraint type ${quote(Operand)}`;
+  } else if (!Object.hasOwn(tests, Operand) && Operand !== "!=" && Operand !== "not")
+    yield `Unknown constraint type ${quote(Operand)}`;
   else if (RTarget === "") yield `Operator ${quote(Operand)} requires an RTarget`;
   if (LTarget === "") yield "No LTarget provided but is required by constraint";
 }

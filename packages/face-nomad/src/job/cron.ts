@@ -5,7 +5,11 @@ import type { Periodic } from "./types.ts";
 export function parseCron(expression: string, timezone = "UTC"): Cron {
   const fields = expression.trim().replaceAll("?", "*").split(/\s+/);
   if (fields.length < 5 && !expression.startsWith("@")) throw new Error("missing field(s)");
-  return new Cron((fields.length === 6 ? ["0", ...fields] : fields).join(" "), { paused: true, timezone, sloppyRanges: true });
+  return new Cron((fields.length === 6 ? ["0", ...fields] : fields).join(" "), {
+    paused: true,
+    timezone,
+    sloppyRanges: true,
+  });
 }
 
 export function expressionsOf({ Spec, Specs }: Periodic): readonly string[] {
@@ -15,6 +19,7 @@ export function expressionsOf({ Spec, Specs }: Periodic): readonly string[] {
 /** The first launch after `afterMs`, or infinity if there is none. */
 export function nextLaunchMs(periodic: Periodic, afterMs: number): number {
   if (!periodic.Enabled) return Infinity;
-  const next = (expression: string): number => parseCron(expression, periodic.TimeZone).nextRun(new Date(afterMs))?.getTime() ?? Infinity;
+  const next = (expression: string): number =>
+    parseCron(expression, periodic.TimeZone).nextRun(new Date(afterMs))?.getTime() ?? Infinity;
   return Math.min(...expressionsOf(periodic).map(next));
 }

@@ -24,7 +24,19 @@ interface ObjectDiff {
 const inlineMaps = new Set(["Meta", "CanaryMeta", "Env", "GetterOptions", "GetterHeaders"]);
 /** Objects without a schema, shown as one flat list of fields. */
 const freeForm = new Set(["Config", "Policy", "Header"]);
-const itemNames: Fields<string> = { Constraints: "Constraint", Affinities: "Affinity", Spreads: "Spread", Services: "Service", Checks: "Check", Templates: "Template", Artifacts: "Artifact", Networks: "Network", VolumeMounts: "VolumeMount", ReservedPorts: "Static Port", DynamicPorts: "Dynamic Port" };
+const itemNames: Fields<string> = {
+  Constraints: "Constraint",
+  Affinities: "Affinity",
+  Spreads: "Spread",
+  Services: "Service",
+  Checks: "Check",
+  Templates: "Template",
+  Artifacts: "Artifact",
+  Networks: "Network",
+  VolumeMounts: "VolumeMount",
+  ReservedPorts: "Static Port",
+  DynamicPorts: "Dynamic Port",
+};
 
 const orNull = <Item>(items: readonly Item[]): readonly Item[] | null => (items.length === 0 ? null : items);
 const isChanged = ({ Type }: { readonly Type: DiffType }): boolean => Type !== "None";
@@ -46,7 +58,10 @@ function flatten(name: string, value: unknown): (readonly [string, string])[] {
 }
 
 /** Pairs the items of two lists by name, or by content if they have none. */
-function paired<Item extends object>(before: readonly Item[] = [], after: readonly Item[] = []): (readonly [string, Item | undefined, Item | undefined])[] {
+function paired<Item extends object>(
+  before: readonly Item[] = [],
+  after: readonly Item[] = [],
+): (readonly [string, Item | undefined, Item | undefined])[] {
   const keyOf = (item: Item): string => {
     const { Name, Label, DestPath } = item as Fields<string>;
     return Name ?? Label ?? DestPath ?? flatten("", item).map(String).sort().join();
@@ -59,7 +74,9 @@ function paired<Item extends object>(before: readonly Item[] = [], after: readon
 }
 
 function setDiff(Name: string, before: readonly string[], after: readonly string[]): ObjectDiff {
-  const fields = union(before, after).map((item) => fieldDiff(Name, before.includes(item) ? item : "", after.includes(item) ? item : ""));
+  const fields = union(before, after).map((item) =>
+    fieldDiff(Name, before.includes(item) ? item : "", after.includes(item) ? item : ""),
+  );
   const Type = typeOf(orNull(before)?.toSorted(), orNull(after)?.toSorted());
   return { Type, Name, Fields: fields, Objects: null };
 }
@@ -76,8 +93,14 @@ function childDiffs(key: string, before: unknown, after: unknown): readonly Obje
 /** Includes unchanged fields as context. */
 function objectDiff(Name: string, before: unknown, after: unknown): ObjectDiff {
   const [old, next] = [(before ?? {}) as Fields, (after ?? {}) as Fields];
-  const isFlat = (key: string): boolean => freeForm.has(Name) || inlineMaps.has(key) || typeof (old[key] ?? next[key]) !== "object";
-  const flat = (fields: Fields): Map<string, string> => new Map(Object.keys(fields).filter(isFlat).flatMap((key) => flatten(key, fields[key])));
+  const isFlat = (key: string): boolean =>
+    freeForm.has(Name) || inlineMaps.has(key) || typeof (old[key] ?? next[key]) !== "object";
+  const flat = (fields: Fields): Map<string, string> =>
+    new Map(
+      Object.keys(fields)
+        .filter(isFlat)
+        .flatMap((key) => flatten(key, fields[key])),
+    );
   const [a, b] = [flat(old), flat(next)];
   const children = union(Object.keys(old), Object.keys(next)).filter((key) => !isFlat(key));
   return {
@@ -89,14 +112,28 @@ function objectDiff(Name: string, before: unknown, after: unknown): ObjectDiff {
 }
 
 /** The diff of a job, group or task, which lists only the fields that changed. */
-function blockDiff<Block extends object>(Name: string, before: Block | undefined, after: Block | undefined, ...skipped: readonly (keyof Block)[]): ObjectDiff {
+function blockDiff<Block extends object>(
+  Name: string,
+  before: Block | undefined,
+  after: Block | undefined,
+  ...skipped: readonly (keyof Block)[]
+): ObjectDiff {
   const diff = objectDiff("", before && omit(before, ...skipped), after && omit(after, ...skipped));
   return { ...diff, Name, Type: typeOf(before, after), Fields: orNull(diff.Fields?.filter(isChanged) ?? []) };
 }
 
 /** The part of a task that cannot change while it runs. */
 function fixedPart(task: Task): object {
-  return omit(task, "Services", "Constraints", "KillTimeout", "KillSignal", "ShutdownDelay", "RestartPolicy", "LogConfig");
+  return omit(
+    task,
+    "Services",
+    "Constraints",
+    "KillTimeout",
+    "KillSignal",
+    "ShutdownDelay",
+    "RestartPolicy",
+    "LogConfig",
+  );
 }
 
 /** True if the allocations of a group must be replaced, rather than updated in place, to reach the new job. */
@@ -113,13 +150,17 @@ export function isDestructive(before: JobSpec, after: JobSpec, name: string): bo
 function taskAnnotation(before: Task | undefined, after: Task | undefined): string {
   if (before === undefined) return "forces create";
   if (after === undefined) return "forces destroy";
-  return isDeepStrictEqual(fixedPart(before), fixedPart(after)) ? "forces in-place update" : "forces create/destroy update";
+  return isDeepStrictEqual(fixedPart(before), fixedPart(after))
+    ? "forces in-place update"
+    : "forces create/destroy update";
 }
 
 function groupDiff(name: string, before?: TaskGroup, after?: TaskGroup, updates?: Fields<number>): object {
   const diff = blockDiff(name, before, after, "Name", "Tasks", "Consul", "Migrate");
   const annotate = (field: FieldDiff): FieldDiff =>
-    updates === undefined || field.Name !== "Count" ? field : { ...field, Annotations: [Number(field.New) > Number(field.Old) ? "forces create" : "forces destroy"] };
+    updates === undefined || field.Name !== "Count"
+      ? field
+      : { ...field, Annotations: [Number(field.New) > Number(field.Old) ? "forces create" : "forces destroy"] };
   const tasks = paired(before?.Tasks, after?.Tasks).map(([task, a, b]) => {
     const changes = blockDiff(task, a, b, "Name", "RestartPolicy");
     return { ...changes, Annotations: updates !== undefined && isChanged(changes) ? [taskAnnotation(a, b)] : null };
@@ -130,6 +171,8 @@ function groupDiff(name: string, before?: TaskGroup, after?: TaskGroup, updates?
 /** `updates`: for a plan, what happens to how many allocations of each group. */
 export function jobDiff(before: JobSpec | undefined, after: JobSpec, updates: Fields<Fields<number>> = {}): object {
   const { Name: ID, ...diff } = blockDiff(after.ID, before, after, "ID", "TaskGroups", "Update", "Payload");
-  const groups = paired(before?.TaskGroups, after.TaskGroups).map(([name, a, b]) => groupDiff(name, a, b, own(updates, name)));
+  const groups = paired(before?.TaskGroups, after.TaskGroups).map(([name, a, b]) =>
+    groupDiff(name, a, b, own(updates, name)),
+  );
   return { ...diff, ID, TaskGroups: orNull(groups) };
 }

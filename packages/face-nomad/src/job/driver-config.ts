@@ -34,18 +34,34 @@ const processOptions = ["command", "args", "work_dir"];
 export const driverOptions: Fields<readonly string[]> = {
   raw_exec: processOptions,
   exec: processOptions,
-  docker: [...processOptions, "image", "entrypoint", "ports", "port_map", "network_mode", "volumes", "mount", "mounts", "pids_limit", "cpu_hard_limit", "force_pull", "tty", "readonly_rootfs", "cap_drop", "auth"],
+  docker: [
+    ...processOptions,
+    "image",
+    "entrypoint",
+    "ports",
+    "port_map",
+    "network_mode",
+    "volumes",
+    "mount",
+    "mounts",
+    "pids_limit",
+    "cpu_hard_limit",
+    "force_pull",
+    "tty",
+    "readonly_rootfs",
+    "cap_drop",
+    "auth",
+  ],
 };
 
 /** Options of `docker` that do not change what the program sees. They are accepted with a warning. */
 export const ignoredOptions: readonly string[] = ["labels", "logging", "auth_soft_fail", "image_pull_timeout"];
 
 // Driver options are weakly typed: `args = [8080]` is common.
-const word: Decoder<string> = (value, path) => (typeof value === "number" || typeof value === "boolean" ? String(value) : text(value, path));
+const word: Decoder<string> = (value, path) =>
+  typeof value === "number" || typeof value === "boolean" ? String(value) : text(value, path);
 const toggle: Decoder<boolean> = (value, path) => value === "true" || (value !== "false" && flag(value, path));
 const whole: Decoder<number> = (value, path) => integer(typeof value === "string" ? Number(value) : value, path);
-
-
 
 const bindMounts = blocks(struct<BindMount>({ type: textOr("volume"), source: text, target: text, readonly: flag }));
 
@@ -54,7 +70,25 @@ const volume: Decoder<BindMount> = (value, path) => {
   return { type: "bind", source, target, readonly: options.split(",").includes("ro") };
 };
 
-const decode = struct({ image: text, entrypoint: list(word), command: word, args: list(word), work_dir: text, network_mode: text, pids_limit: whole, cpu_hard_limit: toggle, force_pull: toggle, tty: toggle, readonly_rootfs: toggle, cap_drop: list(text), auth: blocks(struct({ username: text, password: text, server_address: text })), port_map: blocks(map(whole)), volumes: list(volume), mount: bindMounts, mounts: bindMounts });
+const decode = struct({
+  image: text,
+  entrypoint: list(word),
+  command: word,
+  args: list(word),
+  work_dir: text,
+  network_mode: text,
+  pids_limit: whole,
+  cpu_hard_limit: toggle,
+  force_pull: toggle,
+  tty: toggle,
+  readonly_rootfs: toggle,
+  cap_drop: list(text),
+  auth: blocks(struct({ username: text, password: text, server_address: text })),
+  port_map: blocks(map(whole)),
+  volumes: list(volume),
+  mount: bindMounts,
+  mounts: bindMounts,
+});
 
 /** Throws if an option has the wrong type. */
 export function driverConfig(task: Task): DriverConfig {

@@ -35,7 +35,8 @@ function* taskRefusals(task: Task): Generator<string> {
   if (task.Driver === "docker" && !/^(|root|nobody|\d+(:\d+)?)$/.test(task.User))
     yield `user name ${quote(task.User)} is not supported for docker: use a numeric id`;
   for (const { GetterSource } of task.Artifacts)
-    if (!/^(https?:\/\/|\$\{)/.test(GetterSource)) yield `artifact source ${quote(GetterSource)} is not supported: use an http or https URL`;
+    if (!/^(https?:\/\/|\$\{)/.test(GetterSource))
+      yield `artifact source ${quote(GetterSource)} is not supported: use an http or https URL`;
   for (const { EmbeddedTmpl, LeftDelim, RightDelim, DestPath } of task.Templates) {
     try {
       checkTemplate(EmbeddedTmpl, { left: LeftDelim, right: RightDelim });
@@ -47,7 +48,8 @@ function* taskRefusals(task: Task): Generator<string> {
 
 function* groupRefusals(group: TaskGroup): Generator<string> {
   const hasImages = runtimeOf(group) === "cri";
-  if (hasImages && group.Tasks.some(({ Driver }) => Driver.endsWith("exec"))) yield "mixing docker with exec or raw_exec in one group is not supported";
+  if (hasImages && group.Tasks.some(({ Driver }) => Driver.endsWith("exec")))
+    yield "mixing docker with exec or raw_exec in one group is not supported";
   for (const { Name, Connect, Provider } of servicesOf(group)) {
     if (Connect !== null) yield `service ${quote(Name)}: Consul Connect is not supported`;
     else if (Provider === "consul") yield `service ${quote(Name)}: Consul is not supported: set provider = "nomad"`;
@@ -59,7 +61,8 @@ function* groupRefusals(group: TaskGroup): Generator<string> {
     if (!["", "host", "bridge"].includes(Mode)) yield `network mode ${quote(Mode)} is not supported`;
     if (DNS !== null) yield "the dns block of a network is not supported";
   }
-  for (const { HostNetwork } of portsOf(group)) if (HostNetwork !== "default") yield `host_network ${quote(HostNetwork)} is not supported`;
+  for (const { HostNetwork } of portsOf(group))
+    if (HostNetwork !== "default") yield `host_network ${quote(HostNetwork)} is not supported`;
   if (group.MaxClientDisconnect) yield "max_client_disconnect is not supported";
   if (group.StopAfterClientDisconnect) yield "stop_after_client_disconnect is not supported";
   if (group.Disconnect !== null) yield "the disconnect block is not supported";
@@ -69,7 +72,8 @@ function* groupRefusals(group: TaskGroup): Generator<string> {
 function* refusals(job: JobSpec): Generator<string> {
   if (job.Multiregion !== null) yield "multiregion jobs are not supported";
   if (job.Region !== region) yield `region ${quote(job.Region)} does not exist: the cluster is region ${quote(region)}`;
-  for (const group of job.TaskGroups) yield* groupRefusals(group).map((reason) => `group ${quote(group.Name)}: ${reason}`);
+  for (const group of job.TaskGroups)
+    yield* groupRefusals(group).map((reason) => `group ${quote(group.Name)}: ${reason}`);
 }
 
 /** Why a job is invalid or, if it is valid, why it cannot run here. */
@@ -86,7 +90,8 @@ export function checkJob(job: JobSpec): void {
 
 function* taskWarnings({ Config, LogConfig, Identity, Resources }: Task): Generator<string> {
   for (const option of ignoredOptions) if (option in Config) yield `option ${quote(option)} has no effect`;
-  if (LogConfig.Disabled || LogConfig.MaxFiles !== 10 || LogConfig.MaxFileSizeMB !== 10) yield "the logs block has no effect: the node rotates all logs alike";
+  if (LogConfig.Disabled || LogConfig.MaxFiles !== 10 || LogConfig.MaxFileSizeMB !== 10)
+    yield "the logs block has no effect: the node rotates all logs alike";
   if (Identity?.Env === true || Identity?.File === true) yield "the identity block has no effect: tasks get no token";
   if (Resources.Cores > 0) yield "cores are reserved but not pinned";
 }
@@ -96,7 +101,8 @@ function* groupWarnings(group: TaskGroup): Generator<string> {
   if (Update !== null && Update.MaxParallel > 1 && Update.MaxParallel > Count)
     yield `Update max parallel count is greater than task group count (${Update.MaxParallel} > ${Count}). A destructive change would result in the simultaneous replacement of all allocations.`;
   if (group.EphemeralDisk.Migrate) yield "the ephemeral disk is kept on the same node but not copied to another";
-  if (networksOf(group).some(({ MBits }) => MBits > 0)) yield "mbits has been deprecated as of Nomad 0.12.0. Please remove mbits from the network block";
+  if (networksOf(group).some(({ MBits }) => MBits > 0))
+    yield "mbits has been deprecated as of Nomad 0.12.0. Please remove mbits from the network block";
   if (networksOf(group).some(({ Hostname }) => Hostname !== "")) yield "the hostname of a network has no effect";
   for (const task of group.Tasks) yield* taskWarnings(task).map((warning) => `task ${quote(task.Name)}: ${warning}`);
 }

@@ -119,7 +119,12 @@ export interface Template {
   readonly Perms: string;
   readonly LeftDelim: string;
   readonly RightDelim: string;
-  readonly ChangeScript: { readonly Command: string; readonly Args: readonly string[]; readonly Timeout: number; readonly FailOnError: boolean } | null;
+  readonly ChangeScript: {
+    readonly Command: string;
+    readonly Args: readonly string[];
+    readonly Timeout: number;
+    readonly FailOnError: boolean;
+  } | null;
   readonly Splay: number;
   readonly VaultGrace: number;
   readonly Uid: number | null;
@@ -170,7 +175,11 @@ export interface Task {
   readonly KillSignal: string;
   readonly KillTimeout: number;
   readonly ShutdownDelay: number;
-  readonly VolumeMounts: readonly { readonly Volume: string; readonly Destination: string; readonly ReadOnly: boolean }[];
+  readonly VolumeMounts: readonly {
+    readonly Volume: string;
+    readonly Destination: string;
+    readonly ReadOnly: boolean;
+  }[];
   readonly Identity: { readonly Env: boolean; readonly File: boolean } | null;
   readonly Identities: readonly Fields[];
   readonly Vault: Fields | null;
@@ -203,7 +212,12 @@ export interface TaskGroup {
   readonly Meta: Fields<string>;
   readonly Networks: readonly Network[];
   readonly Services: readonly Service[];
-  readonly Volumes: Fields<{ readonly Name: string; readonly Type: string; readonly Source: string; readonly ReadOnly: boolean }>;
+  readonly Volumes: Fields<{
+    readonly Name: string;
+    readonly Type: string;
+    readonly Source: string;
+    readonly ReadOnly: boolean;
+  }>;
   readonly Consul: { readonly Namespace: string };
   readonly ShutdownDelay: number | null;
   readonly StopAfterClientDisconnect: number | null;
@@ -238,7 +252,11 @@ export interface JobSpec {
   readonly TaskGroups: readonly TaskGroup[];
   readonly Update: UpdateStrategy;
   readonly Periodic: Periodic | null;
-  readonly ParameterizedJob: { readonly Payload: string; readonly MetaRequired: readonly string[]; readonly MetaOptional: readonly string[] } | null;
+  readonly ParameterizedJob: {
+    readonly Payload: string;
+    readonly MetaRequired: readonly string[];
+    readonly MetaOptional: readonly string[];
+  } | null;
   readonly Multiregion: Fields | null;
   readonly Meta: Fields<string>;
   readonly ParentID: string;

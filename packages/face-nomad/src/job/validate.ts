@@ -6,7 +6,22 @@ import { formatDuration, second } from "../time.ts";
 import { constraintErrors } from "./constraints.ts";
 import { expressionsOf, parseCron } from "./cron.ts";
 import { isBatch, isSystem, portsOf, servicesOf } from "./spec.ts";
-import type { Artifact, Check, JobSpec, MigrateStrategy, Periodic, ReschedulePolicy, Resources, RestartPolicy, Service, Spread, Task, TaskGroup, Template, UpdateStrategy } from "./types.ts";
+import type {
+  Artifact,
+  Check,
+  JobSpec,
+  MigrateStrategy,
+  Periodic,
+  ReschedulePolicy,
+  Resources,
+  RestartPolicy,
+  Service,
+  Spread,
+  Task,
+  TaskGroup,
+  Template,
+  UpdateStrategy,
+} from "./types.ts";
 
 type Errors = Generator<string>;
 
@@ -18,7 +33,8 @@ function* nested(errors: Errors, prefix = ""): Errors {
 }
 
 function* numbered<Item>(noun: string, items: readonly Item[], errorsOf: (item: Item) => Errors): Errors {
-  for (const [index, item] of items.entries()) yield* nested(errorsOf(item), `${noun} ${index + 1} validation failed: `);
+  for (const [index, item] of items.entries())
+    yield* nested(errorsOf(item), `${noun} ${index + 1} validation failed: `);
 }
 
 function* nameErrors(items: readonly { readonly Name: string }[], noun: string, short: string): Errors {
@@ -64,7 +80,14 @@ function* restartErrors({ Mode, Attempts, Interval, Delay }: RestartPolicy): Err
     yield `Nomad can't restart the TaskGroup ${Attempts} times in an interval of ${formatDuration(Interval)} with a delay of ${formatDuration(Delay)}`;
 }
 
-function* rescheduleErrors({ Attempts, Unlimited, Interval, Delay, DelayFunction, MaxDelay }: ReschedulePolicy): Errors {
+function* rescheduleErrors({
+  Attempts,
+  Unlimited,
+  Interval,
+  Delay,
+  DelayFunction,
+  MaxDelay,
+}: ReschedulePolicy): Errors {
   if (Attempts <= 0 && !Unlimited) return;
   if (Attempts > 0 && Interval <= 0) yield "Interval must be a non zero value if Attempts > 0";
   if (Attempts > 0 && Unlimited) {
@@ -74,22 +97,26 @@ function* rescheduleErrors({ Attempts, Unlimited, Interval, Delay, DelayFunction
   if (Delay < 5 * second) yield `Delay cannot be less than 5s (got ${formatDuration(Delay)})`;
   if (!["constant", "exponential", "fibonacci"].includes(DelayFunction))
     yield `Invalid delay function ${quote(DelayFunction)}, must be one of ["constant" "exponential" "fibonacci"]`;
-  if (DelayFunction !== "constant" && MaxDelay < Delay) yield `Max Delay cannot be less than Delay ${formatDuration(Delay)} (got ${formatDuration(MaxDelay)})`;
+  if (DelayFunction !== "constant" && MaxDelay < Delay)
+    yield `Max Delay cannot be less than Delay ${formatDuration(Delay)} (got ${formatDuration(MaxDelay)})`;
   if (!Unlimited && Interval < 15 * second) yield `Interval cannot be less than 15s (got ${formatDuration(Interval)})`;
 }
 
 function* updateErrors(update: UpdateStrategy): Errors {
   const { HealthCheck, MaxParallel, Canary, MinHealthyTime, HealthyDeadline, ProgressDeadline, Stagger } = update;
   const [healthy, deadline, progress] = [MinHealthyTime, HealthyDeadline, ProgressDeadline].map(formatDuration);
-  if (!["checks", "task_states", "manual"].includes(HealthCheck)) yield `Invalid health check given: ${quote(HealthCheck)}`;
+  if (!["checks", "task_states", "manual"].includes(HealthCheck))
+    yield `Invalid health check given: ${quote(HealthCheck)}`;
   if (MaxParallel < 0) yield `Max parallel can not be less than zero: ${MaxParallel} < 0`;
   if (Canary < 0) yield `Canary count can not be less than zero: ${Canary} < 0`;
   if (Canary === 0 && update.AutoPromote) yield "Auto Promote requires a Canary count greater than zero";
   if (MinHealthyTime < 0) yield `Minimum healthy time may not be less than zero: ${healthy}`;
   if (HealthyDeadline <= 0) yield `Healthy deadline must be greater than zero: ${deadline}`;
   if (ProgressDeadline < 0) yield `Progress deadline must be zero or greater: ${progress}`;
-  if (MinHealthyTime >= HealthyDeadline) yield `Minimum healthy time must be less than healthy deadline: ${healthy} > ${deadline}`;
-  if (ProgressDeadline !== 0 && HealthyDeadline >= ProgressDeadline) yield `Healthy deadline must be less than progress deadline: ${deadline} > ${progress}`;
+  if (MinHealthyTime >= HealthyDeadline)
+    yield `Minimum healthy time must be less than healthy deadline: ${healthy} > ${deadline}`;
+  if (ProgressDeadline !== 0 && HealthyDeadline >= ProgressDeadline)
+    yield `Healthy deadline must be less than progress deadline: ${deadline} > ${progress}`;
   if (Stagger <= 0) yield `Stagger must be greater than zero: ${formatDuration(Stagger)}`;
 }
 
@@ -114,21 +141,24 @@ function* networkErrors(group: TaskGroup): Errors {
 }
 
 function* checkErrors(check: Check, service: Service): Errors {
-  if (check.Type !== "tcp" && check.Type !== "http") yield `invalid check type (${quote(check.Type)}), must be one of tcp, http`;
+  if (check.Type !== "tcp" && check.Type !== "http")
+    yield `invalid check type (${quote(check.Type)}), must be one of tcp, http`;
   else if (check.PortLabel === "" && service.PortLabel === "")
     yield `Check ${check.Name} invalid: check requires a port but neither check nor service ${quote(service.Name)} have a port`;
   else if (check.Type === "http" && check.Path === "") yield "http type must have http path";
   else if (check.Interval === 0) yield "missing required value interval. Interval cannot be less than 1s";
   else if (check.Interval < second) yield `interval (${formatDuration(check.Interval)}) cannot be lower than 1s`;
   else if (check.Timeout === 0) yield "missing required value timeout. Timeout cannot be less than 1s";
-  else if (check.Timeout < second) yield `timeout (${formatDuration(check.Timeout)}) is lower than required minimum timeout 1s`;
+  else if (check.Timeout < second)
+    yield `timeout (${formatDuration(check.Timeout)}) is lower than required minimum timeout 1s`;
 }
 
 function* serviceErrors(service: Service, group: TaskGroup): Errors {
   if (!/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/i.test(service.Name.replaceAll(/\$\{[\w.-]+\}/g, "x")))
     yield `Service name must be valid per RFC 1123 and can contain only alphanumeric characters or dashes and must be no longer than 63 characters: ${quote(service.Name)}`;
   if (service.Provider === "consul") return;
-  if (service.Provider !== "nomad") yield `Service provider must be "consul", or "nomad"; not ${quote(service.Provider)}`;
+  if (service.Provider !== "nomad")
+    yield `Service provider must be "consul", or "nomad"; not ${quote(service.Provider)}`;
   for (const check of service.Checks) yield* checkErrors(check, service);
   for (const label of new Set([service, ...service.Checks].map(({ PortLabel }) => PortLabel)))
     if (!/^\d*$/.test(label) && !portsOf(group).some((port) => port.Label === label))
@@ -145,8 +175,10 @@ function* scalingErrors({ Scaling, Count }: TaskGroup): Errors {
   if (Scaling.Max < 0) yield "maximum count must be specified and non-negative";
   else if (Scaling.Max < Scaling.Min) yield "maximum count must not be less than minimum count";
   if (Scaling.Min < 0) yield "minimum count must be specified and non-negative";
-  if (Count > Scaling.Max) yield "Scaling policy invalid: task group count must not be greater than maximum count in scaling policy";
-  if (Count < Scaling.Min) yield "Scaling policy invalid: task group count must not be less than minimum count in scaling policy";
+  if (Count > Scaling.Max)
+    yield "Scaling policy invalid: task group count must not be greater than maximum count in scaling policy";
+  if (Count < Scaling.Min)
+    yield "Scaling policy invalid: task group count must not be less than minimum count in scaling policy";
 }
 
 function* minimumErrors({ CPU, Cores, MemoryMB }: Resources): Errors {
@@ -160,7 +192,8 @@ function* resourceErrors(resources: Resources): Errors {
   if (CPU > 0 && Cores > 0) yield "Task can only ask for 'cpu' or 'cores' resource, not both.";
   yield* nested(minimumErrors(resources));
   if (DiskMB > 0) yield "Task can't ask for disk resources, they have to be specified at the task group level.";
-  if (MemoryMaxMB !== 0 && MemoryMaxMB < MemoryMB) yield `MemoryMaxMB value (${MemoryMaxMB}) should be larger than MemoryMB value (${MemoryMB})`;
+  if (MemoryMaxMB !== 0 && MemoryMaxMB < MemoryMB)
+    yield `MemoryMaxMB value (${MemoryMaxMB}) should be larger than MemoryMB value (${MemoryMB})`;
 }
 
 function* templateErrors(template: Template): Errors {
@@ -168,17 +201,20 @@ function* templateErrors(template: Template): Errors {
   if (SourcePath === "" && EmbeddedTmpl === "") yield "Must specify a source path or have an embedded template";
   if (DestPath === "") yield "Must specify a destination for the template";
   if (escapes(DestPath)) yield "destination escapes allocation directory";
-  if (!["noop", "signal", "script", "restart"].includes(ChangeMode)) yield "Invalid change mode. Must be one of the following: noop, signal, script, restart";
+  if (!["noop", "signal", "script", "restart"].includes(ChangeMode))
+    yield "Invalid change mode. Must be one of the following: noop, signal, script, restart";
   if (ChangeMode === "signal" && template.Envvars) yield "cannot use signals with env var templates";
   if (ChangeSignal !== "" && !isSignal(ChangeSignal)) yield `invalid signal ${quote(ChangeSignal)}`;
-  if (ChangeMode === "script" && template.ChangeScript === null) yield "must specify change script configuration value when change mode is script";
+  if (ChangeMode === "script" && template.ChangeScript === null)
+    yield "must specify change script configuration value when change mode is script";
   if (template.Splay < 0) yield "Must specify positive splay value";
   if (!/^[0-7]{1,4}$/.test(Perms)) yield `Failed to parse ${quote(Perms)} as octal`;
 }
 
 function* artifactErrors({ GetterSource, GetterMode, RelativeDest }: Artifact): Errors {
   if (GetterSource === "") yield "source must be specified";
-  if (!["any", "file", "dir"].includes(GetterMode)) yield `invalid artifact mode ${quote(GetterMode)}; must be one of: any, file, dir`;
+  if (!["any", "file", "dir"].includes(GetterMode))
+    yield `invalid artifact mode ${quote(GetterMode)}; must be one of: any, file, dir`;
   if (escapes(RelativeDest)) yield "destination escapes allocation directory";
 }
 
@@ -195,11 +231,14 @@ function* taskErrors(job: JobSpec, group: TaskGroup, task: Task): Errors {
   yield* nested(resourceErrors(task.Resources));
   yield* placementErrors(job, task);
   const logsMB = LogConfig.MaxFiles * LogConfig.MaxFileSizeMB;
-  if (logsMB >= group.EphemeralDisk.SizeMB) yield `log storage (${logsMB} MB) must be less than requested disk capacity (${group.EphemeralDisk.SizeMB} MB)`;
+  if (logsMB >= group.EphemeralDisk.SizeMB)
+    yield `log storage (${logsMB} MB) must be less than requested disk capacity (${group.EphemeralDisk.SizeMB} MB)`;
   yield* numbered("Artifact", task.Artifacts, artifactErrors);
   yield* numbered("Template", task.Templates, templateErrors);
-  if (escapes(`local/${task.DispatchPayload?.File}`)) yield "Dispatch Payload validation failed: destination escapes allocation directory";
-  if (Lifecycle !== null && !["prestart", "poststart", "poststop"].includes(Lifecycle.Hook)) yield `Lifecycle validation failed: invalid hook: ${Lifecycle.Hook}`;
+  if (escapes(`local/${task.DispatchPayload?.File}`))
+    yield "Dispatch Payload validation failed: destination escapes allocation directory";
+  if (Lifecycle !== null && !["prestart", "poststart", "poststop"].includes(Lifecycle.Hook))
+    yield `Lifecycle validation failed: invalid hook: ${Lifecycle.Hook}`;
   for (const [index, { Volume }] of task.VolumeMounts.entries())
     if (!Object.hasOwn(group.Volumes, Volume)) yield `Volume Mount (${index}) references undefined volume ${Volume}`;
 }
@@ -221,7 +260,8 @@ function* groupErrors(job: JobSpec, group: TaskGroup): Errors {
   else if (Migrate !== null) yield* nested(migrateErrors(Migrate));
   yield* nameErrors(Tasks, "Task", "task");
   if (Tasks.filter((task) => task.Leader).length > 1) yield "Only one task may be marked as leader";
-  if (Tasks.length > 0 && Tasks.every((task) => task.Lifecycle !== null)) yield `Task group ${group.Name} must have at least one main task`;
+  if (Tasks.length > 0 && Tasks.every((task) => task.Lifecycle !== null))
+    yield `Task group ${group.Name} must have at least one main task`;
   yield* nested(networkErrors(group), "Task group network validation failed: ");
   yield* nested(groupServiceErrors(group), "Task group service validation failed: ");
   yield* nested(scalingErrors(group), "Task group scaling policy validation failed: ");
@@ -251,7 +291,8 @@ function* periodicErrors(periodic: Periodic): Errors {
 function* parameterErrors({ Payload, MetaRequired, MetaOptional }: NonNullable<JobSpec["ParameterizedJob"]>): Errors {
   if (!["optional", "required", "forbidden"].includes(Payload)) yield `Unknown payload requirement: ${quote(Payload)}`;
   const both = MetaRequired.filter((key) => MetaOptional.includes(key));
-  if (both.length > 0) yield `Required and optional meta keys should be disjoint. Following keys exist in both: [${both.join(" ")}]`;
+  if (both.length > 0)
+    yield `Required and optional meta keys should be disjoint. Following keys exist in both: [${both.join(" ")}]`;
 }
 
 /** Yields every reason why a job is invalid. */
@@ -266,8 +307,10 @@ export function* jobErrors(job: JobSpec): Generator<string> {
   yield* placementErrors(job, job);
   yield* nameErrors(job.TaskGroups, "Job task group", "group");
   for (const { Name, Count } of job.TaskGroups)
-    if (job.Type === "system" && Count > 1) yield `Job task group ${Name} has count ${Count}. Count cannot exceed 1 with system scheduler`;
-  for (const group of job.TaskGroups) yield* nested(groupErrors(job, group), `Task group ${group.Name} validation failed: `);
+    if (job.Type === "system" && Count > 1)
+      yield `Job task group ${Name} has count ${Count}. Count cannot exceed 1 with system scheduler`;
+  for (const group of job.TaskGroups)
+    yield* nested(groupErrors(job, group), `Task group ${group.Name} validation failed: `);
   if (job.Periodic !== null) {
     if (!isBatch(job)) yield 'Periodic can only be used with "batch" or "sysbatch" scheduler';
     yield* nested(periodicErrors(job.Periodic));

@@ -1,7 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
 import { mapValues } from "../decode.ts";
 import { errorList, fail, quote } from "../errors.ts";
-import { type Allocation, type Deployment, type DeploymentGroup, isActive, isLive, type Job, newRecord } from "../state/records.ts";
+import {
+  type Allocation,
+  type Deployment,
+  type DeploymentGroup,
+  isActive,
+  isLive,
+  type Job,
+  newRecord,
+} from "../state/records.ts";
 import type { State } from "../state/state.ts";
 import { jobKey, ownerKey } from "../state/tables.ts";
 import type { Transaction } from "../state/transaction.ts";
@@ -16,7 +24,9 @@ export function currentDeployment(state: State, job: Job): Deployment | undefine
 }
 
 export function deploymentAllocations(state: State, deployment: Deployment, group?: string): readonly Allocation[] {
-  return state.by("allocations", "job", ownerKey(deployment)).filter((one) => one.DeploymentID === deployment.ID && (group ?? one.TaskGroup) === one.TaskGroup);
+  return state
+    .by("allocations", "job", ownerKey(deployment))
+    .filter((one) => one.DeploymentID === deployment.ID && (group ?? one.TaskGroup) === one.TaskGroup);
 }
 
 export function awaitsPromotion({ DesiredCanaries, Promoted }: DeploymentGroup): boolean {
@@ -26,22 +36,54 @@ export function awaitsPromotion({ DesiredCanaries, Promoted }: DeploymentGroup):
 function runningDescription(groups: Deployment["TaskGroups"]): string {
   const waiting = Object.values(groups).filter(awaitsPromotion);
   if (waiting.length === 0) return "Deployment is running";
-  return waiting.every(({ AutoPromote }) => AutoPromote) ? "Deployment is running pending automatic promotion" : "Deployment is running but requires manual promotion";
+  return waiting.every(({ AutoPromote }) => AutoPromote)
+    ? "Deployment is running pending automatic promotion"
+    : "Deployment is running but requires manual promotion";
 }
 
 function withNewDeadline(tx: Transaction, group: DeploymentGroup): DeploymentGroup {
-  return { ...group, RequireProgressBy: group.ProgressDeadline === 0 ? null : isoTime(tx.nowMs + toMs(group.ProgressDeadline)) };
+  return {
+    ...group,
+    RequireProgressBy: group.ProgressDeadline === 0 ? null : isoTime(tx.nowMs + toMs(group.ProgressDeadline)),
+  };
 }
 
 /** Adds a group to the deployment of the job's current version, which is created if necessary. */
-export function joinDeployment(tx: Transaction, job: Job, name: string, goal: Pick<DeploymentGroup, "AutoRevert" | "AutoPromote" | "ProgressDeadline" | "DesiredTotal" | "DesiredCanaries">): Deployment {
+export function joinDeployment(
+  tx: Transaction,
+  job: Job,
+  name: string,
+  goal: Pick<DeploymentGroup, "AutoRevert" | "AutoPromote" | "ProgressDeadline" | "DesiredTotal" | "DesiredCanaries">,
+): Deployment {
   const current = currentDeployment(tx, job);
-  const group = { ...goal, Promoted: false, PlacedCanaries: [], PlacedAllocs: 0, HealthyAllocs: 0, UnhealthyAllocs: 0, RequireProgressBy: null };
+  const group = {
+    ...goal,
+    Promoted: false,
+    PlacedCanaries: [],
+    PlacedAllocs: 0,
+    HealthyAllocs: 0,
+    UnhealthyAllocs: 0,
+    RequireProgressBy: null,
+  };
   const TaskGroups = { ...current?.TaskGroups, [name]: group };
   return tx.put("deployments", {
-    ID: tx.uuid(), Namespace: job.Namespace, JobID: job.ID, JobVersion: job.Version, JobModifyIndex: job.ModifyIndex, JobSpecModifyIndex: job.JobModifyIndex, JobCreateIndex: job.CreateIndex,
-    IsMultiregion: false, EvalPriority: job.Priority, Status: "running", CreateTime: tx.nowNs, versionId: job.versionId, lineageId: job.lineageId,
-    ...newRecord, ...current, TaskGroups, StatusDescription: runningDescription(TaskGroups),
+    ID: tx.uuid(),
+    Namespace: job.Namespace,
+    JobID: job.ID,
+    JobVersion: job.Version,
+    JobModifyIndex: job.ModifyIndex,
+    JobSpecModifyIndex: job.JobModifyIndex,
+    JobCreateIndex: job.CreateIndex,
+    IsMultiregion: false,
+    EvalPriority: job.Priority,
+    Status: "running",
+    CreateTime: tx.nowNs,
+    versionId: job.versionId,
+    lineageId: job.lineageId,
+    ...newRecord,
+    ...current,
+    TaskGroups,
+    StatusDescription: runningDescription(TaskGroups),
   });
 }
 
@@ -50,23 +92,36 @@ export function countDeployment(tx: Transaction, key: string): void {
   for (const deployment of tx.by("deployments", "job", key).filter(isActive)) {
     const TaskGroups = mapValues(deployment.TaskGroups, (before, name) => {
       const placed = deploymentAllocations(tx, deployment, name);
-      const count = (health: boolean): number => placed.filter(({ DeploymentStatus }) => DeploymentStatus?.Healthy === health).length;
+      const count = (health: boolean): number =>
+        placed.filter(({ DeploymentStatus }) => DeploymentStatus?.Healthy === health).length;
       const canaries = placed.filter(({ DeploymentStatus }) => DeploymentStatus?.Canary).map(({ ID }) => ID);
-      const group = { ...before, PlacedAllocs: placed.length, HealthyAllocs: count(true), UnhealthyAllocs: count(false), PlacedCanaries: [...new Set([...before.PlacedCanaries, ...canaries])] };
-      return group.HealthyAllocs > before.HealthyAllocs || (before.PlacedAllocs === 0 && placed.length > 0) ? withNewDeadline(tx, group) : group;
+      const group = {
+        ...before,
+        PlacedAllocs: placed.length,
+        HealthyAllocs: count(true),
+        UnhealthyAllocs: count(false),
+        PlacedCanaries: [...new Set([...before.PlacedCanaries, ...canaries])],
+      };
+      return group.HealthyAllocs > before.HealthyAllocs || (before.PlacedAllocs === 0 && placed.length > 0)
+        ? withNewDeadline(tx, group)
+        : group;
     });
     tx.patch("deployments", deployment, { TaskGroups });
   }
 }
 
 function healthyCount(state: State, deployment: Deployment, group: string): number {
-  return deploymentAllocations(state, deployment, group).filter((one) => isLive(one) && one.DeploymentStatus?.Healthy).length;
+  return deploymentAllocations(state, deployment, group).filter((one) => isLive(one) && one.DeploymentStatus?.Healthy)
+    .length;
 }
 
 /** The groups that lack healthy allocations for their current step: the canaries, or all of them. */
 function laggingGroups(state: State, deployment: Deployment): readonly DeploymentGroup[] {
   return Object.entries(deployment.TaskGroups)
-    .filter(([name, group]) => healthyCount(state, deployment, name) < (awaitsPromotion(group) ? group.DesiredCanaries : group.DesiredTotal))
+    .filter(
+      ([name, group]) =>
+        healthyCount(state, deployment, name) < (awaitsPromotion(group) ? group.DesiredCanaries : group.DesiredTotal),
+    )
     .map(([, group]) => group);
 }
 
@@ -75,10 +130,17 @@ export function settleDeployments(tx: Transaction, key: string): void {
   const job = tx.get("jobs", key);
   for (const deployment of tx.by("deployments", "job", key).filter(isActive)) {
     if (job === undefined || job.versionId !== deployment.versionId) {
-      const StatusDescription = job === undefined || job.Stop ? "Cancelled because job is stopped" : "Cancelled due to newer version of job";
+      const StatusDescription =
+        job === undefined || job.Stop ? "Cancelled because job is stopped" : "Cancelled due to newer version of job";
       tx.patch("deployments", deployment, { Status: "cancelled", StatusDescription });
-    } else if (laggingGroups(tx, deployment).length === 0 && !Object.values(deployment.TaskGroups).some(awaitsPromotion)) {
-      tx.patch("deployments", deployment, { Status: "successful", StatusDescription: "Deployment completed successfully" });
+    } else if (
+      laggingGroups(tx, deployment).length === 0 &&
+      !Object.values(deployment.TaskGroups).some(awaitsPromotion)
+    ) {
+      tx.patch("deployments", deployment, {
+        Status: "successful",
+        StatusDescription: "Deployment completed successfully",
+      });
       markStable(tx, job, true);
     }
   }
@@ -92,27 +154,48 @@ export function evaluateDeployment(tx: Transaction, deployment: Deployment): str
 
 export function setPaused(tx: Transaction, deployment: Deployment, isPaused: boolean): void {
   const TaskGroups = mapValues(deployment.TaskGroups, (group) => withNewDeadline(tx, group));
-  tx.patch("deployments", deployment, isPaused ? { Status: "paused", StatusDescription: "Deployment is paused" } : { Status: "running", StatusDescription: "Deployment is running", TaskGroups });
+  tx.patch(
+    "deployments",
+    deployment,
+    isPaused
+      ? { Status: "paused", StatusDescription: "Deployment is paused" }
+      : { Status: "running", StatusDescription: "Deployment is running", TaskGroups },
+  );
 }
 
 /** Promotes the canaries of the named groups. Throws unless all of them are healthy. */
 export function promote(tx: Transaction, deployment: Deployment, names: readonly string[]): void {
-  const groups = Object.entries(deployment.TaskGroups).filter(([name, group]) => names.includes(name) && awaitsPromotion(group));
+  const groups = Object.entries(deployment.TaskGroups).filter(
+    ([name, group]) => names.includes(name) && awaitsPromotion(group),
+  );
   const errors = groups.flatMap(([name, { DesiredCanaries }]) => {
     const healthy = healthyCount(tx, deployment, name);
-    return healthy < DesiredCanaries ? [`Task group ${quote(name)} has ${healthy}/${DesiredCanaries} healthy allocations`] : [];
+    return healthy < DesiredCanaries
+      ? [`Task group ${quote(name)} has ${healthy}/${DesiredCanaries} healthy allocations`]
+      : [];
   });
   if (errors.length > 0) fail(500, errorList(errors));
   if (groups.length === 0) fail(500, "no canaries to promote");
   for (const allocation of groups.flatMap(([name]) => deploymentAllocations(tx, deployment, name)))
-    if (allocation.DeploymentStatus !== null && isLive(allocation)) tx.patch("allocations", allocation, { DeploymentStatus: { ...allocation.DeploymentStatus, Canary: false } });
-  const TaskGroups = mapValues(deployment.TaskGroups, (group, name) => (names.includes(name) ? withNewDeadline(tx, { ...group, Promoted: true }) : group));
-  tx.patch("deployments", deployment, { TaskGroups, ...(deployment.Status === "running" ? { StatusDescription: runningDescription(TaskGroups) } : {}) });
+    if (allocation.DeploymentStatus !== null && isLive(allocation))
+      tx.patch("allocations", allocation, { DeploymentStatus: { ...allocation.DeploymentStatus, Canary: false } });
+  const TaskGroups = mapValues(deployment.TaskGroups, (group, name) =>
+    names.includes(name) ? withNewDeadline(tx, { ...group, Promoted: true }) : group,
+  );
+  tx.patch("deployments", deployment, {
+    TaskGroups,
+    ...(deployment.Status === "running" ? { StatusDescription: runningDescription(TaskGroups) } : {}),
+  });
   tx.eventType = "DeploymentPromotion";
 }
 
 /** Fails a deployment. If one of the groups at fault has `auto_revert`, reverts to the last stable version and returns its number. */
-export function failDeployment(tx: Transaction, deployment: Deployment, reason: string, atFault: readonly DeploymentGroup[]): number | null {
+export function failDeployment(
+  tx: Transaction,
+  deployment: Deployment,
+  reason: string,
+  atFault: readonly DeploymentGroup[],
+): number | null {
   const finish = (detail: string): null => {
     tx.patch("deployments", deployment, { Status: "failed", StatusDescription: reason + detail });
     return null;
@@ -121,7 +204,8 @@ export function failDeployment(tx: Transaction, deployment: Deployment, reason: 
   if (job?.versionId !== deployment.versionId || !atFault.some(({ AutoRevert }) => AutoRevert)) return finish("");
   const stable = versionsOf(tx, job).find(({ Stable }) => Stable);
   if (stable === undefined) return finish(" - no stable job version to auto revert to");
-  if (isDeepStrictEqual(specOf(stable), specOf(job))) return finish(` - not rolling back to stable job version ${stable.Version} as current job has same specification`);
+  if (isDeepStrictEqual(specOf(stable), specOf(job)))
+    return finish(` - not rolling back to stable job version ${stable.Version} as current job has same specification`);
   finish(` - rolling back to job version ${stable.Version}`);
   addVersion(tx, specOf(stable));
   return stable.Version;
@@ -134,11 +218,14 @@ export function watchDeployment(tx: Transaction, key: string): void {
   if (deployment?.Status !== "running") return;
   const lagging = laggingGroups(tx, deployment);
   const unhealthy = lagging.filter((group) => group.ProgressDeadline === 0 && group.UnhealthyAllocs > 0);
-  const late = lagging.filter((group) => group.RequireProgressBy !== null && tx.isDue(Date.parse(group.RequireProgressBy)));
+  const late = lagging.filter(
+    (group) => group.RequireProgressBy !== null && tx.isDue(Date.parse(group.RequireProgressBy)),
+  );
   const waiting = Object.values(deployment.TaskGroups).filter(awaitsPromotion);
   if (unhealthy.length > 0) failDeployment(tx, deployment, unhealthyDescription, unhealthy);
   else if (late.length > 0) failDeployment(tx, deployment, "Failed due to progress deadline", late);
-  else if (waiting.length > 0 && waiting.every((group) => group.AutoPromote && !lagging.includes(group))) promote(tx, deployment, Object.keys(deployment.TaskGroups));
+  else if (waiting.length > 0 && waiting.every((group) => group.AutoPromote && !lagging.includes(group)))
+    promote(tx, deployment, Object.keys(deployment.TaskGroups));
   else return;
   evaluateDeployment(tx, deployment);
 }

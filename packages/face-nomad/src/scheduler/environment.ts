@@ -19,7 +19,15 @@ type Entry = readonly [name: string, value: string | number];
 function portEntries({ group, allocation }: Assignment): readonly Entry[] {
   return allocation.ports.flatMap((port) => {
     const [inner, address] = [innerPort(group, port), hostAndPort(port.HostIP, port.Value)];
-    const values = { PORT: inner, ALLOC_PORT: inner, HOST_PORT: port.Value, IP: port.HostIP, HOST_IP: port.HostIP, ADDR: address, HOST_ADDR: address };
+    const values = {
+      PORT: inner,
+      ALLOC_PORT: inner,
+      HOST_PORT: port.Value,
+      IP: port.HostIP,
+      HOST_IP: port.HostIP,
+      ADDR: address,
+      HOST_ADDR: address,
+    };
     return Object.entries(values).map(([name, value]): Entry => [`${name}_${port.Label}`, value]);
   });
 }
@@ -35,13 +43,23 @@ function metaEntries({ job, group, node }: Assignment, task: Task | undefined): 
 export function taskEnvironment(assignment: Assignment, task?: Task, extra: Fields<string> = {}): Fields<string> {
   const { job, group, allocation, node } = assignment;
   const fixed = {
-    ALLOC_ID: allocation.ID, SHORT_ALLOC_ID: allocation.ID.slice(0, 8), ALLOC_NAME: allocation.Name, ALLOC_INDEX: allocation.slot,
-    GROUP_NAME: group.Name, JOB_ID: job.ID, JOB_NAME: job.Name, NAMESPACE: job.Namespace, DC: node.Datacenter, REGION: region,
+    ALLOC_ID: allocation.ID,
+    SHORT_ALLOC_ID: allocation.ID.slice(0, 8),
+    ALLOC_NAME: allocation.Name,
+    ALLOC_INDEX: allocation.slot,
+    GROUP_NAME: group.Name,
+    JOB_ID: job.ID,
+    JOB_NAME: job.Name,
+    NAMESPACE: job.Namespace,
+    DC: node.Datacenter,
+    REGION: region,
     ...(job.ParentID === "" ? {} : { JOB_PARENT_ID: job.ParentID }),
     ...(task && { TASK_NAME: task.Name, CPU_LIMIT: cpuMHzOf(task), MEMORY_LIMIT: task.Resources.MemoryMB }),
   };
   const entries = [...Object.entries(fixed), ...portEntries(assignment), ...metaEntries(assignment, task)];
-  const builtIn = Object.fromEntries(entries.map(([name, value]) => [`NOMAD_${name.replaceAll(/[^\w.]/g, "_")}`, String(value)]));
+  const builtIn = Object.fromEntries(
+    entries.map(([name, value]) => [`NOMAD_${name.replaceAll(/[^\w.]/g, "_")}`, String(value)]),
+  );
   const values = { ...propertiesOf(node), ...builtIn, ...extra };
   return { ...builtIn, ...mapValues(task?.Env ?? {}, (value) => interpolate(value, values)), ...extra };
 }

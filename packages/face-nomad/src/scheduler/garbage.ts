@@ -21,7 +21,8 @@ function isNeeded(allocation: Allocation, job: Job | undefined): boolean {
 
 /** Deletes a job's finished records once they are old enough, or all of them if `isForced`. */
 export function collectGarbage(tx: Transaction, key: string, isForced = false): void {
-  const isOld = (sinceNs: number, lifetime = recordLifetime): boolean => !tx.isFull && (isForced || tx.isDue(toMs(sinceNs + lifetime)));
+  const isOld = (sinceNs: number, lifetime = recordLifetime): boolean =>
+    !tx.isFull && (isForced || tx.isDue(toMs(sinceNs + lifetime)));
   const allocations = tx.by("allocations", "job", key);
   const current = tx.pin("jobs", key);
   if (current?.Status === "dead" && (current.Stop || isBatch(current)) && allocations.every(hasEnded)) {
@@ -34,10 +35,16 @@ export function collectGarbage(tx: Transaction, key: string, isForced = false): 
     deletePod(tx, allocation);
     tx.delete("allocations", allocation.ID);
   }
-  const referenced = new Set(tx.by("allocations", "job", key).flatMap(({ EvalID, DeploymentID, versionId }) => [EvalID, DeploymentID, versionId]));
-  for (const one of tx.by("evaluations", "job", key)) if (!isOpen(one) && !referenced.has(one.ID) && isOld(one.ModifyTime)) tx.delete("evaluations", one.ID);
+  const referenced = new Set(
+    tx
+      .by("allocations", "job", key)
+      .flatMap(({ EvalID, DeploymentID, versionId }) => [EvalID, DeploymentID, versionId]),
+  );
+  for (const one of tx.by("evaluations", "job", key))
+    if (!isOpen(one) && !referenced.has(one.ID) && isOld(one.ModifyTime)) tx.delete("evaluations", one.ID);
   for (const one of tx.by("deployments", "job", key))
-    if (!isActive(one) && one.versionId !== job?.versionId && !referenced.has(one.ID) && isOld(one.CreateTime)) tx.delete("deployments", one.ID);
+    if (!isActive(one) && one.versionId !== job?.versionId && !referenced.has(one.ID) && isOld(one.CreateTime))
+      tx.delete("deployments", one.ID);
   for (const { versionId } of job === undefined ? [] : versionsOf(tx, job)) referenced.add(versionId);
   for (const { versionId } of tx.by("versions", "job", key)) {
     if (referenced.has(versionId) || tx.isFull) continue;

@@ -25,12 +25,27 @@ export interface Registration {
 }
 
 export function specOf(job: Job): JobSpec {
-  return omit(job, "Status", "StatusDescription", "Stable", "Version", "SubmitTime", "CreateIndex", "ModifyIndex", "JobModifyIndex", "versionId", "lineageId", "manifestDigest");
+  return omit(
+    job,
+    "Status",
+    "StatusDescription",
+    "Stable",
+    "Version",
+    "SubmitTime",
+    "CreateIndex",
+    "ModifyIndex",
+    "JobModifyIndex",
+    "versionId",
+    "lineageId",
+    "manifestDigest",
+  );
 }
 
 /** The versions that a job can be reverted to, newest first. The latest stable one is always among them. */
 export function versionsOf(state: State, job: Job): readonly Job[] {
-  const older = state.by("versions", "job", jobKey(job)).filter((one) => one.lineageId === job.lineageId && one.Version < job.Version);
+  const older = state
+    .by("versions", "job", jobKey(job))
+    .filter((one) => one.lineageId === job.lineageId && one.Version < job.Version);
   const versions = [job, ...older.sort((a, b) => b.Version - a.Version)];
   const stable = versions.findIndex(({ Stable }) => Stable);
   return versions.filter((_, index) => index === stable || index < keptVersions - Number(stable >= keptVersions));
@@ -41,9 +56,27 @@ export function markStable(tx: Transaction, version: Job, Stable: boolean): void
   if (tx.get("jobs", jobKey(version))?.versionId === version.versionId) tx.patch("jobs", version, { Stable });
 }
 
-export function newEvaluation(tx: Transaction, job: Job, TriggeredBy: string, fields: Partial<Evaluation> = {}): Evaluation {
+export function newEvaluation(
+  tx: Transaction,
+  job: Job,
+  TriggeredBy: string,
+  fields: Partial<Evaluation> = {},
+): Evaluation {
   const { Namespace, Priority, Type, JobModifyIndex } = job;
-  return { ID: tx.uuid(), Namespace, JobID: job.ID, Priority, Type, TriggeredBy, JobModifyIndex, Status: "pending", CreateTime: tx.nowNs, ModifyTime: tx.nowNs, ...newRecord, ...fields };
+  return {
+    ID: tx.uuid(),
+    Namespace,
+    JobID: job.ID,
+    Priority,
+    Type,
+    TriggeredBy,
+    JobModifyIndex,
+    Status: "pending",
+    CreateTime: tx.nowNs,
+    ModifyTime: tx.nowNs,
+    ...newRecord,
+    ...fields,
+  };
 }
 
 /** Creates an evaluation and returns its id. */
@@ -52,10 +85,15 @@ export function evaluate(tx: Transaction, job: Job, trigger: string, fields: Par
 }
 
 function checkUpdate(current: JobSpec | undefined, spec: JobSpec): void {
-  if (current === undefined) return spec.Dispatched ? fail(500, "job can't be submitted with 'Dispatched' set") : undefined;
-  if (current.Type !== spec.Type) fail(500, `cannot update job from type ${quote(current.Type)} to ${quote(spec.Type)}`);
+  if (current === undefined)
+    return spec.Dispatched ? fail(500, "job can't be submitted with 'Dispatched' set") : undefined;
+  if (current.Type !== spec.Type)
+    fail(500, `cannot update job from type ${quote(current.Type)} to ${quote(spec.Type)}`);
   if (current.Dispatched !== spec.Dispatched) fail(500, "field 'Dispatched' is read-only");
-  for (const [field, word] of [["Periodic", "periodic"], ["ParameterizedJob", "parameterized"]] as const) {
+  for (const [field, word] of [
+    ["Periodic", "periodic"],
+    ["ParameterizedJob", "parameterized"],
+  ] as const) {
     const [from, to] = [current, spec].map((job) => (job[field] === null ? `non-${word}` : word));
     if (from !== to) fail(500, `cannot update ${from} job to being ${to}`);
   }
@@ -65,8 +103,11 @@ function checkUpdate(current: JobSpec | undefined, spec: JobSpec): void {
 export function admit(tx: Transaction, spec: JobSpec): void {
   const refuse = (message: string): never => fail(500, errorList([message]));
   checkJob(spec);
-  const namespace = tx.pin("namespaces", spec.Namespace) ?? refuse(`job ${quote(spec.ID)} is in nonexistent namespace ${quote(spec.Namespace)}`);
-  if (tx.pin("pools", spec.NodePool) === undefined) refuse(`job ${quote(spec.ID)} is in nonexistent node pool ${quote(spec.NodePool)}`);
+  const namespace =
+    tx.pin("namespaces", spec.Namespace) ??
+    refuse(`job ${quote(spec.ID)} is in nonexistent namespace ${quote(spec.Namespace)}`);
+  if (tx.pin("pools", spec.NodePool) === undefined)
+    refuse(`job ${quote(spec.ID)} is in nonexistent node pool ${quote(spec.NodePool)}`);
   const { EnabledTaskDrivers: enabled = [], DisabledTaskDrivers: disabled = [] } = namespace.Capabilities ?? {};
   for (const { Driver } of spec.TaskGroups.flatMap((group) => group.Tasks))
     if (disabled.includes(Driver) || (enabled.length > 0 && !enabled.includes(Driver)))
@@ -76,7 +117,8 @@ export function admit(tx: Transaction, spec: JobSpec): void {
 
 function putManifest(tx: Transaction, spec: JobSpec): JobManifest {
   const manifest = manifestOf(spec);
-  const { metadata = { ...manifest.metadata, uid: tx.uuid(), creationTimestamp: isoTime(tx.nowMs) } } = tx.get("manifests", objectKey(manifest)) ?? {};
+  const { metadata = { ...manifest.metadata, uid: tx.uuid(), creationTimestamp: isoTime(tx.nowMs) } } =
+    tx.get("manifests", objectKey(manifest)) ?? {};
   return tx.put("manifests", { ...manifest, metadata });
 }
 
@@ -85,10 +127,17 @@ export function addVersion(tx: Transaction, spec: JobSpec, manifest: JobManifest
   const current = tx.get("jobs", jobKey(spec));
   const job: Job = {
     ...spec,
-    Status: current?.Status ?? "pending", StatusDescription: "", Stable: false,
+    Status: current?.Status ?? "pending",
+    StatusDescription: "",
+    Stable: false,
     Version: current === undefined ? 0 : current.Version + 1,
-    SubmitTime: tx.nowNs, CreateIndex: current?.CreateIndex ?? commitIndex, ModifyIndex: commitIndex, JobModifyIndex: commitIndex,
-    versionId: tx.uuid(), lineageId: current?.lineageId ?? tx.uuid(), manifestDigest: digest(manifest.spec),
+    SubmitTime: tx.nowNs,
+    CreateIndex: current?.CreateIndex ?? commitIndex,
+    ModifyIndex: commitIndex,
+    JobModifyIndex: commitIndex,
+    versionId: tx.uuid(),
+    lineageId: current?.lineageId ?? tx.uuid(),
+    manifestDigest: digest(manifest.spec),
   };
   if (current !== undefined) tx.put("versions", current);
   tx.put("versions", job);
@@ -96,9 +145,15 @@ export function addVersion(tx: Transaction, spec: JobSpec, manifest: JobManifest
 }
 
 /** Evaluates a job, after adding a version if `spec` differs from the current one. */
-export function register(tx: Transaction, spec: JobSpec, trigger = "job-register", manifest?: JobManifest): Registration {
+export function register(
+  tx: Transaction,
+  spec: JobSpec,
+  trigger = "job-register",
+  manifest?: JobManifest,
+): Registration {
   const current = tx.pin("jobs", jobKey(spec));
-  const job = current !== undefined && isDeepStrictEqual(specOf(current), spec) ? current : addVersion(tx, spec, manifest);
+  const job =
+    current !== undefined && isDeepStrictEqual(specOf(current), spec) ? current : addVersion(tx, spec, manifest);
   return { job, evalId: isParent(job) ? "" : evaluate(tx, job, trigger) };
 }
 
@@ -128,12 +183,15 @@ export function applyManifest(tx: Transaction, key: string): void {
   try {
     const spec = canonicalize(manifest.spec, manifest.metadata.namespace ?? fail(400, "metadata.namespace is missing"));
     admit(tx, spec);
-    if (objectName(spec.ID) !== manifest.metadata.name) fail(400, `metadata.name must be ${quote(objectName(spec.ID))} for job ${quote(spec.ID)}`);
+    if (objectName(spec.ID) !== manifest.metadata.name)
+      fail(400, `metadata.name must be ${quote(objectName(spec.ID))} for job ${quote(spec.ID)}`);
     tx.patch("manifests", manifest, { status: {} });
     tx.patch("jobs", register(tx, spec, "job-register", manifest).job, { manifestDigest });
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    tx.patch("manifests", manifest, { status: { ...manifest.status, phase: "refused", message: error.message.trim() } });
+    tx.patch("manifests", manifest, {
+      status: { ...manifest.status, phase: "refused", message: error.message.trim() },
+    });
   }
 }
 
@@ -151,5 +209,6 @@ export function launchIfDue(tx: Transaction, key: string): void {
   const dueMs = nextLaunchMs(job.Periodic, Math.max(activity.launchedMs ?? 0, toMs(job.SubmitTime)));
   if (!tx.isDue(dueMs)) return;
   tx.put("activities", { ...activity, launchedMs: tx.nowMs });
-  if (!job.Periodic.ProhibitOverlap || tx.by("jobs", "parent", key).every(({ Status }) => Status === "dead")) launch(tx, job, dueMs);
+  if (!job.Periodic.ProhibitOverlap || tx.by("jobs", "parent", key).every(({ Status }) => Status === "dead"))
+    launch(tx, job, dueMs);
 }

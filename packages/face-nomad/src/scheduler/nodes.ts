@@ -18,7 +18,11 @@ export function withPrefix(prefix: string, fields: Fields<string>): Fields<strin
 
 /** The entries whose key starts with `prefix`, without it. */
 export function underPrefix(prefix: string, fields: Fields<string> = {}): Fields<string> {
-  return Object.fromEntries(Object.entries(fields).flatMap(([key, value]) => (key.startsWith(prefix) ? [[key.slice(prefix.length), value]] : [])));
+  return Object.fromEntries(
+    Object.entries(fields).flatMap(([key, value]) =>
+      key.startsWith(prefix) ? [[key.slice(prefix.length), value]] : [],
+    ),
+  );
 }
 
 export function datacenterOf(zone = "default"): string {
@@ -32,22 +36,41 @@ export function propertiesOf(node: ClientNode): Fields<string> {
   const properties = knownProperties.get(node) ?? {
     ...withPrefix("attr.", node.Attributes),
     ...withPrefix("meta.", node.Meta),
-    ...withPrefix("node.", { "unique.id": node.ID, "unique.name": node.Name, datacenter: node.Datacenter, class: node.NodeClass, pool: node.NodePool, region }),
+    ...withPrefix("node.", {
+      "unique.id": node.ID,
+      "unique.name": node.Name,
+      datacenter: node.Datacenter,
+      class: node.NodeClass,
+      pool: node.NodePool,
+      region,
+    }),
   };
   knownProperties.set(node, properties);
   return properties;
 }
 
 function attributesOf({ metadata, status }: Node, address: string, capacity: ClientNode["capacity"]): Fields<string> {
-  const { operatingSystem = "linux", kernelVersion = "", architecture = "", osImage = operatingSystem } = status?.nodeInfo ?? {};
+  const {
+    operatingSystem = "linux",
+    kernelVersion = "",
+    architecture = "",
+    osImage = operatingSystem,
+  } = status?.nodeInfo ?? {};
   const runtimes = new Set(status?.runtimeHandlers?.map(({ name }) => name));
   return {
-    "kernel.name": operatingSystem, "kernel.version": kernelVersion,
+    "kernel.name": operatingSystem,
+    "kernel.version": kernelVersion,
     "kernel.arch": architecture.replace("amd64", "x86_64").replace("arm64", "aarch64"),
-    "os.name": osImage.replace(/ .*/, "").toLowerCase(), "cpu.arch": architecture, "cpu.numcores": String(Math.ceil(capacity.cpuMHz / coreMHz)), "cpu.frequency": String(coreMHz), "cpu.totalcompute": String(capacity.cpuMHz),
+    "os.name": osImage.replace(/ .*/, "").toLowerCase(),
+    "cpu.arch": architecture,
+    "cpu.numcores": String(Math.ceil(capacity.cpuMHz / coreMHz)),
+    "cpu.frequency": String(coreMHz),
+    "cpu.totalcompute": String(capacity.cpuMHz),
     "memory.totalbytes": String(capacity.memoryMB * mebibyte),
-    "nomad.version": nomadVersion, "nomad.service_discovery": "true",
-    "unique.hostname": metadata.name, "unique.network.ip-address": address,
+    "nomad.version": nomadVersion,
+    "nomad.service_discovery": "true",
+    "unique.hostname": metadata.name,
+    "unique.network.ip-address": address,
     ...(runtimes.has("process") ? { "driver.raw_exec": "1", "driver.exec": "1" } : {}),
     ...(runtimes.has("cri") ? { "driver.docker": "1" } : {}),
   };
@@ -57,7 +80,12 @@ function describe(source: Node, current: ClientNode | undefined, ID: string): Cl
   const { metadata, spec, status } = source;
   const marks = { ...metadata.labels, ...metadata.annotations };
   const amount = (name: string): number => parseQuantity(status?.allocatable?.[name]) ?? 0;
-  const capacity = { cpuMHz: Math.floor(amount("cpu") * coreMHz), memoryMB: Math.floor(amount("memory") / mebibyte), diskMB: Math.floor(amount("ephemeral-storage") / mebibyte), pods: amount("pods") };
+  const capacity = {
+    cpuMHz: Math.floor(amount("cpu") * coreMHz),
+    memoryMB: Math.floor(amount("memory") / mebibyte),
+    diskMB: Math.floor(amount("ephemeral-storage") / mebibyte),
+    pods: amount("pods"),
+  };
   const address = status?.addresses?.find(({ type }) => type === "InternalIP")?.address ?? "";
   return {
     ...(current ?? { ID, StatusUpdatedAt: 0, DrainStrategy: null, LastDrain: null, Events: [], ...newRecord }),
@@ -69,19 +97,31 @@ function describe(source: Node, current: ClientNode | undefined, ID: string): Cl
     SchedulingEligibility: spec?.unschedulable === true || current?.DrainStrategy ? "ineligible" : "eligible",
     Attributes: attributesOf(source, address, capacity),
     Meta: underPrefix(metaPrefix, marks),
-    HostVolumes: mapValues(underPrefix(volumePrefix, marks), (path, Name) => ({ Name, Path: path.replace(/:ro$/, ""), ReadOnly: path.endsWith(":ro") })),
-    address, capacity,
-    taints: (spec?.taints ?? []).filter(({ key, effect }) => effect !== "PreferNoSchedule" && !key.startsWith("node.kubernetes.io/")).map(({ key }) => key),
+    HostVolumes: mapValues(underPrefix(volumePrefix, marks), (path, Name) => ({
+      Name,
+      Path: path.replace(/:ro$/, ""),
+      ReadOnly: path.endsWith(":ro"),
+    })),
+    address,
+    capacity,
+    taints: (spec?.taints ?? [])
+      .filter(({ key, effect }) => effect !== "PreferNoSchedule" && !key.startsWith("node.kubernetes.io/"))
+      .map(({ key }) => key),
   };
 }
 
 export function addNodeEvent(tx: Transaction, node: ClientNode, Subsystem: string, Message: string): void {
   const { Events } = tx.get("nodes", node.ID) ?? node;
-  tx.patch("nodes", node, { Events: [...Events, { Message, Subsystem, Timestamp: isoTime(tx.nowMs), CreateIndex: tx.revision }].slice(-keptEvents) });
+  tx.patch("nodes", node, {
+    Events: [...Events, { Message, Subsystem, Timestamp: isoTime(tx.nowMs), CreateIndex: tx.revision }].slice(
+      -keptEvents,
+    ),
+  });
 }
 
 /** Nomad's id of a node: the first half of the cluster's, as a UUID. */
-export function clientId(node: Node | undefined): string { return formatUuid(node?.spec?.providerID?.slice(providerPrefix.length) ?? "");
+export function clientId(node: Node | undefined): string {
+  return formatUuid(node?.spec?.providerID?.slice(providerPrefix.length) ?? "");
 }
 
 /** Brings one node record up to date with its Node object. */
@@ -93,12 +133,17 @@ export function syncNode(tx: Transaction, source: Node): void {
     tx.patch("nodes", node, { StatusUpdatedAt: Math.floor(tx.nowMs / 1000) });
     addNodeEvent(tx, node, "Cluster", current === undefined ? "Node registered" : change);
   }
-  if (tx.get("pools", node.NodePool) === undefined) tx.put("pools", { Name: node.NodePool, Description: "", Meta: {}, ...newRecord });
+  if (tx.get("pools", node.NodePool) === undefined)
+    tx.put("pools", { Name: node.NodePool, Description: "", Meta: {}, ...newRecord });
 }
 
 /** Keeps one node record for each member of the cluster whose agent has registered. */
 export function syncNodes(tx: Transaction): void {
-  const sources = tx.all("kubeNodes").filter(({ spec, status }) => spec?.providerID?.startsWith(providerPrefix) && status?.allocatable && status.conditions);
+  const sources = tx
+    .all("kubeNodes")
+    .filter(
+      ({ spec, status }) => spec?.providerID?.startsWith(providerPrefix) && status?.allocatable && status.conditions,
+    );
   const ids = new Set(sources.map(clientId));
   for (const source of sources) if (!tx.isFull) syncNode(tx, source);
   for (const { ID } of tx.all("nodes")) if (!ids.has(ID) && !tx.isFull) tx.delete("nodes", ID);
@@ -107,5 +152,6 @@ export function syncNodes(tx: Transaction): void {
 /** Eligibility is the Node's `unschedulable` flag, so it holds for every face. */
 export function setEligible(tx: Transaction, node: ClientNode, isEligible: boolean): void {
   const source = tx.get("kubeNodes", node.Name);
-  if (source !== undefined) syncNode(tx, tx.patch("kubeNodes", source, { spec: { ...source.spec, unschedulable: !isEligible } }));
+  if (source !== undefined)
+    syncNode(tx, tx.patch("kubeNodes", source, { spec: { ...source.spec, unschedulable: !isEligible } }));
 }

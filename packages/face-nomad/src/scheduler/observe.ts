@@ -3,7 +3,17 @@ import { type Fields, own } from "../decode.ts";
 import { taskVariables } from "./environment.ts";
 import { findGroup, interpolate } from "../job/spec.ts";
 import type { MigrateStrategy, Service, Task, TaskGroup } from "../job/types.ts";
-import { type Allocation, type ClientStatus, hasEnded, isActive, isLive, type Job, newRecord, type ServiceRegistration, type TaskState } from "../state/records.ts";
+import {
+  type Allocation,
+  type ClientStatus,
+  hasEnded,
+  isActive,
+  isLive,
+  type Job,
+  newRecord,
+  type ServiceRegistration,
+  type TaskState,
+} from "../state/records.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { isoTime, toMs } from "../time.ts";
 import { countDeployment } from "./deployments.ts";
@@ -12,7 +22,11 @@ import { stopReasons } from "./plan.ts";
 import { clientStatusOf, innerPort, podOf, type Report, reportOf } from "./pods.ts";
 
 export const clientDescriptions: Readonly<Record<ClientStatus, string>> = {
-  pending: "No tasks have started", running: "Tasks are running", complete: "All tasks have completed", failed: "Failed tasks", lost: "",
+  pending: "No tasks have started",
+  running: "Tasks are running",
+  complete: "All tasks have completed",
+  failed: "Failed tasks",
+  lost: "",
 };
 
 function isUp(group: TaskGroup, strategy: MigrateStrategy, { tasks, checksPass }: Report): boolean {
@@ -30,7 +44,9 @@ function restartsOf(tasks: Fields<TaskState> | null): number {
 
 export function setHealth(tx: Transaction, allocation: Allocation, Healthy: boolean): void {
   const Canary = allocation.DeploymentStatus?.Canary ?? false;
-  tx.patch("allocations", allocation, { DeploymentStatus: { Healthy, Canary, Timestamp: isoTime(tx.nowMs), ModifyIndex: tx.revision } });
+  tx.patch("allocations", allocation, {
+    DeploymentStatus: { Healthy, Canary, Timestamp: isoTime(tx.nowMs), ModifyIndex: tx.revision },
+  });
 }
 
 /** Decides once whether an allocation is healthy: by `update` within a deployment, else by `migrate`. */
@@ -40,7 +56,8 @@ function judgeHealth(tx: Transaction, before: Allocation, group: TaskGroup, repo
   const hasFailed = Object.values(report?.tasks ?? {}).some(({ Failed }) => Failed);
   if (typeof before.DeploymentStatus?.Healthy === "boolean") {
     const deployment = tx.get("deployments", before.DeploymentID);
-    if (hasFailed && before.DeploymentStatus.Healthy && deployment !== undefined && isActive(deployment)) setHealth(tx, before, false);
+    if (hasFailed && before.DeploymentStatus.Healthy && deployment !== undefined && isActive(deployment))
+      setHealth(tx, before, false);
     return;
   }
   let upSinceMs: number | null = null;
@@ -58,10 +75,20 @@ function observe(tx: Transaction, allocation: Allocation): string | undefined {
     // The cluster deletes the pods of a dead node. On a live node, the agent removes a pod after it has stopped it.
     const wasStopped = allocation.DesiredStatus === "stop" && tx.get("nodes", allocation.NodeID)?.Status === "ready";
     const status = wasStopped ? "complete" : "lost";
-    tx.patch("allocations", allocation, { ClientStatus: status, ClientDescription: clientDescriptions[status], DesiredStatus: "stop", DesiredDescription: allocation.DesiredDescription || stopReasons.lost, endedMs: tx.nowMs });
+    tx.patch("allocations", allocation, {
+      ClientStatus: status,
+      ClientDescription: clientDescriptions[status],
+      DesiredStatus: "stop",
+      DesiredDescription: allocation.DesiredDescription || stopReasons.lost,
+      endedMs: tx.nowMs,
+    });
     return wasStopped ? undefined : "node-update";
   }
-  if (pod.metadata.deletionTimestamp !== undefined && isLive(allocation) && allocation.DesiredTransition.Migrate !== true) {
+  if (
+    pod.metadata.deletionTimestamp !== undefined &&
+    isLive(allocation) &&
+    allocation.DesiredTransition.Migrate !== true
+  ) {
     tx.patch("allocations", allocation, { DesiredTransition: { Migrate: true } });
     return "alloc-stop";
   }
@@ -70,37 +97,62 @@ function observe(tx: Transaction, allocation: Allocation): string | undefined {
   if (group !== undefined) judgeHealth(tx, allocation, group, report);
   if (report === undefined) return undefined;
   const status = clientStatusOf(report.tasks);
-  tx.patch("allocations", allocation, { TaskStates: report.tasks, ClientStatus: status, ClientDescription: clientDescriptions[status], endedMs: hasEnded({ ClientStatus: status }) ? tx.nowMs : null });
+  tx.patch("allocations", allocation, {
+    TaskStates: report.tasks,
+    ClientStatus: status,
+    ClientDescription: clientDescriptions[status],
+    endedMs: hasEnded({ ClientStatus: status }) ? tx.nowMs : null,
+  });
   return status === "failed" && isLive(allocation) ? "alloc-failure" : undefined;
 }
 
-function registrationsOf(tx: Transaction, allocation: Allocation, job: Job | undefined): readonly ServiceRegistration[] {
+function registrationsOf(
+  tx: Transaction,
+  allocation: Allocation,
+  job: Job | undefined,
+): readonly ServiceRegistration[] {
   const group = findGroup(job, allocation.TaskGroup);
   const node = tx.get("nodes", allocation.NodeID);
-  if (job === undefined || group === undefined || node === undefined || allocation.ClientStatus !== "running") return [];
+  if (job === undefined || group === undefined || node === undefined || allocation.ClientStatus !== "running")
+    return [];
   const registration = (service: Service, task?: Task): ServiceRegistration => {
     const values = taskVariables({ job, group, allocation, node }, task);
     const name = interpolate(service.Name, values);
     const port = allocation.ports.find(({ Label }) => Label === service.PortLabel);
-    const podAddress = ["alloc", "driver"].includes(service.AddressMode) ? podOf(tx, allocation)?.status?.podIP : undefined;
-    const tags = allocation.DeploymentStatus?.Canary === true && service.CanaryTags.length > 0 ? service.CanaryTags : service.Tags;
+    const podAddress = ["alloc", "driver"].includes(service.AddressMode)
+      ? podOf(tx, allocation)?.status?.podIP
+      : undefined;
+    const tags =
+      allocation.DeploymentStatus?.Canary === true && service.CanaryTags.length > 0 ? service.CanaryTags : service.Tags;
     const ID = `_nomad-task-${allocation.ID}-${task?.Name ?? `group-${group.Name}`}-${name}-${service.PortLabel}`;
     return {
       ...(tx.get("services", ID) ?? newRecord),
-      ID, ServiceName: name, Namespace: job.Namespace, JobID: job.ID, AllocID: allocation.ID, NodeID: node.ID, Datacenter: node.Datacenter,
+      ID,
+      ServiceName: name,
+      Namespace: job.Namespace,
+      JobID: job.ID,
+      AllocID: allocation.ID,
+      NodeID: node.ID,
+      Datacenter: node.Datacenter,
       Tags: tags.map((tag) => interpolate(tag, values)),
       Address: interpolate(service.Address, values) || podAddress || node.address,
       Port: (port && (podAddress === undefined ? port.Value : innerPort(group, port))) ?? Number(service.PortLabel),
     };
   };
   const running = group.Tasks.filter(({ Name }) => allocation.TaskStates?.[Name]?.State === "running");
-  const all = [...group.Services.map((service) => registration(service)), ...running.flatMap((task) => task.Services.map((service) => registration(service, task)))];
+  const all = [
+    ...group.Services.map((service) => registration(service)),
+    ...running.flatMap((task) => task.Services.map((service) => registration(service, task))),
+  ];
   return all.filter(({ ID }) => !allocation.deregistered?.includes(ID));
 }
 
 /** Registers the services of running allocations, and deregisters the others as soon as they are told to stop. */
 export function syncServices(tx: Transaction, key: string): void {
-  const registrations = tx.by("allocations", "job", key).filter(isLive).flatMap((allocation) => registrationsOf(tx, allocation, tx.get("versions", allocation.versionId)));
+  const registrations = tx
+    .by("allocations", "job", key)
+    .filter(isLive)
+    .flatMap((allocation) => registrationsOf(tx, allocation, tx.get("versions", allocation.versionId)));
   const wanted = new Map(registrations.map((registration) => [registration.ID, registration]));
   for (const { ID } of tx.by("services", "job", key)) if (!wanted.has(ID) && !tx.isFull) tx.delete("services", ID);
   for (const registration of wanted.values()) if (!tx.isFull) tx.put("services", registration);
@@ -108,7 +160,9 @@ export function syncServices(tx: Transaction, key: string): void {
 
 export function observeAllocations(tx: Transaction, key: string): void {
   const job = tx.get("jobs", key);
-  const triggers = tx.by("allocations", "job", key).flatMap((allocation) => (hasEnded(allocation) || tx.isFull ? [] : (observe(tx, allocation) ?? [])));
+  const triggers = tx
+    .by("allocations", "job", key)
+    .flatMap((allocation) => (hasEnded(allocation) || tx.isFull ? [] : (observe(tx, allocation) ?? [])));
   if (job !== undefined) for (const trigger of new Set(triggers)) evaluate(tx, job, trigger);
   countDeployment(tx, key);
   syncServices(tx, key);

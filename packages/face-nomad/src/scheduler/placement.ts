@@ -5,7 +5,14 @@ import { resolveTarget, satisfies } from "../job/constraints.ts";
 import { matchesGlob, portsOf } from "../job/spec.ts";
 import type { Constraint, Spread, TaskGroup } from "../job/types.ts";
 import { schedulerConfig } from "../state/defaults.ts";
-import { type AllocatedPort, type Allocation, type ClientNode, isLive, type Job, type PlacementMetrics } from "../state/records.ts";
+import {
+  type AllocatedPort,
+  type Allocation,
+  type ClientNode,
+  isLive,
+  type Job,
+  type PlacementMetrics,
+} from "../state/records.ts";
 import { jobKey } from "../state/tables.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { coreMHz, mebibyte, propertiesOf } from "./nodes.ts";
@@ -43,7 +50,20 @@ interface Peer {
 const dynamicPorts = { first: 20_000, count: 10_000 };
 const reportedScores = 5;
 
-export const noMetrics: PlacementMetrics = { NodesEvaluated: 0, NodesFiltered: 0, NodesExhausted: 0, NodesInPool: 0, CoalescedFailures: 0, AllocationTime: 0, NodesAvailable: {}, ClassFiltered: {}, ConstraintFiltered: {}, ClassExhausted: {}, DimensionExhausted: {}, ScoreMetaData: [] };
+export const noMetrics: PlacementMetrics = {
+  NodesEvaluated: 0,
+  NodesFiltered: 0,
+  NodesExhausted: 0,
+  NodesInPool: 0,
+  CoalescedFailures: 0,
+  AllocationTime: 0,
+  NodesAvailable: {},
+  ClassFiltered: {},
+  ConstraintFiltered: {},
+  ClassExhausted: {},
+  DimensionExhausted: {},
+  ScoreMetaData: [],
+};
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
@@ -57,7 +77,10 @@ export function isSchedulable(node: ClientNode): boolean {
 
 /** True if the node is in one of the job's datacenters and in its pool. */
 export function isInScope(job: Job, node: ClientNode): boolean {
-  return [node.NodePool, "all"].includes(job.NodePool) && job.Datacenters.some((pattern) => matchesGlob(pattern, node.Datacenter));
+  return (
+    [node.NodePool, "all"].includes(job.NodePool) &&
+    job.Datacenters.some((pattern) => matchesGlob(pattern, node.Datacenter))
+  );
 }
 
 function constraintsOf(job: Job, group: TaskGroup): readonly Constraint[] {
@@ -96,9 +119,19 @@ function conflict({ job, group }: PlacementRequest, node: ClientNode, peers: rea
 
 /** Counts the pods of every face. */
 function usageOf(tx: Transaction, { group, previous }: PlacementRequest, node: ClientNode): Usage {
-  const usage = { cpuMHz: sum(group.Tasks.map(cpuMHzOf)), memoryMB: sum(group.Tasks.map((task) => task.Resources.MemoryMB)), pods: 1, ports: new Set<number>() };
+  const usage = {
+    cpuMHz: sum(group.Tasks.map(cpuMHzOf)),
+    memoryMB: sum(group.Tasks.map((task) => task.Resources.MemoryMB)),
+    pods: 1,
+    ports: new Set<number>(),
+  };
   for (const pod of tx.by("pods", "node", node.Name)) {
-    if (isPodFinished(pod) || pod.metadata.uid === previous?.ID || pod.metadata.annotations?.[stopAnnotation] !== undefined) continue;
+    if (
+      isPodFinished(pod) ||
+      pod.metadata.uid === previous?.ID ||
+      pod.metadata.annotations?.[stopAnnotation] !== undefined
+    )
+      continue;
     const { resources } = demandOf(pod);
     usage.cpuMHz += Math.round((resources.get("cpu") ?? 0) * coreMHz);
     usage.memoryMB += (resources.get("memory") ?? 0) / mebibyte;
@@ -123,24 +156,41 @@ function exhaustedDimension(group: TaskGroup, { capacity }: ClientNode, usage: U
 }
 
 /** From -1 to 1: positive while the node's value of the attribute has less than its share. */
-function spreadScore({ Attribute, SpreadTarget: targets }: Spread, count: number, node: ClientNode, used: readonly ClientNode[]): number {
+function spreadScore(
+  { Attribute, SpreadTarget: targets }: Spread,
+  count: number,
+  node: ClientNode,
+  used: readonly ClientNode[],
+): number {
   const valueOf = (one: ClientNode): string | undefined => resolveTarget(Attribute, propertiesOf(one));
   if (valueOf(node) === undefined) return -1;
   if (targets.length === 0) {
     const here = used.filter((one) => valueOf(one) === valueOf(node)).length;
     return here < Math.max(1, ...Object.values(tally(used.map(valueOf)))) ? 1 / (1 + here) : -1;
   }
-  const targetOf = (one: ClientNode): Spread["SpreadTarget"][number] | undefined => targets.find(({ Value }) => Value === valueOf(one));
+  const targetOf = (one: ClientNode): Spread["SpreadTarget"][number] | undefined =>
+    targets.find(({ Value }) => Value === valueOf(one));
   const share = (count * (targetOf(node)?.Percent ?? 100 - sum(targets.map(({ Percent }) => Percent)))) / 100;
   const here = used.filter((one) => targetOf(one) === targetOf(node)).length;
   return here < share ? 1 - here / share : -1;
 }
 
-function weighted<Rule extends { readonly Weight: number }>(rules: readonly Rule[], score: (rule: Rule) => number): number {
-  return rules.length === 0 ? 0 : sum(rules.map((rule) => rule.Weight * score(rule))) / sum(rules.map(({ Weight }) => Math.abs(Weight)));
+function weighted<Rule extends { readonly Weight: number }>(
+  rules: readonly Rule[],
+  score: (rule: Rule) => number,
+): number {
+  return rules.length === 0
+    ? 0
+    : sum(rules.map((rule) => rule.Weight * score(rule))) / sum(rules.map(({ Weight }) => Math.abs(Weight)));
 }
 
-function scoresOf(tx: Transaction, { job, group, previous }: PlacementRequest, node: ClientNode, usage: Usage, peers: readonly Peer[]): Fields<number> {
+function scoresOf(
+  tx: Transaction,
+  { job, group, previous }: PlacementRequest,
+  node: ClientNode,
+  usage: Usage,
+  peers: readonly Peer[],
+): Fields<number> {
   const used = peers.filter(({ isSameGroup }) => isSameGroup).map((peer) => peer.node);
   const here = used.filter(({ ID }) => ID === node.ID).length;
   const fullness = (usage.cpuMHz / node.capacity.cpuMHz + usage.memoryMB / node.capacity.memoryMB) / 2;
@@ -150,7 +200,9 @@ function scoresOf(tx: Transaction, { job, group, previous }: PlacementRequest, n
     "job-anti-affinity": here === 0 ? 0 : -(here + 1) / Math.max(group.Count, here + 1),
     "node-reschedule-penalty": previous?.ClientStatus === "failed" && previous.NodeID === node.ID ? -1 : 0,
     "node-affinity": weighted(affinities, (affinity) => Number(satisfies(affinity, propertiesOf(node)))),
-    "allocation-spread": weighted([...job.Spreads, ...group.Spreads], (spread) => spreadScore(spread, group.Count, node, used)),
+    "allocation-spread": weighted([...job.Spreads, ...group.Spreads], (spread) =>
+      spreadScore(spread, group.Count, node, used),
+    ),
   };
 }
 
@@ -168,23 +220,39 @@ function assignPorts(tx: Transaction, group: TaskGroup, node: ClientNode, usage:
 /** Finds the best node, if any fits. Changes nothing. */
 export function findPlacement(tx: Transaction, request: PlacementRequest): Placement {
   const { job, group, previous } = request;
-  const nodes = request.node ? [request.node] : tx.all("nodes").filter((node) => isSchedulable(node) && isInScope(job, node));
+  const nodes = request.node
+    ? [request.node]
+    : tx.all("nodes").filter((node) => isSchedulable(node) && isInScope(job, node));
   const peers = tx.by("allocations", "job", jobKey(job)).flatMap((allocation): Peer[] => {
     const node = tx.get("nodes", allocation.NodeID);
-    return node && isLive(allocation) && allocation.ID !== previous?.ID ? [{ node, isSameGroup: allocation.TaskGroup === group.Name }] : [];
+    return node && isLive(allocation) && allocation.ID !== previous?.ID
+      ? [{ node, isSameGroup: allocation.TaskGroup === group.Name }]
+      : [];
   });
   const checked = nodes.map((node) => ({ node, reason: mismatch(job, group, node) ?? conflict(request, node, peers) }));
-  const feasible = checked.filter(({ reason }) => reason === undefined).map(({ node }) => {
-    const usage = usageOf(tx, request, node);
-    return { node, usage, reason: exhaustedDimension(group, node, usage) };
-  });
-  const ranked = feasible.filter(({ reason }) => reason === undefined).map(({ node, usage }) => {
-    const Scores = scoresOf(tx, request, node, usage, peers);
-    return { node, usage, score: { NodeID: node.ID, Scores, NormScore: sum(Object.values(Scores)) / Object.keys(Scores).length } };
-  }).sort((a, b) => b.score.NormScore - a.score.NormScore);
+  const feasible = checked
+    .filter(({ reason }) => reason === undefined)
+    .map(({ node }) => {
+      const usage = usageOf(tx, request, node);
+      return { node, usage, reason: exhaustedDimension(group, node, usage) };
+    });
+  const ranked = feasible
+    .filter(({ reason }) => reason === undefined)
+    .map(({ node, usage }) => {
+      const Scores = scoresOf(tx, request, node, usage, peers);
+      return {
+        node,
+        usage,
+        score: { NodeID: node.ID, Scores, NormScore: sum(Object.values(Scores)) / Object.keys(Scores).length },
+      };
+    })
+    .sort((a, b) => b.score.NormScore - a.score.NormScore);
   const metrics: PlacementMetrics = {
     ...noMetrics,
-    NodesEvaluated: nodes.length, NodesInPool: nodes.length, NodesFiltered: nodes.length - feasible.length, NodesExhausted: feasible.length - ranked.length,
+    NodesEvaluated: nodes.length,
+    NodesInPool: nodes.length,
+    NodesFiltered: nodes.length - feasible.length,
+    NodesExhausted: feasible.length - ranked.length,
     NodesAvailable: tally(nodes.map(({ Datacenter }) => Datacenter)),
     ClassFiltered: tally(checked.map(({ node, reason }) => reason && node.NodeClass)),
     ConstraintFiltered: tally(checked.map(({ reason }) => reason)),
@@ -194,5 +262,7 @@ export function findPlacement(tx: Transaction, request: PlacementRequest): Place
   };
   const isSticky = group.EphemeralDisk.Sticky || group.EphemeralDisk.Migrate;
   const best = ranked.find(({ node }) => isSticky && node.ID === previous?.NodeID) ?? ranked[0];
-  return best === undefined ? { metrics } : { metrics, chosen: { node: best.node, ports: assignPorts(tx, group, best.node, best.usage) } };
+  return best === undefined
+    ? { metrics }
+    : { metrics, chosen: { node: best.node, ports: assignPorts(tx, group, best.node, best.usage) } };
 }

@@ -2,7 +2,14 @@ import { isDestructive } from "../job/diff.ts";
 import type { TaskGroup } from "../job/types.ts";
 import { slug } from "../names.ts";
 import { schedulerConfig } from "../state/defaults.ts";
-import { type Allocation, commitIndex, hasEnded, type Job, newRecord, type PlacementMetrics } from "../state/records.ts";
+import {
+  type Allocation,
+  commitIndex,
+  hasEnded,
+  type Job,
+  newRecord,
+  type PlacementMetrics,
+} from "../state/records.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { findPlacement, isInScope, mismatch, type PlacementRequest } from "./placement.ts";
 import { annotatePod, newPod, stopAnnotation, versionAnnotation } from "./pods.ts";
@@ -19,7 +26,10 @@ export const stopReasons = {
 } as const;
 
 /** How many allocations of a group a plan treats in which way. */
-export type GroupUpdates = Record<"Ignore" | "Place" | "Migrate" | "Stop" | "InPlaceUpdate" | "DestructiveUpdate" | "Canary" | "Preemptions", number>;
+export type GroupUpdates = Record<
+  "Ignore" | "Place" | "Migrate" | "Stop" | "InPlaceUpdate" | "DestructiveUpdate" | "Canary" | "Preemptions",
+  number
+>;
 
 export interface AllocationRequest extends PlacementRequest {
   readonly slot: number;
@@ -29,8 +39,20 @@ export interface AllocationRequest extends PlacementRequest {
 
 /** The fields of an allocation that nothing has happened to yet. */
 export const freshAllocation = {
-  DesiredStatus: "run", DesiredDescription: "", DesiredTransition: {}, ClientStatus: "pending", ClientDescription: "", TaskStates: null,
-  DeploymentID: "", DeploymentStatus: null, PreviousAllocation: "", NextAllocation: "", FollowupEvalID: "", RescheduleTracker: null, upSinceMs: null, endedMs: null,
+  DesiredStatus: "run",
+  DesiredDescription: "",
+  DesiredTransition: {},
+  ClientStatus: "pending",
+  ClientDescription: "",
+  TaskStates: null,
+  DeploymentID: "",
+  DeploymentStatus: null,
+  PreviousAllocation: "",
+  NextAllocation: "",
+  FollowupEvalID: "",
+  RescheduleTracker: null,
+  upSinceMs: null,
+  endedMs: null,
 } as const;
 
 /** The changes that one evaluation makes to allocations and their pods. */
@@ -48,7 +70,16 @@ export class Plan {
   }
 
   count(group: string, kind: keyof GroupUpdates, amount = 1): void {
-    const updates = this.updates.get(group) ?? { Ignore: 0, Place: 0, Migrate: 0, Stop: 0, InPlaceUpdate: 0, DestructiveUpdate: 0, Canary: 0, Preemptions: 0 };
+    const updates = this.updates.get(group) ?? {
+      Ignore: 0,
+      Place: 0,
+      Migrate: 0,
+      Stop: 0,
+      InPlaceUpdate: 0,
+      DestructiveUpdate: 0,
+      Canary: 0,
+      Preemptions: 0,
+    };
     updates[kind] += amount;
     this.updates.set(group, updates);
   }
@@ -74,8 +105,14 @@ export class Plan {
     if (tx.isFull) return;
     this.count(allocation.TaskGroup, "InPlaceUpdate");
     tx.patch("allocations", allocation, {
-      EvalID: this.evalId, JobVersion: job.Version, versionId: job.versionId, lineageId: job.lineageId, AllocModifyIndex: commitIndex,
-      ...(deploymentId === "" ? {} : { DeploymentID: deploymentId, DeploymentStatus: null, placedMs: tx.nowMs, upSinceMs: null }),
+      EvalID: this.evalId,
+      JobVersion: job.Version,
+      versionId: job.versionId,
+      lineageId: job.lineageId,
+      AllocModifyIndex: commitIndex,
+      ...(deploymentId === ""
+        ? {}
+        : { DeploymentID: deploymentId, DeploymentStatus: null, placedMs: tx.nowMs, upSinceMs: null }),
     });
     annotatePod(tx, allocation, versionAnnotation, String(job.Version));
   }
@@ -90,21 +127,46 @@ export class Plan {
     const isHopeless = failure !== undefined && request.node === undefined && previous === undefined;
     const { metrics, chosen } = isHopeless ? { metrics: failure, chosen: undefined } : findPlacement(tx, request);
     if (chosen === undefined) {
-      this.failures.set(group.Name, failure === undefined ? metrics : { ...failure, CoalescedFailures: failure.CoalescedFailures + 1 });
+      this.failures.set(
+        group.Name,
+        failure === undefined ? metrics : { ...failure, CoalescedFailures: failure.CoalescedFailures + 1 },
+      );
       return;
     }
     const ID = tx.uuid();
     const hasFailed = previous?.ClientStatus === "failed";
     const allocation = tx.put("allocations", {
-      ID, Name: `${job.ID}.${group.Name}[${slot}]`, Namespace: job.Namespace, JobID: job.ID, JobType: job.Type, JobVersion: job.Version, TaskGroup: group.Name,
-      ...freshAllocation, ...newRecord,
-      EvalID: this.evalId, NodeID: chosen.node.ID, NodeName: chosen.node.Name, Metrics: metrics,
+      ID,
+      Name: `${job.ID}.${group.Name}[${slot}]`,
+      Namespace: job.Namespace,
+      JobID: job.ID,
+      JobType: job.Type,
+      JobVersion: job.Version,
+      TaskGroup: group.Name,
+      ...freshAllocation,
+      ...newRecord,
+      EvalID: this.evalId,
+      NodeID: chosen.node.ID,
+      NodeName: chosen.node.Name,
+      Metrics: metrics,
       DeploymentID: request.deploymentId ?? "",
-      DeploymentStatus: request.isCanary === true ? { Healthy: null, Canary: true, Timestamp: null, ModifyIndex: 0 } : null,
+      DeploymentStatus:
+        request.isCanary === true ? { Healthy: null, Canary: true, Timestamp: null, ModifyIndex: 0 } : null,
       PreviousAllocation: previous?.ID ?? "",
-      RescheduleTracker: hasFailed && group.ReschedulePolicy !== null ? { Events: rescheduleHistory(group.ReschedulePolicy, previous, tx.nowNs) } : null,
-      AllocModifyIndex: commitIndex, CreateTime: tx.nowNs, ModifyTime: tx.nowNs,
-      versionId: job.versionId, lineageId: job.lineageId, podName: `${slug(`${job.ID}-${group.Name}`)}-${ID.slice(0, 13)}`, slot, ports: chosen.ports, mayOversubscribe: schedulerConfig(tx).MemoryOversubscriptionEnabled, placedMs: tx.nowMs,
+      RescheduleTracker:
+        hasFailed && group.ReschedulePolicy !== null
+          ? { Events: rescheduleHistory(group.ReschedulePolicy, previous, tx.nowNs) }
+          : null,
+      AllocModifyIndex: commitIndex,
+      CreateTime: tx.nowNs,
+      ModifyTime: tx.nowNs,
+      versionId: job.versionId,
+      lineageId: job.lineageId,
+      podName: `${slug(`${job.ID}-${group.Name}`)}-${ID.slice(0, 13)}`,
+      slot,
+      ports: chosen.ports,
+      mayOversubscribe: schedulerConfig(tx).MemoryOversubscriptionEnabled,
+      placedMs: tx.nowMs,
     });
     tx.put("pods", newPod(allocation, group, job.ParentID || job.ID));
     if (previous !== undefined && tx.patch("allocations", previous, { NextAllocation: ID }).DesiredStatus === "run")
@@ -112,7 +174,17 @@ export class Plan {
   }
 
   #stop(allocation: Allocation, reason: string): void {
-    this.tx.patch("allocations", allocation, { DesiredStatus: "stop", DesiredDescription: reason, AllocModifyIndex: commitIndex });
-    if (!hasEnded(allocation)) annotatePod(this.tx, allocation, stopAnnotation, allocation.DesiredTransition.NoShutdownDelay === true ? "now" : "graceful");
+    this.tx.patch("allocations", allocation, {
+      DesiredStatus: "stop",
+      DesiredDescription: reason,
+      AllocModifyIndex: commitIndex,
+    });
+    if (!hasEnded(allocation))
+      annotatePod(
+        this.tx,
+        allocation,
+        stopAnnotation,
+        allocation.DesiredTransition.NoShutdownDelay === true ? "now" : "graceful",
+      );
   }
 }

@@ -31,7 +31,8 @@ export function reportOf(pod: Pod | undefined): Report | undefined {
 
 export function clientStatusOf(tasks: Fields<TaskState>): ClientStatus {
   const states = Object.values(tasks);
-  if (states.every(({ State: state }) => state === "dead")) return states.some(({ Failed }) => Failed) ? "failed" : "complete";
+  if (states.every(({ State: state }) => state === "dead"))
+    return states.some(({ Failed }) => Failed) ? "failed" : "complete";
   return states.some(({ State: state }) => state === "running") ? "running" : "pending";
 }
 
@@ -42,7 +43,10 @@ export function podOf(state: State, allocation: Allocation): Pod | undefined {
 
 export function annotatePod(tx: Transaction, allocation: Allocation, key: string, value: string): void {
   const pod = podOf(tx, allocation);
-  if (pod !== undefined) tx.patch("pods", pod, { metadata: { ...pod.metadata, annotations: { ...pod.metadata.annotations, [key]: value } } });
+  if (pod !== undefined)
+    tx.patch("pods", pod, {
+      metadata: { ...pod.metadata, annotations: { ...pod.metadata.annotations, [key]: value } },
+    });
 }
 
 export function cpuMHzOf({ Resources }: Task): number {
@@ -60,7 +64,9 @@ function usesHostNetwork(group: TaskGroup): boolean {
 
 /** The port that a task listens on. */
 export function innerPort(group: TaskGroup, { Label, Value, To }: AllocatedPort): number {
-  const [mapped] = group.Tasks.flatMap((task) => driverConfig(task).port_map).flatMap((ports) => own(ports, Label) ?? []);
+  const [mapped] = group.Tasks.flatMap((task) => driverConfig(task).port_map).flatMap(
+    (ports) => own(ports, Label) ?? [],
+  );
   return mapped ?? (To > 0 ? To : Value);
 }
 
@@ -69,7 +75,9 @@ function containerOf(task: Task): Container {
   return {
     name: objectName(task.Name),
     ...(task.Driver === "docker" ? { image } : { command: [command, ...args] }),
-    resources: { requests: { cpu: `${Math.round((cpuMHzOf(task) * 1e6) / coreMHz)}u`, memory: `${task.Resources.MemoryMB}Mi` } },
+    resources: {
+      requests: { cpu: `${Math.round((cpuMHzOf(task) * 1e6) / coreMHz)}u`, memory: `${task.Resources.MemoryMB}Mi` },
+    },
   };
 }
 
@@ -79,25 +87,46 @@ export function newPod(allocation: Allocation, group: TaskGroup, rootJob: string
   const { kind } = schemas.allocations;
   const hostNetwork = usesHostNetwork(group);
   const ports = allocation.ports.flatMap((port) =>
-    (["TCP", "UDP"] as const).map((protocol) => ({ protocol, hostPort: port.Value, containerPort: hostNetwork ? port.Value : innerPort(group, port) })),
+    (["TCP", "UDP"] as const).map((protocol) => ({
+      protocol,
+      hostPort: port.Value,
+      containerPort: hostNetwork ? port.Value : innerPort(group, port),
+    })),
   );
   // A worker-only node can decrypt only the Secrets that its pods refer to.
-  const variables = new Set(group.Tasks.filter((task) => task.Templates.length > 0).flatMap((task) => taskVariablePaths(rootJob, group.Name, task.Name)));
-  const stopNs = group.Tasks.reduce((sum, task) => sum + task.KillTimeout + task.ShutdownDelay, group.ShutdownDelay ?? 0);
+  const variables = new Set(
+    group.Tasks.filter((task) => task.Templates.length > 0).flatMap((task) =>
+      taskVariablePaths(rootJob, group.Name, task.Name),
+    ),
+  );
+  const stopNs = group.Tasks.reduce(
+    (sum, task) => sum + task.KillTimeout + task.ShutdownDelay,
+    group.ShutdownDelay ?? 0,
+  );
   return pendingPod({
-    apiVersion: "v1", kind: "Pod",
+    apiVersion: "v1",
+    kind: "Pod",
     metadata: {
-      name: allocation.podName, namespace: Namespace, uid: ID,
+      name: allocation.podName,
+      namespace: Namespace,
+      uid: ID,
       creationTimestamp: isoTime(toMs(allocation.CreateTime)).replace(/\.\d+/, ""),
       labels: { [`${apiGroup}/job`]: objectName(JobID), [`${apiGroup}/group`]: objectName(group.Name) },
       annotations: { [workerAnnotation]: "nomad", [versionAnnotation]: String(allocation.JobVersion) },
       ownerReferences: [{ apiVersion, kind, name: ID, uid: recordUid(kind, ID), controller: true }],
     },
     spec: {
-      nodeName: allocation.NodeName, runtimeClassName: runtimeOf(group), hostNetwork, restartPolicy: "Never", automountServiceAccountToken: false,
+      nodeName: allocation.NodeName,
+      runtimeClassName: runtimeOf(group),
+      hostNetwork,
+      restartPolicy: "Never",
+      automountServiceAccountToken: false,
       terminationGracePeriodSeconds: Math.max(30, Math.ceil(stopNs / second)),
       containers: group.Tasks.map((task, index) => ({ ...containerOf(task), ...(index === 0 ? { ports } : {}) })),
-      volumes: [...variables].map((path, index) => ({ name: `variable-${index}`, secret: { secretName: secretName("variable", scoped(Namespace, path)), optional: true } })),
+      volumes: [...variables].map((path, index) => ({
+        name: `variable-${index}`,
+        secret: { secretName: secretName("variable", scoped(Namespace, path)), optional: true },
+      })),
     },
   });
 }

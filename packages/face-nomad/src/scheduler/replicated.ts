@@ -19,7 +19,10 @@ export function holdsSlot(allocation: Allocation, job: Job): boolean {
   if (!hasEnded(allocation) || allocation.DesiredStatus === "stop") return isLive(allocation);
   if (allocation.ClientStatus === "complete" && !isBatch(job)) return false;
   // During an update, an old allocation that fails must still wait for its reschedule delay.
-  return allocation.versionId === job.versionId || (!isBatch(job) && allocation.lineageId === job.lineageId && allocation.CreateTime > job.SubmitTime);
+  return (
+    allocation.versionId === job.versionId ||
+    (!isBatch(job) && allocation.lineageId === job.lineageId && allocation.CreateTime > job.SubmitTime)
+  );
 }
 
 /**
@@ -48,7 +51,8 @@ export class ReplicatedGroup {
     const outdated = this.#holders().filter((one) => one.versionId !== job.versionId);
     const toReplace = new Set(outdated.filter((one) => hasEnded(one) || plan.mustReplace(one, job, group)));
     this.#startDeployment(toReplace.size > 0);
-    for (const allocation of outdated) if (!toReplace.has(allocation)) plan.updateInPlace(allocation, job, this.#deploymentId());
+    for (const allocation of outdated)
+      if (!toReplace.has(allocation)) plan.updateInPlace(allocation, job, this.#deploymentId());
     const rollout = own(this.#deployment?.TaskGroups ?? {}, group.Name);
     if (rollout !== undefined && awaitsPromotion(rollout)) {
       if (!this.#isHalted()) this.#fill(rollout.DesiredCanaries, { ...this.#request(), isCanary: true });
@@ -56,18 +60,23 @@ export class ReplicatedGroup {
     } else {
       this.#fill(group.Count, this.#request());
       const remaining = this.#holders().filter((one) => toReplace.has(one));
-      for (const previous of remaining.slice(0, this.#updateLimit())) plan.place({ ...this.#request(), slot: previous.slot, previous }, "DestructiveUpdate");
+      for (const previous of remaining.slice(0, this.#updateLimit()))
+        plan.place({ ...this.#request(), slot: previous.slot, previous }, "DestructiveUpdate");
     }
     plan.count(group.Name, "Ignore", this.#holders().filter(({ EvalID }) => EvalID !== plan.evalId).length);
   }
 
   #allocations(): readonly Allocation[] {
-    return this.#plan.tx.by("allocations", "job", jobKey(this.#job)).filter((one) => one.TaskGroup === this.#group.Name);
+    return this.#plan.tx
+      .by("allocations", "job", jobKey(this.#job))
+      .filter((one) => one.TaskGroup === this.#group.Name);
   }
 
   /** By slot, the newest first. */
   #holders(): readonly Allocation[] {
-    return this.#allocations().filter((one) => holdsSlot(one, this.#job)).sort((a, b) => a.slot - b.slot || b.JobVersion - a.JobVersion);
+    return this.#allocations()
+      .filter((one) => holdsSlot(one, this.#job))
+      .sort((a, b) => a.slot - b.slot || b.JobVersion - a.JobVersion);
   }
 
   #isHalted(): boolean {
@@ -76,7 +85,9 @@ export class ReplicatedGroup {
 
   #deploymentId(): string {
     const deployment = this.#deployment;
-    return deployment !== undefined && isActive(deployment) && Object.hasOwn(deployment.TaskGroups, this.#group.Name) ? deployment.ID : "";
+    return deployment !== undefined && isActive(deployment) && Object.hasOwn(deployment.TaskGroups, this.#group.Name)
+      ? deployment.ID
+      : "";
   }
 
   #request(): Omit<AllocationRequest, "slot"> {
@@ -85,7 +96,9 @@ export class ReplicatedGroup {
 
   /** Until the canaries are promoted, the other slots are refilled with the version that they ran. */
   #unpromotedRequest(): Omit<AllocationRequest, "slot"> {
-    const [latest] = this.#allocations().filter((one) => !isCanary(one)).sort((a, b) => b.placedMs - a.placedMs);
+    const [latest] = this.#allocations()
+      .filter((one) => !isCanary(one))
+      .sort((a, b) => b.placedMs - a.placedMs);
     const job = this.#plan.tx.get("versions", latest?.versionId ?? "");
     const group = findGroup(job, this.#group.Name);
     return job === undefined || group === undefined ? this.#request() : { job, group };
@@ -94,9 +107,12 @@ export class ReplicatedGroup {
   #stopSurplus(): void {
     const taken = new Set<number>();
     for (const allocation of this.#holders()) {
-      const isSurplus = isCanary(allocation) ? allocation.DeploymentID !== this.#deploymentId() : allocation.slot >= this.#group.Count || taken.has(allocation.slot);
+      const isSurplus = isCanary(allocation)
+        ? allocation.DeploymentID !== this.#deploymentId()
+        : allocation.slot >= this.#group.Count || taken.has(allocation.slot);
       if (isSurplus) this.#plan.stop(allocation, stopReasons.unneeded);
-      else if (allocation.DesiredTransition.Migrate === true) this.#plan.stop(allocation, stopReasons.migrated, "Migrate");
+      else if (allocation.DesiredTransition.Migrate === true)
+        this.#plan.stop(allocation, stopReasons.migrated, "Migrate");
       if (!isCanary(allocation)) taken.add(allocation.slot);
     }
   }
@@ -106,14 +122,19 @@ export class ReplicatedGroup {
     if (Update === null || Update.MaxParallel === 0 || Count === 0) return;
     if (this.#deployment !== undefined && (!isActive(this.#deployment) || this.#deploymentId() !== "")) return;
     this.#deployment = joinDeployment(this.#plan.tx, this.#job, Name, {
-      AutoRevert: Update.AutoRevert, AutoPromote: Update.AutoPromote, ProgressDeadline: Update.ProgressDeadline,
-      DesiredTotal: Count, DesiredCanaries: isDestructive ? Update.Canary : 0,
+      AutoRevert: Update.AutoRevert,
+      AutoPromote: Update.AutoPromote,
+      ProgressDeadline: Update.ProgressDeadline,
+      DesiredTotal: Count,
+      DesiredCanaries: isDestructive ? Update.Canary : 0,
     });
   }
 
   /** Fills the empty slots below `count`, and those whose allocation failed and is due to be rescheduled. */
   #fill(count: number, request: Omit<AllocationRequest, "slot">): void {
-    const candidates = this.#allocations().filter((one) => isCanary(one) === (request.isCanary === true) && one.NextAllocation === "");
+    const candidates = this.#allocations().filter(
+      (one) => isCanary(one) === (request.isCanary === true) && one.NextAllocation === "",
+    );
     const bySlot = Map.groupBy(candidates, ({ slot }) => slot);
     const mayGrow = !this.#isHalted() && request.job === this.#job;
     for (let slot = 0; slot < count && !this.#plan.tx.isFull; slot += 1) {
@@ -121,10 +142,18 @@ export class ReplicatedGroup {
       const holder = earlier.find((one) => holdsSlot(one, this.#job));
       if (holder !== undefined && !this.#isRescheduleDue(holder)) continue;
       const last = holder ?? earlier[0];
-      const previous = last?.lineageId === this.#job.lineageId && last.DesiredDescription !== stopReasons.unneeded && (holder || !isBatch(this.#job) || last.DesiredStatus === "stop") ? last : undefined;
+      const previous =
+        last?.lineageId === this.#job.lineageId &&
+        last.DesiredDescription !== stopReasons.unneeded &&
+        (holder || !isBatch(this.#job) || last.DesiredStatus === "stop")
+          ? last
+          : undefined;
       if (previous === undefined && !mayGrow) continue;
       const kind = request.isCanary === true ? "Canary" : "Place";
-      this.#plan.place({ ...request, slot, previous }, previous?.DesiredDescription === stopReasons.migrated ? undefined : kind);
+      this.#plan.place(
+        { ...request, slot, previous },
+        previous?.DesiredDescription === stopReasons.migrated ? undefined : kind,
+      );
     }
   }
 
@@ -137,7 +166,11 @@ export class ReplicatedGroup {
     const atMs = rescheduleAtMs(this.#group.ReschedulePolicy, allocation);
     if (tx.isDue(atMs)) return true;
     if (atMs < Infinity && allocation.FollowupEvalID === "") {
-      const fields = { WaitUntil: isoTime(atMs), StatusDescription: "created for delayed rescheduling", PreviousEval: evalId };
+      const fields = {
+        WaitUntil: isoTime(atMs),
+        StatusDescription: "created for delayed rescheduling",
+        PreviousEval: evalId,
+      };
       tx.patch("allocations", allocation, { FollowupEvalID: evaluate(tx, this.#job, "alloc-failure", fields) });
     }
     return false;
@@ -147,7 +180,9 @@ export class ReplicatedGroup {
   #updateLimit(): number {
     const { Update } = this.#group;
     if (Update === null || Update.MaxParallel === 0) return Infinity;
-    const health = this.#holders().filter(({ DeploymentID }) => DeploymentID === this.#deployment?.ID).map(({ DeploymentStatus }) => DeploymentStatus?.Healthy);
+    const health = this.#holders()
+      .filter(({ DeploymentID }) => DeploymentID === this.#deployment?.ID)
+      .map(({ DeploymentStatus }) => DeploymentStatus?.Healthy);
     if (this.#isHalted() || health.includes(false)) return 0;
     return Math.max(0, Update.MaxParallel - health.filter((isHealthy) => isHealthy !== true).length);
   }

@@ -10,19 +10,33 @@ function nextDelay({ Delay, DelayFunction, MaxDelay }: ReschedulePolicy, failed:
   // An allocation that ran for longer than the longest delay starts a new series.
   if (toNs(failed.endedMs ?? 0) - last.RescheduleTime > MaxDelay) return Delay;
   if (DelayFunction === "exponential") return Math.min(MaxDelay, 2 * last.Delay);
-  return Math.min(MaxDelay, last.Delay + (beforeLast !== undefined && beforeLast.Delay <= last.Delay ? beforeLast.Delay : 0));
+  return Math.min(
+    MaxDelay,
+    last.Delay + (beforeLast !== undefined && beforeLast.Delay <= last.Delay ? beforeLast.Delay : 0),
+  );
 }
 
 /** When a failed allocation is replaced; infinity if its attempts are used up. */
 export function rescheduleAtMs(policy: ReschedulePolicy | null, failed: Allocation): number {
   if (policy === null) return Infinity;
   const failedMs = failed.endedMs ?? 0;
-  const recent = (failed.RescheduleTracker?.Events ?? []).filter(({ RescheduleTime }) => toNs(failedMs) - RescheduleTime < policy.Interval);
+  const recent = (failed.RescheduleTracker?.Events ?? []).filter(
+    ({ RescheduleTime }) => toNs(failedMs) - RescheduleTime < policy.Interval,
+  );
   return policy.Unlimited || recent.length < policy.Attempts ? failedMs + toMs(nextDelay(policy, failed)) : Infinity;
 }
 
 /** The history that the replacement of a failed allocation carries on. */
-export function rescheduleHistory(policy: ReschedulePolicy, failed: Allocation, nowNs: number): readonly RescheduleEvent[] {
-  const event = { RescheduleTime: nowNs, PrevAllocID: failed.ID, PrevNodeID: failed.NodeID, Delay: nextDelay(policy, failed) };
+export function rescheduleHistory(
+  policy: ReschedulePolicy,
+  failed: Allocation,
+  nowNs: number,
+): readonly RescheduleEvent[] {
+  const event = {
+    RescheduleTime: nowNs,
+    PrevAllocID: failed.ID,
+    PrevNodeID: failed.NodeID,
+    Delay: nextDelay(policy, failed),
+  };
   return [...(failed.RescheduleTracker?.Events ?? []).slice(-Math.max(keptEvents, policy.Attempts)), event];
 }

@@ -14,7 +14,12 @@ export function planJob(tx: Transaction, key: string, evalId: string): Plan {
   const plan = new Plan(tx, evalId);
   const job = tx.pin("jobs", key);
   for (const allocation of tx.by("allocations", "job", key).filter(isLive))
-    if (job?.Stop === true || findGroup(job, allocation.TaskGroup) === undefined || allocation.lineageId !== job?.lineageId) plan.stop(allocation, stopReasons.unneeded);
+    if (
+      job?.Stop === true ||
+      findGroup(job, allocation.TaskGroup) === undefined ||
+      allocation.lineageId !== job?.lineageId
+    )
+      plan.stop(allocation, stopReasons.unneeded);
   if (job === undefined || job.Stop) return plan;
   for (const group of job.TaskGroups) {
     if (isSystem(job)) reconcileSystemGroup(plan, job, group);
@@ -30,20 +35,43 @@ function impliedTrigger(tx: Transaction, job: Job): string {
 
 /** Completes the evaluations of a plan. What could not be placed is left to a blocked evaluation. */
 function complete({ tx, failures, evalId }: Plan, job: Job | undefined, evaluations: readonly Evaluation[]): void {
-  const QueuedAllocations = Object.fromEntries((job?.TaskGroups ?? []).map(({ Name }) => [Name, (failures.get(Name)?.CoalescedFailures ?? -1) + 1]));
+  const QueuedAllocations = Object.fromEntries(
+    (job?.TaskGroups ?? []).map(({ Name }) => [Name, (failures.get(Name)?.CoalescedFailures ?? -1) + 1]),
+  );
   const outcome = { QueuedAllocations, FailedTGAllocs: failures.size === 0 ? null : Object.fromEntries(failures) };
-  const BlockedEval = job === undefined || failures.size === 0 ? "" : evaluate(tx, job, "queued-allocs", { ...outcome, Status: "blocked", StatusDescription: "created to place remaining allocations", PreviousEval: evalId });
+  const BlockedEval =
+    job === undefined || failures.size === 0
+      ? ""
+      : evaluate(tx, job, "queued-allocs", {
+          ...outcome,
+          Status: "blocked",
+          StatusDescription: "created to place remaining allocations",
+          PreviousEval: evalId,
+        });
   const DeploymentID = (job && currentDeployment(tx, job)?.ID) ?? "";
   for (const evaluation of evaluations)
-    tx.patch("evaluations", evaluation, { ...outcome, Status: "complete", StatusDescription: "", BlockedEval, DeploymentID: evaluation.DeploymentID || DeploymentID, SnapshotIndex: tx.revision });
+    tx.patch("evaluations", evaluation, {
+      ...outcome,
+      Status: "complete",
+      StatusDescription: "",
+      BlockedEval,
+      DeploymentID: evaluation.DeploymentID || DeploymentID,
+      SnapshotIndex: tx.revision,
+    });
 }
 
 export function scheduleJob(tx: Transaction, key: string): void {
   if (schedulerConfig(tx).PauseEvalBroker) return;
   const job = tx.get("jobs", key);
-  const open = tx.by("evaluations", "job", key).filter(isOpen).sort((a, b) => b.CreateIndex - a.CreateIndex);
+  const open = tx
+    .by("evaluations", "job", key)
+    .filter(isOpen)
+    .sort((a, b) => b.CreateIndex - a.CreateIndex);
   const blocked = open.find(({ Status }) => Status === "blocked");
-  const pending = open.filter(({ Status, WaitUntil }) => Status === "pending" && (WaitUntil === undefined || job?.Stop !== false || tx.isDue(Date.parse(WaitUntil))));
+  const pending = open.filter(
+    ({ Status, WaitUntil }) =>
+      Status === "pending" && (WaitUntil === undefined || job?.Stop !== false || tx.isDue(Date.parse(WaitUntil))),
+  );
   const evaluation = pending[0] ?? blocked ?? (job && newEvaluation(tx, job, impliedTrigger(tx, job)));
   const plan = job !== undefined && isParent(job) ? new Plan(tx, "") : planJob(tx, key, evaluation?.ID ?? "");
   const isPartial = tx.isFull;
@@ -51,10 +79,15 @@ export function scheduleJob(tx: Transaction, key: string): void {
   countDeployment(tx, key);
   const hasChanges = tx.writeCount > 0;
   const isBlocked = plan.failures.size > 0;
-  if (evaluation === undefined || (!hasChanges && pending.length === 0 && isBlocked === (blocked !== undefined))) return;
+  if (evaluation === undefined || (!hasChanges && pending.length === 0 && isBlocked === (blocked !== undefined)))
+    return;
   if (!hasChanges) tx.eventType = "EvaluationUpdated";
   tx.put("evaluations", evaluation);
   if (isPartial) return;
-  if (blocked !== undefined) tx.patch("evaluations", blocked, { Status: "canceled", StatusDescription: "canceled after more recent eval was processed" });
+  if (blocked !== undefined)
+    tx.patch("evaluations", blocked, {
+      Status: "canceled",
+      StatusDescription: "canceled after more recent eval was processed",
+    });
   complete(plan, job, [evaluation, ...pending.slice(1, tx.maxWrites)]);
 }

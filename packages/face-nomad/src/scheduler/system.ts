@@ -9,15 +9,24 @@ import { holdsSlot } from "./replicated.ts";
 /** How many allocations may be replaced now: `max_parallel` per `stagger`. */
 function updateLimit({ tx }: Plan, job: Job, { Update }: TaskGroup, holders: readonly Allocation[]): number {
   if (Update === null || Update.MaxParallel === 0) return Infinity;
-  const recent = holders.filter((one) => one.versionId === job.versionId && one.PreviousAllocation !== "" && !tx.isDue(one.placedMs + toMs(Update.Stagger)));
+  const recent = holders.filter(
+    (one) =>
+      one.versionId === job.versionId &&
+      one.PreviousAllocation !== "" &&
+      !tx.isDue(one.placedMs + toMs(Update.Stagger)),
+  );
   return Update.MaxParallel - recent.length;
 }
 
 /** Reconciles one group of a system or sysbatch job: one allocation on every node that matches. */
 export function reconcileSystemGroup(plan: Plan, job: Job, group: TaskGroup): void {
   const { tx } = plan;
-  const holders = tx.by("allocations", "job", jobKey(job)).filter((one) => one.TaskGroup === group.Name && holdsSlot(one, job));
-  const matching = tx.all("nodes").filter((node) => group.Count > 0 && isInScope(job, node) && mismatch(job, group, node) === undefined);
+  const holders = tx
+    .by("allocations", "job", jobKey(job))
+    .filter((one) => one.TaskGroup === group.Name && holdsSlot(one, job));
+  const matching = tx
+    .all("nodes")
+    .filter((node) => group.Count > 0 && isInScope(job, node) && mismatch(job, group, node) === undefined);
   const vacant = new Map(matching.map((node) => [node.ID, node]));
   // System jobs have no reschedule policy: a failed allocation is replaced when the job is run or evaluated again.
   const retriesFailed = job.Type === "system" && tx.get("evaluations", plan.evalId)?.TriggeredBy === "job-register";
@@ -36,6 +45,8 @@ export function reconcileSystemGroup(plan: Plan, job: Job, group: TaskGroup): vo
     }
     vacant.delete(previous.NodeID);
   }
-  for (const node of vacant.values()) if (isSchedulable(node) && node.taints.length === 0) plan.place({ job, group, slot: 0, node }, "Place");
-  if (matching.length === 0 && holders.length === 0 && group.Count > 0) plan.failures.set(group.Name, findPlacement(tx, { job, group }).metrics);
+  for (const node of vacant.values())
+    if (isSchedulable(node) && node.taints.length === 0) plan.place({ job, group, slot: 0, node }, "Place");
+  if (matching.length === 0 && holders.length === 0 && group.Count > 0)
+    plan.failures.set(group.Name, findPlacement(tx, { job, group }).metrics);
 }

@@ -5,8 +5,16 @@ import type { Transaction } from "./transaction.ts";
 
 const defaultScheduler: SchedulerConfig = {
   SchedulerAlgorithm: "binpack",
-  PreemptionConfig: { SystemSchedulerEnabled: true, SysBatchSchedulerEnabled: false, BatchSchedulerEnabled: false, ServiceSchedulerEnabled: false },
-  MemoryOversubscriptionEnabled: false, RejectJobRegistration: false, PauseEvalBroker: false, ...newRecord,
+  PreemptionConfig: {
+    SystemSchedulerEnabled: true,
+    SysBatchSchedulerEnabled: false,
+    BatchSchedulerEnabled: false,
+    ServiceSchedulerEnabled: false,
+  },
+  MemoryOversubscriptionEnabled: false,
+  RejectJobRegistration: false,
+  PauseEvalBroker: false,
+  ...newRecord,
 };
 
 export function schedulerConfig(state: State): SchedulerConfig {
@@ -17,7 +25,17 @@ export function schedulerConfig(state: State): SchedulerConfig {
 export function createDefaults(tx: Transaction): void {
   tx.put("scheduler", schedulerConfig(tx));
   if (tx.get("namespaces", "default") === undefined)
-    tx.put("namespaces", { Name: "default", Description: "Default shared namespace", Quota: "", Meta: {}, Capabilities: null, ...newRecord });
-  for (const [Name, Description] of Object.entries({ all: "Node pool with all nodes in the cluster.", default: "Default node pool." }))
+    tx.put("namespaces", {
+      Name: "default",
+      Description: "Default shared namespace",
+      Quota: "",
+      Meta: {},
+      Capabilities: null,
+      ...newRecord,
+    });
+  for (const [Name, Description] of Object.entries({
+    all: "Node pool with all nodes in the cluster.",
+    default: "Default node pool.",
+  }))
     if (tx.get("pools", Name) === undefined) tx.put("pools", { Name, Description, Meta: {}, ...newRecord });
 }

@@ -15,7 +15,15 @@ function statusOf(state: State, job: Job): Job["Status"] {
 
 export function summarizeGroup(allocations: readonly Allocation[], Queued: number): GroupSummary {
   const count = (status: string): number => allocations.filter(({ ClientStatus }) => ClientStatus === status).length;
-  return { Queued, Complete: count("complete"), Failed: count("failed"), Running: count("running"), Starting: count("pending"), Lost: count("lost"), Unknown: 0 };
+  return {
+    Queued,
+    Complete: count("complete"),
+    Failed: count("failed"),
+    Running: count("running"),
+    Starting: count("pending"),
+    Lost: count("lost"),
+    Unknown: 0,
+  };
 }
 
 /** Brings a job's status, summary and manifest status up to date. */
@@ -25,11 +33,26 @@ export function deriveJob(tx: Transaction, key: string): void {
   const { Status } = tx.patch("jobs", job, { Status: statusOf(tx, job) });
   const allocations = tx.by("allocations", "job", key).filter(({ lineageId }) => lineageId === job.lineageId);
   const queued = tx.by("evaluations", "job", key).find((one) => one.Status === "blocked")?.QueuedAllocations ?? {};
-  const groups = job.TaskGroups.map(({ Name }) => [Name, summarizeGroup(allocations.filter(({ TaskGroup }) => TaskGroup === Name), own(queued, Name) ?? 0)] as const);
-  const { pending = [], running = [], dead = [] } = Object.groupBy(tx.by("jobs", "parent", key), (child) => child.Status);
+  const groups = job.TaskGroups.map(
+    ({ Name }) =>
+      [
+        Name,
+        summarizeGroup(
+          allocations.filter(({ TaskGroup }) => TaskGroup === Name),
+          own(queued, Name) ?? 0,
+        ),
+      ] as const,
+  );
+  const {
+    pending = [],
+    running = [],
+    dead = [],
+  } = Object.groupBy(tx.by("jobs", "parent", key), (child) => child.Status);
   tx.put("summaries", {
     ...(tx.get("summaries", key) ?? newRecord),
-    JobID: job.ID, Namespace: job.Namespace, Summary: Object.fromEntries(groups),
+    JobID: job.ID,
+    Namespace: job.Namespace,
+    Summary: Object.fromEntries(groups),
     Children: { Pending: pending.length, Running: running.length, Dead: dead.length },
   });
   const manifest = tx.get("manifests", scoped(job.Namespace, objectName(job.ID)));
@@ -40,7 +63,9 @@ export function deriveJob(tx: Transaction, key: string): void {
 /** Derives the rows of every job that the transaction touched, then those of their parents. */
 export function deriveJobRows(tx: Transaction): void {
   for (const index of ["job", "parent"] as const) {
-    const keys = tx.operations().flatMap(({ table, row }) => (schemas[table] as TableSchema<Rows[TableName]>).indexes(row)[index] ?? []);
+    const keys = tx
+      .operations()
+      .flatMap(({ table, row }) => (schemas[table] as TableSchema<Rows[TableName]>).indexes(row)[index] ?? []);
     for (const key of new Set(keys)) deriveJob(tx, key);
   }
 }

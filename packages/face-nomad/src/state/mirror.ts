@@ -28,7 +28,10 @@ export class Mirror {
 
   constructor(context: InformerContext, tables: readonly TableName[]) {
     this.#context = context;
-    this.#informer = new Informer(context, tables.map((table) => ({ group: schemas[table].group, kind: schemas[table].kind })));
+    this.#informer = new Informer(
+      context,
+      tables.map((table) => ({ group: schemas[table].group, kind: schemas[table].kind })),
+    );
     this.#informer.onChange((changes, revision) => {
       this.#listedAt ??= revision;
       const scopes = changes.flatMap((change) => {

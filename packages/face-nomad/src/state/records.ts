@@ -14,7 +14,9 @@ export const newRecord: Indexed = { CreateIndex: commitIndex, ModifyIndex: commi
 
 /** A record as it reads after it was committed at `index`. */
 export function atIndex<Row>(row: Row, index: number): Row {
-  const resolved = mapValues(row as Fields, (value, key) => (value === commitIndex && key.endsWith("Index") ? index : value));
+  const resolved = mapValues(row as Fields, (value, key) =>
+    value === commitIndex && key.endsWith("Index") ? index : value,
+  );
   return { ...resolved, ModifyIndex: index } as Row;
 }
 
@@ -126,7 +128,11 @@ export interface PlacementMetrics {
   readonly ConstraintFiltered: Fields<number>;
   readonly ClassExhausted: Fields<number>;
   readonly DimensionExhausted: Fields<number>;
-  readonly ScoreMetaData: readonly { readonly NodeID: string; readonly Scores: Fields<number>; readonly NormScore: number }[];
+  readonly ScoreMetaData: readonly {
+    readonly NodeID: string;
+    readonly Scores: Fields<number>;
+    readonly NormScore: number;
+  }[];
 }
 
 export interface AllocatedPort {
@@ -157,12 +163,21 @@ export interface Allocation extends OfJob, Indexed {
   readonly JobVersion: number;
   readonly DesiredStatus: "run" | "stop";
   readonly DesiredDescription: string;
-  readonly DesiredTransition: { readonly Migrate?: boolean; readonly ForceReschedule?: boolean; readonly NoShutdownDelay?: boolean };
+  readonly DesiredTransition: {
+    readonly Migrate?: boolean;
+    readonly ForceReschedule?: boolean;
+    readonly NoShutdownDelay?: boolean;
+  };
   readonly ClientStatus: ClientStatus;
   readonly ClientDescription: string;
   readonly TaskStates: Fields<TaskState> | null;
   readonly DeploymentID: string;
-  readonly DeploymentStatus: { readonly Healthy: boolean | null; readonly Canary: boolean; readonly Timestamp: string | null; readonly ModifyIndex: number } | null;
+  readonly DeploymentStatus: {
+    readonly Healthy: boolean | null;
+    readonly Canary: boolean;
+    readonly Timestamp: string | null;
+    readonly ModifyIndex: number;
+  } | null;
   readonly PreviousAllocation: string;
   readonly NextAllocation: string;
   readonly FollowupEvalID: string;
@@ -263,11 +278,32 @@ export interface ClientNode extends Indexed {
   readonly Attributes: Fields<string>;
   readonly Meta: Fields<string>;
   readonly HostVolumes: Fields<{ readonly Name: string; readonly Path: string; readonly ReadOnly: boolean }>;
-  readonly DrainStrategy: { readonly Deadline: number; readonly IgnoreSystemJobs: boolean; readonly ForceDeadline: string | null; readonly StartedAt: string } | null;
-  readonly LastDrain: { readonly StartedAt: string; readonly UpdatedAt: string; readonly Status: string; readonly AccessorID: string; readonly Meta: Fields<string> } | null;
-  readonly Events: readonly { readonly Message: string; readonly Subsystem: string; readonly Timestamp: string; readonly CreateIndex: number }[];
+  readonly DrainStrategy: {
+    readonly Deadline: number;
+    readonly IgnoreSystemJobs: boolean;
+    readonly ForceDeadline: string | null;
+    readonly StartedAt: string;
+  } | null;
+  readonly LastDrain: {
+    readonly StartedAt: string;
+    readonly UpdatedAt: string;
+    readonly Status: string;
+    readonly AccessorID: string;
+    readonly Meta: Fields<string>;
+  } | null;
+  readonly Events: readonly {
+    readonly Message: string;
+    readonly Subsystem: string;
+    readonly Timestamp: string;
+    readonly CreateIndex: number;
+  }[];
   readonly address: string;
-  readonly capacity: { readonly cpuMHz: number; readonly memoryMB: number; readonly diskMB: number; readonly pods: number };
+  readonly capacity: {
+    readonly cpuMHz: number;
+    readonly memoryMB: number;
+    readonly diskMB: number;
+    readonly pods: number;
+  };
   /** The keys of taints that keep pods away. */
   readonly taints: readonly string[];
 }
@@ -277,7 +313,10 @@ export interface Namespace extends Indexed {
   readonly Description: string;
   readonly Quota: string;
   readonly Meta: Fields<string>;
-  readonly Capabilities: { readonly EnabledTaskDrivers: readonly string[]; readonly DisabledTaskDrivers: readonly string[] } | null;
+  readonly Capabilities: {
+    readonly EnabledTaskDrivers: readonly string[];
+    readonly DisabledTaskDrivers: readonly string[];
+  } | null;
 }
 
 export interface NodePool extends Indexed {
@@ -299,7 +338,12 @@ export interface AclPolicy extends Indexed {
   readonly Description: string;
   readonly Rules: string;
   /** The tasks whose templates get the policy's access to variables. */
-  readonly JobACL: { readonly Namespace: string; readonly JobID: string; readonly Group: string; readonly Task: string } | null;
+  readonly JobACL: {
+    readonly Namespace: string;
+    readonly JobID: string;
+    readonly Group: string;
+    readonly Task: string;
+  } | null;
 }
 
 export interface AclRole extends Indexed {

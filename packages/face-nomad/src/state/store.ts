@@ -76,11 +76,16 @@ export class Store extends Mirror {
 
   #encode(tx: Transaction): ObjectTransaction {
     const operations = tx.operations().map(({ type, table, row }) => ({ type, ...storedForm(table, row) }));
-    const writes = operations.flatMap(({ type, ref, value }): ObjectWrite[] => (type === "check" ? [] : [type === "put" ? { type, ref, value } : { type, ref }]));
+    const writes = operations.flatMap(({ type, ref, value }): ObjectWrite[] =>
+      type === "check" ? [] : [type === "put" ? { type, ref, value } : { type, ref }],
+    );
     const { kind, name } = lastCommitRef;
     return {
       expect: operations.map(({ ref }) => ({ ref, revision: this.revisionOf(ref) as Revision })),
-      writes: [...writes, { type: "put", ref: lastCommitRef, value: { apiVersion, kind, metadata: { name }, eventType: tx.eventType } }],
+      writes: [
+        ...writes,
+        { type: "put", ref: lastCommitRef, value: { apiVersion, kind, metadata: { name }, eventType: tx.eventType } },
+      ],
     };
   }
 }

@@ -1,10 +1,39 @@
 // How each kind of row is keyed, indexed and stored as an object of the catalog.
 import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
-import { controllerOf, type Deployment as KubeDeployment, type KubernetesObject, type Node, objectOf, type Pod, refOf, type Secret } from "@revoada/workload";
+import {
+  controllerOf,
+  type Deployment as KubeDeployment,
+  type KubernetesObject,
+  type Node,
+  objectOf,
+  type Pod,
+  refOf,
+  type Secret,
+} from "@revoada/workload";
 
 import type { JobManifest } from "../job/manifest.ts";
 import { apiGroup, apiVersion, digest, formatUuid, isUuid, objectName, scoped } from "../names.ts";
-import { type AclPolicy, type AclRole, type AclToken, type Allocation, type ClientNode, atIndex, type Deployment, type Evaluation, type Indexed, type Job, type JobActivity, type JobSummary, type Namespace, type NodePool, type OfJob, type SchedulerConfig, type ServiceRegistration, type Submission, type Variable } from "./records.ts";
+import {
+  type AclPolicy,
+  type AclRole,
+  type AclToken,
+  type Allocation,
+  type ClientNode,
+  atIndex,
+  type Deployment,
+  type Evaluation,
+  type Indexed,
+  type Job,
+  type JobActivity,
+  type JobSummary,
+  type Namespace,
+  type NodePool,
+  type OfJob,
+  type SchedulerConfig,
+  type ServiceRegistration,
+  type Submission,
+  type Variable,
+} from "./records.ts";
 
 /** The row type of each table. */
 export interface Rows {
@@ -54,17 +83,29 @@ const tokenNamespace = "nomad-system";
 
 /** Copies a value as JSON. The catalog returns nanosecond timestamps as `bigint` and refuses `undefined`. */
 function plain<Value>(value: Value): Value {
-  return JSON.parse(JSON.stringify(value, (_key, item: unknown) => (typeof item === "bigint" ? Number(item) : item))) as Value;
+  return JSON.parse(
+    JSON.stringify(value, (_key, item: unknown) => (typeof item === "bigint" ? Number(item) : item)),
+  ) as Value;
 }
-
-
 
 const noIndexes = (): IndexValues => ({});
 
-function record<Row>(kind: string, key: (row: Row) => string, indexes: (row: Row) => IndexValues = noIndexes): TableSchema<Row> {
+function record<Row>(
+  kind: string,
+  key: (row: Row) => string,
+  indexes: (row: Row) => IndexValues = noIndexes,
+): TableSchema<Row> {
   return {
-    group: apiGroup, kind, key, indexes,
-    encode: (row) => ({ apiVersion, kind, metadata: { name: objectName(key(row)), uid: recordUid(kind, key(row)) }, record: row }),
+    group: apiGroup,
+    kind,
+    key,
+    indexes,
+    encode: (row) => ({
+      apiVersion,
+      kind,
+      metadata: { name: objectName(key(row)), uid: recordUid(kind, key(row)) },
+      record: row,
+    }),
     decode: (object) => atIndex(plain(object.value["record"]) as Row, object.revision),
   };
 }
@@ -78,18 +119,33 @@ export function secretName(type: "variable" | "token", key: string): string {
 }
 
 /** Confidential records are Secrets, which the cluster encrypts at rest. */
-function secret<Row>(type: "variable" | "token", key: (row: Row) => string, namespace: (row: Row) => string, indexes: (row: Row) => IndexValues = noIndexes): TableSchema<Row> {
+function secret<Row>(
+  type: "variable" | "token",
+  key: (row: Row) => string,
+  namespace: (row: Row) => string,
+  indexes: (row: Row) => IndexValues = noIndexes,
+): TableSchema<Row> {
   return {
-    group: "", kind: "Secret", namePrefix: `nomad-${type}.`, key, indexes,
+    group: "",
+    kind: "Secret",
+    namePrefix: `nomad-${type}.`,
+    key,
+    indexes,
     encode: (row): Secret => ({
-      apiVersion: "v1", kind: "Secret", type: `${apiGroup}/${type}`,
+      apiVersion: "v1",
+      kind: "Secret",
+      type: `${apiGroup}/${type}`,
       metadata: { name: secretName(type, key(row)), namespace: namespace(row), uid: recordUid(type, key(row)) },
       data: { record: Buffer.from(JSON.stringify(row)).toString("base64") },
     }),
     decode(object) {
-      const row = atIndex<Row>(JSON.parse(Buffer.from(objectOf<Secret>(object).data?.["record"] ?? "", "base64").toString()), object.revision);
+      const row = atIndex<Row>(
+        JSON.parse(Buffer.from(objectOf<Secret>(object).data?.["record"] ?? "", "base64").toString()),
+        object.revision,
+      );
       // Otherwise the right to create a Secret in any one namespace would be enough to forge a token.
-      if (object.ref.namespace !== namespace(row) || object.ref.name !== secretName(type, key(row))) throw new Error(`the ${type} does not belong in this Secret`);
+      if (object.ref.namespace !== namespace(row) || object.ref.name !== secretName(type, key(row)))
+        throw new Error(`the ${type} does not belong in this Secret`);
       return row;
     },
   };
@@ -100,7 +156,11 @@ export function objectKey({ metadata: { namespace, name } }: KubernetesObject): 
 }
 
 /** Objects that other faces share are rows as they are. */
-function shared<Row extends KubernetesObject>(group: string, kind: string, indexes: (row: Row) => IndexValues = noIndexes): TableSchema<Row> {
+function shared<Row extends KubernetesObject>(
+  group: string,
+  kind: string,
+  indexes: (row: Row) => IndexValues = noIndexes,
+): TableSchema<Row> {
   return { group, kind, key: objectKey, indexes, encode: (row) => row, decode: (object) => objectOf<Row>(object) };
 }
 
@@ -139,14 +199,26 @@ export const schemas: { readonly [Name in TableName]: TableSchema<Rows[Name]> } 
   allocations: record<Allocation>("NomadAllocation", byId, (row) => ({ ...ofJob(row), node: row.NodeID })),
   evaluations: record<Evaluation>("NomadEvaluation", byId, ofJob),
   deployments: record<Deployment>("NomadDeployment", byId, ofJob),
-  services: record<ServiceRegistration>("NomadService", byId, (row) => ({ ...ofJob(row), name: scoped(row.Namespace, row.ServiceName) })),
+  services: record<ServiceRegistration>("NomadService", byId, (row) => ({
+    ...ofJob(row),
+    name: scoped(row.Namespace, row.ServiceName),
+  })),
   nodes: record<ClientNode>("NomadNode", byId),
   namespaces: record<Namespace>("NomadNamespace", byName),
   pools: record<NodePool>("NomadNodePool", byName),
-  variables: secret<Variable>("variable", (row) => scoped(row.Namespace, row.Path), (row) => row.Namespace),
+  variables: secret<Variable>(
+    "variable",
+    (row) => scoped(row.Namespace, row.Path),
+    (row) => row.Namespace,
+  ),
   policies: record<AclPolicy>("NomadPolicy", byName),
   roles: record<AclRole>("NomadRole", byId),
-  tokens: secret<AclToken>("token", (row) => row.AccessorID, () => tokenNamespace, (row) => ({ secret: digest(row.SecretID) })),
+  tokens: secret<AclToken>(
+    "token",
+    (row) => row.AccessorID,
+    () => tokenNamespace,
+    (row) => ({ secret: digest(row.SecretID) }),
+  ),
   bootstrap: record<Indexed>("NomadBootstrap", () => onlyRow),
   scheduler: record<SchedulerConfig>("NomadScheduler", () => onlyRow),
   pods: shared<Pod>("", "Pod", (pod) => ({ node: pod.spec.nodeName, deployment: deploymentKey(pod) })),
@@ -163,7 +235,10 @@ export function tableOf(ref: ResourceRef): TableName | undefined {
   });
 }
 
-export function storedForm<Name extends TableName>(table: Name, row: Rows[Name]): { readonly ref: ResourceRef; readonly value: ObjectValue } {
+export function storedForm<Name extends TableName>(
+  table: Name,
+  row: Rows[Name],
+): { readonly ref: ResourceRef; readonly value: ObjectValue } {
   const object = schemas[table].encode(row);
   return { ref: refOf(object), value: plain(object) as unknown as ObjectValue };
 }

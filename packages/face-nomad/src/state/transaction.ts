@@ -105,6 +105,8 @@ export class Transaction implements State {
   }
 
   #unwritten<Name extends TableName>(table: Name, rows: readonly Rows[Name][]): readonly Rows[Name][] {
-    return this.#writes.size === 0 ? rows : rows.filter((row) => !this.#writes.has(rowScope(table, schemas[table].key(row))));
+    return this.#writes.size === 0
+      ? rows
+      : rows.filter((row) => !this.#writes.has(rowScope(table, schemas[table].key(row))));
   }
 }

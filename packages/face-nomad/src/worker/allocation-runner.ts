@@ -26,12 +26,17 @@ export class AllocationRunner {
   }
 
   report(): Report {
-    return { tasks: Object.fromEntries(this.runners.map(({ task, record }) => [task.Name, record.state])), checksPass: this.checks.arePassing };
+    return {
+      tasks: Object.fromEntries(this.runners.map(({ task, record }) => [task.Name, record.state])),
+      checksPass: this.checks.arePassing,
+    };
   }
 
   /** Resolves once every task is dead. */
   async run(): Promise<void> {
-    await Promise.all(this.#launch("prestart").map((runner) => (isSidecar(runner) ? runner.started : this.#exitOf([runner]))));
+    await Promise.all(
+      this.#launch("prestart").map((runner) => (isSidecar(runner) ? runner.started : this.#exitOf([runner]))),
+    );
     await Promise.all(this.#launch("main").map(({ started }) => started));
     this.#launch("poststart");
     await this.#exitOf(this.runners.filter((runner) => !isSidecar(runner)));
@@ -51,7 +56,8 @@ export class AllocationRunner {
     if (this.#isStopping) return;
     this.#isStopping = true;
     const { ShutdownDelay } = this.context.assignment.group;
-    if (ShutdownDelay && !skipsDelay && this.runners.some(({ isRunning }) => isRunning)) await sleep(toMs(ShutdownDelay), this.context.agent);
+    if (ShutdownDelay && !skipsDelay && this.runners.some(({ isRunning }) => isRunning))
+      await sleep(toMs(ShutdownDelay), this.context.agent);
     await this.#killAll(skipsDelay);
   }
 
@@ -67,7 +73,9 @@ export class AllocationRunner {
     const running = this.running(name);
     const reason = `User requested ${allTasks ? "all tasks" : name === "" ? "running tasks" : "task"} to restart`;
     const revive = (hook: string): readonly TaskRunner[] => {
-      const finished = this.runners.filter((runner) => allTasks && !this.#isStopping && runner.isDead && hookOf(runner) === hook);
+      const finished = this.runners.filter(
+        (runner) => allTasks && !this.#isStopping && runner.isDead && hookOf(runner) === hook,
+      );
       for (const runner of finished) {
         runner.revive(reason);
         this.#exits.set(runner, this.#runTask(runner));
@@ -95,7 +103,10 @@ export class AllocationRunner {
     const { task, record } = runner;
     if (this.#isStopping || !(record.state.Failed || task.Leader)) return;
     for (const sibling of this.runners.filter((other) => !other.isDead && hookOf(other) !== "poststop")) {
-      if (record.state.Failed) sibling.record.event("Sibling Task Failed", `Task's sibling ${quote(task.Name)} failed`, { FailedSibling: task.Name });
+      if (record.state.Failed)
+        sibling.record.event("Sibling Task Failed", `Task's sibling ${quote(task.Name)} failed`, {
+          FailedSibling: task.Name,
+        });
       else sibling.record.event("Leader Task Dead", "Leader Task in Group dead");
     }
     await this.#killAll();
@@ -106,7 +117,11 @@ export class AllocationRunner {
     this.#isStopping = true;
     this.checks.stop();
     const runners = this.runners.filter((runner) => hookOf(runner) !== "poststop");
-    const waves = [runners.filter(({ task, isRunning }) => task.Leader || !isRunning), runners.filter((runner) => !isSidecar(runner)), runners];
+    const waves = [
+      runners.filter(({ task, isRunning }) => task.Leader || !isRunning),
+      runners.filter((runner) => !isSidecar(runner)),
+      runners,
+    ];
     for (const wave of waves) await Promise.all(wave.map((runner) => runner.kill({ skipsDelay })));
   }
 }

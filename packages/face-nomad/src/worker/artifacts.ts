@@ -13,8 +13,16 @@ const hashByLength: Readonly<Record<number, string>> = { 32: "md5", 40: "sha1", 
 
 async function download(url: URL, headers: Record<string, string>, signal: AbortSignal): Promise<Buffer> {
   if (!/^https?:$/.test(url.protocol)) throw new Error(`scheme ${quote(url.protocol)} is not supported`);
-  const login = url.username === "" ? {} : { authorization: `Basic ${Buffer.from(decodeURIComponent(`${url.username}:${url.password}`)).toString("base64")}` };
-  const response = await fetch(url.origin + url.pathname + url.search, { headers: { ...login, ...headers }, signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]) }).catch((error: Error) => Promise.reject(error.cause ?? error));
+  const login =
+    url.username === ""
+      ? {}
+      : {
+          authorization: `Basic ${Buffer.from(decodeURIComponent(`${url.username}:${url.password}`)).toString("base64")}`,
+        };
+  const response = await fetch(url.origin + url.pathname + url.search, {
+    headers: { ...login, ...headers },
+    signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
+  }).catch((error: Error) => Promise.reject(error.cause ?? error));
   if (!response.ok) {
     await response.body?.cancel();
     throw new Error(`bad response code: ${response.status}`);
@@ -46,12 +54,25 @@ export async function fetchArtifact(sandbox: Sandbox, artifact: Artifact, signal
     if (value !== null) url.searchParams.delete(name);
     return value;
   });
-  const bytes = await download(url, mapValues(artifact.GetterHeaders, (value) => sandbox.expand(value)), signal);
+  const bytes = await download(
+    url,
+    mapValues(artifact.GetterHeaders, (value) => sandbox.expand(value)),
+    signal,
+  );
   if (checksum) verify(bytes, checksum);
   const format = archive ?? /\.(tar(?:\.\w+)?|tgz|txz|tbz2|zip)$/.exec(url.pathname)?.[1] ?? "false";
-  const files = format === "false" ? [{ path: filename ?? basename(url.pathname), mode: 0o755, bytes }] : await unpack(format, bytes, maxBytes);
+  const files =
+    format === "false"
+      ? [{ path: filename ?? basename(url.pathname), mode: 0o755, bytes }]
+      : await unpack(format, bytes, maxBytes);
   const isFile = artifact.GetterMode === "file";
   if (isFile && files.length !== 1) throw new Error(`expected a single file, but the archive has ${files.length}`);
   const destination = sandbox.resolve(artifact.RelativeDest);
-  for (const file of files) sandbox.context.directory.write(isFile ? destination : join(destination, join("/", file.path)), file.bytes, file.mode, sandbox.owner);
+  for (const file of files)
+    sandbox.context.directory.write(
+      isFile ? destination : join(destination, join("/", file.path)),
+      file.bytes,
+      file.mode,
+      sandbox.owner,
+    );
 }

@@ -11,7 +11,11 @@ import type { AllocationContext } from "./sandbox.ts";
 
 const pollMs = 200;
 
-async function read<Name extends "allocations" | "versions" | "nodes">(agent: FaceWorkerContext, table: Name, key = ""): Promise<Rows[Name] | undefined> {
+async function read<Name extends "allocations" | "versions" | "nodes">(
+  agent: FaceWorkerContext,
+  table: Name,
+  key = "",
+): Promise<Rows[Name] | undefined> {
   const { group, kind } = schemas[table];
   const object = await agent.objects.get({ group, kind, name: objectName(key) }, { signal: agent.signal });
   return object && schemas[table].decode(object);
@@ -20,10 +24,14 @@ async function read<Name extends "allocations" | "versions" | "nodes">(agent: Fa
 /** Reads the allocation of the worker's pod. The pod itself is not trusted to say what it may run and read. */
 export async function readAssignment(agent: FaceWorkerContext): Promise<Assignment> {
   const allocation = await read(agent, "allocations", agent.uid);
-  const [job, node] = await Promise.all([read(agent, "versions", allocation?.versionId), read(agent, "nodes", allocation?.NodeID)]);
+  const [job, node] = await Promise.all([
+    read(agent, "versions", allocation?.versionId),
+    read(agent, "nodes", allocation?.NodeID),
+  ]);
   const group = findGroup(job, allocation?.TaskGroup ?? "");
   const { name, namespace } = agent.pod().metadata;
-  if (allocation?.podName !== name || allocation.Namespace !== namespace || !job || !group || !node) throw new Error(`pod ${name} does not belong to an allocation`);
+  if (allocation?.podName !== name || allocation.Namespace !== namespace || !job || !group || !node)
+    throw new Error(`pod ${name} does not belong to an allocation`);
   return { allocation, job, group, node };
 }
 
@@ -33,8 +41,14 @@ export function rootOf(agent: FaceWorkerContext, allocationId: string): string {
 }
 
 /** Waits until the allocation that this one replaces has ended, and takes over its sticky disk. */
-export async function succeedPrevious({ agent, assignment, directory }: AllocationContext, signal: AbortSignal): Promise<void> {
-  const { allocation: { PreviousAllocation }, group } = assignment;
+export async function succeedPrevious(
+  { agent, assignment, directory }: AllocationContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const {
+    allocation: { PreviousAllocation },
+    group,
+  } = assignment;
   if (PreviousAllocation === "" || agent.runs().size > 0) return;
   for (;;) {
     if (signal.aborted) return;

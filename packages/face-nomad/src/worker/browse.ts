@@ -14,7 +14,14 @@ function describe(Name: string, stats: Stats): FileInfo {
   const type = `${stats.isDirectory() ? "d" : ""}${stats.isSymbolicLink() ? "L" : ""}${stats.isFIFO() ? "p" : ""}`;
   const permissions = [..."rwxrwxrwx"].map((letter, bit) => (stats.mode & (0o400 >> bit) ? letter : "-")).join("");
   const ContentType = Name.endsWith(".json") ? "application/json" : "text/plain; charset=utf-8";
-  return { Name, IsDir: stats.isDirectory(), Size: stats.size, FileMode: (type || "-") + permissions, ModTime: stats.mtime.toISOString(), ContentType: stats.isFile() ? ContentType : "" };
+  return {
+    Name,
+    IsDir: stats.isDirectory(),
+    Size: stats.size,
+    FileMode: (type || "-") + permissions,
+    ModTime: stats.mtime.toISOString(),
+    ContentType: stats.isFile() ? ContentType : "",
+  };
 }
 
 export function statFile(directory: AllocationDirectory, path: string): FileInfo {
@@ -22,19 +29,34 @@ export function statFile(directory: AllocationDirectory, path: string): FileInfo
 }
 
 export function listFiles(directory: AllocationDirectory, path: string): readonly FileInfo[] {
-  return directory.visit(path, (stable) => readdirSync(stable).sort().map((name) => describe(name, lstatSync(join(stable, name)))));
+  return directory.visit(path, (stable) =>
+    readdirSync(stable)
+      .sort()
+      .map((name) => describe(name, lstatSync(join(stable, name)))),
+  );
 }
 
-export async function* readFile(directory: AllocationDirectory, { path, offset, follow }: Extract<WorkerCall, { verb: "read" }>, context: Omit<TaskContext, "logger">): AsyncGenerator<Uint8Array> {
+export async function* readFile(
+  directory: AllocationDirectory,
+  { path, offset, follow }: Extract<WorkerCall, { verb: "read" }>,
+  context: Omit<TaskContext, "logger">,
+): AsyncGenerator<Uint8Array> {
   const descriptor = directory.visit(path, (stable, real) => {
     if (/^(?!alloc\/)[^/]+\/secrets\//.test(real)) throw new Error(`Reading secret file prohibited: ${path}`);
     const stats = statSync(stable);
-    if (!stats.isFile()) throw new Error(`file ${quote(path)} is ${stats.isDirectory() ? "a directory" : "not a regular file"}`);
+    if (!stats.isFile())
+      throw new Error(`file ${quote(path)} is ${stats.isDirectory() ? "a directory" : "not a regular file"}`);
     return openSync(stable, "r");
   });
   try {
-    for (let position = offset; !context.signal.aborted; ) {
-      const { buffer, bytesRead } = await promisify(read)(descriptor, Buffer.alloc(chunkBytes), 0, chunkBytes, position);
+    for (let position = offset; !context.signal.aborted;) {
+      const { buffer, bytesRead } = await promisify(read)(
+        descriptor,
+        Buffer.alloc(chunkBytes),
+        0,
+        chunkBytes,
+        position,
+      );
       position += bytesRead;
       if (bytesRead > 0) yield buffer.subarray(0, bytesRead);
       else if (follow) await sleep(followIntervalMs, context);

@@ -42,10 +42,22 @@ async function probe(check: Check, target: { readonly host: string; readonly por
     return { Status: "success", Output: "nomad: tcp ok" };
   }
   const send = check.Protocol === "https" ? httpsRequest : httpRequest;
-  const options = { ...target, path: check.Path.replace(/^\/?/, "/"), method: check.Method || "GET", headers: mapValues(check.Header, (values) => values.join(", ")), rejectUnauthorized: !check.TLSSkipVerify, agent: false, signal };
-  const response = await new Promise<IncomingMessage>((resolve, reject) => void send(options, resolve).on("error", reject).end(check.Body));
+  const options = {
+    ...target,
+    path: check.Path.replace(/^\/?/, "/"),
+    method: check.Method || "GET",
+    headers: mapValues(check.Header, (values) => values.join(", ")),
+    rejectUnauthorized: !check.TLSSkipVerify,
+    agent: false,
+    signal,
+  };
+  const response = await new Promise<IncomingMessage>(
+    (resolve, reject) => void send(options, resolve).on("error", reject).end(check.Body),
+  );
   const { statusCode: StatusCode = 0, statusMessage = "" } = response.destroy();
-  return StatusCode < 400 ? { Status: "success", StatusCode, Output: "nomad: http ok" } : { Status: "failure", StatusCode, Output: statusMessage };
+  return StatusCode < 400
+    ? { Status: "success", StatusCode, Output: "nomad: http ok" }
+    : { Status: "failure", StatusCode, Output: statusMessage };
 }
 
 /** Runs the service checks of an allocation, and restarts tasks as their `check_restart` says. */
@@ -58,7 +70,8 @@ export class Checks {
   constructor(context: AllocationContext, runners: readonly TaskRunner[]) {
     this.#context = context;
     this.#runners = runners;
-    for (const service of servicesOf(context.assignment.group)) for (const check of service.Checks) void this.#watch(service, check);
+    for (const service of servicesOf(context.assignment.group))
+      for (const check of service.Checks) void this.#watch(service, check);
   }
 
   get arePassing(): boolean {
@@ -74,11 +87,17 @@ export class Checks {
   }
 
   #target(label: string): { readonly host: string; readonly port: number } {
-    const { agent, assignment: { allocation, group, node } } = this.#context;
+    const {
+      agent,
+      assignment: { allocation, group, node },
+    } = this.#context;
     const { spec, status } = agent.pod();
     const port = allocation.ports.find(({ Label }) => Label === label);
     const podAddress = spec.hostNetwork === true ? undefined : status?.podIP;
-    return { host: podAddress ?? node.address, port: (port && (podAddress === undefined ? port.Value : innerPort(group, port))) ?? Number(label) };
+    return {
+      host: podAddress ?? node.address,
+      port: (port && (podAddress === undefined ? port.Value : innerPort(group, port))) ?? Number(label),
+    };
   }
 
   async #watch(service: Service, check: Check): Promise<void> {
@@ -90,13 +109,25 @@ export class Checks {
     const ID = digest([assignment.allocation.ID, service.Name, service.PortLabel, check]).slice(0, 32);
     const record = (verdict: Verdict): void => {
       if (this.#results.get(ID)?.Status !== verdict.Status) agent.report();
-      this.#results.set(ID, { ...verdict, ID, Check: check.Name, Service: interpolate(service.Name, values), Group: assignment.allocation.Name, Task: check.TaskName, Mode: check.OnUpdate === "ignore" ? "readiness" : "healthiness", Timestamp: Math.floor(clock.wallMs() / 1000) });
+      this.#results.set(ID, {
+        ...verdict,
+        ID,
+        Check: check.Name,
+        Service: interpolate(service.Name, values),
+        Group: assignment.allocation.Name,
+        Task: check.TaskName,
+        Mode: check.OnUpdate === "ignore" ? "readiness" : "healthiness",
+        Timestamp: Math.floor(clock.wallMs() / 1000),
+      });
     };
     record({ Status: "pending", Output: "nomad: waiting to run" });
     await Promise.race(runners.map(({ started }) => started));
     let passedMs = 0;
     while (!signal.aborted) {
-      const verdict = await probe({ ...check, Path: interpolate(check.Path, values) }, this.#target(check.PortLabel || service.PortLabel)).catch((error: unknown): Verdict => ({ Status: "failure", Output: `nomad: ${messageOf(error)}` }));
+      const verdict = await probe(
+        { ...check, Path: interpolate(check.Path, values) },
+        this.#target(check.PortLabel || service.PortLabel),
+      ).catch((error: unknown): Verdict => ({ Status: "failure", Output: `nomad: ${messageOf(error)}` }));
       if (signal.aborted) return;
       record(verdict);
       if (verdict.Status === "success") passedMs = clock.wallMs();
@@ -105,13 +136,19 @@ export class Checks {
     }
   }
 
-  async #restartIfDue({ CheckRestart, Interval, Name }: Check, runners: readonly TaskRunner[], passedMs: number): Promise<void> {
+  async #restartIfDue(
+    { CheckRestart, Interval, Name }: Check,
+    runners: readonly TaskRunner[],
+    passedMs: number,
+  ): Promise<void> {
     if (CheckRestart === null || CheckRestart.Limit <= 0) return;
     const mains = runners.filter(({ task }) => runners.length === 1 || task.Lifecycle === null);
     if (!mains.every(({ isRunning }) => isRunning)) return;
     const startedMs = Math.max(...mains.map(({ record }) => Date.parse(record.state.StartedAt ?? "")));
     const failingSinceMs = Math.max(startedMs + toMs(CheckRestart.Grace), passedMs + toMs(Interval));
     if (this.#context.agent.clock.wallMs() < failingSinceMs + (CheckRestart.Limit - 1) * toMs(Interval)) return;
-    await Promise.all(runners.map((runner) => runner.restart(`healthcheck: check ${quote(Name)} unhealthy`, "failure")));
+    await Promise.all(
+      runners.map((runner) => runner.restart(`healthcheck: check ${quote(Name)} unhealthy`, "failure")),
+    );
   }
 }

@@ -1,5 +1,18 @@
 import { randomUUID } from "node:crypto";
-import { closeSync, constants, fchmodSync, fchownSync, fstatSync, mkdirSync, openSync, readFileSync, readlinkSync, realpathSync, renameSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  constants,
+  fchmodSync,
+  fchownSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  renameSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 
 const { O_RDONLY, O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK } = constants;
@@ -40,7 +53,9 @@ export class AllocationDirectory {
 
   /** Calls `use` with a stable path to an existing file or directory, and with its real path relative to the root. */
   visit<Result>(path: string, use: (stable: string, real: string) => Result): Result {
-    return closing(openSync(join(this.root, this.#inside(join(this.root, path))), pathOnly), (descriptor) => use(pathOf(descriptor), this.#inside(readlinkSync(pathOf(descriptor)))));
+    return closing(openSync(join(this.root, this.#inside(join(this.root, path))), pathOnly), (descriptor) =>
+      use(pathOf(descriptor), this.#inside(readlinkSync(pathOf(descriptor)))),
+    );
   }
 
   /** Calls `use` with a stable path to a directory, which is created if necessary, writable for every task. */
@@ -75,11 +90,15 @@ export class AllocationDirectory {
   }
 
   readText(path: string): string {
-    return closing(this.visit(path, (stable) => openSync(stable, O_RDONLY | O_NONBLOCK)), (descriptor) => {
-      const stats = fstatSync(descriptor);
-      if (!stats.isFile() || stats.size > maxTextBytes) throw new Error(`${path} is not a file of at most ${maxTextBytes} bytes`);
-      return readFileSync(descriptor, "utf8");
-    });
+    return closing(
+      this.visit(path, (stable) => openSync(stable, O_RDONLY | O_NONBLOCK)),
+      (descriptor) => {
+        const stats = fstatSync(descriptor);
+        if (!stats.isFile() || stats.size > maxTextBytes)
+          throw new Error(`${path} is not a file of at most ${maxTextBytes} bytes`);
+        return readFileSync(descriptor, "utf8");
+      },
+    );
   }
 
   #inside(absolute: string): string {

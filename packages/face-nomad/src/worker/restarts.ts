@@ -15,11 +15,26 @@ export interface RestartDecision {
 }
 
 /** Applies a restart policy to one exit. `jitter`, from 0 to 1, lengthens the delay by up to a quarter. */
-export function decideRestart(policy: RestartPolicy, before: RestartWindow, nowMs: number, jitter: number): RestartDecision {
+export function decideRestart(
+  policy: RestartPolicy,
+  before: RestartWindow,
+  nowMs: number,
+  jitter: number,
+): RestartDecision {
   const { Attempts, Interval, Delay, Mode } = policy;
-  const window = nowMs >= before.startMs + toMs(Interval) ? { startMs: nowMs, count: 1 } : { ...before, count: before.count + 1 };
-  if (window.count <= Attempts) return { window, reason: "Restart within policy", delayMs: toMs(Delay * (1 + jitter / 4)) };
-  if (Mode === "delay") return { window, reason: "Exceeded allowed attempts, applying a delay", delayMs: window.startMs + toMs(Interval) - nowMs };
+  const window =
+    nowMs >= before.startMs + toMs(Interval) ? { startMs: nowMs, count: 1 } : { ...before, count: before.count + 1 };
+  if (window.count <= Attempts)
+    return { window, reason: "Restart within policy", delayMs: toMs(Delay * (1 + jitter / 4)) };
+  if (Mode === "delay")
+    return {
+      window,
+      reason: "Exceeded allowed attempts, applying a delay",
+      delayMs: window.startMs + toMs(Interval) - nowMs,
+    };
   if (Attempts <= 0) return { window, reason: "Policy allows no restarts" };
-  return { window, reason: `Exceeded allowed attempts ${Attempts} in interval ${formatDuration(Interval)} and mode is "fail"` };
+  return {
+    window,
+    reason: `Exceeded allowed attempts ${Attempts} in interval ${formatDuration(Interval)} and mode is "fail"`,
+  };
 }

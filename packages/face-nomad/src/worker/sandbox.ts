@@ -27,7 +27,8 @@ const keptRuns = 10;
 const mountedRoot = "/allocation";
 
 function numericUser(user: string): FileOwner | undefined {
-  const [, uid, gid = uid] = /^(\d+)(?::(\d+))?$/.exec(user.replace(/^root$/, "0").replace(/^nobody$/, String(nobody))) ?? [];
+  const [, uid, gid = uid] =
+    /^(\d+)(?::(\d+))?$/.exec(user.replace(/^root$/, "0").replace(/^nobody$/, String(nobody))) ?? [];
   return uid === undefined ? undefined : { uid: Number(uid), gid: Number(gid) };
 }
 
@@ -35,9 +36,16 @@ function containerSettings(config: DriverConfig, expand: (text: string) => strin
   const host = /^([^/]*[.:][^/]*|localhost)\//.exec(expand(config.image))?.[1] ?? "docker.io";
   return {
     pullPolicy: config.force_pull ? "Always" : "IfNotPresent",
-    credentials: config.auth.map(({ username, password, server_address }) => ({ registry: expand(server_address) || host, username: expand(username), password: expand(password) })),
+    credentials: config.auth.map(({ username, password, server_address }) => ({
+      registry: expand(server_address) || host,
+      username: expand(username),
+      password: expand(password),
+    })),
     tty: config.tty,
-    security: { readOnlyRootFilesystem: config.readonly_rootfs, capabilities: { drop: config.cap_drop.map((name) => name.toUpperCase()) } },
+    security: {
+      readOnlyRootFilesystem: config.readonly_rootfs,
+      capabilities: { drop: config.cap_drop.map((name) => name.toUpperCase()) },
+    },
   };
 }
 
@@ -100,24 +108,45 @@ export class Sandbox {
     const workingDirectory = this.expand(config.work_dir);
     const common = {
       name: this.program,
-      environment: taskEnvironment(this.context.assignment, task, { ...this.#directories(), ...this.templateEnvironment }),
-      mounts: [...this.#directoryMounts(), ...config.mounts.map((mount) => this.#bind(this.resolve(mount.source), this.expand(mount.target), mount.readonly)), ...this.#volumeMounts()],
+      environment: taskEnvironment(this.context.assignment, task, {
+        ...this.#directories(),
+        ...this.templateEnvironment,
+      }),
+      mounts: [
+        ...this.#directoryMounts(),
+        ...config.mounts.map((mount) =>
+          this.#bind(this.resolve(mount.source), this.expand(mount.target), mount.readonly),
+        ),
+        ...this.#volumeMounts(),
+      ],
       limits: {
         cpuRequestMillis: cpuMillis,
-        ...(task.Driver === "raw_exec" ? {} : { memoryBytes: (this.context.assignment.allocation.mayOversubscribe && task.Resources.MemoryMaxMB || task.Resources.MemoryMB) * mebibyte }),
+        ...(task.Driver === "raw_exec"
+          ? {}
+          : {
+              memoryBytes:
+                ((this.context.assignment.allocation.mayOversubscribe && task.Resources.MemoryMaxMB) ||
+                  task.Resources.MemoryMB) * mebibyte,
+            }),
         ...(config.cpu_hard_limit ? { cpuMillis } : {}),
         ...(config.pids_limit > 0 ? { processes: config.pids_limit } : {}),
       },
     };
     if (task.Driver !== "docker")
       return {
-        ...common, command: [this.#findCommand(this.expand(config.command))], args: expandAll(config.args),
-        workingDirectory: workingDirectory || this.#home(), process: { keptRuns, ...(task.User === "" ? {} : { user: task.User }) },
+        ...common,
+        command: [this.#findCommand(this.expand(config.command))],
+        args: expandAll(config.args),
+        workingDirectory: workingDirectory || this.#home(),
+        process: { keptRuns, ...(task.User === "" ? {} : { user: task.User }) },
       };
     return {
-      ...common, image: this.expand(config.image), command: expandAll(config.entrypoint),
+      ...common,
+      image: this.expand(config.image),
+      command: expandAll(config.entrypoint),
       args: expandAll(config.command === "" ? config.args : [config.command, ...config.args]),
-      user: numericUser(task.User) ?? {}, container: containerSettings(config, (text) => this.expand(text)),
+      user: numericUser(task.User) ?? {},
+      container: containerSettings(config, (text) => this.expand(text)),
       ...(workingDirectory === "" ? {} : { workingDirectory }),
     };
   }
@@ -138,14 +167,21 @@ export class Sandbox {
   /** Nomad looks for a command in `local/`, then in the task's directory, then on the node. */
   #findCommand(command: string): string {
     if (command.startsWith("/")) return command;
-    const found = [join("local", command), command].find((path) => existsSync(join(this.context.directory.root, this.#name, path)));
+    const found = [join("local", command), command].find((path) =>
+      existsSync(join(this.context.directory.root, this.#name, path)),
+    );
     return found === undefined ? command : join(this.#home(), found);
   }
 
   #bind(source: string, path: string, readOnly = false): RunMount {
     const { directory } = this.context;
     if (!existsSync(join(directory.root, source))) directory.makeDirectory(source);
-    return { source: directory.visit(source, (_, real) => join(directory.root, real)), path, readOnly, isOfHost: false };
+    return {
+      source: directory.visit(source, (_, real) => join(directory.root, real)),
+      path,
+      readOnly,
+      isOfHost: false,
+    };
   }
 
   #directoryMounts(): readonly RunMount[] {
@@ -161,7 +197,12 @@ export class Sandbox {
       const request = own(group.Volumes, Volume);
       const volume = own(node.HostVolumes, request?.Source ?? "");
       if (volume === undefined) throw new Error(`the node has no host volume for ${quote(Volume)}`);
-      return { source: volume.Path, path: posix.resolve("/", this.expand(Destination)), readOnly: ReadOnly || volume.ReadOnly || request?.ReadOnly === true, isOfHost: true };
+      return {
+        source: volume.Path,
+        path: posix.resolve("/", this.expand(Destination)),
+        readOnly: ReadOnly || volume.ReadOnly || request?.ReadOnly === true,
+        isOfHost: true,
+      };
     });
   }
 }

@@ -41,8 +41,22 @@ export class TaskRecord {
     this.#agent = agent;
     this.#file = join(agent.directory, `task-${objectName(task)}.json`);
     const { state = own(reportOf(agent.pod())?.tasks ?? {}, task), progress } = readSaved(this.#file);
-    this.#state = state ?? { State: "pending", Failed: false, Restarts: 0, LastRestart: null, StartedAt: null, FinishedAt: null, Events: [] };
-    this.progress = progress ?? { window: { startMs: agent.clock.wallMs(), count: 0 }, notBeforeMs: 0, handledRunMs: 0, hasArtifacts: false, templateDigests: {} };
+    this.#state = state ?? {
+      State: "pending",
+      Failed: false,
+      Restarts: 0,
+      LastRestart: null,
+      StartedAt: null,
+      FinishedAt: null,
+      Events: [],
+    };
+    this.progress = progress ?? {
+      window: { startMs: agent.clock.wallMs(), count: 0 },
+      notBeforeMs: 0,
+      handledRunMs: 0,
+      hasArtifacts: false,
+      templateDigests: {},
+    };
     if (state === undefined) this.event("Received", "Task received by client");
   }
 
@@ -64,8 +78,26 @@ export class TaskRecord {
 
   event(Type: string, message: string, fields: Partial<TaskEvent> = {}, change: Partial<TaskState> = {}): void {
     // `Details` repeats the fields in snake case.
-    const Details = Object.fromEntries(Object.entries(fields).map(([name, value]) => [name.replaceAll(/\B[A-Z]/g, "_$&").toLowerCase(), typeof value === "string" ? value : JSON.stringify(value)]));
-    const event = { Type, Time: toNs(this.#agent.clock.wallMs()), DisplayMessage: message.slice(0, maxMessageLength), FailsTask: false, ExitCode: 0, Signal: 0, ...fields, Details: fields.Details ?? Details };
-    this.update({ ...change, Failed: this.#state.Failed || event.FailsTask, Events: [...this.#state.Events, event].slice(-keptEvents) });
+    const Details = Object.fromEntries(
+      Object.entries(fields).map(([name, value]) => [
+        name.replaceAll(/\B[A-Z]/g, "_$&").toLowerCase(),
+        typeof value === "string" ? value : JSON.stringify(value),
+      ]),
+    );
+    const event = {
+      Type,
+      Time: toNs(this.#agent.clock.wallMs()),
+      DisplayMessage: message.slice(0, maxMessageLength),
+      FailsTask: false,
+      ExitCode: 0,
+      Signal: 0,
+      ...fields,
+      Details: fields.Details ?? Details,
+    };
+    this.update({
+      ...change,
+      Failed: this.#state.Failed || event.FailsTask,
+      Events: [...this.#state.Events, event].slice(-keptEvents),
+    });
   }
 }

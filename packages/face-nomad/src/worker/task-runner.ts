@@ -27,7 +27,7 @@ export class TaskRunner {
   readonly #started = Promise.withResolvers<void>();
   #killed = new AbortController();
   #rendered: Promise<void> | undefined;
-#starting: Promise<RunStatus> | undefined;
+  #starting: Promise<RunStatus> | undefined;
   #onExit: ((run: RunStatus) => void) | undefined;
   /** Set when the current run is being stopped in order to restart it. */
   #requested: Outcome | undefined;
@@ -80,16 +80,23 @@ export class TaskRunner {
   }
 
   /** Stops the task for good. `failure` marks it as failed, with this reason. */
-  async kill({ skipsDelay = false, failure = "" } = {}): Promise<void> {
+  async kill({ skipsDelay = false, failure = "" }: { skipsDelay?: boolean; failure?: string } = {}): Promise<void> {
     if (this.#killed.signal.aborted || this.isDead) return;
     this.#killed.abort();
     const { ShutdownDelay, KillTimeout } = this.task;
     if (ShutdownDelay > 0 && this.isRunning && !skipsDelay) {
-      this.record.event("Waiting for shutdown delay", `Waiting for shutdown_delay of ${formatDuration(ShutdownDelay)} before killing the task.`);
+      this.record.event(
+        "Waiting for shutdown delay",
+        `Waiting for shutdown_delay of ${formatDuration(ShutdownDelay)} before killing the task.`,
+      );
       await sleep(toMs(ShutdownDelay), this.#agent);
     }
     const fields = failure === "" ? { KillTimeout } : { KillReason: failure, FailsTask: true };
-    this.record.event("Killing", failure || `Sent interrupt. Waiting ${formatDuration(KillTimeout)} before force killing`, fields);
+    this.record.event(
+      "Killing",
+      failure || `Sent interrupt. Waiting ${formatDuration(KillTimeout)} before force killing`,
+      fields,
+    );
     await this.#stopProgram();
   }
 
@@ -110,7 +117,9 @@ export class TaskRunner {
     const signal = KillSignal.toUpperCase() || (Driver === "docker" ? "" : "SIGINT");
     const { runtime, uid } = this.#agent;
     if (this.#agent.runs().get(this.#sandbox.program)?.state !== "running") return;
-    await retry("failed to stop a task", this.#agent, () => runtime.stop(uid, this.#sandbox.program, { graceMs: toMs(KillTimeout), ...(signal === "" ? {} : { signal }) }));
+    await retry("failed to stop a task", this.#agent, () =>
+      runtime.stop(uid, this.#sandbox.program, { graceMs: toMs(KillTimeout), ...(signal === "" ? {} : { signal }) }),
+    );
   }
 
   async #attempt(signal: AbortSignal): Promise<Outcome> {
@@ -131,7 +140,9 @@ export class TaskRunner {
       return await exit;
     } catch (error) {
       if (!signal.aborted) this.record.event("Driver Failure", messageOf(error), { DriverError: messageOf(error) });
-      return isFabricError(error) && (error.retryable || error.code === "RUNTIME_IMAGE_NOT_FOUND") ? "failure" : "fatal";
+      return isFabricError(error) && (error.retryable || error.code === "RUNTIME_IMAGE_NOT_FOUND")
+        ? "failure"
+        : "fatal";
     }
   }
 
@@ -139,7 +150,8 @@ export class TaskRunner {
   async #prepare(signal: AbortSignal): Promise<Outcome | undefined> {
     const { record, task } = this;
     const sandbox = this.#sandbox;
-    if (record.state.Restarts === 0) record.event("Task Setup", "Building Task Directory", { Message: "Building Task Directory" });
+    if (record.state.Restarts === 0)
+      record.event("Task Setup", "Building Task Directory", { Message: "Building Task Directory" });
     sandbox.create();
     const required = task.Driver === "docker" ? "image" : "command";
     if (driverConfig(task)[required] === "") {
@@ -157,7 +169,12 @@ export class TaskRunner {
     const sandbox = this.#sandbox;
     const { Payload } = sandbox.context.assignment.job;
     if (Payload && task.DispatchPayload?.File)
-      sandbox.context.directory.write(sandbox.resolve(`local/${task.DispatchPayload.File}`), Buffer.from(Payload, "base64"), 0o755, sandbox.owner);
+      sandbox.context.directory.write(
+        sandbox.resolve(`local/${task.DispatchPayload.File}`),
+        Buffer.from(Payload, "base64"),
+        0o755,
+        sandbox.owner,
+      );
     if (task.Artifacts.length > 0) record.event("Downloading Artifacts", "Client is downloading artifacts");
     for (const artifact of task.Artifacts) {
       try {
@@ -179,9 +196,10 @@ export class TaskRunner {
       signal.throwIfAborted();
       try {
         this.#starting = this.#agent.start(this.#sandbox.programSpec());
-return await this.#starting;
+        return await this.#starting;
       } catch (error) {
-        if (!isFabricError(error, "RUNTIME_UNAVAILABLE", "RUNTIME_PORT_IN_USE") || clock.monotonicMs() > deadlineMs) throw error;
+        if (!isFabricError(error, "RUNTIME_UNAVAILABLE", "RUNTIME_PORT_IN_USE") || clock.monotonicMs() > deadlineMs)
+          throw error;
         await sleep(retryMs, { clock, signal });
       }
     }
@@ -190,16 +208,22 @@ return await this.#starting;
   async #follow(run: RunStatus): Promise<Outcome> {
     const { record } = this;
     const StartedAt = isoTime(run.startedMs);
-    if (record.state.StartedAt !== StartedAt) record.event("Started", "Task started by client", {}, { State: "running", StartedAt });
+    if (record.state.StartedAt !== StartedAt)
+      record.event("Started", "Task started by client", {}, { State: "running", StartedAt });
     this.#started.resolve();
     const latest = this.#agent.runs().get(run.program) ?? run;
-    const exit = latest.state === "exited" ? latest : await new Promise<RunStatus>((resolve) => (this.#onExit = resolve));
+    const exit =
+      latest.state === "exited" ? latest : await new Promise<RunStatus>((resolve) => (this.#onExit = resolve));
     const ExitCode = exit.exitCode ?? 1;
     const Signal = constants.signals[exit.signal as NodeJS.Signals] ?? 0;
     const isOom = exit.cause === "out-of-memory";
     const message = `Exit Code: ${ExitCode}${Signal === 0 ? "" : `, Signal: ${Signal}`}${isOom ? ', Exit Message: "OOM Killed"' : ""}`;
     record.progress.handledRunMs = run.startedMs;
-    record.event("Terminated", message, { ExitCode, Signal, Details: { exit_code: String(ExitCode), signal: String(Signal), oom_killed: String(isOom) } });
+    record.event("Terminated", message, {
+      ExitCode,
+      Signal,
+      Details: { exit_code: String(ExitCode), signal: String(Signal), oom_killed: String(isOom) },
+    });
     if (this.#killed.signal.aborted) record.event("Killed", "Task successfully killed");
     const outcome = this.#requested ?? (ExitCode === 0 ? "success" : "failure");
     this.#requested = undefined;
@@ -208,10 +232,18 @@ return await this.#starting;
 
   #restartsAfter(outcome: Outcome, signal: AbortSignal): boolean {
     const { record, task } = this;
-    const runsOnce = task.Lifecycle === null ? isBatch(this.#sandbox.context.assignment.job) : !task.Lifecycle.Sidecar || task.Lifecycle.Hook === "poststop";
+    const runsOnce =
+      task.Lifecycle === null
+        ? isBatch(this.#sandbox.context.assignment.job)
+        : !task.Lifecycle.Sidecar || task.Lifecycle.Hook === "poststop";
     if (signal.aborted || (outcome === "success" && runsOnce)) return false;
     if (outcome === "restart") return this.#scheduleRestart(0, "");
-    const { window, delayMs, reason } = decideRestart(task.RestartPolicy, record.progress.window, this.#agent.clock.wallMs(), Math.random());
+    const { window, delayMs, reason } = decideRestart(
+      task.RestartPolicy,
+      record.progress.window,
+      this.#agent.clock.wallMs(),
+      Math.random(),
+    );
     record.progress.window = window;
     if (outcome !== "fatal" && delayMs !== undefined) return this.#scheduleRestart(delayMs, reason);
     const RestartReason = outcome === "fatal" ? "Error was unrecoverable" : reason;
@@ -223,7 +255,12 @@ return await this.#starting;
     const { record } = this;
     const nowMs = this.#agent.clock.wallMs();
     record.progress.notBeforeMs = nowMs + delayMs;
-    record.event("Restarting", `Task restarting in ${formatDuration(toNs(delayMs))}`, { RestartReason, StartDelay: toNs(delayMs) }, { State: "pending", Restarts: record.state.Restarts + 1, LastRestart: isoTime(nowMs), FinishedAt: null });
+    record.event(
+      "Restarting",
+      `Task restarting in ${formatDuration(toNs(delayMs))}`,
+      { RestartReason, StartDelay: toNs(delayMs) },
+      { State: "pending", Restarts: record.state.Restarts + 1, LastRestart: isoTime(nowMs), FinishedAt: null },
+    );
     return true;
   }
 
@@ -232,7 +269,9 @@ return await this.#starting;
     if (this.task.Templates.length === 0) return Promise.resolve();
     this.#rendered ??= new Promise((resolve) => {
       void this.#watchTemplates(signal, resolve)
-        .catch((error: unknown) => (signal.aborted ? undefined : this.kill({ failure: `Template failed: ${messageOf(error)}` })))
+        .catch((error: unknown) =>
+          signal.aborted ? undefined : this.kill({ failure: `Template failed: ${messageOf(error)}` }),
+        )
         .finally(resolve);
     });
     return this.#rendered;
@@ -252,23 +291,35 @@ return await this.#starting;
       await this.#starting?.catch(() => undefined);
       const wasRunning = this.#agent.runs().get(this.#sandbox.program)?.state === "running";
       onRendered();
-      if (wasRunning) await this.#applyChangeModes(changed.filter(({ ChangeMode }) => ChangeMode !== "noop"), signal);
+      if (wasRunning)
+        await this.#applyChangeModes(
+          changed.filter(({ ChangeMode }) => ChangeMode !== "noop"),
+          signal,
+        );
     }
   }
 
   async #applyChangeModes(changed: readonly Template[], signal: AbortSignal): Promise<void> {
-    await sleep(toMs(Math.random() * Math.max(0, ...changed.map(({ Splay }) => Splay))), { clock: this.#agent.clock, signal });
+    await sleep(toMs(Math.random() * Math.max(0, ...changed.map(({ Splay }) => Splay))), {
+      clock: this.#agent.clock,
+      signal,
+    });
     if (signal.aborted || !this.isRunning) return;
-    if (changed.some(({ ChangeMode }) => ChangeMode === "restart")) return this.restart("Template with change_mode restart re-rendered");
-    const signals = changed.filter(({ ChangeMode }) => ChangeMode === "signal").map(({ ChangeSignal }) => ChangeSignal || "SIGHUP");
+    if (changed.some(({ ChangeMode }) => ChangeMode === "restart"))
+      return this.restart("Template with change_mode restart re-rendered");
+    const signals = changed
+      .filter(({ ChangeMode }) => ChangeMode === "signal")
+      .map(({ ChangeSignal }) => ChangeSignal || "SIGHUP");
     for (const name of new Set(signals)) await this.signal(name, "Template re-rendered");
-    for (const { ChangeMode, ChangeScript } of changed) if (ChangeMode === "script" && ChangeScript !== null) await this.#runScript(ChangeScript);
+    for (const { ChangeMode, ChangeScript } of changed)
+      if (ChangeMode === "script" && ChangeScript !== null) await this.#runScript(ChangeScript);
   }
 
   async #runScript({ Command, Args, Timeout, FailOnError }: NonNullable<Template["ChangeScript"]>): Promise<void> {
     const command = [Command, ...Args].map((word) => this.#sandbox.expand(word));
     const problem = await this.#exec(command, toMs(Timeout)).catch(messageOf);
-    if (problem === undefined) return this.record.event("Task hook message", `Template successfully ran script ${Command}`);
+    if (problem === undefined)
+      return this.record.event("Task hook message", `Template successfully ran script ${Command}`);
     this.record.event("Task hook failed", `Template failed to run script ${Command}: ${problem}`);
     if (FailOnError) await this.kill({ failure: "Template script failed, task is being killed" });
   }
@@ -281,7 +332,11 @@ return await this.#starting;
     try {
       for await (const { channel, bytes } of stream.receive()) {
         if (channel !== "exit") continue;
-        const { code, signal, error } = JSON.parse(Buffer.from(bytes).toString()) as { code?: number; signal?: string; error?: string };
+        const { code, signal, error } = JSON.parse(Buffer.from(bytes).toString()) as {
+          code?: number;
+          signal?: string;
+          error?: string;
+        };
         return code === 0 ? undefined : (error ?? signal ?? `exit code ${code}`);
       }
       return "timed out";

@@ -8,13 +8,25 @@ import { MissingDependency, renderTemplate, type TemplateSources } from "../temp
 import { toMs } from "../time.ts";
 import type { Sandbox } from "./sandbox.ts";
 
-const mirrors = new WeakMap<ObjectCatalog, { readonly mirror: Mirror; readonly stop: AbortController; users: number }>();
+const mirrors = new WeakMap<
+  ObjectCatalog,
+  { readonly mirror: Mirror; readonly stop: AbortController; users: number }
+>();
 
 /** The templates of a node share one mirror, which stops with the last of them. */
 function sharedMirror({ objects, clock, logger }: FaceWorkerContext, signal: AbortSignal): Mirror {
   signal.throwIfAborted();
   const stop = new AbortController();
-  const shared = mirrors.get(objects) ?? { mirror: new Mirror({ objects, clock, logger, signal: stop.signal }, ["services", "variables", "policies", "bootstrap"]), stop, users: 0 };
+  const shared = mirrors.get(objects) ?? {
+    mirror: new Mirror({ objects, clock, logger, signal: stop.signal }, [
+      "services",
+      "variables",
+      "policies",
+      "bootstrap",
+    ]),
+    stop,
+    users: 0,
+  };
   mirrors.set(objects, shared);
   shared.users += 1;
   signal.addEventListener("abort", () => {
@@ -32,7 +44,8 @@ function parseEnvironment(text: string): (readonly [string, string])[] {
     if (/^\s*(#|$)/.test(line)) return [];
     const [, name, value = ""] = /^(?:export\s+)?([A-Za-z_][\w./]*)\s*=\s*(.*)$/.exec(line.trim()) ?? [];
     if (name === undefined) throw new Error(`error parsing env template: line ${index + 1} is not KEY=value`);
-    const unquote = (part: string): string => (part.startsWith('"') ? (JSON.parse(part) as string) : part.startsWith("'") ? part.slice(1, -1) : "");
+    const unquote = (part: string): string =>
+      part.startsWith('"') ? (JSON.parse(part) as string) : part.startsWith("'") ? part.slice(1, -1) : "";
     return [[name, value.replaceAll(/"(?:[^"\\]|\\.)*"|'[^']*'|\s*#.*/g, unquote)] as const];
   });
 }
@@ -82,8 +95,16 @@ export class Templates {
 
   #render(query: Query): readonly Template[] {
     const sandbox = this.#sandbox;
-    const { directory, assignment: { job, group } } = sandbox.context;
-    const identity = { Namespace: job.Namespace, JobID: job.ParentID || job.ID, Group: group.Name, Task: sandbox.task.Name };
+    const {
+      directory,
+      assignment: { job, group },
+    } = sandbox.context;
+    const identity = {
+      Namespace: job.Namespace,
+      JobID: job.ParentID || job.ID,
+      Group: group.Name,
+      Task: sandbox.task.Name,
+    };
     const sources: TemplateSources = {
       env: sandbox.variables({}),
       nowMs: this.#nowMs,
@@ -92,10 +113,19 @@ export class Templates {
       file: (path) => directory.readText(sandbox.resolve(path)),
     };
     const outputs = sandbox.task.Templates.map((template) => {
-      const options = { left: template.LeftDelim, right: template.RightDelim, errorOnMissingKey: template.ErrMissingKey };
-      return { template, text: renderTemplate(template.EmbeddedTmpl || sources.file(template.SourcePath), sources, options) };
+      const options = {
+        left: template.LeftDelim,
+        right: template.RightDelim,
+        errorOnMissingKey: template.ErrMissingKey,
+      };
+      return {
+        template,
+        text: renderTemplate(template.EmbeddedTmpl || sources.file(template.SourcePath), sources, options),
+      };
     });
-    sandbox.templateEnvironment = Object.fromEntries(outputs.flatMap(({ template, text }) => (template.Envvars ? parseEnvironment(text) : [])));
+    sandbox.templateEnvironment = Object.fromEntries(
+      outputs.flatMap(({ template, text }) => (template.Envvars ? parseEnvironment(text) : [])),
+    );
     const changed = outputs.filter(({ template, text }) => this.#digests[template.DestPath] !== digest(text));
     for (const { template, text } of changed) {
       const owner = { uid: template.Uid ?? sandbox.owner?.uid ?? -1, gid: template.Gid ?? sandbox.owner?.gid ?? -1 };
