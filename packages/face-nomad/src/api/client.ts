@@ -88,12 +88,13 @@ async function localStats({ api: { context } }: Request): Promise<object> {
       (kind) => times[kind] - (before[index]?.times[kind] ?? 0),
     );
     const percent = (ms: number): number => (100 * ms) / Math.max(1, user + nice + system + idle);
-    return {
+    const busy = percent(user + nice + system);
+return {
       CPU: `cpu${index}`,
       User: percent(user + nice),
       System: percent(system),
       Idle: percent(idle),
-      Total: percent(user + nice + system),
+      Total: busy, TotalPercent: busy, TotalTicks: (busy * coreMHz) / 100,
     };
   });
   const { bsize, blocks, bfree, bavail } = await statfs(context.node.directory);
@@ -108,7 +109,7 @@ async function localStats({ api: { context } }: Request): Promise<object> {
   return {
     Memory: memoryStats(totalmem(), totalmem() - freemem()),
     CPU,
-    CPUTicksConsumed: CPU.reduce((sum, { Total }) => sum + (Total * coreMHz) / 100, 0),
+    CPUTicksConsumed: CPU.reduce((sum, { TotalTicks }) => sum + TotalTicks, 0),
     DiskStats: [disk],
     AllocDirStats: disk,
     Uptime: Math.floor(uptime()),

@@ -29,13 +29,14 @@ const emptyFields = {
 };
 
 function find({ id, rights }: Request, state: State): Evaluation | undefined {
-  const evaluation = state.get("evaluations", checkedUuid(id, "eval"));
+  const evaluation = state.get("evaluations", checkedUuid(id, "failed to lookup eval: eval"));
   if (evaluation !== undefined) rights.requireIn(evaluation.Namespace, "read-job");
   return evaluation;
 }
 
 function list(request: Request, state: State): readonly object[] {
   checkUuidPrefix(request, "eval");
+if (request.param("filter") !== "" && request.param("job") + request.param("status") !== "") fail(400, "Filter expression cannot be used with other filter parameters");
   const evaluations = inNamespace(request, state.all("evaluations"), "read-job").filter(
     ({ JobID, Status }) => ["", JobID].includes(request.param("job")) && ["", Status].includes(request.param("status")),
   );

@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { json } from "node:stream/consumers";
 import { isFabricError } from "@revoada/fabric";
 import { own } from "../decode.ts";
-import { fail, quote } from "../errors.ts";
+import { ApiError, fail, quote } from "../errors.ts";
 import type { Request, Routes } from "../http/request.ts";
 import { objectName } from "../names.ts";
 import { type Allocation, hasEnded } from "../state/records.ts";
@@ -123,8 +123,8 @@ function offsetOf(request: Request): number {
 }
 
 async function sendAll(request: Request, chunks: AsyncIterable<Uint8Array | string>, isLive = false): Promise<void> {
-  request.response
-    .setHeader("Content-Type", "text/plain; charset=utf-8")
+  const isJson = request.path.includes("/logs/") && !request.flag("plain");
+request.response.setHeader("Content-Type", isJson ? "application/json" : "text/plain; charset=utf-8")
     .setHeader("X-Content-Type-Options", "nosniff");
   if (isLive) request.response.flushHeaders();
   for await (const chunk of chunks) await request.send(chunk);
@@ -165,11 +165,21 @@ async function list(request: Request): Promise<readonly FileInfo[]> {
   return files;
 }
 
+/** Nomad reports a file that it cannot read with status 200 and the error as the body. Its clients call `stat` first. */
+async function cat(request: Request): Promise<void> {
+  const file = requestedFile(request);
+  try {
+    await sendAll(request, file.read(0));
+  } catch (error) {
+    throw error instanceof ApiError ? new ApiError(200, error.message) : error;
+  }
+}
+
 export const fileRoutes: Routes = {
   "GET /v1/client/fs/logs/*": streamLog,
   "GET /v1/client/fs/ls/*": list,
   "GET /v1/client/fs/stat/*": (request) => requestedFile(request).stat(),
-  "GET /v1/client/fs/cat/*": (request) => sendAll(request, requestedFile(request).read(0)),
+  "GET /v1/client/fs/cat/*": cat,
   "GET /v1/client/fs/readat/*": (request) =>
     sendAll(
       request,

@@ -10,7 +10,7 @@ import { isParameterized } from "../job/spec.ts";
 import { jobProblems, jobWarnings } from "../job/support.ts";
 import type { JobSpec } from "../job/types.ts";
 import { parseJobspec } from "../jobspec/parse.ts";
-import { scoped } from "../names.ts";
+import { region, scoped } from "../names.ts";
 import {
   admit,
   deregister,
@@ -24,7 +24,7 @@ import {
   versionsOf,
 } from "../scheduler/jobs.ts";
 import type { GroupUpdates } from "../scheduler/plan.ts";
-import { planJob } from "../scheduler/schedule.ts";
+import { blockedFields, planJob } from "../scheduler/schedule.ts";
 import { schedulerConfig } from "../state/defaults.ts";
 import { atIndex, commitIndex, isLive, type Job, newRecord } from "../state/records.ts";
 import type { State } from "../state/state.ts";
@@ -112,7 +112,8 @@ async function registerJob(request: Request): Promise<object> {
     EvalPriority: integer,
     Submission: optional(struct({ Source: text, Format: text, Variables: text, VariableFlags: textMap })),
   });
-  if (spec.ID === "") fail(400, "Job ID hasn't been provided");
+  if (spec.Region !== region) fail(500, "No path to region");
+if (spec.ID === "") fail(400, "Job ID hasn't been provided");
   if (request.id !== "" && request.id !== spec.ID) fail(400, "Job ID does not match name");
   authorizeSubmission(request, spec);
   const committed = await request.commit("JobRegistered", (tx) => {
@@ -145,9 +146,9 @@ async function registerJob(request: Request): Promise<object> {
 
 async function stopJob(request: Request): Promise<object> {
   request.rights.requireIn(request.namespace, "submit-job");
-  const { result: EvalID, index } = await request.commit("JobDeregistered", (tx) => {
+  const { result, index: committed } = await request.commit("JobDeregistered", (tx) => {
     const [job, purge] = [writableJob(tx, request), request.flag("purge")];
-    if (job === undefined) return "";
+    if (job === undefined) return undefined;
     for (const allocation of request.flag("no_shutdown_delay")
       ? tx.by("allocations", "job", jobKey(job)).filter(isLive)
       : [])
@@ -156,14 +157,8 @@ async function stopJob(request: Request): Promise<object> {
     setEvalPriority(tx, evalId, request.number("eval_priority", "Failed to parse eval_priority") ?? 0);
     return evalId;
   });
-  return {
-    EvalID,
-    EvalCreateIndex: index,
-    JobModifyIndex: index,
-    VolumeEvalID: "",
-    VolumeEvalIndex: 0,
-    ...queryMeta(index),
-  };
+  const index = result === undefined ? 0 : committed;
+return { EvalID: result ?? "", EvalCreateIndex: index, JobModifyIndex: index, VolumeEvalID: "", VolumeEvalIndex: 0, ...queryMeta(index), KnownLeader: false };
 }
 
 function labelled(updates: GroupUpdates): Fields<number> {
@@ -184,19 +179,19 @@ function plan(request: Request): object {
   const { job, evalId } = register(tx, spec);
   const { updates, failures } = planJob(tx, jobKey(spec), evalId);
   const DesiredTGUpdates = Object.fromEntries(updates);
-  const launchMs = spec.Periodic === null ? Infinity : nextLaunchMs(spec.Periodic, tx.nowMs);
+  const FailedTGAllocs = failures.size === 0 ? null : Object.fromEntries(failures);
+const launchMs = spec.Periodic === null ? Infinity : nextLaunchMs(spec.Periodic, tx.nowMs);
   const index = current?.JobModifyIndex ?? 0;
   request.response.setHeader("X-Nomad-Index", index);
   return {
     Annotations: { DesiredTGUpdates, PreemptedAllocs: null },
-    FailedTGAllocs: withNulls(Object.fromEntries(failures)),
+    FailedTGAllocs,
     CreatedEvals:
       failures.size === 0
         ? null
         : [
             newEvaluation(tx, job, "queued-allocs", {
-              Status: "blocked",
-              CreateIndex: 0,
+              ...blockedFields(evalId), FailedTGAllocs, CreateIndex: 0,
               ModifyIndex: 0,
               JobModifyIndex: index,
             }),

@@ -1,7 +1,7 @@
 import type { NodeId } from "@revoada/fabric";
 import { flag, integer, map, omit, optional, struct, text, textMap } from "../decode.ts";
 import { fail, quote } from "../errors.ts";
-import { blocking, checkedUuid, checkUuidPrefix, page, queryMeta, sortedById } from "../http/query.ts";
+import { blocking, checkedUuid, checkUuidPrefix, page,  sortedById } from "../http/query.ts";
 import type { Request, Routes } from "../http/request.ts";
 import { formatUuid } from "../names.ts";
 import { endDrain } from "../scheduler/drain.ts";
@@ -23,7 +23,7 @@ export function memberId({ api }: Request, nodeId: string): NodeId {
 /** The node that `node_id` names, or the one that serves the request. */
 export function requestedNode(request: Request, id: string = request.param("node_id")): ClientNode {
   const { store, context } = request.api;
-  return store.state.get("nodes", id || formatUuid(context.node.id)) ?? fail(404, `Unknown node ${quote(id)}`);
+  return store.state.get("nodes", id || formatUuid(context.node.id)) ?? fail(404, `Unknown node ${id}`);
 }
 
 export function listNodes(request: Request, nodes: readonly ClientNode[]): readonly object[] {
@@ -66,7 +66,7 @@ async function updateNode(
     const node = tx.get("nodes", checkedUuid(request.id, "node")) ?? fail(500, "node not found");
     return change(tx, node) ? evaluateNode(tx, node) : null;
   });
-  return { EvalIDs, EvalCreateIndex: EvalIDs?.length ? index : 0, NodeModifyIndex: index, ...queryMeta(index) };
+  return { EvalIDs, EvalCreateIndex: EvalIDs?.length ? index : 0, NodeModifyIndex: index, Index: index };
 }
 
 function setEligibility(request: Request): Promise<object> {

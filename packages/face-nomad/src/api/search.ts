@@ -19,7 +19,7 @@ interface Candidate {
 
 const maxPrefixMatches = 20;
 const maxFuzzyMatches = 100;
-const uuidContexts = new Set(["allocs", "nodes", "evals", "deployment", "scaling_policy"]);
+const uuidContexts = new Set(["allocs", "nodes", "evals", "deployment"]);
 
 function readable<Row extends { readonly Namespace: string }>(
   { rights, namespace }: Request,
@@ -90,7 +90,7 @@ function* partsOf(job: Job): Generator<Candidate & { readonly context: string }>
   }
 }
 
-function results(state: Query, found: Fields<readonly unknown[]>, limit: number): object {
+function results(state: Query, found: Fields<readonly unknown[]>, limit: number): { readonly Matches: Fields; readonly Truncations: Fields } {
   return {
     Matches: mapValues(found, (all) => (all.length === 0 ? null : all.slice(0, limit))),
     Truncations: mapValues(found, (all) => all.length > limit),
@@ -137,7 +137,8 @@ function fuzzySearch(request: Request, state: Query): object {
       )
       .map(({ id, name = id, scope }) => ({ ID: name, Scope: scope })),
   );
-  return results(state, found, maxFuzzyMatches);
+  const all = results(state, found, maxFuzzyMatches);
+return { ...all, Truncations: pick(all.Truncations, ...Object.keys(candidates)) };
 }
 
 export const searchRoutes: Routes = {

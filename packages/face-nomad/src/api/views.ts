@@ -86,7 +86,7 @@ export function allocationResources(allocation: Allocation, job: Job | undefined
     CPU: tasks.reduce((sum, task) => sum + cpuMHzOf(task), 0),
     Cores: 0,
     MemoryMB: tasks.reduce((sum, task) => sum + task.Resources.MemoryMB, 0),
-    MemoryMaxMB: 0,
+    MemoryMaxMB: tasks.reduce((sum, { Resources }) => sum + Math.max(Resources.MemoryMB, Resources.MemoryMaxMB), 0),
     DiskMB,
     IOPS: 0,
     Networks: networks(asked),
@@ -117,7 +117,7 @@ export function allocationResources(allocation: Allocation, job: Job | undefined
 
 export function allocationView(state: State, allocation: Allocation): object {
   const job = state.get("versions", allocation.versionId);
-  return { ...served(allocation), ...allocationResources(allocation, job), Job: job && jobView(job) };
+  return { ...served(allocation), ...allocationResources(allocation, job), Job: job && jobView(job), NetworkStatus: { InterfaceName: "", Address: "", DNS: null } };
 }
 
 export function nodeResources({ capacity: { cpuMHz, memoryMB, diskMB }, address }: ClientNode): object {
@@ -175,7 +175,7 @@ export function nodeView(node: ClientNode): object {
     ...nodeStub(node),
     ...served(node),
     ...nodeResources(node),
-    SecretID: "",
+    SecretID: "", Links: {}, CSIControllerPlugins: {}, CSINodePlugins: {},
     Resources: { CPU: cpuMHz, MemoryMB: memoryMB, DiskMB: diskMB },
     Reserved: { CPU: 0, MemoryMB: 0, DiskMB: 0 },
   };

@@ -62,7 +62,8 @@ export function queryMeta(Index: number): object {
 
 /** Checks the id of a record. `noun` starts the error message. */
 export function checkedUuid(id: string, noun: string): string {
-  const problem = id.length === 36 ? "Invalid UUID" : "UUID must be 36 characters";
+  if (id === "") fail(500, `missing ${noun} ID`);
+const problem = id.length === 36 ? "Invalid UUID" : "UUID must be 36 characters";
   return isUuid(id) ? id.toLowerCase() : fail(500, `${noun} lookup failed: index error: ${problem}`);
 }
 
@@ -85,6 +86,7 @@ export interface Listing<Row> {
   /** Orders the rows and names the start of a page. Default: `name`. */
   readonly token?: (row: Row) => string;
   readonly view?: (row: Row) => object;
+readonly isReversible?: boolean;
 }
 
 function refusing<Result>(prefix: string, run: () => Result): Result {
@@ -107,11 +109,11 @@ export function filterOf(expression: string): (item: object) => boolean {
 export function page<Row extends object>(
   request: Request,
   rows: readonly Row[],
-  { name, token = name, view = served }: Listing<Row>,
+  { name, token = name, view = served, isReversible = false }: Listing<Row>,
 ): readonly object[] {
   const [prefix = "", filter = "", start = ""] = ["prefix", "filter", "next_token"].map((key) => request.param(key));
   const matches = filterOf(filter);
-  const direction = request.param("reverse") === "true" ? -1 : 1;
+  const direction = isReversible && request.param("reverse") === "true" ? -1 : 1;
   const size = Number(request.param("per_page"));
   const candidates = rows.filter(
     (row) => name(row).startsWith(prefix) && (start === "" || direction * compareText(token(row), start) >= 0),
@@ -134,6 +136,9 @@ export function checkUuidPrefix(request: Request, noun: string): void {
   const digits = request.param("prefix").replaceAll("-", "");
   if (digits.length % 2 === 1)
     fail(500, `${noun} lookup failed: index error: Input (without hyphens) must be even length`);
+const [bad] = /[^\da-f]/i.exec(digits) ?? [];
+const code = bad?.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0");
+if (bad !== undefined) fail(500, `${noun} lookup failed: index error: Invalid UUID: encoding/hex: invalid byte: U+${code} '${bad}'`);
 }
 
 /** Lists records by creation, or by id if there is a prefix. */
@@ -144,7 +149,7 @@ export function pageByCreation<Row extends Indexed & { readonly ID: string }>(
 ): readonly object[] {
   const token = ({ ID, CreateIndex }: Row): string =>
     request.param("prefix") === "" ? `${String(CreateIndex).padStart(16, "0")}.${ID}` : ID;
-  return page(request, rows, { name: ({ ID }) => ID, token, view });
+  return page(request, rows, { name: ({ ID }) => ID, token, view, isReversible: true });
 }
 
 export function sortedById<Row extends { readonly ID: string }>(rows: readonly Row[]): readonly Row[] {

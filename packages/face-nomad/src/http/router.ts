@@ -68,9 +68,9 @@ function checkOrigin({ message: { method, headers }, path, response, api }: Requ
   if (!isRead && !api.settings.acl && URL.parse(headers.origin)?.host !== headers.host)
     fail(403, "cross-origin writes require access control");
   if (!corsPaths.test(path)) return;
-  response.setHeader("Access-Control-Allow-Origin", "*");
+  response.setHeader("Access-Control-Allow-Origin", "*").setHeader("Vary", "Accept-Encoding, Origin");
   if (method !== "OPTIONS") return;
-  response.setHeader("Access-Control-Allow-Methods", headers["access-control-request-method"] ?? "GET");
+  response.setHeader("Access-Control-Allow-Methods", "GET");
   response.setHeader("Access-Control-Allow-Headers", headers["access-control-request-headers"] ?? "");
   response.writeHead(204);
 }
@@ -83,7 +83,8 @@ async function dispatch(request: Request): Promise<unknown> {
   const handler = route(request);
   if (!["", region].includes(request.param("region"))) fail(500, "No path to region");
   if (message.method !== "GET") await request.receiveBody();
-  const mayBeStale = message.method === "GET" && query.has("stale") && request.flag("stale", true);
+  if (!["", "true", "false"].includes(request.param("stale"))) fail(400, `Expect \`true\` or \`false\` for \`stale\` query string parameter, got ${request.param("stale")}`);
+const mayBeStale = message.method === "GET" && query.has("stale") && request.flag("stale", true);
   if (!mayBeStale && !localPaths.test(path)) await api.store.catchUp();
   return handler(request);
 }

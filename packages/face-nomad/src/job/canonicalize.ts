@@ -358,7 +358,7 @@ export function withClientDefaults(given: Fields): Fields {
   return {
     ...given,
     ...job,
-    Datacenters: given["Datacenters"],
+    Datacenters: given["Datacenters"], NodePool: given["NodePool"] ?? "",
     Update: jobUpdate(job.Type)(given["Update"], "Job.Update"),
     TaskGroups: job.TaskGroups.map((group) => ({ ...group, Tasks: group.Tasks.map(withoutZeros) })),
     Status: "",

@@ -98,7 +98,7 @@ function* taskWarnings({ Config, LogConfig, Identity, Resources }: Task): Genera
 
 function* groupWarnings(group: TaskGroup): Generator<string> {
   const { Update, Count } = group;
-  if (Update !== null && Update.MaxParallel > 1 && Update.MaxParallel > Count)
+  if (Update !== null && Count > 1 && Update.MaxParallel > Count)
     yield `Update max parallel count is greater than task group count (${Update.MaxParallel} > ${Count}). A destructive change would result in the simultaneous replacement of all allocations.`;
   if (group.EphemeralDisk.Migrate) yield "the ephemeral disk is kept on the same node but not copied to another";
   if (networksOf(group).some(({ MBits }) => MBits > 0))
@@ -113,6 +113,7 @@ export function jobWarnings(job: JobSpec): string {
     const found = [...groupWarnings(group)];
     return found.length === 0 ? [] : [`Group ${quote(group.Name)} has warnings: ${errorList(found)}`];
   });
-  if (warnings.length === 0) return "";
+  if (job.Periodic?.Spec) warnings.push("cron is deprecated and may be removed in a future release. Use crons instead");
+if (warnings.length === 0) return "";
   return `${warnings.length} warning${warnings.length === 1 ? "" : "s"}:\n${warnings.map((one) => `\n* ${one}`).join("")}`;
 }

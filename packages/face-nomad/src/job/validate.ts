@@ -172,9 +172,9 @@ function* groupServiceErrors(group: TaskGroup): Errors {
 
 function* scalingErrors({ Scaling, Count }: TaskGroup): Errors {
   if (Scaling === null) return;
-  if (Scaling.Max < 0) yield "maximum count must be specified and non-negative";
-  else if (Scaling.Max < Scaling.Min) yield "maximum count must not be less than minimum count";
-  if (Scaling.Min < 0) yield "minimum count must be specified and non-negative";
+  if (Scaling.Max < 0) yield "Scaling policy invalid: maximum count must be specified and non-negative";
+  else if (Scaling.Max < Scaling.Min) yield "Scaling policy invalid: maximum count must not be less than minimum count";
+  if (Scaling.Min < 0) yield "Scaling policy invalid: minimum count must be specified and non-negative";
   if (Count > Scaling.Max)
     yield "Scaling policy invalid: task group count must not be greater than maximum count in scaling policy";
   if (Count < Scaling.Min)

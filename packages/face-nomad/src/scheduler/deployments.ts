@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { mapValues } from "../decode.ts";
+import { mapValues, own } from "../decode.ts";
 import { errorList, fail, quote } from "../errors.ts";
 import {
   type Allocation,
@@ -15,6 +15,7 @@ import { jobKey, ownerKey } from "../state/tables.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { isoTime, toMs } from "../time.ts";
 import { addVersion, evaluate, markStable, specOf, versionsOf } from "./jobs.ts";
+import { hasAttemptsLeft } from "./reschedule.ts";
 
 export const unhealthyDescription = "Failed due to unhealthy allocations";
 
@@ -77,7 +78,7 @@ export function joinDeployment(
     IsMultiregion: false,
     EvalPriority: job.Priority,
     Status: "running",
-    CreateTime: tx.nowNs,
+    createdNs: tx.nowNs,
     versionId: job.versionId,
     lineageId: job.lineageId,
     ...newRecord,
@@ -202,7 +203,7 @@ export function failDeployment(
   };
   const job = tx.get("jobs", ownerKey(deployment));
   if (job?.versionId !== deployment.versionId || !atFault.some(({ AutoRevert }) => AutoRevert)) return finish("");
-  const stable = versionsOf(tx, job).find(({ Stable }) => Stable);
+  const stable = versionsOf(tx, job).find(({ Stable, Stop }) => Stable && !Stop);
   if (stable === undefined) return finish(" - no stable job version to auto revert to");
   if (isDeepStrictEqual(specOf(stable), specOf(job)))
     return finish(` - not rolling back to stable job version ${stable.Version} as current job has same specification`);
@@ -211,13 +212,22 @@ export function failDeployment(
   return stable.Version;
 }
 
+/** The groups with an unhealthy allocation and no progress deadline to wait for, or no attempts left to reschedule it. */
+function hopelessGroups(tx: Transaction, job: Job, deployment: Deployment): readonly DeploymentGroup[] {
+  return job.TaskGroups.flatMap(({ Name, ReschedulePolicy }) => {
+    const group = own(deployment.TaskGroups, Name);
+    const unhealthy = deploymentAllocations(tx, deployment, Name).filter((one) => one.DeploymentStatus?.Healthy === false);
+    return group && unhealthy.some((one) => group.ProgressDeadline === 0 || !hasAttemptsLeft(ReschedulePolicy, one, tx.nowMs)) ? [group] : [];
+  });
+}
+
 /** Fails a running deployment that makes no progress, and promotes one that is set to do so by itself. */
 export function watchDeployment(tx: Transaction, key: string): void {
   const job = tx.pin("jobs", key);
   const deployment = job && currentDeployment(tx, job);
-  if (deployment?.Status !== "running") return;
+  if (job === undefined || deployment?.Status !== "running") return;
   const lagging = laggingGroups(tx, deployment);
-  const unhealthy = lagging.filter((group) => group.ProgressDeadline === 0 && group.UnhealthyAllocs > 0);
+  const unhealthy = hopelessGroups(tx, job, deployment);
   const late = lagging.filter(
     (group) => group.RequireProgressBy !== null && tx.isDue(Date.parse(group.RequireProgressBy)),
   );

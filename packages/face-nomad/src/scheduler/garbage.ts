@@ -43,7 +43,7 @@ export function collectGarbage(tx: Transaction, key: string, isForced = false): 
   for (const one of tx.by("evaluations", "job", key))
     if (!isOpen(one) && !referenced.has(one.ID) && isOld(one.ModifyTime)) tx.delete("evaluations", one.ID);
   for (const one of tx.by("deployments", "job", key))
-    if (!isActive(one) && one.versionId !== job?.versionId && !referenced.has(one.ID) && isOld(one.CreateTime))
+    if (!isActive(one) && one.versionId !== job?.versionId && !referenced.has(one.ID) && isOld(one.createdNs))
       tx.delete("deployments", one.ID);
   for (const { versionId } of job === undefined ? [] : versionsOf(tx, job)) referenced.add(versionId);
   for (const { versionId } of tx.by("versions", "job", key)) {

@@ -47,7 +47,7 @@ export function versionsOf(state: State, job: Job): readonly Job[] {
     .by("versions", "job", jobKey(job))
     .filter((one) => one.lineageId === job.lineageId && one.Version < job.Version);
   const versions = [job, ...older.sort((a, b) => b.Version - a.Version)];
-  const stable = versions.findIndex(({ Stable }) => Stable);
+  const stable = versions.findIndex(({ Stable, Stop }) => Stable && !Stop);
   return versions.filter((_, index) => index === stable || index < keptVersions - Number(stable >= keptVersions));
 }
 
@@ -129,7 +129,8 @@ export function addVersion(tx: Transaction, spec: JobSpec, manifest: JobManifest
     ...spec,
     Status: current?.Status ?? "pending",
     StatusDescription: "",
-    Stable: false,
+    // Stopping keeps the flag, as in Nomad.
+Stable: spec.Stop && current?.Stable === true,
     Version: current === undefined ? 0 : current.Version + 1,
     SubmitTime: tx.nowNs,
     CreateIndex: current?.CreateIndex ?? commitIndex,

@@ -20,6 +20,7 @@ import { countDeployment } from "./deployments.ts";
 import { evaluate } from "./jobs.ts";
 import { stopReasons } from "./plan.ts";
 import { clientStatusOf, innerPort, podOf, type Report, reportOf } from "./pods.ts";
+import { hasAttemptsLeft } from "./reschedule.ts";
 
 export const clientDescriptions: Readonly<Record<ClientStatus, string>> = {
   pending: "No tasks have started",
@@ -103,7 +104,7 @@ function observe(tx: Transaction, allocation: Allocation): string | undefined {
     ClientDescription: clientDescriptions[status],
     endedMs: hasEnded({ ClientStatus: status }) ? tx.nowMs : null,
   });
-  return status === "failed" && isLive(allocation) ? "alloc-failure" : undefined;
+  return status === "failed" && isLive(allocation) && hasAttemptsLeft(group?.ReschedulePolicy, allocation, tx.nowMs) ? "alloc-failure" : undefined;
 }
 
 function registrationsOf(
@@ -148,7 +149,7 @@ function registrationsOf(
 }
 
 /** Registers the services of running allocations, and deregisters the others as soon as they are told to stop. */
-export function syncServices(tx: Transaction, key: string): void {
+function syncServices(tx: Transaction, key: string): void {
   const registrations = tx
     .by("allocations", "job", key)
     .filter(isLive)

@@ -134,7 +134,7 @@ export class Plan {
       return;
     }
     const ID = tx.uuid();
-    const hasFailed = previous?.ClientStatus === "failed";
+    const hasFailed = previous?.ClientStatus === "failed" && previous.versionId === job.versionId;
     const allocation = tx.put("allocations", {
       ID,
       Name: `${job.ID}.${group.Name}[${slot}]`,

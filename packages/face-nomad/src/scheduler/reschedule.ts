@@ -16,14 +16,16 @@ function nextDelay({ Delay, DelayFunction, MaxDelay }: ReschedulePolicy, failed:
   );
 }
 
+export function hasAttemptsLeft(policy: ReschedulePolicy | null | undefined, allocation: Allocation, atMs: number): boolean {
+  if (!policy) return false;
+  const recent = (allocation.RescheduleTracker?.Events ?? []).filter(({ RescheduleTime }) => toNs(atMs) - RescheduleTime < policy.Interval);
+  return policy.Unlimited || recent.length < policy.Attempts;
+}
+
 /** When a failed allocation is replaced; infinity if its attempts are used up. */
 export function rescheduleAtMs(policy: ReschedulePolicy | null, failed: Allocation): number {
-  if (policy === null) return Infinity;
   const failedMs = failed.endedMs ?? 0;
-  const recent = (failed.RescheduleTracker?.Events ?? []).filter(
-    ({ RescheduleTime }) => toNs(failedMs) - RescheduleTime < policy.Interval,
-  );
-  return policy.Unlimited || recent.length < policy.Attempts ? failedMs + toMs(nextDelay(policy, failed)) : Infinity;
+return policy !== null && hasAttemptsLeft(policy, failed, failedMs) ? failedMs + toMs(nextDelay(policy, failed)) : Infinity;
 }
 
 /** The history that the replacement of a failed allocation carries on. */

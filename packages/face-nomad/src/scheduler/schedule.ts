@@ -33,6 +33,10 @@ function impliedTrigger(tx: Transaction, job: Job): string {
   return currentDeployment(tx, job)?.Status === "running" ? "deployment-watcher" : "node-update";
 }
 
+export function blockedFields(PreviousEval: string): Partial<Evaluation> {
+return { Status: "blocked", StatusDescription: "created to place remaining allocations", PreviousEval };
+}
+
 /** Completes the evaluations of a plan. What could not be placed is left to a blocked evaluation. */
 function complete({ tx, failures, evalId }: Plan, job: Job | undefined, evaluations: readonly Evaluation[]): void {
   const QueuedAllocations = Object.fromEntries(
@@ -44,9 +48,7 @@ function complete({ tx, failures, evalId }: Plan, job: Job | undefined, evaluati
       ? ""
       : evaluate(tx, job, "queued-allocs", {
           ...outcome,
-          Status: "blocked",
-          StatusDescription: "created to place remaining allocations",
-          PreviousEval: evalId,
+          ...blockedFields(evalId),
         });
   const DeploymentID = (job && currentDeployment(tx, job)?.ID) ?? "";
   for (const evaluation of evaluations)

@@ -91,7 +91,7 @@ export class TaskRunner {
       );
       await sleep(toMs(ShutdownDelay), this.#agent);
     }
-    const fields = failure === "" ? { KillTimeout } : { KillReason: failure, FailsTask: true };
+    const fields = failure === "" ? { KillTimeout, Details: { kill_timeout: formatDuration(KillTimeout) } } : { KillReason: failure, FailsTask: true };
     this.record.event(
       "Killing",
       failure || `Sent interrupt. Waiting ${formatDuration(KillTimeout)} before force killing`,
@@ -108,7 +108,7 @@ export class TaskRunner {
   }
 
   async signal(name: string, message = "Task being sent a signal"): Promise<void> {
-    this.record.event("Signaling", message, { TaskSignal: name });
+    this.record.event("Signaling", message, { Details: { signal: name } });
     await this.#agent.runtime.signal(this.#agent.uid, this.#sandbox.program, name);
   }
 
@@ -246,7 +246,7 @@ export class TaskRunner {
     );
     record.progress.window = window;
     if (outcome !== "fatal" && delayMs !== undefined) return this.#scheduleRestart(delayMs, reason);
-    const RestartReason = outcome === "fatal" ? "Error was unrecoverable" : reason;
+    const RestartReason = outcome === "fatal" && task.RestartPolicy.Attempts > 0 ? "Error was unrecoverable" : reason;
     record.event("Not Restarting", RestartReason, { RestartReason, FailsTask: true });
     return false;
   }
