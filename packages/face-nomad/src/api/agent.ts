@@ -192,7 +192,11 @@ export const agentRoutes: Routes = {
   },
   "GET /v1/agent/schedulers/config": ({ api, rights }) => {
     rights.require("read", "agent");
-    return { server_id: `${api.context.node.name}.${region}`, num_schedulers: 1, enabled_schedulers: ["service", "batch", "system", "sysbatch", "_core"] };
+    return {
+      server_id: `${api.context.node.name}.${region}`,
+      num_schedulers: 1,
+      enabled_schedulers: ["service", "batch", "system", "sysbatch", "_core"],
+    };
   },
   "GET /v1/metrics": metrics,
 };

@@ -9,24 +9,21 @@ import { kubernetesLineage, refuseReadOnly, withKubernetes } from "./kubernetes-
 import { allocationResources, allocationStub, allocationView } from "./views.ts";
 
 function readable({ id, rights }: Request, state: State, missing = "alloc not found"): Allocation {
-if (id.includes("/")) fail(404, "resource not found");
+  if (id.includes("/")) fail(404, "resource not found");
   const allocation = state.get("allocations", checkedUuid(id, "alloc")) ?? fail(404, missing);
   rights.requireIn(allocation.Namespace, "read-job");
   return allocation;
 }
 
 function findAllocation({ id, api: { store } }: Request): Allocation | undefined {
-return withKubernetes(store.query(), store.state).get("allocations", checkedUuid(id, "alloc"));
+  return withKubernetes(store.query(), store.state).get("allocations", checkedUuid(id, "alloc"));
 }
 
 /** The allocation that a request acts on. The caller needs one of the capabilities. */
-export function targetAllocation(request: Request,
-  ...capabilities: readonly string[]
-): Allocation {
+export function targetAllocation(request: Request, ...capabilities: readonly string[]): Allocation {
   const { id, rights } = request;
-if (id === "") fail(400, "must provide a valid alloc id");
-  const allocation = findAllocation(request) ??
-    fail(404, `Unknown allocation ${quote(id)}`);
+  if (id === "") fail(400, "must provide a valid alloc id");
+  const allocation = findAllocation(request) ?? fail(404, `Unknown allocation ${quote(id)}`);
   rights.requireIn(allocation.Namespace, ...capabilities);
   if (
     allocation.lineageId === kubernetesLineage &&
@@ -53,7 +50,9 @@ function list(request: Request, state: State): readonly object[] {
 
 async function stop(request: Request): Promise<object> {
   const { result: EvalID, index } = await request.commit("AllocationUpdateDesiredStatus", (tx) => {
-    const allocation = findAllocation(request) ? targetAllocation(request, "alloc-lifecycle") : fail(404, "allocation not found");
+    const allocation = findAllocation(request)
+      ? targetAllocation(request, "alloc-lifecycle")
+      : fail(404, "allocation not found");
     tx.patch("allocations", allocation, {
       DesiredTransition: { Migrate: true, NoShutdownDelay: request.flag("no_shutdown_delay") },
     });
@@ -68,7 +67,9 @@ export const allocationRoutes: Routes = {
   "GET /v1/allocation/*": blocking((request, state) => allocationView(state, readable(request, state))),
   "GET /v1/allocation/*/services": blocking((request, state) =>
     sortedById(
-      state.by("services", "job", ownerKey(readable(request, state, "allocation not found"))).filter(({ AllocID }) => AllocID === request.id),
+      state
+        .by("services", "job", ownerKey(readable(request, state, "allocation not found")))
+        .filter(({ AllocID }) => AllocID === request.id),
     ),
   ),
   "PUT /v1/allocation/*/stop": stop,

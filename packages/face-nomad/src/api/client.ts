@@ -89,12 +89,14 @@ async function localStats({ api: { context } }: Request): Promise<object> {
     );
     const percent = (ms: number): number => (100 * ms) / Math.max(1, user + nice + system + idle);
     const busy = percent(user + nice + system);
-return {
+    return {
       CPU: `cpu${index}`,
       User: percent(user + nice),
       System: percent(system),
       Idle: percent(idle),
-      Total: busy, TotalPercent: busy, TotalTicks: (busy * coreMHz) / 100,
+      Total: busy,
+      TotalPercent: busy,
+      TotalTicks: (busy * coreMHz) / 100,
     };
   });
   const { bsize, blocks, bfree, bavail } = await statfs(context.node.directory);

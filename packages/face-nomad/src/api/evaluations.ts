@@ -36,7 +36,8 @@ function find({ id, rights }: Request, state: State): Evaluation | undefined {
 
 function list(request: Request, state: State): readonly object[] {
   checkUuidPrefix(request, "eval");
-if (request.param("filter") !== "" && request.param("job") + request.param("status") !== "") fail(400, "Filter expression cannot be used with other filter parameters");
+  if (request.param("filter") !== "" && request.param("job") + request.param("status") !== "")
+    fail(400, "Filter expression cannot be used with other filter parameters");
   const evaluations = inNamespace(request, state.all("evaluations"), "read-job").filter(
     ({ JobID, Status }) => ["", JobID].includes(request.param("job")) && ["", Status].includes(request.param("status")),
   );

@@ -124,7 +124,8 @@ function offsetOf(request: Request): number {
 
 async function sendAll(request: Request, chunks: AsyncIterable<Uint8Array | string>, isLive = false): Promise<void> {
   const isJson = request.path.includes("/logs/") && !request.flag("plain");
-request.response.setHeader("Content-Type", isJson ? "application/json" : "text/plain; charset=utf-8")
+  request.response
+    .setHeader("Content-Type", isJson ? "application/json" : "text/plain; charset=utf-8")
     .setHeader("X-Content-Type-Options", "nosniff");
   if (isLive) request.response.flushHeaders();
   for await (const chunk of chunks) await request.send(chunk);

@@ -113,7 +113,7 @@ async function registerJob(request: Request): Promise<object> {
     Submission: optional(struct({ Source: text, Format: text, Variables: text, VariableFlags: textMap })),
   });
   if (spec.Region !== region) fail(500, "No path to region");
-if (spec.ID === "") fail(400, "Job ID hasn't been provided");
+  if (spec.ID === "") fail(400, "Job ID hasn't been provided");
   if (request.id !== "" && request.id !== spec.ID) fail(400, "Job ID does not match name");
   authorizeSubmission(request, spec);
   const committed = await request.commit("JobRegistered", (tx) => {
@@ -158,7 +158,15 @@ async function stopJob(request: Request): Promise<object> {
     return evalId;
   });
   const index = result === undefined ? 0 : committed;
-return { EvalID: result ?? "", EvalCreateIndex: index, JobModifyIndex: index, VolumeEvalID: "", VolumeEvalIndex: 0, ...queryMeta(index), KnownLeader: false };
+  return {
+    EvalID: result ?? "",
+    EvalCreateIndex: index,
+    JobModifyIndex: index,
+    VolumeEvalID: "",
+    VolumeEvalIndex: 0,
+    ...queryMeta(index),
+    KnownLeader: false,
+  };
 }
 
 function labelled(updates: GroupUpdates): Fields<number> {
@@ -180,7 +188,7 @@ function plan(request: Request): object {
   const { updates, failures } = planJob(tx, jobKey(spec), evalId);
   const DesiredTGUpdates = Object.fromEntries(updates);
   const FailedTGAllocs = failures.size === 0 ? null : Object.fromEntries(failures);
-const launchMs = spec.Periodic === null ? Infinity : nextLaunchMs(spec.Periodic, tx.nowMs);
+  const launchMs = spec.Periodic === null ? Infinity : nextLaunchMs(spec.Periodic, tx.nowMs);
   const index = current?.JobModifyIndex ?? 0;
   request.response.setHeader("X-Nomad-Index", index);
   return {
@@ -191,7 +199,9 @@ const launchMs = spec.Periodic === null ? Infinity : nextLaunchMs(spec.Periodic,
         ? null
         : [
             newEvaluation(tx, job, "queued-allocs", {
-              ...blockedFields(evalId), FailedTGAllocs, CreateIndex: 0,
+              ...blockedFields(evalId),
+              FailedTGAllocs,
+              CreateIndex: 0,
               ModifyIndex: 0,
               JobModifyIndex: index,
             }),

@@ -61,7 +61,6 @@ async function deleteNamespace(request: Request): Promise<void> {
   if (!rights.isManagement) denied();
   if (name === "default") fail(500, "can not delete default namespace");
   await request.commit("", (tx) => {
-    
     checkUnused(`namespace ${quote(name)}`, {
       "non-terminal jobs": tx.all("jobs").some((job) => job.Namespace === name && job.Status !== "dead"),
     });

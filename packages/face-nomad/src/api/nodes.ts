@@ -1,7 +1,7 @@
 import type { NodeId } from "@revoada/fabric";
 import { flag, integer, map, omit, optional, struct, text, textMap } from "../decode.ts";
 import { fail, quote } from "../errors.ts";
-import { blocking, checkedUuid, checkUuidPrefix, page,  sortedById } from "../http/query.ts";
+import { blocking, checkedUuid, checkUuidPrefix, page, sortedById } from "../http/query.ts";
 import type { Request, Routes } from "../http/request.ts";
 import { formatUuid } from "../names.ts";
 import { endDrain } from "../scheduler/drain.ts";

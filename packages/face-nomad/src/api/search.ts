@@ -90,7 +90,11 @@ function* partsOf(job: Job): Generator<Candidate & { readonly context: string }>
   }
 }
 
-function results(state: Query, found: Fields<readonly unknown[]>, limit: number): { readonly Matches: Fields; readonly Truncations: Fields } {
+function results(
+  state: Query,
+  found: Fields<readonly unknown[]>,
+  limit: number,
+): { readonly Matches: Fields; readonly Truncations: Fields } {
   return {
     Matches: mapValues(found, (all) => (all.length === 0 ? null : all.slice(0, limit))),
     Truncations: mapValues(found, (all) => all.length > limit),
@@ -138,7 +142,7 @@ function fuzzySearch(request: Request, state: Query): object {
       .map(({ id, name = id, scope }) => ({ ID: name, Scope: scope })),
   );
   const all = results(state, found, maxFuzzyMatches);
-return { ...all, Truncations: pick(all.Truncations, ...Object.keys(candidates)) };
+  return { ...all, Truncations: pick(all.Truncations, ...Object.keys(candidates)) };
 }
 
 export const searchRoutes: Routes = {

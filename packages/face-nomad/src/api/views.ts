@@ -117,7 +117,12 @@ export function allocationResources(allocation: Allocation, job: Job | undefined
 
 export function allocationView(state: State, allocation: Allocation): object {
   const job = state.get("versions", allocation.versionId);
-  return { ...served(allocation), ...allocationResources(allocation, job), Job: job && jobView(job), NetworkStatus: { InterfaceName: "", Address: "", DNS: null } };
+  return {
+    ...served(allocation),
+    ...allocationResources(allocation, job),
+    Job: job && jobView(job),
+    NetworkStatus: { InterfaceName: "", Address: "", DNS: null },
+  };
 }
 
 export function nodeResources({ capacity: { cpuMHz, memoryMB, diskMB }, address }: ClientNode): object {
@@ -175,7 +180,10 @@ export function nodeView(node: ClientNode): object {
     ...nodeStub(node),
     ...served(node),
     ...nodeResources(node),
-    SecretID: "", Links: {}, CSIControllerPlugins: {}, CSINodePlugins: {},
+    SecretID: "",
+    Links: {},
+    CSIControllerPlugins: {},
+    CSINodePlugins: {},
     Resources: { CPU: cpuMHz, MemoryMB: memoryMB, DiskMB: diskMB },
     Reserved: { CPU: 0, MemoryMB: 0, DiskMB: 0 },
   };

@@ -63,7 +63,7 @@ export function queryMeta(Index: number): object {
 /** Checks the id of a record. `noun` starts the error message. */
 export function checkedUuid(id: string, noun: string): string {
   if (id === "") fail(500, `missing ${noun} ID`);
-const problem = id.length === 36 ? "Invalid UUID" : "UUID must be 36 characters";
+  const problem = id.length === 36 ? "Invalid UUID" : "UUID must be 36 characters";
   return isUuid(id) ? id.toLowerCase() : fail(500, `${noun} lookup failed: index error: ${problem}`);
 }
 
@@ -86,7 +86,7 @@ export interface Listing<Row> {
   /** Orders the rows and names the start of a page. Default: `name`. */
   readonly token?: (row: Row) => string;
   readonly view?: (row: Row) => object;
-readonly isReversible?: boolean;
+  readonly isReversible?: boolean;
 }
 
 function refusing<Result>(prefix: string, run: () => Result): Result {
@@ -136,9 +136,10 @@ export function checkUuidPrefix(request: Request, noun: string): void {
   const digits = request.param("prefix").replaceAll("-", "");
   if (digits.length % 2 === 1)
     fail(500, `${noun} lookup failed: index error: Input (without hyphens) must be even length`);
-const [bad] = /[^\da-f]/i.exec(digits) ?? [];
-const code = bad?.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0");
-if (bad !== undefined) fail(500, `${noun} lookup failed: index error: Invalid UUID: encoding/hex: invalid byte: U+${code} '${bad}'`);
+  const [bad] = /[^\da-f]/i.exec(digits) ?? [];
+  const code = bad?.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0");
+  if (bad !== undefined)
+    fail(500, `${noun} lookup failed: index error: Invalid UUID: encoding/hex: invalid byte: U+${code} '${bad}'`);
 }
 
 /** Lists records by creation, or by id if there is a prefix. */

@@ -72,7 +72,9 @@ export class Request {
     const value = this.param(name);
     if (value === "") return fallback;
     if (/^([01tf]|true|false)$/i.test(value)) return /^[1t]/i.test(value);
-    return fail(500, `Failed to parse value of ${quote(name)} (${value}) as a bool: strconv.ParseBool: parsing ${quote(value)}: invalid syntax`,
+    return fail(
+      500,
+      `Failed to parse value of ${quote(name)} (${value}) as a bool: strconv.ParseBool: parsing ${quote(value)}: invalid syntax`,
     );
   }
 

@@ -83,8 +83,9 @@ async function dispatch(request: Request): Promise<unknown> {
   const handler = route(request);
   if (!["", region].includes(request.param("region"))) fail(500, "No path to region");
   if (message.method !== "GET") await request.receiveBody();
-  if (!["", "true", "false"].includes(request.param("stale"))) fail(400, `Expect \`true\` or \`false\` for \`stale\` query string parameter, got ${request.param("stale")}`);
-const mayBeStale = message.method === "GET" && query.has("stale") && request.flag("stale", true);
+  if (!["", "true", "false"].includes(request.param("stale")))
+    fail(400, `Expect \`true\` or \`false\` for \`stale\` query string parameter, got ${request.param("stale")}`);
+  const mayBeStale = message.method === "GET" && query.has("stale") && request.flag("stale", true);
   if (!mayBeStale && !localPaths.test(path)) await api.store.catchUp();
   return handler(request);
 }

@@ -358,7 +358,8 @@ export function withClientDefaults(given: Fields): Fields {
   return {
     ...given,
     ...job,
-    Datacenters: given["Datacenters"], NodePool: given["NodePool"] ?? "",
+    Datacenters: given["Datacenters"],
+    NodePool: given["NodePool"] ?? "",
     Update: jobUpdate(job.Type)(given["Update"], "Job.Update"),
     TaskGroups: job.TaskGroups.map((group) => ({ ...group, Tasks: group.Tasks.map(withoutZeros) })),
     Status: "",

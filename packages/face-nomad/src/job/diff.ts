@@ -84,7 +84,7 @@ function setDiff(Name: string, before: readonly string[], after: readonly string
 function childDiffs(key: string, before: unknown, after: unknown): readonly ObjectDiff[] {
   const sample = before ?? after;
   if (Object.keys({ ...(before as object), ...(after as object) }).length === 0) return [];
-if (isFields(sample)) return [objectDiff(key, before ?? undefined, after ?? undefined)];
+  if (isFields(sample)) return [objectDiff(key, before ?? undefined, after ?? undefined)];
   if (!Array.isArray(sample)) return [];
   const [old, next] = [(before ?? []) as unknown[], (after ?? []) as unknown[]];
   if (typeof (old[0] ?? next[0]) === "string") return [setDiff(key, old as string[], next as string[])];
@@ -98,7 +98,8 @@ function objectDiff(Name: string, before: unknown, after: unknown): ObjectDiff {
     freeForm.has(Name) || inlineMaps.has(key) || typeof (old[key] ?? next[key]) !== "object";
   const flat = (fields: Fields): Map<string, string> =>
     new Map(
-      Object.keys(fields).filter((key) => isFlat(key) && key !== "Stagger")
+      Object.keys(fields)
+        .filter((key) => isFlat(key) && key !== "Stagger")
         .flatMap((key) => flatten(key, fields[key])),
     );
   const [a, b] = [flat(old), flat(next)];

@@ -114,6 +114,6 @@ export function jobWarnings(job: JobSpec): string {
     return found.length === 0 ? [] : [`Group ${quote(group.Name)} has warnings: ${errorList(found)}`];
   });
   if (job.Periodic?.Spec) warnings.push("cron is deprecated and may be removed in a future release. Use crons instead");
-if (warnings.length === 0) return "";
+  if (warnings.length === 0) return "";
   return `${warnings.length} warning${warnings.length === 1 ? "" : "s"}:\n${warnings.map((one) => `\n* ${one}`).join("")}`;
 }

@@ -216,8 +216,13 @@ export function failDeployment(
 function hopelessGroups(tx: Transaction, job: Job, deployment: Deployment): readonly DeploymentGroup[] {
   return job.TaskGroups.flatMap(({ Name, ReschedulePolicy }) => {
     const group = own(deployment.TaskGroups, Name);
-    const unhealthy = deploymentAllocations(tx, deployment, Name).filter((one) => one.DeploymentStatus?.Healthy === false);
-    return group && unhealthy.some((one) => group.ProgressDeadline === 0 || !hasAttemptsLeft(ReschedulePolicy, one, tx.nowMs)) ? [group] : [];
+    const unhealthy = deploymentAllocations(tx, deployment, Name).filter(
+      (one) => one.DeploymentStatus?.Healthy === false,
+    );
+    return group &&
+      unhealthy.some((one) => group.ProgressDeadline === 0 || !hasAttemptsLeft(ReschedulePolicy, one, tx.nowMs))
+      ? [group]
+      : [];
   });
 }
 

@@ -130,7 +130,7 @@ export function addVersion(tx: Transaction, spec: JobSpec, manifest: JobManifest
     Status: current?.Status ?? "pending",
     StatusDescription: "",
     // Stopping keeps the flag, as in Nomad.
-Stable: spec.Stop && current?.Stable === true,
+    Stable: spec.Stop && current?.Stable === true,
     Version: current === undefined ? 0 : current.Version + 1,
     SubmitTime: tx.nowNs,
     CreateIndex: current?.CreateIndex ?? commitIndex,

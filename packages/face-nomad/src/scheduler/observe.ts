@@ -104,7 +104,9 @@ function observe(tx: Transaction, allocation: Allocation): string | undefined {
     ClientDescription: clientDescriptions[status],
     endedMs: hasEnded({ ClientStatus: status }) ? tx.nowMs : null,
   });
-  return status === "failed" && isLive(allocation) && hasAttemptsLeft(group?.ReschedulePolicy, allocation, tx.nowMs) ? "alloc-failure" : undefined;
+  return status === "failed" && isLive(allocation) && hasAttemptsLeft(group?.ReschedulePolicy, allocation, tx.nowMs)
+    ? "alloc-failure"
+    : undefined;
 }
 
 function registrationsOf(

@@ -16,16 +16,24 @@ function nextDelay({ Delay, DelayFunction, MaxDelay }: ReschedulePolicy, failed:
   );
 }
 
-export function hasAttemptsLeft(policy: ReschedulePolicy | null | undefined, allocation: Allocation, atMs: number): boolean {
+export function hasAttemptsLeft(
+  policy: ReschedulePolicy | null | undefined,
+  allocation: Allocation,
+  atMs: number,
+): boolean {
   if (!policy) return false;
-  const recent = (allocation.RescheduleTracker?.Events ?? []).filter(({ RescheduleTime }) => toNs(atMs) - RescheduleTime < policy.Interval);
+  const recent = (allocation.RescheduleTracker?.Events ?? []).filter(
+    ({ RescheduleTime }) => toNs(atMs) - RescheduleTime < policy.Interval,
+  );
   return policy.Unlimited || recent.length < policy.Attempts;
 }
 
 /** When a failed allocation is replaced; infinity if its attempts are used up. */
 export function rescheduleAtMs(policy: ReschedulePolicy | null, failed: Allocation): number {
   const failedMs = failed.endedMs ?? 0;
-return policy !== null && hasAttemptsLeft(policy, failed, failedMs) ? failedMs + toMs(nextDelay(policy, failed)) : Infinity;
+  return policy !== null && hasAttemptsLeft(policy, failed, failedMs)
+    ? failedMs + toMs(nextDelay(policy, failed))
+    : Infinity;
 }
 
 /** The history that the replacement of a failed allocation carries on. */

@@ -34,7 +34,7 @@ function impliedTrigger(tx: Transaction, job: Job): string {
 }
 
 export function blockedFields(PreviousEval: string): Partial<Evaluation> {
-return { Status: "blocked", StatusDescription: "created to place remaining allocations", PreviousEval };
+  return { Status: "blocked", StatusDescription: "created to place remaining allocations", PreviousEval };
 }
 
 /** Completes the evaluations of a plan. What could not be placed is left to a blocked evaluation. */

@@ -99,7 +99,7 @@ export interface TaskEvent {
   readonly DownloadError?: string;
   readonly ValidationError?: string;
   readonly KillReason?: string;
-  
+
   readonly FailedSibling?: string;
   readonly StartDelay?: number;
   readonly KillTimeout?: number;
@@ -245,7 +245,7 @@ export interface Deployment extends OfJob, Indexed {
   readonly JobSpecModifyIndex: number;
   readonly JobCreateIndex: number;
   readonly EvalPriority: number;
-readonly createdNs: number;
+  readonly createdNs: number;
   readonly IsMultiregion: boolean;
   readonly TaskGroups: Fields<DeploymentGroup>;
   readonly Status: "running" | "paused" | "successful" | "failed" | "cancelled";

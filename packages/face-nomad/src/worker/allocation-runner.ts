@@ -40,8 +40,9 @@ export class AllocationRunner {
     await Promise.all(this.#launch("main").map(({ started }) => started));
     this.#launch("poststart");
     await this.#exitOf(this.runners.filter((runner) => !isSidecar(runner)));
-for (const { record, isRunning } of this.runners) if (isRunning && !this.#isStopping) record.event("Main Tasks Dead", "Main tasks in the group died");
-await this.#killAll();
+    for (const { record, isRunning } of this.runners)
+      if (isRunning && !this.#isStopping) record.event("Main Tasks Dead", "Main tasks in the group died");
+    await this.#killAll();
     await this.#exitOf(this.runners);
     await this.#exitOf(this.#launch("poststop"));
   }

@@ -90,7 +90,10 @@ export class TaskRecord {
       DisplayMessage: message.slice(0, maxMessageLength),
       FailsTask: false,
       ExitCode: 0,
-      Signal: 0, KillTimeout: 0, StartDelay: 0, DiskLimit: 0,
+      Signal: 0,
+      KillTimeout: 0,
+      StartDelay: 0,
+      DiskLimit: 0,
       ...fields,
       Details: fields.Details ?? Details,
     };

@@ -91,7 +91,10 @@ export class TaskRunner {
       );
       await sleep(toMs(ShutdownDelay), this.#agent);
     }
-    const fields = failure === "" ? { KillTimeout, Details: { kill_timeout: formatDuration(KillTimeout) } } : { KillReason: failure, FailsTask: true };
+    const fields =
+      failure === ""
+        ? { KillTimeout, Details: { kill_timeout: formatDuration(KillTimeout) } }
+        : { KillReason: failure, FailsTask: true };
     this.record.event(
       "Killing",
       failure || `Sent interrupt. Waiting ${formatDuration(KillTimeout)} before force killing`,
