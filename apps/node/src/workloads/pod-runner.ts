@@ -1,6 +1,7 @@
+import { lookup } from "node:dns/promises";
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { agentExtensions } from "../faces/extensions.ts";
-import type { NodeConfig } from "../config/config.ts";
 import {
   privateCatalog,
   type Address,
@@ -15,43 +16,44 @@ import {
   type Random,
   type Transport,
 } from "@revoada/fabric";
-import { workloadKeys } from "@revoada/workload";
+import type { CriRuntime } from "@revoada/runtime-cri";
+import { retry, sleep, workloadKeys, type TaskContext } from "@revoada/workload";
 import {
   agentAccess,
   nodeAgent,
   processRuntime,
   serveAgentCalls,
-  type AgentRequest,
   type NodeAgent,
   type NodeAgentOptions,
   type ProcessRuntime,
   type ServedAgentCalls,
 } from "@revoada/workload/agent";
+import type { NodeConfig } from "../config/config.ts";
+import { agentExtensions } from "../faces/extensions.ts";
 import { version } from "../version.ts";
+import { containerDirectory, findRuntime, networkDirectory, removeContainers } from "./container-runtime.ts";
+import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";
+import type { NodeNetwork } from "./node-network.ts";
 
-const firstRetryMs = 250;
-const lastRetryMs = 10_000;
-/** A stop of the node waits no longer for the cluster to hear of it. */
+/** How long a stopping node waits for the cluster to extend its session. */
 const restartNoticeMs = 2_000;
-/** What programs get to end by themselves when the node leaves its cluster. */
+/** The grace period of all pods when the node leaves its cluster. */
 const leaveGraceMs = 10_000;
 
-/** One way to run programs, as `status` shows it. */
+/** The state of a runtime or of Service forwarding, as `status` shows it. */
 export interface RuntimeReport {
   readonly name: string;
-  readonly state: "running" | "starting";
+  readonly state: "running" | "starting" | "unused";
   /** The version or mode. */
   readonly detail?: string;
-  /** Why it does not run yet. */
   readonly error?: string;
 }
 
 export interface PodRunnerOptions {
   readonly node: { readonly id: NodeId; readonly name: string; readonly addresses: readonly Address[] };
   readonly processes: NodeConfig["processes"];
-  readonly config?: NodeConfig;
-  readonly nodes?: ClusterNodes;
-  readonly faces?: NodeConfig["faces"];
+  readonly config: NodeConfig;
+  readonly nodes: ClusterNodes;
   readonly issueToken?: NodeAgentOptions["issueToken"];
   /** The URL of this node's registry, which mirrors images. */
   readonly registryUrl?: () => Promise<string>;
@@ -66,148 +68,210 @@ export interface PodRunnerOptions {
   readonly logger: Logger;
 }
 
-/** Where the process runtime of a node keeps its files, below the node's data directory. */
+/** The directory of a node's process runtime. */
 export function processDirectory(dataDirectory: string): string {
   return join(dataDirectory, "pods", "processes");
 }
 
 /** The host of `host:port`, without the brackets of an IPv6 address. */
-function hostOf(address: Address | undefined): string {
-  if (address === undefined) return "127.0.0.1";
+function hostOf(address: Address): string {
   return address.slice(0, address.lastIndexOf(":")).replace(/^\[|\]$/g, "");
 }
 
-/**
- * Faces authenticate and authorize their users. A node that may become a master vouches for them to others; one that was let in as a worker only does not, so that
- * who takes it over cannot run commands everywhere.
- */
-function isVouchedFor(
-  { from }: AgentRequest,
-  { id, formation }: { readonly id: NodeId; readonly formation: Formation },
-): boolean {
-  if (from === id) return true;
-  const record = formation.nodes.get(from);
+function isLoopback(address: Address): boolean {
+  return /^(127\.|::1$|localhost$)/.test(hostOf(address));
+}
+
+/** The calling node's face has authorized the user. Worker-only nodes are not trusted with that, or a compromised one could run commands everywhere. */
+function isTrusted(caller: NodeId, formation: Formation): boolean {
+  const record = formation.nodes.get(caller);
   return record !== undefined && record.limitedTo === undefined;
 }
 
 /**
- * Runs the pods that are bound to this node, with the runtimes that its settings switch on. Without one, the node registers itself all the same, and says that it runs none.
+ * Starts the node's runtimes, pod network and agent. A node without a runtime still registers itself.
  *
- * Disposing of it ends no program: they go on while the node restarts.
+ * Disposing of it stops no pod: they keep running while the node restarts.
  */
 export class PodRunner implements AsyncDisposable {
-  readonly #options: PodRunnerOptions;
-  readonly #abort = new AbortController();
-  readonly #starting: Promise<void>;
   /** The agents of all nodes. */
   readonly agents: AgentAccess;
-  #runtime: ProcessRuntime | undefined;
+  readonly #options: PodRunnerOptions;
+  readonly #abort = new AbortController();
+  readonly #context: TaskContext;
+  readonly #starting: Promise<void>;
+  readonly #reports = new Map<string, RuntimeReport>();
+  #address: string;
+  #processes: ProcessRuntime | undefined;
+  #containers: CriRuntime | undefined;
+  #network: NodeNetwork | undefined;
   #agent: NodeAgent | undefined;
   #calls: ServedAgentCalls | undefined;
-  #error: string | undefined;
+  #stopping: Promise<void> | undefined;
 
   constructor(options: PodRunnerOptions) {
+    const { node, transport, clock, logger } = options;
     this.#options = options;
-    this.agents = agentAccess({ transport: options.transport, local: () => this.#calls, clock: options.clock });
+    this.#context = { clock, logger, signal: this.#abort.signal };
+    this.#address = hostOf(node.addresses[0] ?? "127.0.0.1:0");
+    this.agents = agentAccess({ transport, local: () => this.#calls, clock });
     this.#starting = this.#start();
   }
 
   reports(): readonly RuntimeReport[] {
-    const { processes = "off" } = this.#options;
-    if (processes === "off") return [];
-    const state = this.#runtime === undefined ? "starting" : "running";
-    return [{ name: "process", state, ...(this.#error === undefined ? {} : { error: this.#error }) }];
-  }
-
-  /** Gives programs that must not run twice the time of a restart, before they count as lost. */
-  async prepareRestart(): Promise<void> {
-    if (this.#runtime === undefined || this.#agent === undefined) return;
-    const noticed = this.#agent.prepareRestart().catch((error: unknown) =>
-      this.#options.logger.warn("the session of this node was not extended for its restart", {
-        error: String(error),
-      }),
+    const error = this.#containers?.problem;
+    const runtimes = [...this.#reports.values()].map((one) =>
+      one.name === "cri" && error !== undefined ? { ...one, error } : one,
     );
-    await Promise.race([noticed, this.#pause(restartNoticeMs)]);
+    return this.#network === undefined ? runtimes : [...runtimes, this.#network.report()];
   }
 
-  /** Ends every program: the node has left its cluster. */
+  /** Extends the node's session, so that singleton pods survive a planned restart. */
+  async prepareRestart(): Promise<void> {
+    if (!this.#hasRuntime() || this.#agent === undefined) return;
+    const extended = this.#agent
+      .prepareRestart()
+      .catch((error: unknown) => this.#options.logger.warn("failed to extend the session for the restart", { error }));
+    await Promise.race([extended, sleep(restartNoticeMs, this.#context)]);
+  }
+
+  /** Stops all pods and removes what was created for them, except persistent volumes: the node has left its cluster. */
   async endPrograms(): Promise<void> {
-    this.#abort.abort();
-    await this.#starting;
-    await this.#agent?.[Symbol.asyncDispose]();
-    try {
-      await this.#runtime?.shutdown({ graceMs: leaveGraceMs });
-    } catch (error) {
-      this.#options.logger.error("programs of this node may still run", { error: String(error) });
-    }
-  }
-
-  async #start(): Promise<void> {
-    const { node, catalog, objects, directory, clock, logger, transport, formation } = this.#options;
-    const address = hostOf(node.addresses[0]);
-    const runtime = await this.#openRuntime(address);
-    if (this.#abort.signal.aborted) return;
-    this.#agent = nodeAgent({
-      ...agentExtensions({
-        faces: this.#options.config?.faces ?? this.#options.faces,
-        directory,
-        processes: this.#options.processes,
-      }),
-      issueToken: this.#options.issueToken,
-      node: { id: node.id, name: node.name, address },
-      objects,
-      runtimes: runtime === undefined ? [] : [runtime],
-      directory: join(directory, "pods", "volumes"),
-      session: { keys: privateCatalog(catalog, workloadKeys), leases: catalog.leases },
-      nodeInfo: { kubeletVersion: `revoada-${version}` },
-      clock,
-      logger,
-    });
-    this.#calls = serveAgentCalls({
-      agent: this.#agent,
-      authorize: async (request) => isVouchedFor(request, { id: node.id, formation: formation() }),
-      ...{ transport, clock, logger },
-    });
-  }
-
-  /** Tries until the supervisor answers: pods of this node wait for it. */
-  async #openRuntime(address: string): Promise<ProcessRuntime | undefined> {
-    const { processes = "off", directory, clock, random, logger } = this.#options;
-    if (processes === "off") return undefined;
-    // Who runs as the node's user finds commands as that user does.
-    const isOwnUser = processes === "own-user";
-    const options = {
-      directory: processDirectory(directory),
-      users: { allowNodeUser: isOwnUser },
-      ...(isOwnUser && process.env["PATH"] !== undefined ? { searchPath: process.env["PATH"] } : {}),
-      ...{ address, clock, random },
-    };
-    for (let pauseMs = firstRetryMs; !this.#abort.signal.aborted; pauseMs = Math.min(2 * pauseMs, lastRetryMs)) {
-      try {
-        this.#runtime = await processRuntime(options);
-        this.#error = undefined;
-        return this.#runtime;
-      } catch (error) {
-        this.#error = error instanceof Error ? error.message : String(error);
-        logger.warn("processes cannot be run yet", { error: this.#error, retryMs: pauseMs });
-        await this.#pause(pauseMs);
-      }
-    }
-    return undefined;
-  }
-
-  #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#options.clock.schedule(delayMs, resolve);
-      this.#abort.signal.addEventListener("abort", () => (cancel(), resolve()), { once: true });
-    });
+    const { config, directory, logger } = this.#options;
+    const report = (error: unknown): void => logger.error("failed to remove the pods of this node", { error });
+    await (this.#stopping ??= this.#stop());
+    await Promise.all([
+      this.#processes?.shutdown({ graceMs: leaveGraceMs }).catch(report),
+      removeContainers(config, directory, leaveGraceMs).catch(report),
+    ]);
+    await rm(join(directory, "pods", "volumes", "pods"), { recursive: true, force: true }).catch(report);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await (this.#stopping ??= this.#stop());
+    await this.#processes?.[Symbol.asyncDispose]();
+  }
+
+  async #stop(): Promise<void> {
     this.#abort.abort();
     await this.#starting;
-    await this.#calls?.[Symbol.asyncDispose]();
-    await this.#agent?.[Symbol.asyncDispose]();
-    await this.#runtime?.[Symbol.asyncDispose]();
+    for (const part of [this.#calls, this.#agent, this.#network, this.#containers]) await part?.[Symbol.asyncDispose]();
+  }
+
+  async #start(): Promise<void> {
+    // The node may advertise a host name, and pods and Services need an IP address.
+    this.#address = await lookup(this.#address, { order: "ipv4first" }).then(
+      ({ address }) => address,
+      () => this.#address,
+    );
+    await this.#open("process", () => this.#openProcesses());
+    await this.#open("cri", () => this.#openContainers());
+    await retry("failed to start the pod network", this.#context, () => this.#startNetwork());
+    if (!this.#abort.signal.aborted) this.#startAgent();
+  }
+
+  /** Retries until the runtime answers. Without it, the agent would take the runtime's pods for stopped. */
+  #open(name: string, open: () => Promise<Omit<RuntimeReport, "name"> | undefined>): Promise<void> {
+    return retry("failed to open a runtime", this.#context, async () => {
+      try {
+        const report = await open();
+        if (report !== undefined) this.#reports.set(name, { name, ...report });
+      } catch (error) {
+        this.#reports.set(name, { name, state: "starting", error: (error as Error).message });
+        throw error;
+      }
+    });
+  }
+
+  async #openProcesses(): Promise<Omit<RuntimeReport, "name"> | undefined> {
+    const { processes = "off", directory, clock, random } = this.#options;
+    if (processes === "off") return undefined;
+    if (!this.#reports.has("process")) this.#reports.set("process", { name: "process", state: "starting" });
+    const searchPath = processes === "own-user" ? process.env["PATH"] : undefined;
+    this.#processes = await processRuntime({
+      directory: processDirectory(directory),
+      users: { allowNodeUser: processes === "own-user" },
+      ...(searchPath === undefined ? {} : { searchPath }),
+      address: this.#address,
+      clock,
+      random,
+    });
+    return { state: "running" };
+  }
+
+  async #openContainers(): Promise<Omit<RuntimeReport, "name"> | undefined> {
+    const { node, config, directory, transport, registryUrl, logger } = this.#options;
+    const isLoopbackOnly = transport.listening().every(isLoopback) || node.addresses.every(isLoopback);
+    const found = await findRuntime(config, { directory, isLoopbackOnly });
+    if (found === undefined) return undefined;
+    if ("skipped" in found) return { state: "unused", detail: `not used: ${found.skipped}` };
+    const { criRuntime } = await import("@revoada/runtime-cri");
+    // Only the agent causes these calls, and it starts after the network.
+    const network = (): NodeNetwork => this.#network as NodeNetwork;
+    this.#containers = await criRuntime({
+      socket: found.socket,
+      directory: containerDirectory(directory),
+      address: this.#address,
+      dns: () => network().dns(),
+      networkReady: (pod) => network().assertReady(pod),
+      onHostPorts: () => this.#network?.refresh(),
+      ...(registryUrl === undefined ? {} : { mirror: async () => new URL(await registryUrl()).host }),
+      logger,
+    });
+    return { state: "running", detail: `${found.info.name} ${found.info.version}` };
+  }
+
+  async #startNetwork(): Promise<void> {
+    const { node, config, objects, nodes } = this.#options;
+    const directory = networkDirectory(this.#options.directory);
+    const isRouter = config.podNetwork === "direct" || config.podNetwork === "vxlan";
+    if (!this.#hasRuntime() && !isRouter && !existsSync(directory)) return;
+    const containers = this.#containers;
+    this.#network = await (
+      await import("./node-network.ts")
+    ).NodeNetwork.start({
+      ...this.#context,
+      node: { name: node.name, address: this.#address },
+      config,
+      objects,
+      nodes,
+      directory,
+      cniDirectory: containers && (config.cniConfigDir ?? containers.info.cniConfigDirectory),
+      hostPorts: () => containers?.hostPorts() ?? [],
+    });
+  }
+
+  #startAgent(): void {
+    const { node, config, catalog, objects, directory, transport, formation, issueToken, clock, random, logger } =
+      this.#options;
+    const volumes = join(directory, "pods", "volumes");
+    const claims = { ...this.#context, node: node.name, objects, random, directory: join(volumes, "claims") };
+    const info = this.#containers?.info;
+    if (this.#hasRuntime()) void reclaimVolumes(claims);
+    this.#agent = nodeAgent({
+      ...agentExtensions({ faces: config.faces, processes: config.processes, directory }),
+      node: { id: node.id, name: node.name, address: this.#address },
+      runtimes: [this.#processes, this.#containers].filter((runtime) => runtime !== undefined),
+      directory: volumes,
+      claimDirectory: (namespace, name) => claimDirectory(claims, namespace, name),
+      serviceEnvironment: (pod) => this.#network?.environment(pod) ?? {},
+      drainMs: (pod) => this.#network?.drainMs(pod) ?? 0,
+      session: { keys: privateCatalog(catalog, workloadKeys), leases: catalog.leases },
+      nodeInfo: {
+        kubeletVersion: `revoada-${version}`,
+        ...(info === undefined ? {} : { containerRuntimeVersion: `${info.name}://${info.version}` }),
+      },
+      objects,
+      issueToken,
+      clock,
+      logger,
+    });
+    const authorize = async ({ from }: { readonly from: NodeId }): Promise<boolean> =>
+      from === node.id || isTrusted(from, formation());
+    this.#calls = serveAgentCalls({ agent: this.#agent, authorize, transport, clock, logger });
+  }
+
+  #hasRuntime(): boolean {
+    return this.#processes !== undefined || this.#containers !== undefined;
   }
 }

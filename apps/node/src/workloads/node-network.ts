@@ -1,0 +1,191 @@
+import { existsSync } from "node:fs";
+import { type ClusterNodes, type ObjectCatalog, PodRuntimeError, type RunPod } from "@revoada/fabric";
+import {
+  type HostPort,
+  KernelNetwork,
+  NodePortProxy,
+  readResolvConf,
+  readServices,
+  removeKernelNetwork,
+  type Service,
+  serviceEnvironment,
+  whyNoKernelNetwork,
+  withdrawNode,
+} from "@revoada/pod-network";
+import type { PodDns } from "@revoada/runtime-cri";
+import { Informer, type Pod, runtimeOfPod, sleep, type TaskContext, WorkQueue } from "@revoada/workload";
+import type { NodeConfig } from "../config/config.ts";
+import type { RuntimeReport } from "./pod-runner.ts";
+
+const recheckMs = 10_000;
+const retryMs = 1_000;
+/** Twice the time in which all nodes drop an endpoint. */
+const endpointDrainMs = 1_000;
+/** A pod waits this long for the network of a node that has just started, before it reports a failure. */
+const startupMs = 10_000;
+
+const selectors = [
+  ...["Node", "Service", "Endpoints"].map((kind) => ({ group: "", kind })),
+  { group: "discovery.k8s.io", kind: "EndpointSlice" },
+];
+
+export interface NodeNetworkOptions extends TaskContext {
+  readonly node: { readonly name: string; readonly address: string };
+  readonly config: Pick<NodeConfig, "podNetwork" | "podRange" | "resolvConf">;
+  readonly objects: ObjectCatalog;
+  readonly nodes: Pick<ClusterNodes, "list" | "onChange">;
+  readonly directory: string;
+  /** Undefined on a node without a container runtime. */
+  readonly cniDirectory: string | undefined;
+  readonly hostPorts: () => readonly HostPort[];
+}
+
+/** The host's network is changed only for a container runtime, or if the settings name a routing mode. */
+function wantsKernel({ config: { podNetwork = "auto" }, cniDirectory }: NodeNetworkOptions): boolean {
+  return podNetwork === "auto" ? cniDirectory !== undefined : podNetwork !== "off";
+}
+
+/** Feeds the catalog's Nodes and Services into the kernel's pod network, or else into the NodePort proxy. Abort the signal before disposing of it. */
+export class NodeNetwork implements AsyncDisposable {
+  readonly #options: NodeNetworkOptions;
+  readonly #informer: Informer;
+  readonly #queue: WorkQueue;
+  readonly #kernel: KernelNetwork | undefined;
+  readonly #proxy: NodePortProxy | undefined;
+  readonly #proxyReason: string | undefined;
+  readonly #unsubscribe: () => void;
+  readonly #startedMs: number;
+  #services: readonly Service[] | undefined;
+  #syncing: Promise<number> | undefined;
+  #checkedMs: number;
+  #error: string | undefined;
+
+  private constructor(options: NodeNetworkOptions, proxyReason: string | undefined) {
+    const { podNetwork: mode = "auto", podRange: range = "10.244.0.0/16" } = options.config;
+    this.#options = options;
+    this.#proxyReason = proxyReason;
+    if (mode !== "off" && proxyReason === undefined) this.#kernel = new KernelNetwork({ ...options, mode, range });
+    else if (mode !== "off") this.#proxy = new NodePortProxy(options.node);
+    this.#startedMs = this.#checkedMs = options.clock.monotonicMs();
+    this.#queue = new WorkQueue(options, () => (this.#syncing = this.#trySync()));
+    this.#informer = new Informer(options, selectors);
+    this.#informer.onChange(() => this.refresh());
+    this.#unsubscribe = options.nodes.onChange(() => this.refresh());
+    this.refresh();
+  }
+
+  static async start(options: NodeNetworkOptions): Promise<NodeNetwork> {
+    const proxyReason = wantsKernel(options) ? await whyNoKernelNetwork(options.node.address) : "no container runtime";
+    return new NodeNetwork(options, proxyReason);
+  }
+
+  refresh(): void {
+    this.#queue.add("network");
+  }
+
+  report(): RuntimeReport {
+    const kernel = this.#kernel && `nftables, pods in ${this.#kernel.ready?.podRange ?? "no range yet"}`;
+    const proxy = this.#proxy && `proxy for NodePorts only: ${this.#proxyReason}`;
+    const state = this.#isReady() ? "running" : "starting";
+    return {
+      name: "services",
+      state,
+      detail: kernel ?? proxy ?? "off",
+      ...(this.#error === undefined ? {} : { error: this.#error }),
+    };
+  }
+
+  /** Rejects while the pod cannot get an address. */
+  async assertReady({ hostNetwork }: RunPod): Promise<void> {
+    const { clock, signal } = this.#options;
+    while (!this.#isReady() && !signal.aborted && clock.monotonicMs() < this.#startedMs + startupMs)
+      await sleep(50, this.#options);
+    if (hostNetwork || (this.#isReady() && this.#proxy === undefined)) return;
+    const reason = (this.#proxy && this.#proxyReason) ?? this.#error ?? "waiting for the cluster";
+    throw new PodRuntimeError("RUNTIME_UNAVAILABLE", `the pod network is not ready: ${reason}`);
+  }
+
+  dns(): PodDns {
+    return {
+      clusterServers: this.#kernel?.ready?.nameServers ?? [],
+      node: readResolvConf(this.#options.config.resolvConf),
+    };
+  }
+
+  /** Processes get Service variables only where they can reach cluster IPs. */
+  environment(pod: Pod): Readonly<Record<string, string>> {
+    if (this.#kernel === undefined && runtimeOfPod(pod) !== "cri") return {};
+    const namespace = pod.spec.enableServiceLinks === false ? undefined : (pod.metadata.namespace ?? "default");
+    return serviceEnvironment(this.#readServices(), namespace);
+  }
+
+  drainMs({ metadata }: Pod): number {
+    const isEndpoint = this.#services?.some(({ endpoints }) => endpoints.some(({ podUid }) => podUid === metadata.uid));
+    return isEndpoint === true ? endpointDrainMs : 0;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#unsubscribe();
+    await this.#syncing;
+    this.#proxy?.[Symbol.dispose]();
+    await this.#kernel?.[Symbol.asyncDispose]();
+  }
+
+  #isReady(): boolean {
+    return this.#services !== undefined && (this.#kernel === undefined || this.#kernel.ready !== undefined);
+  }
+
+  /** Resolves with the delay until the next pass. Logs a lasting failure once. */
+  async #trySync(): Promise<number> {
+    const { logger, signal } = this.#options;
+    try {
+      await this.#sync();
+      this.#error = undefined;
+      return recheckMs;
+    } catch (error) {
+      const { message } = error as Error;
+      if (message !== this.#error && !signal.aborted) logger.warn("failed to update the pod network", { error });
+      this.#error = message;
+      return retryMs;
+    }
+  }
+
+  async #sync(): Promise<void> {
+    const { node, nodes, objects, directory, clock, signal, hostPorts } = this.#options;
+    // Until then, the rules of the previous process are better than none.
+    await this.#informer.synced();
+    if (!wantsKernel(this.#options) && existsSync(directory)) {
+      await withdrawNode(objects, node.name, signal);
+      await removeKernelNetwork(directory);
+    }
+    if (clock.monotonicMs() - this.#checkedMs >= recheckMs) {
+      this.#checkedMs = clock.monotonicMs();
+      await this.#kernel?.recheck();
+    }
+    const members = nodes.list();
+    this.#services = this.#readServices();
+    const state = {
+      services: this.#services,
+      nodes: this.#informer.list({ kind: "Node" }),
+      deadNodes: new Set(members.filter(({ isAlive }) => !isAlive).map(({ name }) => name)),
+    };
+    await this.#proxy?.sync(state);
+    await this.#kernel?.sync({
+      ...state,
+      hostPorts: hostPorts(),
+      reserved: members.flatMap(({ addresses }) => addresses),
+      upstreams: this.dns().node.servers,
+    });
+  }
+
+  /** `revoada apply` stores a Service without its addresses. Its previous version stays in force until the controller has restored them. */
+  #readServices(): readonly Service[] {
+    return readServices(this.#informer.list()).map((service) => {
+      if (service.clusterIp !== undefined || service.isHeadless || service.externalName !== undefined) return service;
+      const previous = this.#services?.find(
+        ({ name, namespace }) => name === service.name && namespace === service.namespace,
+      );
+      return { ...(previous ?? service), endpoints: service.endpoints };
+    });
+  }
+}
