@@ -37,7 +37,8 @@ function storedBlock(bytes: Buffer): Buffer {
 function headerBlock(headers: Readonly<Record<string, string>>): Buffer {
   const entries = Object.entries(headers);
   const texts = entries.flat().flatMap((text) => [uint32(text.length), Buffer.from(text, "latin1")]);
-  return storedBlock(Buffer.concat([uint32(entries.length), ...texts]));
+  // The empty block is a sync flush, without which the server waits for more.
+  return Buffer.concat([Buffer.concat([uint32(entries.length), ...texts]), Buffer.alloc(0)].map(storedBlock));
 }
 
 /**

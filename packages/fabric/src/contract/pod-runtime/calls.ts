@@ -69,11 +69,15 @@ export const callCases: Readonly<Record<string, Body>> = {
     await rejects(fixture.runtime.forward(pod.id, 81), ["RUNTIME_NOT_RUNNING"], "forward");
   },
 
-  async "a port of the node that is in use rejects, and the pod is not held"(fixture) {
+  async "a host port is refused until its pod is released"(fixture) {
     const { runtime } = fixture;
     const given = await runtime.prepare({ ...pod, ports: [{ name: "", containerPort: 80, protocol: "TCP" }] });
     const ports = [{ name: "", containerPort: 80, protocol: "TCP" as const, hostPort: given.ports[0]?.port ?? 0 }];
+    await runtime.remove(pod.id);
+    await runtime.prepare({ ...pod, ports });
     await rejects(runtime.prepare({ ...pod, id: "second", ports }), ["RUNTIME_PORT_IN_USE"], "prepare");
     equal((await runtime.pods()).length, 1, "pods that are held");
+    await runtime.release(pod.id);
+    await runtime.prepare({ ...pod, id: "second", ports });
   },
 };

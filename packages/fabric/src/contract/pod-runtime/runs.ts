@@ -16,13 +16,13 @@ export const runCases: Readonly<Record<string, Body>> = {
   async "arguments, environment and working directory reach the program unchanged"(fixture) {
     const value = 'it\'s "$HOME" `id`\n* \\ end';
     const spec = {
-      ...fixture.shell("main", 'printf "%s|%s|%s" "$ODD" "$1" "$PWD"'),
+      ...fixture.shell("main", 'printf "%s|%s|%s\\n" "$ODD" "$1" "$PWD"'),
       args: ["sh", value],
       environment: { ODD: value },
       workingDirectory: "/usr",
     };
     await runToEnd(fixture, spec);
-    equal(await logOf(fixture, "main"), `${value}|${value}|/usr`, "output");
+    equal(await logOf(fixture, "main"), `${value}|${value}|/usr\n`, "output");
   },
 
   async "a command that is not there rejects, and leaves no run"(fixture) {
@@ -45,6 +45,7 @@ export const runCases: Readonly<Record<string, Body>> = {
     const first = await runtime.start(pod.id, spec);
     const second = await runtime.start(pod.id, spec);
     equal(second.startedMs, first.startedMs, "start time");
+    await untilLogged(fixture, "main", "started");
     await runtime.stop(pod.id, "main", { graceMs: 0 });
     equal(await logOf(fixture, "main"), "started\n", "output");
   },
@@ -111,11 +112,12 @@ export const runCases: Readonly<Record<string, Body>> = {
     await runtime.prepare(pod);
     const spec = { ...fixture.shell("main", "trap '' TERM; while :; do sleep 0.05; done"), exclusive: true };
     const other = fixture.shell("other", "exec sleep 3600");
-    const untilNs = process.hrtime.bigint() + 5_500_000_000n;
-    await runtime.extendSession(untilNs);
+    await runtime.extendSession(process.hrtime.bigint() + 120_000_000_000n);
     const end = endOf(runtime, spec);
     await runtime.start(pod.id, spec);
     await runtime.start(pod.id, other);
+    const untilNs = process.hrtime.bigint() + 5_500_000_000n;
+    await runtime.extendSession(untilNs);
     const { cause, signal } = await time.run(end);
     equal({ cause, signal }, { cause: "session-ended", signal: "SIGKILL" }, "end");
     check(process.hrtime.bigint() < untilNs, "the program outlived the session");

@@ -1,0 +1,207 @@
+import assert from "node:assert/strict";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { podRuntimeContract } from "@revoada/fabric/contract/pod-runtime";
+import { CriClient } from "@revoada/runtime-cri/unstable/testing";
+import { Fixture, pod, textOf } from "./fixture.ts";
+import { startRegistry } from "./registry.ts";
+
+const stubborn = "trap '' TERM; sleep 3601 & wait";
+const inSeconds = (seconds: number) => process.hrtime.bigint() + BigInt(seconds * 1e9);
+
+function freezeContainerd(): Disposable {
+  const pid = Number(readFileSync("/run/containerd.pid", "utf8"));
+  assert.ok(pid > 1);
+  process.kill(pid, "SIGSTOP");
+  return { [Symbol.dispose]: () => void process.kill(pid, "SIGCONT") };
+}
+
+const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
+  async "the security context is enforced"(fixture) {
+    const security = {
+      readOnlyRootFilesystem: true,
+      allowPrivilegeEscalation: false,
+      capabilities: { drop: ["ALL"] },
+      seccompProfile: { type: "RuntimeDefault" },
+    };
+    const script = "id; touch /tmp/x 2>&1; cat /proc/self/status /proc/mounts";
+    const text = await fixture.output(script, {
+      user: { uid: 1000, gid: 2000, groups: [3000] },
+      container: { security },
+    });
+    for (const expected of [
+      /uid=1000 gid=2000 .*3000/,
+      /Read-only/,
+      /CapBnd:\s0+\n/,
+      /NoNewPrivs:\s1/,
+      /Seccomp:\s2/,
+      /\/proc\/sys proc ro/,
+    ])
+      assert.match(text, expected);
+  },
+
+  async "a container gets its host name, resolver, limits and read-only mounts"(fixture) {
+    await fixture.reopen({
+      dns: () => ({ clusterServers: ["10.88.0.1"], node: { servers: [], searches: [], options: [] } }),
+    });
+    await fixture.runtime.prepare({ ...pod, sandbox: { hostname: "db-0", subdomain: "db" } });
+    const mounts = [{ source: fixture.machine.cniDirectory, path: "/data", readOnly: true, isOfHost: false }];
+    const script =
+      "hostname -f; ls /data; touch /data/x; cd /sys/fs/cgroup; cat /etc/resolv.conf cpu.max cpu/cpu.cfs_quota_us";
+    const text = await fixture.output(script, { mounts, limits: { cpuMillis: 750 } });
+    for (const expected of [
+      /db-0.db.shop.svc.cluster.local/,
+      /test.conflist/,
+      /Read-only/,
+      /nameserver 10.88.0.1/,
+      /75000/,
+    ])
+      assert.match(text, expected);
+  },
+
+  async "an exit carries the termination message"(fixture) {
+    const exit = fixture.nextExit();
+    await fixture.start("printf why >/dev/bye", {
+      user: { uid: 1000 },
+      container: { terminationMessagePath: "/dev/bye" },
+    });
+    assert.equal((await exit)?.message, "why");
+  },
+
+  async "exec with a terminal follows its size"(fixture) {
+    await fixture.start("sleep 3600");
+    const command = ["sh", "-c", 'until [ "$(stty size)" = "24 99" ]; do sleep 0.05; done; tty'];
+    await using stream = await fixture.runtime.exec(pod.id, "main", { command, stdin: true, tty: true });
+    await stream.send({ channel: "resize", bytes: Buffer.from('{"width":99,"height":24}') });
+    assert.match(await textOf(stream.receive()), /\/dev\/pts\/\d+\s+\{"code":0\}$/);
+  },
+
+  async "exec carries megabytes in both directions"(fixture) {
+    await fixture.start("sleep 3600");
+    await using stream = await fixture.runtime.exec(pod.id, "main", { command: ["cat"], stdin: true, tty: false });
+    const [input, output] = ["0123456789".repeat(500_000), textOf(stream.receive())];
+    for (const text of [input, ""]) await stream.send({ channel: "stdin", bytes: Buffer.from(text) });
+    assert.ok((await output) === `${input}{"code":0}`);
+  },
+
+  async "stop sends the requested signal"(fixture) {
+    const exit = fixture.nextExit();
+    await fixture.start("trap 'exit 9' USR1; /bin/sleep $((3600 + 2)) & wait");
+    await fixture.time.until(() => fixture.processes("3602") > 0);
+    await fixture.runtime.stop(pod.id, "main", { graceMs: 60_000, signal: "SIGUSR1" });
+    assert.equal((await exit)?.exitCode, 9);
+  },
+
+  async "stop kills a container while containerd hangs"(fixture) {
+    await fixture.start(stubborn);
+    using frozen = freezeContainerd();
+    const stopped = fixture.runtime.stop(pod.id, "main", { graceMs: 50 });
+    await fixture.time.until(() => fixture.processes("3601") === 0);
+    frozen[Symbol.dispose]();
+    await stopped;
+  },
+
+  async "an exclusive container dies in time while the node is gone and containerd hangs"(fixture) {
+    await fixture.runtime.extendSession(inSeconds(120));
+    await fixture.start(stubborn, { exclusive: true });
+    const untilNs = inSeconds(5.2);
+    await fixture.runtime.extendSession(untilNs);
+    await fixture.runtime[Symbol.asyncDispose]();
+    using frozen = freezeContainerd();
+    assert.ok(fixture.processes("3601") > 0);
+    await fixture.time.until(() => fixture.processes("3601") === 0);
+    assert.ok(process.hrtime.bigint() < untilNs);
+    frozen[Symbol.dispose]();
+    const run = (await (await fixture.reopen()).pods())[0]?.runs[0];
+    assert.equal((run?.state === "exited" ? run : await fixture.nextExit())?.cause, "session-ended");
+    await fixture.time.until(() => fixture.processes("watchdog/main") === 0);
+  },
+
+  async "an exclusive container does not start if the session lapsed during its pull"(fixture) {
+    const { runtime } = fixture;
+    await runtime.prepare(pod);
+    await runtime.extendSession(inSeconds(120));
+    const spec = { ...fixture.shell("main", stubborn), exclusive: true };
+    const onEvent = () => void Promise.all([runtime.extendSession(0n), runtime.extendSession(inSeconds(120))]);
+    await assert.rejects(runtime.start(pod.id, spec, { onEvent }), { code: "RUNTIME_SESSION_ENDED" });
+    assert.equal((await runtime.start(pod.id, spec)).state, "running");
+  },
+
+  async "a sandbox that dies ends its containers and is replaced"(fixture) {
+    const exit = fixture.nextExit();
+    await fixture.start("sleep 3600");
+    for (const pid of fixture.pids("sleep\u00001000000")) process.kill(pid, "SIGKILL");
+    assert.equal((await exit)?.exitCode, 137);
+    assert.equal(await fixture.output("echo again", { run: 1 }), "again\n");
+    using client = new CriClient(fixture.machine.socket);
+    assert.equal((await client.call("ListPodSandbox")).items.length, 1);
+  },
+
+  async "restarts leave one dead container and the logs of two runs"(fixture) {
+    for (const run of [0, 1, 2]) await fixture.output("echo", { run });
+    using client = new CriClient(fixture.machine.socket);
+    assert.equal((await client.call("ListContainers")).items.length, 1);
+    const files = readdirSync(join(fixture.machine.runtimeDirectory, "pods", pod.id, "logs/main"));
+    assert.deepEqual(
+      files.filter((name) => name.endsWith(".log")),
+      ["1.log", "2.log"],
+    );
+  },
+
+  async "following a log across a rotation misses no line"(fixture) {
+    await fixture.reopen({ logFileBytes: 100 });
+    const output = fixture.output("trap 'seq 51 100; exit' USR1; seq 50; sleep 3600 & wait");
+    const log = join(fixture.machine.runtimeDirectory, "pods", pod.id, "logs/main/0.log");
+    await fixture.time.until(() => existsSync(`${log}.1`) && existsSync(log));
+    await fixture.runtime.signal(pod.id, "main", "SIGUSR1");
+    assert.equal(await output, Array.from({ length: 100 }, (_, index) => `${index + 1}\n`).join(""));
+  },
+
+  async "a private image needs its pull secret, which the mirror never sees"(fixture) {
+    using origin = await startRegistry(fixture.machine.directory, "private", "ann:secret");
+    using mirror = await startRegistry(fixture.machine.directory, "other", "mirror:secret");
+    await fixture.reopen({ mirror: async () => mirror.host });
+    const image = `${origin.host}/private:1`;
+    await assert.rejects(fixture.start("", { image, container: { pullPolicy: "Never" } }), {
+      code: "RUNTIME_IMAGE_NEVER_PULL",
+    });
+    await assert.rejects(fixture.start("", { image }), { code: "RUNTIME_IMAGE_NOT_FOUND" });
+    const credentials = ["wrong", "secret"].map((password) => ({ registry: origin.host, username: "ann", password }));
+    assert.equal(await fixture.output("echo $ORIGIN", { image, container: { credentials } }), "private\n");
+    assert.deepEqual(new Set(mirror.logins), new Set([undefined]));
+  },
+
+  async "a mirrored image is pulled once, and deleted only when unused"(fixture) {
+    using mirror = await startRegistry(fixture.machine.directory, "registry.test/app");
+    const image = "registry.test/app:1";
+    await fixture.reopen({ mirror: async () => mirror.host });
+    await fixture.start("true", { image });
+    const runtime = await fixture.reopen();
+    assert.equal(await fixture.output("echo $ORIGIN", { name: "second", image }), "registry.test/app\n");
+    await assert.rejects(fixture.start("", { name: "third", image, container: { pullPolicy: "Always" } }), {
+      code: "RUNTIME_IMAGE_NOT_FOUND",
+    });
+    const diskIsFull = { maxDiskUsage: 0, minUnusedMs: 0 };
+    assert.deepEqual(await runtime.collectImages(diskIsFull), []);
+    await runtime.remove(pod.id);
+    assert.deepEqual(await runtime.collectImages(), []);
+    assert.equal((await runtime.collectImages(diskIsFull)).length, 1);
+  },
+};
+
+/** The contract of the seam, and what only containers do. */
+export function casesOn(directory: string): readonly { name: string; run: () => Promise<void> }[] {
+  const create = async () => {
+    const fixture = new Fixture(directory);
+    await fixture.reopen();
+    return fixture;
+  };
+  const own = Object.entries(ownCases).map(([name, body]) => ({
+    name,
+    async run() {
+      await using fixture = await create();
+      await fixture.time.run(body(fixture));
+    },
+  }));
+  return [...podRuntimeContract(create), ...own];
+}
