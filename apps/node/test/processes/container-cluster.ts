@@ -1,0 +1,129 @@
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Machine } from "@revoada/runtime-cri/unstable/testing";
+import { isPodReady, type Pod } from "@revoada/workload";
+import { connectNode, type NodeClient } from "../../src/client.ts";
+import { patientStrategy, until } from "./revoada.ts";
+
+const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
+
+/** `a` and `b` share a subnet and route directly. `c` is behind the router and needs VXLAN. */
+export const addresses = { a: "192.0.2.11", b: "192.0.2.12", c: "198.51.100.13" };
+export const routerAddress = "192.0.2.1";
+export type NodeName = keyof typeof addresses;
+export const patienceMs = 120_000;
+
+/** Three machines with containerd, and a router that also acts as the outside world. */
+export class ContainerCluster implements AsyncDisposable {
+  readonly directory = mkdtempSync(join(tmpdir(), "revoada-pods-"));
+  readonly router = new Machine(join(this.directory, "router"));
+  readonly a = new Machine(join(this.directory, "a"));
+  readonly b = new Machine(join(this.directory, "b"));
+  readonly c = new Machine(join(this.directory, "c"));
+  #boots = 0;
+
+  async start(...flags: readonly string[]): Promise<void> {
+    writeFileSync(join(this.directory, "resolv.conf"), `nameserver ${routerAddress}\n`);
+    await this.router.powerOn();
+    await this.router.run(
+      "sh",
+      "-ec",
+      `ip link add hub address 02:00:00:00:00:01 up type bridge; echo 1 >/proc/sys/net/ipv4/ip_forward
+      ip address add ${routerAddress}/24 dev hub; ip address add 198.51.100.1/24 dev hub`,
+    );
+    await Promise.all((["a", "b", "c"] as const).map((name) => this.boot(name)));
+    await this.up("a", "--bootstrap", "--strategy", patientStrategy(this.directory, "homelab"), ...flags);
+    await Promise.all(
+      (["b", "c"] as const).map((name) => this.up(name, "--join", join(this.a.dataDirectory, "join-token"), ...flags)),
+    );
+    for (const name of ["a", "b", "c"] as const) await this.untilNetworkReady(name);
+  }
+
+  async boot(name: NodeName): Promise<void> {
+    const [machine, port, address] = [this[name], `port${(this.#boots += 1)}`, addresses[name]];
+    await machine.powerOn();
+    execFileSync("nsenter", [
+      `--target=${this.router.pid}`,
+      "--net",
+      ...`ip link add ${port} master hub up type veth peer eth0 netns ${machine.pid}`.split(" "),
+    ]);
+    // The link in the machine's own /run lets the node find its runtime without a setting.
+    await machine.run(
+      "sh",
+      "-ec",
+      `ip link set eth0 address 02:00:00:00:00:0${name} up; ip address add ${address}/24 dev eth0
+      ip route add default via ${address.replace(/\d+$/, "1")}
+      mkdir /run/containerd; ln -s ${machine.socket} /run/containerd/containerd.sock`,
+    );
+    await machine.startContainerd();
+  }
+
+  async up(name: NodeName, ...flags: readonly string[]): Promise<void> {
+    const listen = flags.includes("--listen") ? [] : ["--listen", `${addresses[name]}:7400`];
+    const place = ["--data-dir", this[name].dataDirectory, "--resolv-conf", join(this.directory, "resolv.conf")];
+    await this[name].startService("revoada", [...program, "up", "--name", name, ...listen, ...place, ...flags]);
+    await until(
+      `${name} to answer`,
+      () => this.ask(name, (node) => node.status()).catch(() => undefined),
+      patienceMs,
+    ).catch((cause) => {
+      throw new Error(readFileSync(join(this[name].directory, "revoada.log"), "utf8"), { cause });
+    });
+  }
+
+  async untilNetworkReady(name: NodeName): Promise<void> {
+    const find = async () =>
+      (await this.ask(name, (node) => node.status())).runtimes.find(
+        (one) => one.name === "services" && one.state === "running",
+      );
+    await until(`the network of ${name}`, find, patienceMs);
+  }
+
+  async ask<T>(name: NodeName, work: (node: NodeClient) => Promise<T>): Promise<T> {
+    await using node = await connectNode(this[name].dataDirectory);
+    return await work(node);
+  }
+
+  revoada(name: NodeName, verb: string, ...words: readonly string[]): Promise<string> {
+    return this[name].run("env", `REVOADA_DATA_DIR=${this[name].dataDirectory}`, ...program, verb, ...words);
+  }
+
+  async apply(...objects: readonly object[]): Promise<void> {
+    for (const object of objects)
+      await this.ask("a", (node) => node.face.apply({ format: "json", body: Buffer.from(JSON.stringify(object)) }));
+  }
+
+  async list<T>(kind: string): Promise<T[]> {
+    const { items } = await this.ask("a", (node) => node.face.list({ kind }, { format: "json" }));
+    return items.map(({ body }) => JSON.parse(Buffer.from(body).toString()));
+  }
+
+  /** Waits until the app has exactly `count` pods, all ready and accepted. */
+  readyPods(app: string, count: number, accept: (pod: Pod) => boolean = () => true): Promise<Pod[]> {
+    const find = async () => {
+      const pods = (await this.list<Pod>("Pod")).filter(({ metadata }) => metadata.labels?.["app"] === app);
+      return pods.length === count && pods.every((pod) => isPodReady(pod) && accept(pod)) ? pods : undefined;
+    };
+    return until(`${count} ready pods of ${app}`, find, patienceMs);
+  }
+
+  exec(pod: string, script: string): Promise<string> {
+    return this.revoada("a", "exec", pod, "--", "sh", "-c", script);
+  }
+
+  /** The links, routes, rules, container mounts and CNI files of a machine. */
+  async footprint(name: NodeName): Promise<string[]> {
+    const script = `ls /proc/sys/net/ipv4/conf ${this[name].cniDirectory}; ip route; nft list ruleset; grep -E 'containerd-state|/netns/cni' /proc/mounts; true`;
+    return (await this[name].run("sh", "-c", script))
+      .split(/[\n,{}]/)
+      .map((line) => line.trim())
+      .toSorted();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const machine of [this.a, this.b, this.c, this.router]) await machine[Symbol.asyncDispose]();
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,281 @@
+import { existsSync, readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import type { Node, PersistentVolume, Pod, Service } from "@revoada/workload";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { addresses, ContainerCluster, type NodeName, patienceMs, routerAddress } from "./container-cluster.ts";
+import { patientStrategy } from "./revoada.ts";
+
+const obstacle = whyNoContainers();
+if (obstacle !== undefined) process.stderr.write(`SKIPPED: a cluster with containers ${obstacle}\n`);
+
+/** Exits at once on SIGTERM and has no preStop hook. `/cgi-bin/peer` returns the client's address. */
+const server = `mkdir -p /tmp/cgi-bin; cd /tmp; hostname >index.html; head -c 300000 /dev/zero >large
+  printf '#!/bin/sh\\necho; echo $REMOTE_ADDR' >cgi-bin/peer; chmod +x cgi-bin/peer
+  trap exit TERM; httpd -f -p 0.0.0.0:8080 & wait`;
+/** Logs the machine's uptime at the start of each request, and its outcome. */
+const visitor = `trap exit TERM; while sleep 0.05; do read -r now _ </proc/uptime
+  echo "$now $(timeout 2 wget -qO- http://web 2>/dev/null || echo failed)"; done`;
+
+const metadata = (name: string, labels = {}) => ({ name, namespace: "default", labels: { app: name, ...labels } });
+const container = (script: string, more = {}) => ({
+  name: "main",
+  image: testImage,
+  command: ["sh", "-c", script],
+  ...more,
+});
+const pod = (name: string, node: NodeName, spec: object) => ({
+  apiVersion: "v1",
+  kind: "Pod",
+  metadata: metadata(name),
+  spec: { nodeSelector: { "kubernetes.io/hostname": node }, ...spec },
+});
+const service = (name: string, spec = {}) => ({
+  apiVersion: "v1",
+  kind: "Service",
+  metadata: metadata(name),
+  spec: { selector: { app: "web" }, ports: [{ name: "http", port: 80, targetPort: 8080 }], ...spec },
+});
+const readinessProbe = { httpGet: { port: 8080 }, periodSeconds: 1, timeoutSeconds: 5 };
+const web = (version: string) => ({
+  apiVersion: "apps/v1",
+  kind: "Deployment",
+  metadata: metadata("web"),
+  spec: {
+    replicas: 3,
+    selector: { matchLabels: { app: "web" } },
+    template: {
+      metadata: { labels: { app: "web", version } },
+      spec: { containers: [container(server, { readinessProbe })] },
+    },
+  },
+});
+
+const eventually = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 60_000, interval: 300 });
+const distinctLines = (text: string) => [...new Set(text.trim().split("\n"))].toSorted();
+const namesOf = (pods: readonly Pod[]) => pods.map((one) => one.metadata.name).toSorted();
+
+// The tests share one cluster and build on each other.
+describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout: 3 * patienceMs }, () => {
+  let cluster: ContainerCluster;
+  let pods: Pod[];
+  const fromOutside = async (url: string) =>
+    (await cluster.router.run("timeout", "3", "busybox", "wget", "-qO-", url)).trim();
+  const spread = async (url: string) =>
+    distinctLines(await cluster.exec("solo", `for i in $(seq 60); do wget -qO- ${url}; done`));
+  const uptime = async () => Number.parseFloat(await cluster.router.run("cat", "/proc/uptime"));
+  const visitsSince = async (seconds: number) =>
+    (await cluster.revoada("a", "logs", "visitor")).split("\n").filter((line) => Number.parseFloat(line) >= seconds);
+  const failuresSince = (seconds: number) =>
+    eventually(async () => {
+      const visits = await visitsSince(seconds);
+      expect(visits.length).toBeGreaterThan(30);
+      return visits.filter((line) => line.endsWith("failed"));
+    });
+
+  beforeAll(async () => {
+    cluster = new ContainerCluster();
+    await cluster.start();
+    await cluster.apply(web("1"), service("web"));
+    pods = await cluster.readyPods("web", 3);
+    await cluster.apply(
+      pod("solo", "a", {
+        containers: [container(server, { readinessProbe, ports: [{ containerPort: 8080, hostPort: 8081 }] })],
+      }),
+    );
+    await cluster.readyPods("solo", 1);
+  }, 3 * patienceMs);
+  afterAll(() => cluster[Symbol.asyncDispose]());
+
+  test("status names the runtime that was found by its socket", async () => {
+    expect(await cluster.revoada("b", "status")).toMatch(/cri \(containerd .*services \(nftables, pods in 10\.244\./);
+  });
+
+  test("pods reach each other without NAT, directly within a subnet and by VXLAN across subnets", async () => {
+    const [solo] = await cluster.readyPods("solo", 1);
+    expect(new Set(pods.map(({ spec }) => spec.nodeName)).size).toBe(3);
+    for (const { spec, status } of pods) {
+      const script = `wget -qO- ${status?.podIP}:8080/cgi-bin/peer; wget -qO- ${status?.podIP}:8080/large | wc -c`;
+      expect(await cluster.exec("solo", script)).toBe(`${solo?.status?.podIP}\n300000\n`);
+      const link = { a: "revoada0", b: "eth0", c: "revoada-vxlan" }[spec.nodeName as NodeName];
+      expect(await cluster.a.run("ip", "route", "get", `${status?.podIP}`)).toContain(`dev ${link}`);
+    }
+  });
+
+  test("requests by name reach the pods on all nodes, also through an alias", async () => {
+    await cluster.apply(service("alias", { type: "ExternalName", externalName: "web.default.svc.cluster.local" }));
+    expect(await spread("web")).toEqual(namesOf(pods));
+    expect(await spread("alias.default")).toEqual(namesOf(pods));
+    expect(await spread("$WEB_SERVICE_HOST")).toEqual(namesOf(pods));
+  });
+
+  test("a headless Service resolves to its pods", async () => {
+    await cluster.apply(service("all", { clusterIP: "None" }));
+    const answer = await eventually(() => cluster.exec("solo", "nslookup -type=a all.default.svc.cluster.local"));
+    for (const { status } of pods) expect(answer).toContain(status?.podIP);
+  });
+
+  test("session affinity keeps a client on one pod", async () => {
+    await cluster.apply(service("sticky", { sessionAffinity: "ClientIP" }));
+    await eventually(() => cluster.exec("solo", "wget -qO- sticky"));
+    expect(await spread("sticky")).toHaveLength(1);
+  });
+
+  test("a Service without endpoints refuses connections", async () => {
+    await cluster.apply(service("empty", { selector: { app: "none" } }));
+    await eventually(() => expect(cluster.exec("solo", "timeout 3 wget -qO- empty")).rejects.toThrow(/refused/));
+  });
+
+  test("node ports, load balancers and host ports answer from outside, and a pod reaches itself", async () => {
+    const ports = [{ port: 80, targetPort: 8080, nodePort: 30_080 }];
+    await cluster.apply(service("solo", { type: "LoadBalancer", selector: { app: "solo" }, ports }));
+    for (const address of Object.values(addresses))
+      for (const port of [80, 30_080]) expect(await eventually(() => fromOutside(`${address}:${port}`))).toBe("solo");
+    expect(await fromOutside(`${addresses.a}:8081`)).toBe("solo");
+    expect(await cluster.exec("solo", "wget -qO- solo.default")).toBe("solo\n");
+    const stored = (await cluster.list<Service>("Service")).find((one) => one.metadata.name === "solo");
+    expect(await cluster.c.run("busybox", "wget", "-qO-", `${stored?.spec?.clusterIP}`)).toBe("solo\n");
+  });
+
+  test("the traffic policy Local keeps the client's address and uses no other node", async () => {
+    const ports = [{ port: 80, targetPort: 8080, nodePort: 30_081 }];
+    await cluster.apply(
+      service("local", { type: "NodePort", externalTrafficPolicy: "Local", selector: { app: "solo" }, ports }),
+    );
+    expect(await eventually(() => fromOutside(`${addresses.a}:30081/cgi-bin/peer`))).toBe(routerAddress);
+    await expect(fromOutside(`${addresses.b}:30081`)).rejects.toThrow(/refused/);
+  });
+
+  test("a pod reaches the outside under its node's address", async () => {
+    await cluster.router.startService("httpd", ["busybox", "sh", "-c", server.replaceAll("/tmp", "/run")]);
+    expect(await eventually(() => cluster.exec("solo", `wget -qO- ${routerAddress}:8080/cgi-bin/peer`))).toBe(
+      `${addresses.a}\n`,
+    );
+  });
+
+  test("a claim's data outlives its pod and is deleted with the claim", async () => {
+    const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: metadata("data"), spec: {} };
+    const spec = {
+      containers: [
+        container("hostname >>/data/log; trap exit TERM; sleep 3600 & wait", {
+          volumeMounts: [{ name: "data", mountPath: "/data" }],
+        }),
+      ],
+      volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }],
+    };
+    for (const [name, log] of [
+      ["first", "first\n"],
+      ["second", "first\nsecond\n"],
+    ] as const) {
+      await cluster.apply(claim, pod(name, "b", spec));
+      await cluster.readyPods(name, 1);
+      expect(await cluster.exec(name, "cat /data/log")).toBe(log);
+      await cluster.revoada("a", "delete", "-n", "default", "pod", name);
+    }
+    const path = (await cluster.list<PersistentVolume>("PersistentVolume"))[0]?.spec?.local?.path ?? "";
+    expect(existsSync(path)).toBe(true);
+    await cluster.revoada("a", "delete", "-n", "default", "PersistentVolumeClaim", "data");
+    await eventually(async () => expect(await cluster.list("PersistentVolume")).toEqual([]));
+    expect(existsSync(path)).toBe(false);
+  });
+
+  test("no request fails during a rolling update", async () => {
+    await cluster.apply(pod("visitor", "a", { containers: [container(visitor)] }));
+    await cluster.readyPods("visitor", 1);
+    await cluster.apply(web("2"), service("web"));
+    pods = await cluster.readyPods("web", 3, (one) => one.metadata.labels?.["version"] === "2");
+    expect(await failuresSince(0)).toEqual([]);
+  });
+
+  test("no request fails while the client's daemon restarts", async () => {
+    const since = await uptime();
+    await cluster.a.signalService("revoada", "TERM");
+    await cluster.a.run("sh", "-c", 'while [ -e "/proc/$(cat /run/revoada.pid)" ]; do sleep 0.1; done');
+    await cluster.up("a");
+    await cluster.untilNetworkReady("a");
+    expect(await failuresSince(since)).toEqual([]);
+    expect(namesOf(await cluster.readyPods("web", 3))).toEqual(namesOf(pods));
+  });
+
+  test("no request fails later than 5 s after a machine is killed, and its pods restart when it boots", async ({
+    annotate,
+  }) => {
+    const victim = pods.find(({ spec }) => spec.nodeName !== "a")?.spec.nodeName as NodeName;
+    await cluster.apply(pod("pinned", victim, { containers: [container(server, { readinessProbe })] }));
+    await cluster.readyPods("pinned", 1);
+    const since = await uptime();
+    // Unplugged first, so that no peer learns of it from a reset connection.
+    await cluster[victim].run("ip", "link", "set", "eth0", "down");
+    await cluster[victim].powerOff();
+    expect(await failuresSince(since + 5)).toEqual([]);
+    await annotate(
+      `seconds to each failed request: ${(await failuresSince(since)).map((line) => (Number.parseFloat(line) - since).toFixed(1)).join(", ")}`,
+    );
+    await cluster.readyPods("web", 3, ({ spec }) => spec.nodeName !== victim);
+    await cluster.boot(victim);
+    await cluster.up(victim);
+    const [pinned] = await cluster.readyPods(
+      "pinned",
+      1,
+      ({ status }) => status?.containerStatuses?.[0]?.restartCount === 1,
+    );
+    expect(await cluster.exec("solo", `wget -qO- ${pinned?.status?.podIP}:8080`)).toBe("pinned\n");
+  });
+
+  test("nothing is created twice after the daemon and containerd crash", async () => {
+    await cluster.revoada("a", "delete", "-n", "default", "pod", "visitor");
+    await cluster.revoada("a", "delete", "-n", "default", "deployment", "web");
+    await eventually(async () => expect(readdirSync(join(cluster.a.runtimeDirectory, "pods"))).toHaveLength(1));
+    const before = await cluster.footprint("a");
+    for (const name of ["revoada", "containerd"]) await cluster.a.signalService(name, "KILL");
+    await cluster.up("a");
+    await cluster.a.startContainerd();
+    await cluster.untilNetworkReady("a");
+    await cluster.readyPods("solo", 1, ({ status }) => status?.containerStatuses?.[0]?.restartCount === 0);
+    await eventually(async () => expect(await cluster.footprint("a")).toEqual(before));
+  });
+
+  test("rules and routes that somebody deleted come back", async () => {
+    await cluster.b.run("sh", "-c", "nft flush ruleset; ip route flush root 10.244.0.0/16 dev eth0");
+    expect(await eventually(() => fromOutside(`${addresses.b}:30080`))).toBe("solo");
+  });
+
+  test("a node that leaves removes what it created and returns its range", async () => {
+    await cluster.apply(pod("last", "c", { containers: [container(server)] }));
+    await cluster.readyPods("last", 1);
+    const range = (await cluster.list<Node>("Node")).find((node) => node.metadata.name === "c")?.spec?.podCIDR;
+    await cluster.revoada("c", "leave");
+    await eventually(async () => {
+      expect((await cluster.footprint("c")).join("\n")).not.toMatch(
+        /revoada[0 .]|vxlan|veth|table|10\.244|containerd|netns/,
+      );
+      expect(readdirSync(join(cluster.c.dataDirectory, "pods"))).toEqual(["volumes"]);
+      expect((await cluster.list<Node>("Node")).map(({ spec }) => spec?.podCIDR)).not.toContain(range);
+      expect((await cluster.footprint("a")).join("\n")).not.toContain("vxlan");
+    });
+  });
+
+  test.for([
+    ["listens on loopback only", ["--listen", "127.0.0.1:7400"]],
+    ["has no container runtime", ["--containers", "off"]],
+  ] as const)("a node that %s changes nothing on its machine", async ([, flags]) => {
+    await cluster.c.powerOff();
+    rmSync(cluster.c.dataDirectory, { recursive: true });
+    await cluster.boot("c");
+    const before = await cluster.footprint("c");
+    await cluster.up(
+      "c",
+      "--bootstrap",
+      "--strategy",
+      patientStrategy(cluster.directory, "solo"),
+      "--processes",
+      "on",
+      ...flags,
+    );
+    await cluster.untilNetworkReady("c");
+    expect(await cluster.revoada("c", "status")).toContain(
+      "process, services (proxy for NodePorts only: no container runtime)",
+    );
+    expect(await cluster.footprint("c")).toEqual(before);
+  });
+});
