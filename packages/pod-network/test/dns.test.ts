@@ -1,0 +1,103 @@
+import { createSocket } from "node:dgram";
+import { Resolver } from "node:dns/promises";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { DnsServer, type NetworkObject, readResolvConf, readServices, type SocketAddress } from "@revoada/pod-network";
+import dns from "dns-packet";
+import { expect, onTestFinished, test } from "vitest";
+import { service } from "./objects.ts";
+
+const host = "127.0.0.1";
+const web = "web.shop.svc.cluster.local";
+
+async function serve(objects: readonly NetworkObject[], upstreams: readonly SocketAddress[] = []) {
+  const server = await DnsServer.listen({ host, port: 0 });
+  onTestFinished(() => server[Symbol.asyncDispose]());
+  server.update(readServices(objects), upstreams);
+  const resolver = new Resolver({ tries: 1, timeout: 10_000 });
+  resolver.setServers([`${host}:${server.port}`]);
+  return { server, resolver };
+}
+
+/** Resolves every name to 192.0.2.7. */
+async function upstream() {
+  const asked: string[] = [];
+  const socket = createSocket("udp4", (message, from) => {
+    const { id, questions } = dns.decode(message);
+    const name = questions?.[0]?.name ?? "";
+    asked.push(name);
+    socket.send(
+      dns.encode({ type: "response", id, questions, answers: [{ type: "A", name, data: "192.0.2.7" }] }),
+      from.port,
+      host,
+    );
+  });
+  await once(socket.bind(0, host), "listening");
+  onTestFinished(() => socket[Symbol.asyncDispose]());
+  return { host, port: socket.address().port, asked, socket };
+}
+
+test("a Service has A, SRV and PTR records, in any letter case, and no AAAA data", async () => {
+  const { resolver } = await serve(service("web", {}));
+  expect(await resolver.resolve4(web.toUpperCase())).toEqual(["10.96.0.20"]);
+  expect(await resolver.resolveSrv(`_http._tcp.${web}`)).toMatchObject([{ name: web, port: 80 }]);
+  expect(await resolver.resolvePtr("20.0.96.10.in-addr.arpa")).toEqual([web]);
+  await expect(resolver.resolve6(web)).rejects.toMatchObject({ code: "ENODATA" });
+});
+
+test("a headless Service resolves to its ready pods, each under its host name", async () => {
+  const endpoints = [
+    { addresses: ["10.244.0.2"], hostname: "web-0" },
+    { addresses: ["10.244.0.3"], conditions: { ready: false } },
+  ];
+  const { resolver } = await serve(service("web", { clusterIP: "None" }, endpoints));
+  for (const name of [web, `web-0.${web}`, "10-244-0-2.shop.pod.cluster.local"])
+    expect(await resolver.resolve4(name)).toEqual(["10.244.0.2"]);
+  expect(await resolver.resolveSrv(web)).toMatchObject([{ name: `web-0.${web}`, port: 8080 }]);
+});
+
+test("an answer too large for UDP arrives whole over TCP", async () => {
+  const addresses = Array.from({ length: 200 }, (_, index) => `10.244.0.${index}`);
+  const { resolver } = await serve(service("web", { clusterIP: "None" }, addresses));
+  expect(new Set(await resolver.resolve4(web))).toEqual(new Set(addresses));
+});
+
+test("other names and external aliases go to the first upstream that answers, and cluster names never do", async () => {
+  const [closed, open] = [await upstream(), await upstream()];
+  const { resolver } = await serve(service("web", { type: "ExternalName", externalName: "db.example.test." }), [
+    closed,
+    open,
+  ]);
+  closed.socket.close();
+  expect(await resolver.resolve4("example.test")).toEqual(["192.0.2.7"]);
+  expect(await resolver.resolve4(web)).toEqual(["192.0.2.7"]);
+  await expect(resolver.resolve4(`no${web}`)).rejects.toMatchObject({ code: "ENOTFOUND" });
+  expect(open.asked).toEqual(["example.test", "db.example.test"]);
+});
+
+test("an alias loop and a missing upstream are server failures", async () => {
+  const { resolver } = await serve(service("web", { type: "ExternalName", externalName: web }));
+  for (const name of [web, "example.test"])
+    await expect(resolver.resolve4(name)).rejects.toMatchObject({ code: "ESERVFAIL" });
+});
+
+test("a malformed query does not stop the server", async () => {
+  const { server, resolver } = await serve(service("web", {}));
+  await using socket = createSocket("udp4");
+  await new Promise((resolve) => socket.send("not a DNS message", server.port, host, resolve));
+  expect(await resolver.resolve4(web)).toEqual(["10.96.0.20"]);
+});
+
+test.for(["utf8", "utf16le"] as const)("a resolv.conf in %s with a BOM and CRLF is read", (encoding) => {
+  const directory = mkdtempSync(join(tmpdir(), "revoada-dns-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const path = join(directory, "resolv.conf");
+  writeFileSync(
+    path,
+    "\ufeffnameserver 192.0.2.1 # main\r\n;nameserver 192.0.2.2\r\ndomain old\r\nsearch lan .\r\noptions edns0",
+    encoding,
+  );
+  expect(readResolvConf(path)).toEqual({ servers: ["192.0.2.1"], searches: ["lan"], options: ["edns0"] });
+});

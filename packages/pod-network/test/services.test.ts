@@ -1,0 +1,122 @@
+import { spawnSync } from "node:child_process";
+import { type NetworkObject, readServices, serviceEnvironment } from "@revoada/pod-network";
+import { expect, test } from "vitest";
+import { type Cidr, parseCidr } from "../src/core/ipv4.ts";
+import { updateScript } from "../src/core/nft-table.ts";
+import { serviceRules, staleUdpFlows } from "../src/core/service-rules.ts";
+import { backendsOf } from "../src/core/services.ts";
+import { service } from "./objects.ts";
+
+const cidr = (text: string) => parseCidr(text) as Cidr;
+const self = { name: "a", address: "192.0.2.1", link: cidr("192.0.2.0/24"), pods: cidr("10.244.0.0/24"), mode: "auto" };
+
+function rulesOf(...objects: NetworkObject[][]) {
+  const services = readServices(objects.flat());
+  return serviceRules({
+    self,
+    range: cidr("10.244.0.0/16"),
+    services,
+    hostPorts: [],
+    deadNodes: new Set(),
+    reserved: ["192.0.2.1:7400"],
+  });
+}
+
+/** Runs scripts in a new network namespace and lists the resulting ruleset. */
+function inKernel(...scripts: string[]) {
+  const program = 'for script; do echo "$script" | nft -f -; done; nft list ruleset';
+  return spawnSync("unshare", ["--net", "sh", "-ec", program, "sh", ...scripts], { encoding: "utf8" });
+}
+
+test("ready endpoints are preferred, then draining ones, then those on dead nodes", () => {
+  const ranked = [
+    { addresses: ["10.0.0.1"] },
+    { addresses: ["10.0.0.2"], conditions: { ready: false, serving: true, terminating: true } },
+    { addresses: ["10.0.0.3"], nodeName: "dead" },
+    { addresses: ["10.0.0.4"], conditions: { ready: false } },
+  ];
+  const endpoints = readServices(service("web", {}, ranked))[0]?.endpoints ?? [];
+  const chosen = ranked.map((_, skip) =>
+    backendsOf(endpoints.slice(skip), "http", new Set(["dead"])).map(({ address }) => address),
+  );
+  expect(chosen).toEqual([["10.0.0.1"], ["10.0.0.2"], ["10.0.0.3"], []]);
+});
+
+test("a Service without slices uses its Endpoints", () => {
+  const subsets = [{ addresses: [{ ip: "192.0.2.9" }], ports: [{ name: "http", port: 81 }] }];
+  const { table } = rulesOf(service("web", {}).slice(0, 1), [
+    { ref: { kind: "Endpoints", namespace: "shop", name: "web" }, value: { subsets } },
+  ]);
+  expect(updateScript(undefined, table)).toContain("dnat to 192.0.2.9:81");
+});
+
+test("malformed names, addresses and ports never reach the script", () => {
+  const ports = [null, { port: "80; bad" }, { port: 81, protocol: "bad" }, { name: "http", port: 80, nodePort: "bad" }];
+  const spec = { type: "LoadBalancer", ports, externalIPs: ["1.2.3.4\nbad"], loadBalancerSourceRanges: ["bad"] };
+  const { table } = rulesOf(
+    service("bad name", {}),
+    service("ip", { clusterIP: "bad" }),
+    service("web", spec, ["bad", "10.244.0.2"]),
+  );
+  expect(updateScript(undefined, table)).toContain("dnat to 10.244.0.2:8080");
+  expect(updateScript(undefined, table)).not.toContain("bad");
+});
+
+test("a Service cannot take over the port of a daemon", () => {
+  const { table } = rulesOf(service("web", { externalIPs: [self.address], ports: [{ port: 7400 }] }));
+  expect(table.sets.get("addresses")?.elements?.filter((one) => one.startsWith(self.address))).toEqual([
+    "192.0.2.1 . tcp . 7400 : accept",
+  ]);
+});
+
+test("a changed endpoint rewrites only its own chain", () => {
+  const tableWith = (address: string) =>
+    rulesOf(service("db", { clusterIP: "10.96.0.21" }), service("web", {}, [address])).table;
+  expect(updateScript(tableWith("10.244.1.2"), tableWith("10.244.1.2"))).toBe("");
+  expect(updateScript(tableWith("10.244.1.2"), tableWith("10.244.1.3")).trim().split("\n")).toEqual([
+    "flush chain ip revoada any/shop/web/tcp/80",
+    "add rule ip revoada any/shop/web/tcp/80 meta l4proto tcp dnat to 10.244.1.3:8080",
+  ]);
+});
+
+test("only the UDP flows of a removed endpoint are forgotten", () => {
+  const flows = (...endpoints: string[]) =>
+    rulesOf(service("web", { ports: [{ name: "http", port: 53, protocol: "UDP" }] }, endpoints)).udpFlows;
+  expect(staleUdpFlows(flows("10.244.1.2", "10.244.1.3"), flows("10.244.1.3"))).toEqual([
+    "--orig-dst 10.96.0.20 --orig-port-dst 53 --reply-src 10.244.1.2 --reply-port-src 8080",
+  ]);
+});
+
+test.skipIf(inKernel().status !== 0)(
+  "incremental updates leave the kernel with the same rules as a fresh start (needs root and nft)",
+  () => {
+    const ports = ["TCP", "UDP", "SCTP"].map((protocol) => ({ name: "http", port: 80, nodePort: 30_000, protocol }));
+    const spec = {
+      type: "LoadBalancer",
+      ports,
+      sessionAffinity: "ClientIP",
+      externalTrafficPolicy: "Local",
+      loadBalancerSourceRanges: ["192.0.2.5/24"],
+    };
+    const tables = [
+      rulesOf(service("web", spec, ["10.244.0.2", "10.244.1.2"]), service("0-same-address", spec)),
+      rulesOf(service("web", {}, ["10.244.1.2"])),
+      rulesOf(),
+      rulesOf(service("web", spec, ["10.244.0.3"])),
+    ].map(({ table }) => table);
+    const updated = inKernel(...tables.map((table, index) => updateScript(tables[index - 1], table)));
+    const fresh = inKernel(...tables.map((table) => updateScript(undefined, table)));
+    expect(updated.stderr + fresh.stderr).toBe("");
+    expect(updated.stdout.split(/[\s,]+/).toSorted()).toEqual(fresh.stdout.split(/[\s,]+/).toSorted());
+  },
+);
+
+test("a pod gets variables for the Services of its own namespace only", () => {
+  const services = readServices(service("my-web", {}));
+  expect(serviceEnvironment(services, "other")).toEqual({});
+  expect(serviceEnvironment(services, "shop")).toMatchObject({
+    MY_WEB_SERVICE_HOST: "10.96.0.20",
+    MY_WEB_SERVICE_PORT_HTTP: "80",
+    MY_WEB_PORT_80_TCP: "tcp://10.96.0.20:80",
+  });
+});
