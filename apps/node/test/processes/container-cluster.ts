@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Machine } from "@revoada/runtime-cri/unstable/testing";
 import { isPodReady, type Pod } from "@revoada/workload";
 import { connectNode, type NodeClient } from "../../src/client.ts";
@@ -14,6 +15,8 @@ export const addresses = { a: "192.0.2.11", b: "192.0.2.12", c: "198.51.100.13" 
 export const routerAddress = "192.0.2.1";
 export type NodeName = keyof typeof addresses;
 export const patienceMs = 120_000;
+
+const mainOf = (name: string) => ({ pod: { namespace: "default", name }, container: "main" });
 
 /** Three machines with containerd, and a router that also acts as the outside world. */
 export class ContainerCluster implements AsyncDisposable {
@@ -78,7 +81,7 @@ export class ContainerCluster implements AsyncDisposable {
       (await this.ask(name, (node) => node.status())).runtimes.find(
         (one) => one.name === "services" && one.state === "running",
       );
-    await until(`the network of ${name}`, find, patienceMs);
+    await until(`the network of ${name}`, () => find().catch(() => undefined), patienceMs);
   }
 
   async ask<T>(name: NodeName, work: (node: NodeClient) => Promise<T>): Promise<T> {
@@ -106,11 +109,35 @@ export class ContainerCluster implements AsyncDisposable {
       const pods = (await this.list<Pod>("Pod")).filter(({ metadata }) => metadata.labels?.["app"] === app);
       return pods.length === count && pods.every((pod) => isPodReady(pod) && accept(pod)) ? pods : undefined;
     };
-    return until(`${count} ready pods of ${app}`, find, patienceMs);
+    return until(`${count} ready pods of ${app}`, () => sleep(200).then(find), patienceMs);
   }
 
-  exec(pod: string, script: string): Promise<string> {
-    return this.revoada("a", "exec", pod, "--", "sh", "-c", script);
+  async delete(kind: string, name: string, group?: string): Promise<void> {
+    await this.ask("a", (node) =>
+      node.face.delete({ kind, name, namespace: "default", ...(group === undefined ? {} : { group }) }),
+    );
+  }
+
+  /** Rejects with the output if the script fails. */
+  exec(pod: string, script: string, node: NodeName = "a"): Promise<string> {
+    return this.#read(node, { verb: "exec", ...mainOf(pod), command: ["sh", "-c", script], stdin: false, tty: false });
+  }
+
+  logs(pod: string): Promise<string> {
+    return this.#read("a", { verb: "logs", ...mainOf(pod) });
+  }
+
+  #read(node: NodeName, call: Parameters<NodeClient["openPod"]>[0]["call"]): Promise<string> {
+    return this.ask("a", async (client) => {
+      await using stream = await client.openPod({ node, call });
+      let output = "";
+      for await (const { channel, bytes } of stream.receive()) {
+        const text = Buffer.from(bytes).toString();
+        if (channel !== "exit") output += text;
+        else if (JSON.parse(text).code !== 0) throw new Error(output + text);
+      }
+      return output;
+    });
   }
 
   /** The links, routes, rules, container mounts and CNI files of a machine. */

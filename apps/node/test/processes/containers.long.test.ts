@@ -65,7 +65,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     distinctLines(await cluster.exec("solo", `for i in $(seq 60); do wget -qO- ${url}; done`));
   const uptime = async () => Number.parseFloat(await cluster.router.run("cat", "/proc/uptime"));
   const visitsSince = async (seconds: number) =>
-    (await cluster.revoada("a", "logs", "visitor")).split("\n").filter((line) => Number.parseFloat(line) >= seconds);
+    (await cluster.logs("visitor")).split("\n").filter((line) => Number.parseFloat(line) >= seconds);
   const failuresSince = (seconds: number) =>
     eventually(async () => {
       const visits = await visitsSince(seconds);
@@ -169,12 +169,12 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     ] as const) {
       await cluster.apply(claim, pod(name, "b", spec));
       await cluster.readyPods(name, 1);
-      expect(await cluster.exec(name, "cat /data/log")).toBe(log);
-      await cluster.revoada("a", "delete", "-n", "default", "pod", name);
+      expect(await cluster.exec(name, "cat /data/log", "b")).toBe(log);
+      await cluster.delete("Pod", name);
     }
     const path = (await cluster.list<PersistentVolume>("PersistentVolume"))[0]?.spec?.local?.path ?? "";
     expect(existsSync(path)).toBe(true);
-    await cluster.revoada("a", "delete", "-n", "default", "PersistentVolumeClaim", "data");
+    await cluster.delete("PersistentVolumeClaim", "data");
     await eventually(async () => expect(await cluster.list("PersistentVolume")).toEqual([]));
     expect(existsSync(path)).toBe(false);
   });
@@ -223,8 +223,8 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
   });
 
   test("nothing is created twice after the daemon and containerd crash", async () => {
-    await cluster.revoada("a", "delete", "-n", "default", "pod", "visitor");
-    await cluster.revoada("a", "delete", "-n", "default", "deployment", "web");
+    await cluster.delete("Pod", "visitor");
+    await cluster.delete("Deployment", "web", "apps");
     await eventually(async () => expect(readdirSync(join(cluster.a.runtimeDirectory, "pods"))).toHaveLength(1));
     const before = await cluster.footprint("a");
     for (const name of ["revoada", "containerd"]) await cluster.a.signalService(name, "KILL");

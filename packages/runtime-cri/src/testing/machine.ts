@@ -73,7 +73,8 @@ export class Machine implements AsyncDisposable {
 
   async powerOn(): Promise<void> {
     // The shell reaps orphans while `cat` waits for the end of its input.
-    const init = "mount -t tmpfs run /run && mount -t tmpfs lib /var/lib && ip link set lo up && echo && cat; exit";
+    const init =
+      "mount -t tmpfs run /run && mount -t tmpfs lib /var/lib && mount --make-rshared / && ip link set lo up && echo && cat; exit";
     const holder = spawn("unshare", [...namespaces, "--kill-child", "--mount-proc", "sh", "-c", init]);
     this.#holder = holder;
     await once(holder.stdout, "data", { signal: AbortSignal.timeout(timeoutMs) });

@@ -56,8 +56,9 @@ export function pathOfVolume({ spec }: PersistentVolume): string | undefined {
 }
 
 /** The class that a claim requests. */
-export function storageClassRef({ spec }: PersistentVolumeClaim): ResourceRef {
-  return { group: "storage.k8s.io", kind: "StorageClass", name: spec?.storageClassName ?? localClass };
+export function storageClassRef({ metadata, spec }: PersistentVolumeClaim): ResourceRef {
+  const name = metadata.annotations?.["volume.beta.kubernetes.io/storage-class"] ?? spec?.storageClassName;
+  return { group: "storage.k8s.io", kind: "StorageClass", name: name ?? localClass };
 }
 
 /** The name of the volume that is provisioned for a claim. */

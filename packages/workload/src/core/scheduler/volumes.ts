@@ -18,8 +18,8 @@ import { claimRefsOf } from "../engine/pod-claims.ts";
 
 export { nodeOfClaim };
 
-/** Classes written for k3s or kind work unchanged. */
-const localProvisioners = new Set([localProvisioner, "rancher.io/local-path"]);
+/** Classes written for k3s, kind or minikube work unchanged. */
+const localProvisioners = new Set([localProvisioner, "rancher.io/local-path", "k8s.io/minikube-hostpath"]);
 
 function bytesOf({ spec }: PersistentVolume): number {
   return parseQuantity(spec?.capacity?.["storage"]) ?? 0;
@@ -31,10 +31,13 @@ export function isReservedFor({ spec }: PersistentVolume, { metadata }: Persiste
   return name === metadata.name && namespace === metadata.namespace && uid === (metadata.uid ?? uid);
 }
 
-function satisfies(volume: PersistentVolume, { spec: wanted = {} }: PersistentVolumeClaim): boolean {
+function satisfies(volume: PersistentVolume, claim: PersistentVolumeClaim): boolean {
+  const { spec: wanted = {} } = claim;
   const { metadata, spec = {} } = volume;
   // The API fills in the default class only once its object exists, which must not change what matches.
-  const [offeredClass, wantedClass] = [spec, wanted].map(({ storageClassName }) => storageClassName || localClass);
+  const [offeredClass, wantedClass] = [spec.storageClassName, storageClassRef(claim).name].map(
+    (name) => name || localClass,
+  );
   return (
     spec.claimRef === undefined &&
     metadata.deletionTimestamp === undefined &&
