@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { processRuntime } from "@revoada/workload/agent";
 import type { NodeConfig } from "../config/config.ts";
 import { ServiceError } from "../errors.ts";
+import { removeContainers } from "../workloads/container-runtime.ts";
 import { processDirectory } from "../workloads/pod-runner.ts";
 import { renderUnit, stateDirectoryOf } from "./unit.ts";
 
@@ -47,13 +48,14 @@ function closedPart(path: string): string | undefined {
   }
 }
 
-/** Only root can start programs as other users: nodes that run pods so run as root. */
+/** The service runs as root only if the settings name a runtime or a routing mode. */
 function checkedUser(
-  { processes = "off" }: NodeConfig,
+  { processes = "off", containers = "off", podNetwork = "off" }: NodeConfig,
   config: string,
   host: ServiceHost,
 ): { readonly isRoot: boolean } {
-  if (processes !== "off") return { isRoot: true };
+  if (processes !== "off" || containers !== "off" || podNetwork === "direct" || podNetwork === "vxlan")
+    return { isRoot: true };
   for (const path of [...host.command.filter((word) => word.startsWith("/")), join(host.root, config)]) {
     const closed = closedPart(path);
     if (closed !== undefined)
@@ -100,6 +102,8 @@ export async function removeService(
   const programs = processDirectory(data);
   if (existsSync(programs))
     await (await processRuntime({ directory: programs, address: "127.0.0.1" })).shutdown({ graceMs });
+  // The containers and links of this machine do not belong to an image.
+  if (host.root === "/") await removeContainers(config, data, graceMs);
   rmSync(path);
   if (isStarted) systemctl(host.root, "daemon-reload");
   if (options.purge) rmSync(data, { recursive: true, force: true });

@@ -31,6 +31,7 @@ export function renderUnit({ command, config, dataDirectory, isRoot }: UnitOptio
     "Description=Revoada node",
     "Wants=network-online.target",
     "After=network-online.target",
+    ...(isRoot ? ["After=containerd.service crio.service"] : []),
     "",
     "[Service]",
     `ExecStart=${program} up --config ${quote(config)}`,

@@ -1,0 +1,128 @@
+import {
+  type KubernetesObject,
+  localVolume,
+  type Node,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type Pod,
+  refOf,
+  type Secret,
+  type Service,
+} from "@revoada/workload";
+import { expect, test } from "vitest";
+import { containerOf } from "../src/core/agent/container-spec.ts";
+import { TestCluster } from "./support.ts";
+
+const object = (kind: string, name: string, spec: object) => ({
+  apiVersion: "v1",
+  kind,
+  metadata: { name, namespace: "default" },
+  spec,
+});
+const service = (name: string, type: string) => object("Service", name, { type, ports: [{ port: 80 }] });
+const claim = (spec = {}) =>
+  object("PersistentVolumeClaim", "data", { resources: { requests: { storage: "2Gi" } }, ...spec });
+const consumer = object("Pod", "db", {
+  containers: [{ name: "main", command: ["db"] }],
+  volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }],
+});
+
+async function started(): Promise<TestCluster> {
+  const cluster = new TestCluster([{ name: "a" }, { name: "b" }]);
+  await cluster.takeDuty();
+  await cluster.register();
+  await cluster.clock.advanceAsync(50);
+  return cluster;
+}
+
+async function apply<Type extends KubernetesObject>(cluster: TestCluster, applied: KubernetesObject): Promise<Type> {
+  await cluster.apply(applied);
+  await cluster.clock.advanceAsync(50);
+  return (await cluster.get(refOf(applied))) as Type;
+}
+
+async function remove(cluster: TestCluster, removed: KubernetesObject): Promise<void> {
+  await cluster.objects.write({ writes: [{ type: "delete", ref: refOf(removed) }] });
+  await cluster.clock.advanceAsync(50);
+}
+
+test("a Service keeps its address and node port when applied again, and frees them when deleted", async () => {
+  await using cluster = await started();
+  const first = await apply<Service>(cluster, service("web", "NodePort"));
+  expect(first.spec).toMatchObject({
+    clusterIP: expect.stringMatching(/^10\.96\./),
+    ports: [{ nodePort: expect.any(Number) }],
+  });
+  expect((await apply<Service>(cluster, service("web", "NodePort"))).spec).toEqual(first.spec);
+  expect(await cluster.list("IPAddress")).toHaveLength(1);
+  await remove(cluster, first);
+  expect(await cluster.list("IPAddress")).toEqual([]);
+});
+
+test("a load balancer waits until its port on the nodes is free", async () => {
+  await using cluster = await started();
+  await cluster.change<Node>({ kind: "Node", name: "a" }, (node) => ({
+    ...node,
+    metadata: { ...node.metadata, annotations: { "revoada.dev/pod-network": "auto" } },
+    status: { ...node.status, addresses: [{ type: "InternalIP", address: "192.0.2.1" }] },
+  }));
+  const first = await apply<Service>(cluster, service("first", "LoadBalancer"));
+  const second = await apply<Service>(cluster, service("second", "LoadBalancer"));
+  expect(first.status).toMatchObject({ loadBalancer: { ingress: [{ ip: "192.0.2.1" }] } });
+  expect(second.status?.conditions?.[0]?.message).toBe("port 80/TCP of the nodes is used by Service default/first");
+  expect((await apply<Service>(cluster, service("first", "LoadBalancer"))).status).toEqual(first.status);
+  await remove(cluster, first);
+  expect((await cluster.get<Service>(refOf(second)))?.status).toEqual(first.status);
+});
+
+test("a claim binds to the smallest volume that fits, and its pod goes to that node", async () => {
+  await using cluster = await started();
+  for (const [storage, node] of [
+    ["1Gi", "a"],
+    ["9Gi", "a"],
+    ["3Gi", "b"],
+  ] as const) {
+    const { spec: { claimRef: _, ...spec } = {}, ...volume } = localVolume(
+      claim({ resources: { requests: { storage } } }),
+      undefined,
+      { node, path: "/data" },
+    );
+    await apply(cluster, { ...volume, metadata: { name: storage.toLowerCase() }, spec } as PersistentVolume);
+  }
+  expect((await apply<PersistentVolumeClaim>(cluster, claim())).spec?.volumeName).toBe("3gi");
+  expect((await apply<Pod>(cluster, consumer)).spec.nodeName).toBe("b");
+  await remove(cluster, claim());
+  expect((await apply<PersistentVolumeClaim>(cluster, claim())).spec?.volumeName).toBe("9gi");
+  expect((await cluster.list<PersistentVolume>("PersistentVolume")).map(({ status }) => status?.phase)).toEqual([
+    "Available",
+    "Released",
+    "Bound",
+  ]);
+});
+
+test.for([
+  [{ storageClassName: "gp3" }, 'needs storageclass "gp3"'],
+  [{ storageClassName: "" }, "matches no available persistentvolume"],
+  [{ volumeMode: "Block" }, "needs a block device"],
+] as const)("a pod with the claim %j waits and says why", async ([spec, reason]) => {
+  await using cluster = await started();
+  await apply(cluster, claim(spec));
+  expect((await apply<Pod>(cluster, consumer)).status?.conditions?.[0]?.message).toContain(reason);
+});
+
+test("pull secrets yield their credentials, and missing or malformed ones are skipped", () => {
+  const texts = { good: JSON.stringify({ auths: { "registry.test": { auth: btoa("ann:a:b") } } }), malformed: "{" };
+  const secrets = new Map<string, Secret>(
+    Object.entries(texts).map(([name, text]) => [
+      name,
+      { ...object("Secret", name, {}), data: { ".dockerconfigjson": btoa(text) } },
+    ]),
+  );
+  const pod = {
+    ...consumer,
+    spec: { containers: [], imagePullSecrets: ["missing", "malformed", "good"].map((name) => ({ name })) },
+  };
+  expect(containerOf(pod, { name: "main" }, { secrets, configMaps: new Map() }).credentials).toEqual([
+    { registry: "registry.test", username: "ann", password: "a:b" },
+  ]);
+});
