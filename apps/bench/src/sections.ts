@@ -37,6 +37,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
   },
   faces: { faces: async (scope) => ({ faces: await measureFaces(scope) }) },
   objects: table("objects", () => import("./faces/objects.ts")),
+  containers: table("containers", () => import("./containers/containers.ts")),
   groups: { groups: async (scope) => ({ groups: await measureGroups(scope) }) },
   snapshots: { snapshots: async (scope) => ({ snapshots: await measureSnapshots(scope) }) },
   losses: {
