@@ -133,8 +133,12 @@ export class Manager implements MachineContext, JobOwner {
 
   #stamp({ active, state: { times } }: Unit, before: ActiveState): void {
     times.StateChange = this.nowMs;
-    if (isDown(before) !== isDown(active)) times[isDown(active) ? "InactiveEnter" : "InactiveExit"] = this.nowMs;
-    if (isUp(before) !== isUp(active)) times[isUp(active) ? "ActiveEnter" : "ActiveExit"] = this.nowMs;
+    // Clients expect the end of a run after its start, also when one step sees both.
+    const endMs = Math.max(this.nowMs, (times.InactiveExit ?? 0) + 0.01, (times.ActiveEnter ?? 0) + 0.01);
+    if (isDown(before) && !isDown(active)) times.InactiveExit = this.nowMs;
+    if (!isUp(before) && isUp(active)) times.ActiveEnter = this.nowMs;
+    if (isUp(before) && !isUp(active)) times.ActiveExit = endMs;
+    if (!isDown(before) && isDown(active)) times.InactiveEnter = endMs;
   }
 
   #startHandlers(unit: Unit, relation: "OnFailure" | "OnSuccess"): void {
