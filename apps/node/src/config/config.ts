@@ -48,6 +48,8 @@ export interface NodeConfig {
   readonly faces?: readonly FaceSetting[];
   /** Default: `off`. */
   readonly processes?: ProcessMode;
+  /** Further user and group ids that programs may run as, each as `FROM-TO`. */
+  readonly processIds?: readonly string[];
   readonly containers?: string;
   readonly podNetwork?: (typeof podNetworkModes)[number];
   readonly podRange?: string;

@@ -182,3 +182,14 @@ export function requireSource(value: string): void {
 
 /** The default peer port. */
 export const defaultPort = 7400;
+
+/** Ids or ranges of ids, normalized to `FROM-TO`. Root cannot be named. */
+export function idRanges(value: unknown): readonly string[] {
+  return String(value)
+    .split(",")
+    .map((item) => {
+      const [, from, to = from] = /^([1-9]\d{0,8})(?:-(\d{1,9}))?$/.exec(item.trim()) ?? [];
+      if (Number(from) <= Number(to)) return `${from}-${to}`;
+      throw new UnfitSetting("an id from 1 on, or a range such as 100-999", item);
+    });
+}

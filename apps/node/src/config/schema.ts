@@ -137,6 +137,7 @@ const shapes: Readonly<Record<SettingName, Schema>> = {
   zone: placeName,
   rack: placeName,
   processes: { enum: [...processModes, true, false] },
+  processIds: { anyOf: [{ type: "string" }, { type: "integer" }, { type: "array", examples: [[33, "100-999"]] }] },
   containers: { anyOf: [path, { const: false }] },
   podNetwork: { enum: [...podNetworkModes, false] },
   podRange: { type: "string", examples: ["10.244.0.0/16"] },

@@ -7,6 +7,7 @@ import {
   address,
   defaultPort,
   integer,
+  idRanges,
   list,
   name,
   oneOf,
@@ -264,6 +265,15 @@ export const settings: Settings = {
       choices: processModes,
     },
     parse: oneOf(processModes),
+  },
+  processIds: {
+    flag: {
+      name: "process-ids",
+      value: "RANGE",
+      summary: "user and group ids below 1000 that programs may also run as, such as 33 or 100-999; repeatable",
+      repeatable: true,
+    },
+    parse: idRanges,
   },
   containers: {
     flag: {
