@@ -9,7 +9,7 @@ import { runsOnMachine, withAllFiles } from "./core/placement.ts";
 import { UnitTable } from "./core/unit-table.ts";
 import type { Unit } from "./core/unit.ts";
 import { warningsOfFile } from "./files.ts";
-import { bootAnnotation, type BootPlan, programName } from "./names.ts";
+import { bootAnnotation, type BootPlan, unitLabel } from "./names.ts";
 import { shimCommand } from "./shim/scripts.ts";
 import { FileSet } from "./unit-file/file-set.ts";
 import { inverseRelations, type Relation } from "./unit-file/settings.ts";
@@ -32,12 +32,12 @@ function podOf(table: UnitTable, members: readonly Unit[]): Pod {
     apiVersion: "v1",
     kind: "Pod",
     metadata: {
-      name: programName(members[0]?.name ?? ""),
+      name: unitLabel(members[0]?.name ?? ""),
       annotations: { [workerAnnotation]: "systemd", [bootAnnotation]: JSON.stringify(plan) },
     },
     spec: {
       terminationGracePeriodSeconds: Math.max(...members.map(graceSecondsOf)),
-      containers: members.filter(runsOnMachine).map(({ name }) => ({ name: programName(name), command: shimCommand })),
+      containers: members.filter(runsOnMachine).map(({ name }) => ({ name: unitLabel(name), command: shimCommand })),
     },
   };
 }

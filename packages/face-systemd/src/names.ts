@@ -50,7 +50,7 @@ export interface BootPlan {
   readonly start: readonly string[];
 }
 
-/** A DNS label for a unit in a static pod. Different units get different labels. */
-export function programName(unit: string): string {
+/** A DNS label for a unit. Different units get different labels. */
+export function unitLabel(unit: string): string {
   return labelOf(unit) === unit.replace(".", "-") ? labelOf(unit) : `${labelOf(unit)}-${digest(unit).slice(0, 6)}`;
 }

@@ -14,7 +14,7 @@ import { initialState, Manager } from "./core/manager.ts";
 import { applyPodEnds, type PodEnd } from "./core/pod-events.ts";
 import { UnitTable } from "./core/unit-table.ts";
 import { isDown, Unit } from "./core/unit.ts";
-import { bootAnnotation, type BootPlan, programName } from "./names.ts";
+import { bootAnnotation, type BootPlan, unitLabel } from "./names.ts";
 import { type OpenRelay, ShimClients } from "./shim/client.ts";
 import { explainStartFailure, relayCommand, shimCommand, shimEnvironment } from "./shim/scripts.ts";
 import { recordOf, type UnitRecord } from "./store.ts";
@@ -142,7 +142,7 @@ class BootWorker implements FaceWorker {
 
   /** Connections reuse program names, because the runtime keeps the logs of each name. */
   #programOf({ name, state: { connection } }: Unit): string {
-    if (connection === undefined) return programName(name);
+    if (connection === undefined) return unitLabel(name);
     for (let slot = 0; ; slot += 1) if (!Object.hasOwn(this.#shims, `connection-${slot}`)) return `connection-${slot}`;
   }
 

@@ -30,7 +30,11 @@ const paths = globSync(
 function verify(files: Record<string, string>, level: string) {
   const directory = mkdtempSync(join(tmpdir(), "revoada-units-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  for (const [name, text] of Object.entries({ "sysinit.target": "[Unit]\n", "dbus.socket": "[Socket]\nListenStream=@bus\n",, ...files }))
+  for (const [name, text] of Object.entries({
+    "sysinit.target": "[Unit]\n",
+    "dbus.socket": "[Socket]\nListenStream=@bus\n",
+    ...files,
+  }))
     writeFileSync(join(directory, name), text);
   return analyze(["verify", "--man=no", ...Object.keys(files).map((name) => join(directory, name))], {
     SYSTEMD_UNIT_PATH: directory,
@@ -102,7 +106,7 @@ describe.skipIf(!hasAnalyze)("compared with systemd-analyze 252", () => {
     const { stdout } = verify({ [name]: text }, "debug");
     expect(stdout).toContain(`Unit Load State: ${definition.loadState}`);
     // DynamicUser= is not enforced, so it implies no user here.
-compare(/^User=/m.test(text) ? stdout : stdout.replace(/\t(User|Group): /g, ""), name, definition.settings);
+    compare(/^User=/m.test(text) ? stdout : stdout.replace(/\t(User|Group): /g, ""), name, definition.settings);
   });
 
   test.for(paths.filter((path) => path.endsWith(".service") && /^ExecStart=/m.test(readFileSync(path, "utf8"))))(

@@ -36,7 +36,7 @@ import {
   unitOf,
   type UnitStatus,
 } from "../store.ts";
-import { endOf, namespace, newPod, podIdLabel, podName, relayTo, shimConfigMap } from "./pods.ts";
+import { endOf, namespace, newPod, podIdLabel, podName, relayTo, shimConfigMap, selectorOf } from "./pods.ts";
 
 /** How long a start that somebody waits for may find no machine. */
 const placementTimeoutMs = 8000;
@@ -315,7 +315,11 @@ function unitWrites({ manager, stored }: Session, pods: ReadonlyMap<string, Pod>
     else stored.set(name, json);
     // The catalog does not keep the order of keys.
     if (json === before || isDeepStrictEqual(JSON.parse(json), JSON.parse(before))) continue;
-    writes.push(status === undefined ? { type: "delete", ref } : put(ref, { status }));
+    writes.push(
+      status === undefined
+        ? { type: "delete", ref }
+        : put(ref, { spec: { selector: { matchLabels: selectorOf(name) } }, status }),
+    );
   }
   return writes;
 }

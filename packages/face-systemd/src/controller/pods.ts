@@ -17,7 +17,7 @@ import type { PodEnd } from "../core/pod-events.ts";
 import type { ShimLink } from "../core/shim-link.ts";
 import type { UnitTable } from "../core/unit-table.ts";
 import type { Unit } from "../core/unit.ts";
-import { apiVersion, digest, group, labelOf, objectRef } from "../names.ts";
+import { apiVersion, digest, group, labelOf, objectRef, unitLabel } from "../names.ts";
 import type { OpenRelay } from "../shim/client.ts";
 import { explainStartFailure, relayCommand, shimCommand, shimEnvironment } from "../shim/scripts.ts";
 import { uidOf } from "../store.ts";
@@ -27,6 +27,11 @@ export const podIdLabel = "systemd.revoada.dev/id";
 const container = "unit";
 /** The shim and the relay count against the pod's limits. */
 const overhead = { bytes: 4 << 20, processes: 3 };
+
+/** Selects the pods of a Unit object. */
+export function selectorOf(objectName: string): Record<string, string> {
+  return { [`${group}/unit`]: unitLabel(objectName) };
+}
 
 export function podName(unit: string, { id }: ShimLink): string {
   return `${labelOf(unit)}-${id.slice(0, 8)}`;
@@ -108,7 +113,7 @@ export function newPod(
   const first = unit.source.replica?.of ?? unit.name;
   const labels = {
     [podIdLabel]: link.id,
-    [`${group}/unit`]: labelOf(first),
+    ...selectorOf(owner.name),
     [`${group}/group`]: link.group,
     [`${group}/replica-set`]: digest(first).slice(0, 16),
   };
