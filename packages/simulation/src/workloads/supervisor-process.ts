@@ -19,7 +19,7 @@ export class SupervisorProcess {
   readonly clock: MachineClock;
   readonly keeper: RunKeeper;
   readonly held: SupervisorDependencies["held"];
-  #tell: (record: RunRecord) => void = () => undefined;
+  #notify: (record: RunRecord) => void = () => undefined;
 
   constructor({ host, rate, held, exitBehaviourOf, onStart, onEnd }: SupervisorDependencies) {
     this.clock = new MachineClock(host, rate);
@@ -41,6 +41,6 @@ export class SupervisorProcess {
 
   /** Reports exits to this daemon instead of the previous one. */
   connect(tell: (record: RunRecord) => void): void {
-    this.#tell = tell;
+    this.#notify = tell;
   }
 }
