@@ -24,7 +24,9 @@ export const encodingFunctions: Readonly<Record<string, HclFunction>> = {
     new URLSearchParams({ "": text }).toString().slice(1).replaceAll("*", "%2A").replaceAll("%7E", "~"),
   ),
   yamldecode: decoder("YAML", yamlDecode),
-  yamlencode: hclFunction((value) => `${yamlLines(value).join("\n")}\n`),
+  yamlencode: hclFunction(
+    (value) => `${(isBlock(value) ? yamlLines(value) : hanging("", yamlLines(value))).join("\n")}\n`,
+  ),
 };
 
 /** JSON as Go writes it: sorted keys, and HTML characters escaped. */
@@ -79,14 +81,25 @@ function isBlock(value: PlainValue): boolean {
   return typeof value === "object" && value !== null && Object.keys(value).length > 0;
 }
 
-/** Block style with every string quoted, the layout of `yamlencode` in Nomad and Terraform. */
+/** Block style with quoted or literal strings, the layout of `yamlencode` in Nomad and Terraform. */
 function yamlLines(value: PlainValue): readonly string[] {
-  if (isBlock(value) && isList(value))
-    return value.flatMap((item) => yamlLines(item).map((line, index) => (index === 0 ? "- " : "  ") + line));
+  if (
+    typeof value === "string" &&
+    value.includes("\n") &&
+    !/^\s| $|[^\P{Cc}\n]|\n\n$/u.test(value) &&
+    !value.includes(" \n")
+  )
+    return [value.endsWith("\n") ? "|" : "|-", ...value.trimEnd().split("\n")];
+  if (isBlock(value) && isList(value)) return value.flatMap((item) => hanging("- ", yamlLines(item)));
   if (!isBlock(value) || !isPlainObject(value)) return [canonicalJson(value)];
-  return sortedEntries(value).flatMap(([key, item]) =>
-    isBlock(item)
-      ? [`${canonicalJson(key)}:`, ...yamlLines(item).map((line) => (isList(item) ? line : `  ${line}`))]
-      : [`${canonicalJson(key)}: ${canonicalJson(item)}`],
-  );
+  return sortedEntries(value).flatMap(([key, item]) => {
+    const [label, lines] = [`${canonicalJson(key)}:`, yamlLines(item)];
+    if (!isBlock(item)) return hanging(`${label} `, lines);
+    return isList(item) ? [label, ...lines] : hanging(label, ["", ...lines]);
+  });
+}
+
+/** Prefixes the first line and indents the others. */
+function hanging(prefix: string, [first = "", ...rest]: readonly string[]): readonly string[] {
+  return [prefix + first, ...rest.map((line) => line && `  ${line}`)];
 }
