@@ -21,7 +21,8 @@ const maxDepth = 100;
 const name = /[a-zA-Z][\w/]*/y;
 const quoted = /"(?:[^"\\]|\\.)*"|`[^`]*`/y;
 const operators = /[=!]=|(?:not\s+)?(?:in|contains|matches)\b|is\s+(?:not\s+)?(?:empty|nil)\b/y;
-const expectedOperator = String.raw`"!=", ".", "==", "[", [ \t\r\n] or [a-zA-Z0-9_/]`;
+const expectedOperator = String.raw`"!=", "==", "contains", "in", "is", "matches", "not" or [ \t\r\n]`;
+const expectedAfterName = String.raw`"!=", ".", "==", "[", [ \t\r\n] or [a-zA-Z0-9_/]`;
 const expectedValue = '"-", "0", "\\"", "`", [ \\t\\r\\n], [1-9] or [a-zA-Z]';
 
 /** An operand is a selector or a value, depending on the operator. */
@@ -76,7 +77,8 @@ class FilterParser {
 
   #comparison(): Filter {
     const left = this.#operand();
-    const words = this.#expect(operators, expectedOperator).split(/\s+/);
+    const isSpaced = /\s/.test(this.#text.slice(this.#offset - 1, this.#offset + 1));
+    const words = this.#expect(operators, isSpaced ? expectedOperator : expectedAfterName).split(/\s+/);
     const operator = words.at(-1);
     const right = operator === "empty" || operator === "nil" ? { value: "" } : this.#operand();
     const [subject, { value }] = operator === "in" ? [right, left] : [left, right];

@@ -57,7 +57,7 @@ const port = schema({
   Value: argument("static", integer),
   To: argument("to", integer),
   HostNetwork: argument("host_network", string),
-  IgnoreCollision: argument("ignore_collision", bool),
+  IgnoreCollision: argument("ignore_collision", optional(bool)),
 });
 
 const cni = schema({ Args: argument("args", stringMap) });
@@ -124,7 +124,7 @@ export const workloadIdentity: Schema = schema({
   File: argument("file", bool),
   Filepath: argument("filepath", string),
   ServiceName: argument("service_name", string),
-  TTL: argument("ttl", duration),
+  TTL: argument("ttl", optional(duration)),
 });
 
 const scaling = {

@@ -38,7 +38,7 @@ const volumeRequest = schema({
   Type: argument("type", string),
   Source: argument("source", string),
   ReadOnly: argument("read_only", bool),
-  Sticky: argument("sticky", bool),
+  Sticky: argument("sticky", optional(bool)),
   AccessMode: argument("access_mode", string),
   AttachmentMode: argument("attachment_mode", string),
   MountOptions: block("mount_options", mountOptions),

@@ -57,7 +57,7 @@ const serviceCheck = schema({
   TaskName: argument("task", string),
   SuccessBeforePassing: argument("success_before_passing", integer),
   FailuresBeforeCritical: argument("failures_before_critical", integer),
-  FailuresBeforeWarning: argument("failures_before_warning", integer),
+  FailuresBeforeWarning: argument("failures_before_warning", optional(integer)),
   Body: argument("body", string),
   OnUpdate: argument("on_update", string),
 });
@@ -102,7 +102,7 @@ const taskArtifact = schema({
   GetterMode: argument("mode", optional(string)),
   GetterInsecure: argument("insecure", optional(bool)),
   RelativeDest: argument("destination", optional(string)),
-  Chown: argument("chown", bool),
+  Chown: argument("chown", optional(bool)),
 });
 
 export const vault: Schema = schema({

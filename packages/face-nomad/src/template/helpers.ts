@@ -113,9 +113,14 @@ export const helpers: TemplateFunctions = {
   sprig_lower: consulTemplate.toLower,
   sprig_nindent: onText((width, text) => `\n${indent(Number(width), text, /^/gm)}`),
   sprig_quote: onText((text) => JSON.stringify(text)),
+  sprig_repeat: onText((count, text) => {
+    checkSize(Number(count) * text.length);
+    return text.repeat(Number(count));
+  }),
   sprig_replace: consulTemplate.replaceAll,
   sprig_ternary: (whenTrue, whenFalse, condition) => (isTrue(condition) ? whenTrue : whenFalse),
   sprig_toJson: consulTemplate.toJSON,
+  sprig_toPrettyJson: consulTemplate.toJSONPretty,
   sprig_toString: textOf,
   sprig_trim: consulTemplate.trimSpace,
   sprig_trimPrefix: consulTemplate.trimPrefix,
