@@ -1,6 +1,6 @@
 /** Requests from the API and the controller to the worker of a process, on whichever node it runs. */
 import { buffer } from "node:stream/consumers";
-import type { AgentAccess, ClusterNodes } from "@revoada/fabric";
+import type { AgentAccess, Clock, ClusterNodes } from "@revoada/fabric";
 import type { Channel } from "../config/process-config.ts";
 import type { Log } from "../log-file.ts";
 import { podNamespace, type Process } from "../objects.ts";
@@ -16,6 +16,8 @@ export type WorkerCall =
   | { readonly verb: "read"; readonly channel: Channel; readonly offset: number; readonly length: number }
   | { readonly verb: "follow"; readonly channel: Channel; readonly backlogBytes: number };
 
+const callTimeoutMs = 30_000;
+
 /** Keeps a request within the agent's limit of 128 KiB even if JSON escapes every character. */
 export const maxCallTextLength: number = 16 * 1024;
 
@@ -27,10 +29,25 @@ export function splitText(text: string): string[] {
 export interface Caller {
   readonly agents: AgentAccess;
   readonly nodes: ClusterNodes;
+  readonly clock: Clock;
   readonly signal: AbortSignal;
 }
 
-async function* stream(
+/** Calls that wait for the process end with the caller's signal. All others have a deadline. */
+async function* stream(caller: Caller, process: Process, call: WorkerCall): AsyncGenerator<Uint8Array> {
+  if (["follow", "ready", "event"].includes(call.verb)) return yield* exchange(caller, process, call);
+  const deadline = new AbortController();
+  const cancel = caller.clock.schedule(callTimeoutMs, () =>
+    deadline.abort(new Error(`the ${call.verb} request timed out`)),
+  );
+  try {
+    yield* exchange({ ...caller, signal: AbortSignal.any([caller.signal, deadline.signal]) }, process, call);
+  } finally {
+    cancel();
+  }
+}
+
+async function* exchange(
   { agents, nodes, signal }: Caller,
   { status }: Process,
   call: WorkerCall,

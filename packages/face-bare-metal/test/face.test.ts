@@ -1,0 +1,122 @@
+import { statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { servedFace } from "@revoada/face-bare-metal";
+import { start as startController } from "@revoada/face-bare-metal/controller";
+import { objectsOfFile } from "@revoada/face-bare-metal/files";
+import type { FaceEndpoint } from "@revoada/fabric";
+import { realTime, servedFaceContract } from "@revoada/fabric/contract/served-face";
+import { memoryFaceContext } from "@revoada/fabric/memory";
+import { systemClock, systemRandom } from "@revoada/fabric/node";
+import { defaultFormats } from "@revoada/format";
+import { refOf, valueOf } from "@revoada/workload";
+import { expect, onTestFinished, test } from "vitest";
+import { temporaryDirectory, testSignal } from "./support.ts";
+
+const urlOf = (endpoint?: FaceEndpoint) =>
+  new URL("/RPC2", endpoint?.type === "tcp" ? endpoint.url : "http://127.0.0.1:0");
+
+function fixture() {
+  const directory = temporaryDirectory();
+  const passwordFile = join(directory, "password");
+  writeFileSync(passwordFile, "secret\n");
+  const context = memoryFaceContext({
+    directory,
+    clock: systemClock(),
+    random: systemRandom(),
+    formats: defaultFormats(),
+    signal: testSignal(),
+  });
+  const create = (endpoint?: FaceEndpoint, more = {}) =>
+    servedFace({ listen: urlOf(endpoint).host, username: "admin", passwordFile, ...more });
+  return { directory, context, create };
+}
+
+/** The face and its controller without a scheduler, so pods stay pending. */
+async function serve() {
+  const { directory, context, create } = fixture();
+  const config = join(directory, "supervisord.conf");
+  writeFileSync(config, "");
+  await startController(context);
+  const face = await create(undefined, { config }).start(context);
+  onTestFinished(async () => face[Symbol.asyncDispose]());
+  const post = (body: string, headers = {}) =>
+    fetch(urlOf(face.endpoints[0]), {
+      method: "POST",
+      body,
+      headers: { authorization: `Basic ${btoa("admin:secret")}`, ...headers },
+    });
+  const call = async (name: string, ...params: string[]) => {
+    const values = params.map((value) => `<param><value>${value}</value></param>`).join("");
+    const response = await post(
+      `<methodCall><methodName>supervisor.${name}</methodName><params>${values}</params></methodCall>`,
+    );
+    return (await response.text()).replaceAll(/(?:<[^>]*>\s*)+/g, " ").trim();
+  };
+  const reread = (text: string) => {
+    writeFileSync(config, text);
+    return call("reloadConfig");
+  };
+  const list = async (kind: string) => (await context.objects.list({ kind })).items.map(({ value }) => value as any);
+  const put = (object: any) =>
+    context.objects.write({ writes: [{ type: "put", ref: refOf(object), value: valueOf(object) }] });
+  return { post, call, reread, list, put };
+}
+
+for (const { name, run } of servedFaceContract(async () => ({
+  ...fixture(),
+  time: realTime(systemClock()),
+  askAnonymously: (endpoint) =>
+    fetch(urlOf(endpoint), { headers: { connection: "close" } }).then(
+      ({ status }) => (status === 401 ? "refused" : "answered"),
+      () => "silent",
+    ),
+  [Symbol.asyncDispose]: async () => undefined,
+})))
+  test(name, run);
+
+test("by default it listens only on a socket for its own user", async () => {
+  const { context, directory } = fixture();
+  await using face = await servedFace({}).start(context);
+  const path = join(directory, "rpc.sock");
+  await expect(servedFace({}).start(context)).rejects.toThrow("EADDRINUSE");
+  expect([face.endpoints, statSync(path).mode & 0o777]).toEqual([[{ type: "unix", path }], 0o600]);
+  expect(() => servedFace({ listen: "127.0.0.1:0" })).toThrow("passwordFile");
+});
+
+test("bad requests are refused", async () => {
+  const { post, call } = await serve();
+  expect((await post("", { authorization: `Basic ${btoa("admin:wrong")}` })).status).toBe(401);
+  expect((await post("", { origin: "http://localhost" })).status).toBe(403);
+  expect((await post("<methodCall>")).status).toBe(400);
+  expect(await call("nope")).toContain("UNKNOWN_METHOD");
+  expect(await call("stopProcess")).toContain("INCORRECT_PARAMETERS");
+});
+
+test("a process without a node says so, and can be stopped and removed", async () => {
+  const { call, reread, list } = await serve();
+  expect(await reread("[program:web]\ncommand=x")).toBe("web");
+  expect(await reread("[program:web]")).toContain("CANT_REREAD");
+  expect(await call("addProcessGroup", "web")).toBe("1");
+  expect(await call("getProcessInfo", "web")).toMatch(/STARTING.*waiting for a/);
+  expect(await call("removeProcessGroup", "web")).toContain("STILL_RUNNING");
+  expect([await call("stopProcess", "web"), await call("removeProcessGroup", "web")]).toEqual(["1", "1"]);
+  await expect.poll(() => list("Pod")).toEqual([]);
+});
+
+test("applying a Program replaces only changed processes, and an invalid one changes nothing", async () => {
+  const { list, put, reread } = await serve();
+  const program = (command: string) =>
+    objectsOfFile("a.conf", `[group:g]\nprograms=a,b\n[program:a]\ncommand=x\n[program:b]\ncommand=${command}`)[0];
+  const commands = async () => (await list("Pod")).flatMap(({ spec }) => spec.containers[0].command);
+  await put(program("old"));
+  await expect.poll(commands).toEqual(["x", "old"]);
+  const [kept] = await list("Pod");
+  await put(program("new"));
+  await expect.poll(commands).toEqual(["x", "new"]);
+  expect(await reread("")).toBe("");
+  await put({ ...program("new"), spec: 1 });
+  await expect
+    .poll(() => list("Program"))
+    .toMatchObject([{ status: { error: expect.stringContaining("expected a name") } }]);
+  expect((await list("Pod"))[0]).toEqual(kept);
+});
