@@ -89,12 +89,6 @@ async function withStoredFields(node: NodeClient, manifest: Manifest, signal: Ab
 
 /** Refuses resources that the catalog cannot store, and names their file. */
 function checkSizes(manifests: readonly Manifest[]): void {
-  const count = manifests.reduce((sum, { documents }) => sum + documents.length, 0);
-  if (count > catalogLimits.operations)
-    throw new CliUsageError(
-      "CATALOG_TOO_LARGE",
-      `${count} resources, at most ${catalogLimits.operations} fit into one transaction: apply the files in several commands`,
-    );
   for (const { source, format, documents } of manifests) {
     for (const document of documents) {
       const bytes = encodeStored(format, document).length;
@@ -108,8 +102,8 @@ function checkSizes(manifests: readonly Manifest[]): void {
   }
 }
 
-/** One body of all documents, so that they are applied in one transaction. */
-function bodyOf(manifests: readonly Manifest[]): { readonly format: ResourceFormat; readonly body: Uint8Array } {
+/** One body for each transaction. There is only one unless the resources exceed the catalog's limit. */
+function bodiesOf(manifests: readonly Manifest[]): { readonly format: ResourceFormat; readonly body: Uint8Array }[] {
   const formats = new Set(manifests.map(({ format }) => format));
   if (formats.has("native") && formats.size > 1)
     throw new CliUsageError(
@@ -118,12 +112,9 @@ function bodyOf(manifests: readonly Manifest[]): { readonly format: ResourceForm
     );
   const [only = "yaml"] = formats;
   const format = formats.size === 1 ? only : "yaml";
-  return {
-    format,
-    body: defaultFormats()
-      .get(format)
-      .encode(manifests.flatMap(({ documents }) => documents)),
-  };
+  const all = manifests.flatMap(({ documents }) => documents);
+  const batches = Map.groupBy(all, (_, index) => Math.floor(index / catalogLimits.operations));
+  return Array.from(batches.values(), (batch) => ({ format, body: defaultFormats().get(format).encode(batch) }));
 }
 
 async function apply(invocation: Invocation): Promise<number> {
@@ -139,8 +130,14 @@ async function apply(invocation: Invocation): Promise<number> {
       manifests.push(manifest.isConverted ? await withStoredFields(node, manifest, invocation.io.signal) : manifest);
     checkSizes(manifests);
     const source = manifests.length === 1 ? (manifests[0] as Manifest).source : invocation.values("file").join(", ");
-    const applied = await node.face.apply({ ...bodyOf(manifests), source, ...terms }, { signal: invocation.io.signal });
-    showApplied(invocation, applied);
+    const applied: AppliedResource[] = [];
+    try {
+      for (const body of bodiesOf(manifests))
+        applied.push(...(await node.face.apply({ ...body, source, ...terms }, { signal: invocation.io.signal })));
+    } finally {
+      // If a later transaction fails, the user needs to know what the earlier ones wrote.
+      if (applied.length > 0) showApplied(invocation, applied);
+    }
     return exitCodes.ok;
   });
 }
@@ -165,7 +162,7 @@ export const applyCommand: CommandSpec = {
   summary: "create or update resources from files",
   details: [
     "Takes manifests (YAML, JSON, HCL), Nomad jobs, systemd units, supervisor configuration and Procfiles.",
-    "All files are applied in one transaction: everything or nothing.",
+    `All files are checked before anything is written. Up to ${catalogLimits.operations} resources are applied in one transaction.`,
     `Resources of Kubernetes that name no namespace go to --namespace, or to "${defaultNamespace}".`,
   ],
   arguments: [],

@@ -1,0 +1,72 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { patientStrategy, revoada, workspace } from "./revoada.ts";
+import { eventually, hasSupervisor, listenerScript, supervisorctl, supervisorNode } from "./supervised.ts";
+
+const config = `[program:count]
+command=sh -c 'echo on %(host_node_name)s; for i in $(seq 3000); do echo $i; sleep 0.2; done'
+revoada_nodes=n2,n3
+autorestart=false
+[program:idle]
+command=sleep 600
+process_name=idle%(process_num)d
+numprocs=2
+revoada_nodes=n2,n3
+[eventlistener:events]
+command=sh %(here)s/listener.sh
+events=PROCESS_STATE_EXITED
+revoada_nodes=n1
+`;
+
+async function cluster(folder: string) {
+  const start = (name: string, ...flags: string[]) => {
+    mkdirSync(join(folder, name), { recursive: true });
+    return supervisorNode(join(folder, name), ["--name", name, ...flags]);
+  };
+  const listen = ["--listen", "127.0.0.1:0"];
+  const n1 = start("n1", ...listen, "--bootstrap", "--strategy", patientStrategy(folder, "homelab"));
+  await n1.serving();
+  const others = new Map(
+    ["n2", "n3"].map((name) => [name, start(name, ...listen, "--join", join(n1.daemon.directory, "join-token"))]),
+  );
+  for (const node of others.values()) await node.serving();
+  await n1.daemon.until(({ members }) => members.filter(({ state }) => state === "active").length === 3);
+  return { n1, others, start };
+}
+
+describe.skipIf(!hasSupervisor)("supervised programs on three nodes", () => {
+  test("survive a daemon restart, and move with their state when the machine dies", { timeout: 400_000 }, async () => {
+    const folder = workspace();
+    const { n1, others, start } = await cluster(folder);
+    const cli = (...words: string[]) => revoada(...words, "--data-dir", n1.daemon.directory);
+    const ctl = (command: string) => supervisorctl(n1.directory, command);
+    const shows = (command: string, pattern: RegExp) => eventually(n1.directory, command, pattern);
+    writeFileSync(join(folder, "listener.sh"), listenerScript);
+    writeFileSync(join(folder, "app.conf"), config);
+    expect(await cli("apply", "-f", join(folder, "app.conf"))).toMatchObject({ code: 0, err: "" });
+    await shows("status", /^(?:.*RUNNING.*\n){4}$/);
+    await ctl("stop idle:*");
+    const host = /on (n\d)/.exec(await ctl("tail count"))![1]!;
+    expect((await cli("get", "processes")).out).toMatch(new RegExp(`count +RUNNING +${host}`));
+
+    const pid = await ctl("pid count");
+    await others.get(host)!.daemon.stop();
+    const restarted = start(host);
+    await restarted.serving();
+    const [, ...numbers] = (await shows("tail -99999 count", /\n60\n/)).trim().split("\n");
+    expect(numbers).toEqual(numbers.map((_, index) => String(index + 1)));
+    expect(await ctl("pid count")).toBe(pid);
+
+    await n1.daemon.until(({ members }) => members.filter(({ state }) => state === "active").length === 3);
+    await restarted.powerOff();
+    const t0 = Date.now();
+    await shows("tail count", new RegExp(`^on (?!${host})`));
+    console.log("MOVED", Date.now() - t0);
+    await shows("tail events stderr", /EXITED processname:count .* expected:0/);
+    await shows("status", /count +RUNNING[^]*idle0 +STOPPED[^]*idle1 +STOPPED/);
+
+    expect(await cli("delete", "-f", join(folder, "app.conf"))).toMatchObject({ code: 0 });
+    await shows("status", /^$/);
+  });
+});
