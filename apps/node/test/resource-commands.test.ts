@@ -41,7 +41,7 @@ function outcomes({ out }: Done): readonly string[] {
 }
 
 describe("apply", () => {
-  test("applies a directory in one transaction, and passes over files of comments", async () => {
+  test("applies a directory in one transaction, and skips files of comments", async () => {
     const files = { "1.yaml": configMap("d1"), "2.json": '{"kind":"Rack","name":"d2"}', "3.yaml": "# later\n" };
     const done = await run(`apply -f ${directory("whole", files)}`);
     expect(outcomes(done)).toEqual(["ConfigMap default/d1: created", "Rack d2: created"]);
@@ -60,17 +60,17 @@ describe("apply", () => {
   test("names the file of a resource that is too large to be stored", async () => {
     // Random text cannot be compressed to what the catalog takes.
     const text = `a: ${randomBytes(4_000_000).toString("base64")}`;
-    writeFileSync(join(folder, "large.yaml"), configMap("large").replace("a: b", text));
+    writeFileSync(join(folder, "large.yaml"), configMap("large").replace("ConfigMap", "Secret").replace("a: b", text));
     const { code, err } = await run("apply -f large.yaml");
     expect(code).toBe(1);
-    expect(err).toMatch(/^error CATALOG_TOO_LARGE: large\.yaml: ConfigMap default\/large takes \d+ bytes/);
+    expect(err).toMatch(/^error CATALOG_TOO_LARGE: large\.yaml: Secret default\/large takes \d+ bytes/);
   });
 
-  test("applies nothing of more resources than fit into one transaction, and says so", async () => {
-    const racks = Array.from({ length: 1_024 }, (_, index) => `kind: Rack\nname: r${index}\n`).join("---\n");
-    const { code, err } = await run(`apply -f ${directory("many", { "1.yaml": configMap("many"), "2.yaml": racks })}`);
-    expect([code, err]).toEqual([1, expect.stringContaining("CATALOG_TOO_LARGE: 1025 resources, at most 1024 ")]);
-    expect((await run("get configmap many")).code).toBe(4);
+  test("applies more resources than fit into one transaction", async () => {
+    const shelves = Array.from({ length: 1_024 }, (_, index) => `kind: Shelf\nname: r${index}\n`).join("---\n");
+    const done = await run(`apply -f ${directory("many", { "1.yaml": shelves, "2.yaml": "kind: Shelf\nname: last" })}`);
+    expect([done.code, outcomes(done).length]).toEqual([0, 1025]);
+    expect((await run("get shelf last")).code).toBe(0);
   });
 
   test("stores a resource of more than a megabyte, as definitions of custom resources are", async () => {

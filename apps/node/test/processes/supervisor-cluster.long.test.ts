@@ -60,9 +60,7 @@ describe.skipIf(!hasSupervisor)("supervised programs on three nodes", () => {
 
     await n1.daemon.until(({ members }) => members.filter(({ state }) => state === "active").length === 3);
     await restarted.powerOff();
-    const t0 = Date.now();
     await shows("tail count", new RegExp(`^on (?!${host})`));
-    console.log("MOVED", Date.now() - t0);
     await shows("tail events stderr", /EXITED processname:count .* expected:0/);
     await shows("status", /count +RUNNING[^]*idle0 +STOPPED[^]*idle1 +STOPPED/);
 

@@ -136,7 +136,8 @@ async function startBoth(): Promise<readonly string[]> {
   const [real, face] = [join(folder, "real"), join(folder, "face")];
   for (const directory of [real, face]) {
     mkdirSync(directory);
-    writeFileSync(join(directory, "supervisord.conf"), config);
+    // Singletons would be restarted whenever the test machine stalls for 5 s.
+    writeFileSync(join(directory, "supervisord.conf"), config.replaceAll("\ncommand=", "\nrevoada_singleton=false$&"));
     writeFileSync(join(directory, "listener.sh"), listenerScript);
   }
   const supervisord = spawn("supervisord", ["-c", join(real, "supervisord.conf")], { stdio: "ignore" });
