@@ -1,6 +1,6 @@
 import type { Address } from "@revoada/fabric";
 
-/** An address taken apart; the host has no brackets. */
+/** A parsed address. An IPv6 host has no brackets. */
 export interface HostPort {
   readonly host: string;
   readonly port: number;
@@ -8,7 +8,7 @@ export interface HostPort {
 
 const maxAddressLength = 261;
 
-/** Takes `host:port` or `[v6]:port` apart; undefined for anything else. */
+/** Parses `host:port` or `[v6]:port`. Returns undefined for anything else. */
 export function parseAddress(address: unknown): HostPort | undefined {
   if (typeof address !== "string" || address.length > maxAddressLength) return undefined;
   const match = /^(?:\[([0-9a-fA-F:.]+(?:%[\w.-]+)?)\]|([\w.-]+)):(\d{1,5})$/.exec(address);
@@ -27,8 +27,8 @@ export function formatAddress(host: string, port: number): Address {
 const mappedPrefix = "::ffff:";
 
 /**
- * Who a remote address belongs to, where that counts: an IPv4 address by itself, of IPv6 the network of 64 bits, in which one host may
- * have as many addresses as it likes. `remote` is as sockets tell it.
+ * The key by which a socket's remote address is rate-limited: an IPv4 address, or the /64 prefix of an IPv6 address,
+ * since one host may use all of it.
  */
 export function sourceOf(remote: string): string {
   if (remote.startsWith(mappedPrefix)) return remote.slice(mappedPrefix.length);

@@ -40,16 +40,16 @@ export function nodeIdOfKey(key: KeyObject): NodeId | undefined {
   return parseNodeId(spki.subarray(spkiPrefix.length).toString("hex"));
 }
 
-/** What the other end of a finished handshake has proven to be. */
+/** The peer identity that a completed handshake has proven. */
 export type PeerProof =
   | { readonly ok: true; readonly peer: NodeId }
   | { readonly ok: false; readonly why: "no certificate" | "not an ed25519 certificate" };
 
 /**
- * Reads the proven key of a peer.
+ * Reads the authenticated key of a peer.
  *
- * TLS has checked that the peer holds the private key of this certificate (RFC 8446 §4.4.3). Names, dates and issuers in it are
- * not looked at: the key is the identity, and a wrong clock must not lock a node out.
+ * TLS has checked that the peer holds the certificate's private key (RFC 8446 §4.4.3). Names, dates and issuers are
+ * ignored: the key is the identity, and a wrong clock must not lock a node out.
  */
 export function proofOf(socket: TLSSocket): PeerProof {
   let certificate: X509Certificate | undefined;
@@ -59,7 +59,7 @@ export function proofOf(socket: TLSSocket): PeerProof {
     const peer = nodeIdOfKey(certificate.publicKey);
     if (peer !== undefined) return { ok: true, peer };
   } catch {
-    // A key that OpenSSL itself cannot take apart is none of ours.
+    // OpenSSL cannot parse the key, so it is not a node's key.
   }
   return { ok: false, why: "not an ed25519 certificate" };
 }

@@ -46,13 +46,13 @@ export interface ConnectionHost {
   readonly clock: Clock;
   readonly limits: TransportLimits;
   readonly logger: Logger;
-  /** The log of what peers cause. */
+  /** A rate-limited log for events that peers cause. */
   readonly lines: RepeatedLines;
   readonly metrics: Metrics;
   readonly offers: ReadonlyMap<string, Offer>;
   readonly load: TrafficLoad;
   addresses(peer: NodeId): readonly Address[];
-  /** What came over a connection was none of what may come. */
+  /** Reports a protocol violation on a connection. */
   violated(wire: Wire): void;
 }
 
@@ -66,19 +66,19 @@ interface PendingRequest {
   readonly onAbort: (() => void) | undefined;
 }
 
-/** Room beyond the queue's limit for the small frames that answer what the peer sent. */
+/** Extra queue space for small reply frames. */
 const replySlackBytes = 1024 * 1024;
 
-/** A connection that both sides have agreed to use: requests, one-way messages and streams in both directions. */
+/** An established connection, which carries requests, one-way messages and streams in both directions. */
 export class Connection {
   readonly peer: NodeId;
   readonly channel: TransportChannel;
   /** The peer's session; a restarted peer has another. */
   readonly session: Uint8Array;
   readonly wire: Wire;
-  /** Called once, after everything that waited was rejected. */
+  /** Called once, after all pending calls were rejected. */
   onEnd: (reason: EndReason, cause: Error | undefined) => void = () => {};
-  /** Called where the other side would rather keep a connection that was about to be let go. */
+  /** Called when the peer declines to close an idle connection. */
   onStay: () => void = () => {};
   roundTripMs: number | undefined;
   readonly #host: ConnectionHost;
@@ -123,7 +123,10 @@ export class Connection {
     );
   }
 
-  /** Asks and waits. Rejects with `TRANSPORT_BACKPRESSURE`, `_TOO_LARGE`, `_TIMEOUT`, `_CLOSED`, or what the handler threw. */
+  /**
+   * Sends a request and waits for the response. Rejects with `TRANSPORT_BACKPRESSURE`, `_TOO_LARGE`, `_TIMEOUT`,
+   * `_CLOSED`, or the handler's error.
+   */
   request(
     protocol: Protocol,
     payload: Uint8Array,
@@ -154,7 +157,7 @@ export class Connection {
     });
   }
 
-  /** Sends one way; false where the message was dropped. */
+  /** Sends a one-way message. Returns false if it was dropped. */
   send(protocol: Protocol, payload: Uint8Array): boolean {
     if (this.#refusal(payload.length) !== undefined) return false;
     if (this.#localProtocols.size >= maxProtocols && !this.#localProtocols.has(protocol.name)) return false;
@@ -193,12 +196,12 @@ export class Connection {
     });
   }
 
-  /** Looks for signs of life; called at a steady beat. `forgive` where this host itself stood still. */
-  tick(nowMs: number, forgive: boolean): void {
-    this.#liveness.tick(nowMs, forgive);
+  /** Runs the periodic liveness checks. `hostStalled` is set after this host has stalled. */
+  tick(nowMs: number, hostStalled: boolean): void {
+    this.#liveness.tick(nowMs, hostStalled);
   }
 
-  /** True while the other side considers letting the connection go: what is new waits for its answer. */
+  /** True while a request to close this idle connection is unanswered. New traffic waits for the answer. */
   get retiring(): boolean {
     return this.#liveness.retiring;
   }
@@ -239,7 +242,7 @@ export class Connection {
       return "done";
     }
     this.#liveness.used();
-    // On the channel of strangers anybody may have much to say.
+    // Any key may use the join channel, so its frames do not count as load.
     if (this.channel !== "join") this.#host.load.frames += 1;
     switch (frame.kind) {
       case "request":
@@ -272,12 +275,12 @@ export class Connection {
     return frame.kind === "request" ? "keeps" : "done";
   }
 
-  /** A peer that asks and asks and reads no answer must not fill our memory. */
+  /** Drops a peer that keeps sending requests without reading the responses. */
   #dropSlowReader(): void {
     const queued = this.wire.outbox.queuedBytes;
     if (queued <= this.#host.limits.queueBytes + replySlackBytes) return;
     const { peer, channel } = this;
-    this.#host.lines.write("warn", "peer does not read its answers", peer, { peer, channel, queued });
+    this.#host.lines.write("warn", "dropped a peer that does not read its responses", peer, { peer, channel, queued });
     this.end("timeout");
   }
 
@@ -346,7 +349,7 @@ export class Connection {
     this.#control({ kind: "failure", id, failure: this.#failureOf(error, protocol) });
   }
 
-  /** Our own errors travel; what anything else says may be a secret and stays in the log. */
+  /** A `FabricError` is sent to the caller. Other errors may contain secrets and are only logged. */
   #failureOf(error: unknown, protocol: string): Failure {
     if (isFabricError(error)) return { code: error.code, message: error.message, retryable: error.retryable };
     const { peer } = this;
@@ -409,7 +412,7 @@ export class Connection {
     );
   }
 
-  /** Takes a request off the list of those that wait. */
+  /** Removes a pending request. */
   #settle(id: number): PendingRequest | undefined {
     const request = this.#pending.get(id);
     if (request === undefined) return undefined;
@@ -418,7 +421,7 @@ export class Connection {
     return request;
   }
 
-  /** One timer for all requests: deadlines that are met, nearly all, cost nothing. */
+  /** Uses one timer for all requests, so that a request which is answered in time needs none. */
   #armDeadline(nowMs: number, deadlineMs: number): void {
     this.#cancelDeadline();
     this.#deadlineAtMs = deadlineMs;
@@ -448,7 +451,7 @@ export class Connection {
       this.#host.metrics.count("revoada_transport_violations_total", 1, { channel: this.channel });
       const { peer, channel } = this;
       const fields = { peer, channel, violation, error: cause };
-      this.#host.lines.write("warn", "connection broken by what came", peer, fields, channel);
+      this.#host.lines.write("warn", "connection closed because of invalid input", peer, fields, channel);
     }
     const error = this.#closedError(cause);
     for (const id of [...this.#pending.keys()]) this.#settle(id)?.reject(error);

@@ -7,7 +7,6 @@ import type { TransportLimits } from "./limits.ts";
 import type { SocketSet } from "./socket-set.ts";
 import { alpnOfChannel, channelOf } from "./wire.ts";
 
-/** What a dial needs beside the peer. */
 export interface DialOptions {
   readonly clock: Clock;
   readonly limits: TransportLimits;
@@ -16,8 +15,8 @@ export interface DialOptions {
 }
 
 /**
- * Dials a peer's addresses, each a little after the one before or at once when that one has failed, until one of them has
- * proven the peer's key. A connection to another key is closed before a byte is read or written.
+ * Dials a peer's addresses with staggered starts until one proves the peer's key. A failure starts the next at once. A
+ * connection to another key is closed before any data is exchanged.
  */
 export class DialRace {
   readonly #peer: NodeId;
@@ -55,7 +54,7 @@ export class DialRace {
     this.#next();
   }
 
-  /** Gives up without calling back. */
+  /** Cancels all attempts without calling back. */
   cancel(): void {
     this.#close();
   }
@@ -72,7 +71,7 @@ export class DialRace {
       secureContext: this.#options.secureContext,
       ALPNProtocols: [alpnOfChannel[this.#channel]],
       minVersion: "TLSv1.3",
-      // The key is checked by this package; no name, date or issuer counts.
+      // This package checks the key itself; names, dates and issuers are irrelevant.
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,
     });

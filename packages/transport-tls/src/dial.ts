@@ -15,20 +15,20 @@ import { type EndReason, Wire } from "./wire.ts";
 /** How a dial ended. */
 export type DialOutcome =
   | { readonly kind: "connected"; readonly wire: Wire; readonly session: Uint8Array }
-  /** The peer's own dial to this node goes ahead instead. */
+  /** The peer's simultaneous dial wins. */
   | { readonly kind: "yield" }
   /** The connection that the peer named is in use here too. */
   | { readonly kind: "use-live" }
   | { readonly kind: "failed"; readonly error: Error };
 
-/** What the pool knows and a dial does not. */
+/** The connection pool's callbacks for a dial. */
 export interface DialOwner {
   readonly session: Uint8Array;
-  /** Asked once the key is proven, before hello. */
+  /** Called after the key is verified and before hello is sent. */
   admits(): boolean;
-  /** True where the connection with this binding is in use here. */
+  /** True if the connection with this binding is in use on this node. */
   isLive(binding: Uint8Array): boolean;
-  /** Called once, unless the dial was given up. */
+  /** Called once, unless the dial was cancelled. */
   done(outcome: DialOutcome): void;
 }
 
@@ -127,7 +127,7 @@ export class Dial {
     this.#finish({ kind: "failed", error });
   }
 
-  /** Lets go of the connection: whatever becomes of it is no longer this dial's business. */
+  /** Detaches this dial from its connection. */
   #release(): Wire | undefined {
     this.#cancelDeadline();
     const wire = this.#wire;

@@ -19,7 +19,7 @@ export type TransportErrorCode =
   | "TRANSPORT_VERSION_MISMATCH"
   | "TRANSPORT_WRONG_PEER";
 
-/** Something else listens where this node was told to listen. */
+/** The listen address is in use. */
 export class AddressInUseError extends FabricError {
   readonly address: Address;
 
@@ -29,7 +29,7 @@ export class AddressInUseError extends FabricError {
   }
 }
 
-/** The operating system refuses to listen for any other reason. */
+/** Listening failed for a reason other than an address in use. */
 export class ListenFailedError extends FabricError {
   readonly address: Address;
 
@@ -46,7 +46,7 @@ export class BackpressureError extends FabricError {
   }
 }
 
-/** The connection, stream or transport ended; what was under way may or may not have had its effect. */
+/** The connection, stream or transport was closed. A request in flight may or may not have taken effect. */
 export class ClosedError extends FabricError {
   constructor(what: string, cause?: unknown) {
     super("TRANSPORT_CLOSED", what, { retryable: true, cause });
@@ -60,14 +60,14 @@ export class TimeoutError extends FabricError {
   }
 }
 
-/** Nothing says where the peer listens. */
+/** No address is known for the peer. */
 export class NoAddressError extends FabricError {
   constructor(peer: NodeId) {
     super("TRANSPORT_NO_ADDRESS", `no address is known for ${shortId(peer)}`, { retryable: true });
   }
 }
 
-/** None of the peer's addresses led to it. */
+/** The peer could not be reached at any of its addresses. */
 export class UnreachableError extends FabricError {
   constructor(peer: NodeId, attempts: readonly string[], cause?: unknown) {
     super("TRANSPORT_UNREACHABLE", `${shortId(peer)} cannot be reached: ${attempts.join("; ")}`, {
@@ -84,7 +84,7 @@ export class WrongPeerError extends FabricError {
   }
 }
 
-/** One of the two sides does not let the other speak on this channel. */
+/** The admission policy of either side denies this channel. */
 export class NotAdmittedError extends FabricError {
   constructor(peer: NodeId, channel: TransportChannel, by: "local" | "remote") {
     const text =
@@ -95,14 +95,14 @@ export class NotAdmittedError extends FabricError {
   }
 }
 
-/** A node never talks to itself over the network. */
+/** A node tried to dial itself. */
 export class SelfDialError extends FabricError {
   constructor(peer: NodeId) {
     super("TRANSPORT_SELF_DIAL", `${shortId(peer)} is this node itself`);
   }
 }
 
-/** The other side does not offer the protocol, or not in this way. */
+/** The peer has no handler for this protocol and kind of call. */
 export class UnsupportedError extends FabricError {
   constructor(protocol: string, what: string) {
     super("TRANSPORT_UNSUPPORTED", `${what} of protocol ${protocol} is not offered`);
@@ -123,14 +123,14 @@ export class TooLargeError extends FabricError {
   }
 }
 
-/** A handler threw something that is no error of ours; what it was stays on its own side. */
+/** A remote handler threw an error other than a `FabricError`. The details are in the peer's log. */
 export class HandlerFailedError extends FabricError {
   constructor(protocol: string) {
     super("TRANSPORT_HANDLER_FAILED", `the handler of ${protocol} failed`);
   }
 }
 
-/** Bytes that the frame format does not allow. The connection that carried them is over. */
+/** The peer violated the frame format, and the connection was closed. */
 export class ProtocolViolationError extends FabricError {
   constructor(message: string) {
     super("TRANSPORT_PROTOCOL_VIOLATION", message);
@@ -140,11 +140,11 @@ export class ProtocolViolationError extends FabricError {
 /** The two sides know no common version of the frame format. */
 export class VersionMismatchError extends FabricError {
   constructor(peer: NodeId) {
-    super("TRANSPORT_VERSION_MISMATCH", `${shortId(peer)} speaks no version of the frame format that this node speaks`);
+    super("TRANSPORT_VERSION_MISMATCH", `${shortId(peer)} supports none of this node's frame format versions`);
   }
 }
 
-/** What another node's handler answered with: its code, message and `retryable`, as they came. */
+/** The error of a remote handler, with its code, message and `retryable`. */
 export class RemoteError extends FabricError {
   readonly peer: NodeId;
 

@@ -7,22 +7,22 @@ interface Waiting {
   readonly begin: () => void;
 }
 
-/** A handshake that takes longer than this waits for the other side, and nobody waits for it. */
+/** A handshake that takes longer than this is waiting for the network, so the next one may start. */
 const paceMs = 5;
-/** What a wait was reckoned from may have changed by then: it may have become calm. */
+/** Waits are recomputed at least this often, because the load may have dropped. */
 const longestWaitMs = 100;
 
 /**
- * Lets handshakes begin one by one: no more than the budget has, of which there is less while admitted peers have much to say, none beside another one that is being worked on, and sources take turns.
+ * Starts inbound handshakes one at a time, within the budget, round-robin by source.
  *
- * Holds whoever has to wait, without looking at what it sends: to turn a flood away at once would only make it come back sooner. How many
- * may wait is for the owner to say, and so is for how long.
+ * Excess connections are queued unread, because rejecting a flood only makes it reconnect sooner. The owner bounds the
+ * queue's length and waiting time.
  */
 export class HandshakeGate {
   readonly #clock: Clock;
   readonly #budget: HandshakeBudget;
   readonly #load: TrafficLoad;
-  /** By source; the one whose turn is next comes first. */
+  /** Queues by source, in round-robin order. */
   readonly #waiting = new Map<string, Set<Waiting>>();
   #current: Waiting | undefined;
   #currentUntilMs = 0;
@@ -35,7 +35,10 @@ export class HandshakeGate {
     this.#budget = new HandshakeBudget(limits, clock.monotonicMs());
   }
 
-  /** Calls `begin` once the source's turn has come, perhaps at once. What it returns is to be called when the handshake is over or given up. */
+  /**
+   * Calls `begin` when it is the source's turn, possibly at once. Call the returned function when the handshake ends or
+   * is abandoned.
+   */
   enter(source: string, begin: () => void): () => void {
     const waiting: Waiting = { source, begin };
     const others = this.#waiting.get(source);
@@ -45,12 +48,12 @@ export class HandshakeGate {
     return () => this.#leave(waiting);
   }
 
-  /** A handshake from this source has shown an admitted peer, named together with its channel. */
+  /** Records that a handshake from this source authenticated an admitted peer, identified with its channel. */
   admitted(source: string, who: string): void {
     this.#budget.admitted(source, who, this.#clock.monotonicMs());
   }
 
-  /** A connection from this source broke the protocol. */
+  /** Blocks a source after a protocol violation. */
   violated(source: string): void {
     this.#budget.violated(source, this.#clock.monotonicMs());
   }
@@ -60,7 +63,7 @@ export class HandshakeGate {
     if (this.#current === left) this.#current = undefined;
     if (this.#waiting.size === 0) return this.#stopWaiting();
     if (this.#turnAsked) return;
-    // Whatever else the process has to do goes between two handshakes.
+    // Yields to the event loop between handshakes.
     this.#turnAsked = true;
     this.#clock.nextTurn(() => {
       this.#turnAsked = false;

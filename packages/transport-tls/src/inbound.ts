@@ -3,20 +3,20 @@ import { decodeGreeting, encodeAnswer, frameVersion, type Verdict } from "./core
 import { ProtocolViolationError } from "./errors.ts";
 import type { EndReason, Wire } from "./wire.ts";
 
-/** What becomes of an inbound connection, decided by the pool. */
+/** The connection pool's callbacks for an inbound connection. */
 export interface InboundOwner {
   readonly session: Uint8Array;
-  /** The dialler, whose key is proven, has said hello. */
+  /** The authenticated dialler has sent hello. */
   onHello(inbound: Inbound): void;
   /** The dialler says that the connection which a duplicate-live answer named is gone. */
   onInsist(inbound: Inbound): void;
-  /** It was welcomed, or it ended before that. */
+  /** The connection was accepted, or closed before that. */
   onSettled(inbound: Inbound): void;
-  /** It ended before it was welcomed or refused; called before {@link onSettled}. */
+  /** The connection closed before it was accepted or refused. Called before {@link onSettled}. */
   onFailed(reason: EndReason, cause: Error | undefined): void;
 }
 
-/** An inbound connection until it is welcomed: hello, answer, perhaps insist. */
+/** An inbound connection during its greeting: hello, answer and possibly insist. */
 export class Inbound {
   readonly wire: Wire;
   readonly #owner: InboundOwner;
@@ -24,7 +24,7 @@ export class Inbound {
   #session: Uint8Array | undefined;
   #answered: Verdict["kind"] | undefined;
 
-  /** `remainingMs` is what is left of the handshake's time. */
+  /** `remainingMs` is the time left until the handshake's deadline. */
   constructor(wire: Wire, remainingMs: number, clock: Clock, owner: InboundOwner) {
     this.wire = wire;
     this.#owner = owner;
@@ -36,7 +36,6 @@ export class Inbound {
     };
   }
 
-  /** Starts to read. */
   start(): void {
     this.wire.read((body) => {
       this.#onFrame(body);
@@ -49,7 +48,7 @@ export class Inbound {
     return this.#session ?? new Uint8Array();
   }
 
-  /** Welcomes the dialler; the connection is from now on the caller's. */
+  /** Accepts the connection and passes its ownership to the caller. */
   welcome(): Wire {
     this.#answer({ kind: "welcome" });
     this.#cancelDeadline();
@@ -58,7 +57,7 @@ export class Inbound {
     return this.wire;
   }
 
-  /** Tells the dialler why not, and ends the connection. */
+  /** Sends the reason for the refusal and closes the connection. */
   refuse(kind: "not-admitted" | "version-mismatch" | "duplicate-pending"): void {
     this.#answer({ kind });
     this.wire.end("local");

@@ -1,9 +1,9 @@
 /**
  * TLS 1.3 between ed25519 identities: framed requests, one-way messages and streams.
  *
- * {@link tlsTransport} implements the `Transport` of `@revoada/fabric` over `node:tls`. Both sides present a certificate that
- * they made themselves over the key that is their NodeId; the key is checked before a byte is read or written. ALPN tells the
- * channels apart, each of which has a connection of its own, so that a large blob never holds a heartbeat up.
+ * {@link tlsTransport} implements the `Transport` of `@revoada/fabric` over `node:tls`. Both sides present a
+ * self-signed certificate for the key that is their NodeId, and check the peer's key before exchanging data. Each
+ * channel has its own connection, selected by ALPN, so that bulk data never delays a heartbeat.
  *
  * @packageDocumentation
  */

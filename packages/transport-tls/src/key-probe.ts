@@ -6,18 +6,18 @@ import { loadPrivateKey, proofOf, selfSigned } from "./certificate.ts";
 import { systemCode } from "./errors.ts";
 import { alpnOfChannel } from "./wire.ts";
 
-/** What a probe for keys needs. */
+/** The options of {@link keyProbe}. */
 export interface KeyProbeOptions {
-  /** The node's own: a listener takes nobody in who shows none. */
+  /** This node's key. Listeners require a client certificate. */
   readonly privateKey: Uint8Array | KeyObject;
   readonly clock: Clock;
   readonly random: Random;
 }
 
-/** The key that an address has proven to hold, or why that is not known. */
+/** The key that was proven at an address, or the reason for the failure. */
 export type KeyAnswer = { readonly peer: NodeId } | { readonly why: string };
 
-/** Connects to an address once to learn which key answers there. Rejects only where the signal aborts. */
+/** Connects to an address once to learn its key. Rejects only if the signal aborts. */
 export type KeyProbe = (
   address: Address,
   options: { readonly timeoutMs: number; readonly signal?: AbortSignal },
@@ -26,8 +26,8 @@ export type KeyProbe = (
 const validityMs = 60 * 60_000;
 
 /**
- * Makes a probe that learns who is at an address: one TLS handshake on the channel of strangers, in which the other side proves its
- * key, and not a word after it. For addresses that come without a node, such as those of the DNS.
+ * Creates a probe that identifies the node at an address, such as one from DNS. It completes a TLS handshake on the
+ * join channel and sends nothing.
  */
 export function keyProbe(options: KeyProbeOptions): KeyProbe {
   const { clock, random } = options;

@@ -2,9 +2,12 @@ import { InvalidValueError } from "@revoada/fabric";
 import { maxPayloadBytes } from "./core/frame.ts";
 import { messageCost } from "./core/segment.ts";
 
-/** Every bound of the transport. All have defaults; bytes and counts are per connection unless said otherwise. */
+/** The transport's limits. All have defaults; bytes and counts are per connection unless stated otherwise. */
 export interface TransportLimits {
-  /** Output waiting for a peer on one channel; beyond it `TRANSPORT_BACKPRESSURE`. At least one largest message, 16 MiB. */
+  /**
+   * Queued output per peer and channel, beyond which calls fail with `TRANSPORT_BACKPRESSURE`. At least 16 MiB, the
+   * largest message.
+   */
   readonly queueBytes: number;
   /** Requests that wait for an answer. */
   readonly pendingRequests: number;
@@ -12,53 +15,53 @@ export interface TransportLimits {
   readonly handledRequests: number;
   /** Payload bytes of inbound requests being handled. */
   readonly handledRequestBytes: number;
-  /** Open streams, each side's apart. */
+  /** Open streams, counted separately for each side. */
   readonly streams: number;
   /** How far a stream's sender may be ahead of its consumer. */
   readonly streamWindowBytes: number;
   /** Memory, over all streams of a connection, for messages larger than their window. */
   readonly largeMessageBytes: number;
-  /** All of a dial: TCP, TLS and greeting. */
+  /** The deadline of a dial: TCP, TLS and greeting. */
   readonly dialTimeoutMs: number;
   /** How long the other side may take to accept a stream. */
   readonly openTimeoutMs: number;
-  /** Pause before the next address is tried beside the ones under way (RFC 8305 calls it the connection attempt delay). */
+  /** The delay before the next address is dialled in parallel (RFC 8305's connection attempt delay). */
   readonly dialStaggerMs: number;
-  /** All of an inbound handshake: TLS and greeting. */
+  /** The deadline of an inbound handshake: TLS and greeting. */
   readonly handshakeTimeoutMs: number;
-  /** Inbound handshakes under way in the whole transport; beyond it the oldest is dropped. */
+  /** Concurrent inbound handshakes of the whole transport. Beyond it the oldest is dropped. */
   readonly pendingHandshakes: number;
   /**
-   * Inbound handshakes that may begin each second from one address; twice as many from all addresses of strangers together. Others wait.
-   * While admitted peers send more than 25 frames a second there are fewer in inverse proportion, down to a twentieth.
+   * Inbound handshakes per second from one address, and twice that from all unknown addresses together. Others wait.
+   * Above 25 frames per second from admitted peers the rate falls in inverse proportion, down to a twentieth.
    */
   readonly handshakesPerSecond: number;
-  /** Inbound handshakes that may begin at once from an address that has begun none for a while; fewer, but four, where there is a share of the rate only. */
+  /** The burst of inbound handshakes from one address. Under load it shrinks with the rate, down to four. */
   readonly handshakeBurst: number;
   /**
-   * After a welcomed connection ended by what came over it, no inbound handshake from its address begins for so long. Below `handshakeTimeoutMs`, or others
-   * behind that address would be given up before their turn.
+   * How long handshakes from an address are delayed after a protocol violation. Keep it below `handshakeTimeoutMs`, or
+   * other peers behind that address time out.
    */
   readonly violationWaitMs: number;
-  /** Silence after which the peer is asked for a sign of life. */
+  /** The silence after which a ping is sent. */
   readonly pingIntervalMs: number;
-  /** How long the peer may take to give it. */
+  /** How long the peer may take to answer a ping. */
   readonly pingTimeoutMs: number;
-  /** How long a peer may leave waiting output untouched, and a frame that it has begun without progress. */
+  /** How long a peer may leave output unread, or make no progress on an incomplete frame. */
   readonly stallTimeoutMs: number;
-  /** How long a connection may go unused before it is let go, with both sides' consent. Those of consensus stay. */
+  /** The time after which an unused connection is closed, if both sides agree. Consensus connections stay open. */
   readonly idleTimeoutMs: number;
   /** First pause between dials. */
   readonly backoffMinMs: number;
   /** Longest pause between dials. */
   readonly backoffMaxMs: number;
-  /** Validity of the self-made certificate; it is renewed after two thirds of it. */
+  /** The lifetime of the self-signed certificate, which is renewed after two thirds of it. */
   readonly certificateValidityMs: number;
-  /** How long output is still written out when a connection is ended from here. */
+  /** How long queued output is still flushed when this node closes a connection. */
   readonly lingerMs: number;
 }
 
-/** What holds where nothing else is said. */
+/** The default limits. */
 export const defaultLimits: TransportLimits = {
   queueBytes: 32 * 1024 * 1024,
   pendingRequests: 16_384,

@@ -11,7 +11,6 @@ import type { TransportLimits } from "./limits.ts";
 import type { SocketSet } from "./socket-set.ts";
 import { alpnOfChannel, channelOf, type EndReason, Wire } from "./wire.ts";
 
-/** What the listener needs of the transport. */
 export interface ListenerOptions {
   readonly localId: NodeId;
   readonly clock: Clock;
@@ -22,7 +21,7 @@ export interface ListenerOptions {
   readonly load: TrafficLoad;
 }
 
-/** Under which reason an inbound connection is counted that ended after TLS and before it was welcomed. */
+/** The metric label for a connection that ended during its greeting. */
 const greetingFailures: Readonly<Record<EndReason, string>> = {
   error: "greeting",
   timeout: "timeout",
@@ -33,10 +32,10 @@ const greetingFailures: Readonly<Record<EndReason, string>> = {
 /** RFC 8446, section 5.1: the first byte of a client's first record. */
 const handshakeRecord = 22;
 
-/** What the listener asks of the pool. */
+/** The connection pool's callbacks for the listener. */
 export interface ListenerOwner {
   readonly session: Uint8Array;
-  /** The dialler, whose key is proven, has said hello. True where it is admitted. */
+  /** The authenticated dialler has sent hello. Returns true if it is admitted. */
   onHello(inbound: Inbound): boolean;
   onInsist(inbound: Inbound): void;
 }
@@ -48,17 +47,17 @@ interface PendingHandshake {
   readonly settle: () => void;
 }
 
-/** Takes connections in: bounds handshakes in number, rate and time, and lets only proven ed25519 keys say hello. */
+/** Accepts connections. It limits the number, rate and duration of handshakes, and requires an ed25519 client key. */
 export class Listener {
   readonly #options: ListenerOptions;
   readonly #owner: ListenerOwner;
   readonly #onSettled: (inbound: Inbound) => void;
   readonly #gate: HandshakeGate;
   readonly #servers: Server[] = [];
-  /** Listen nowhere themselves: each is given the connections whose handshake may begin. */
+  /** These servers do not listen. They are handed connections whose handshake may start. */
   readonly #tlsServers: TlsServer[] = [];
   readonly #addresses: Address[] = [];
-  /** By remote address and port, which name a TCP connection while it lives; oldest first. */
+  /** Keyed by remote address and port, oldest first. */
   readonly #pending = new Map<string, PendingHandshake>();
 
   constructor(options: ListenerOptions, owner: ListenerOwner, onSettled: (inbound: Inbound) => void) {
@@ -74,7 +73,7 @@ export class Listener {
     return this.#addresses;
   }
 
-  /** Listens on every address or, where one of them fails, on none. */
+  /** Listens on all addresses, or on none if one fails. */
   async listen(addresses: readonly Address[], credentials: TlsOptions): Promise<void> {
     try {
       for (const address of addresses) await this.#listenOn(address, credentials);
@@ -89,7 +88,7 @@ export class Listener {
     for (const server of this.#tlsServers) server.setSecureContext(credentials);
   }
 
-  /** Stops listening and drops every handshake under way. Connections already welcomed are not touched. */
+  /** Stops listening and drops pending handshakes. Established connections stay open. */
   close(): void {
     this.#addresses.length = 0;
     const servers = this.#servers.splice(0);
@@ -97,7 +96,7 @@ export class Listener {
     for (const pending of [...this.#pending.values()]) pending.drop();
   }
 
-  /** A connection from this remote address that had been welcomed broke the protocol: those that follow from there wait. */
+  /** Delays further handshakes from an address whose established connection violated the protocol. */
   violated(remoteAddress: string): void {
     this.#gate.violated(sourceOf(remoteAddress));
   }
@@ -161,17 +160,17 @@ export class Listener {
     socket.once("readable", () => {
       if (!this.#pending.has(key)) return;
       if (socket.readableLength === 0) {
-        this.#refused("abandoned", "closed without a word", socket);
+        this.#refused("abandoned", "closed before sending data", socket);
         return drop();
       }
       leave = this.#gate.enter(source, () => this.#begin(socket, tlsServer));
     });
     if (this.#pending.size <= limits.pendingHandshakes) return;
     this.#refused("capacity", "too many handshakes", socket);
-    likeliestStalled([...this.#pending.values()])?.drop();
+    handshakeToDrop([...this.#pending.values()])?.drop();
   }
 
-  /** Hands a connection over to TLS, with what has come over it. */
+  /** Hands a connection and its buffered input over to TLS. */
   #begin(socket: Socket, tlsServer: TlsServer): void {
     const head = socket.read() as Buffer;
     if (head[0] !== handshakeRecord) {
@@ -206,7 +205,7 @@ export class Listener {
       session,
       onHello: (hello) => {
         const { peer, channel: on } = hello.wire;
-        // On the channel of strangers anybody is admitted, with as many keys as it likes.
+        // The join channel admits any key, so its handshakes are not refunded.
         if (this.#owner.onHello(hello) && on !== "join") this.#gate.admitted(pending.source, `${peer} ${on}`);
       },
       onInsist: (hello) => this.#owner.onInsist(hello),
@@ -219,7 +218,7 @@ export class Listener {
     inbound.start();
   }
 
-  /** A resumed session would skip the proof of the key, and nobody else can have this node's own. */
+  /** Refuses resumed sessions, which skip the proof of the key, and this node's own key. */
   #acceptable(socket: TLSSocket, peer: NodeId): boolean {
     return peer !== this.#options.localId && !socket.isSessionReused();
   }
@@ -231,10 +230,10 @@ export class Listener {
 }
 
 /**
- * Of too many handshakes the oldest from the address that has most of them under way: honest ones take milliseconds, and whoever floods
- * from one place must not push out those who come from others.
+ * Picks the handshake to drop: the oldest from the address that has the most. Honest handshakes take milliseconds, and
+ * a flood from one address must not displace others.
  */
-function likeliestStalled(pending: readonly PendingHandshake[]): PendingHandshake | undefined {
+function handshakeToDrop(pending: readonly PendingHandshake[]): PendingHandshake | undefined {
   const counts = new Map<string, number>();
   for (const { source } of pending) counts.set(source, (counts.get(source) ?? 0) + 1);
   const most = Math.max(...counts.values());

@@ -5,32 +5,32 @@ import type { Wire } from "./wire.ts";
 
 type Sign = Extract<Frame, { readonly kind: "ping" | "pong" | "retire" | "stay" }>;
 
-/** What a connection tells of itself when it is asked whether anybody needs it. */
+/** The connection's callbacks for its liveness checks. */
 export interface LivenessOwner {
-  /** True where nothing is under way: no request, in neither direction, and no stream. */
+  /** True if no request or stream is in progress in either direction. */
   quiet(): boolean;
-  /** True where this node could dial the peer itself, so that nothing is lost by letting the connection go. */
+  /** True if this node could redial the peer after closing the connection. */
   canDial(): boolean;
   send(sign: Sign): void;
-  /** A round trip without any handler's time in it. */
+  /** Reports the round-trip time of a ping. */
   measured(roundTripMs: number): void;
   /** Resumes use of a connection that was waiting for the peer's consent to close. */
   stayed(): void;
 }
 
-/** An incomplete frame that grows by less than this within `stallTimeoutMs` is dripped, not sent. */
-const leastProgressBytes = 64 * 1024;
+/** An incomplete frame must grow by at least this much per `stallTimeoutMs`. */
+const minProgressBytes = 64 * 1024;
 /** Weight of the newest sample in the smoothed round trip, as in RFC 6298. */
 const roundTripGain = 1 / 8;
 
-/** The smoothed round trip with one more sample in it. */
+/** Adds a sample to the smoothed round-trip time. */
 export function smoothed(previousMs: number | undefined, sampleMs: number): number {
   return previousMs === undefined ? sampleMs : previousMs + (sampleMs - previousMs) * roundTripGain;
 }
 
 /**
- * Whether a connection lives and is needed: output that goes nowhere, frames that never end and silence end it; so does the dialler,
- * with the other side's consent, when nobody has used it for long.
+ * Closes a connection whose output is not read, whose frame does not complete, or whose peer is silent. The dialler
+ * also closes an idle connection if the peer agrees.
  */
 export class Liveness {
   readonly #wire: Wire;
@@ -38,7 +38,7 @@ export class Liveness {
   readonly #owner: LivenessOwner;
   #pingToken = 0;
   #pingAtMs = 0;
-  /** When a ping was sent after which nothing has come. */
+  /** When the first unanswered ping was sent. */
   #silentSinceMs: number | undefined;
   #writtenBytes = 0;
   #writtenMs: number;
@@ -60,21 +60,22 @@ export class Liveness {
     this.#usedMs = nowMs;
   }
 
-  /** True from when the other side was asked to let the connection go until it has answered: nothing new may be sent. */
+  /** True while a request to close the idle connection is unanswered. Nothing new may be sent. */
   get retiring(): boolean {
     return this.#retiring;
   }
 
-  /** Somebody needs the connection. Cheap: called for every frame that is no sign of life. */
+  /** Marks the connection as used. Called for every frame except pings. */
   used(): void {
     this.#uses += 1;
   }
 
-  /** Looks for signs of life; called at a steady beat. `forgive` where this host itself stood still. */
-  tick(nowMs: number, forgive: boolean): void {
-    if (this.#stalls(nowMs, forgive) || this.#drips(nowMs, forgive)) return this.#wire.end("timeout");
+  /** Runs the periodic checks. `hostStalled` is set after this host has stalled. */
+  tick(nowMs: number, hostStalled: boolean): void {
+    if (this.#isOutputStalled(nowMs, hostStalled) || this.#isFrameStalled(nowMs, hostStalled))
+      return this.#wire.end("timeout");
     this.#retire(nowMs);
-    this.#askForLife(nowMs, forgive);
+    this.#checkPing(nowMs, hostStalled);
   }
 
   onSign(sign: Sign): void {
@@ -86,28 +87,28 @@ export class Liveness {
       case "retire":
         return this.#onRetire();
       case "stay":
-        if (!this.#retiring) throw new ProtocolViolationError("stay without having been asked");
+        if (!this.#retiring) throw new ProtocolViolationError("unsolicited stay frame");
         this.#retiring = false;
         this.#usedMs = this.#host.clock.monotonicMs();
         this.#owner.stayed();
     }
   }
 
-  /** Output waits and none of it leaves. */
-  #stalls(nowMs: number, forgive: boolean): boolean {
+  /** Detects queued output that the peer does not read. */
+  #isOutputStalled(nowMs: number, hostStalled: boolean): boolean {
     const { outbox } = this.#wire;
-    if (forgive || outbox.writtenBytes !== this.#writtenBytes || outbox.queuedBytes === 0) {
+    if (hostStalled || outbox.writtenBytes !== this.#writtenBytes || outbox.queuedBytes === 0) {
       this.#writtenBytes = outbox.writtenBytes;
       this.#writtenMs = nowMs;
     }
     return nowMs - this.#writtenMs >= this.#host.limits.stallTimeoutMs;
   }
 
-  /** A frame has begun and hardly grows. */
-  #drips(nowMs: number, forgive: boolean): boolean {
+  /** Detects an incomplete frame that grows too slowly. */
+  #isFrameStalled(nowMs: number, hostStalled: boolean): boolean {
     const { frames, partialBytes } = this.#wire;
-    const grown = partialBytes - this.#partialBytes >= leastProgressBytes;
-    if (forgive || partialBytes === 0 || frames !== this.#frames || grown) {
+    const grown = partialBytes - this.#partialBytes >= minProgressBytes;
+    if (hostStalled || partialBytes === 0 || frames !== this.#frames || grown) {
       this.#frames = frames;
       this.#partialBytes = partialBytes;
       this.#partialMs = nowMs;
@@ -115,10 +116,10 @@ export class Liveness {
     return nowMs - this.#partialMs >= this.#host.limits.stallTimeoutMs;
   }
 
-  #askForLife(nowMs: number, forgive: boolean): void {
+  #checkPing(nowMs: number, hostStalled: boolean): void {
     const { limits, clock } = this.#host;
     const wire = this.#wire;
-    if (this.#silentSinceMs !== undefined && (forgive || wire.receivedAtMs >= this.#silentSinceMs))
+    if (this.#silentSinceMs !== undefined && (hostStalled || wire.receivedAtMs >= this.#silentSinceMs))
       this.#silentSinceMs = undefined;
     if (this.#silentSinceMs === undefined) {
       if (nowMs - wire.receivedAtMs < limits.pingIntervalMs) return;
@@ -129,15 +130,15 @@ export class Liveness {
     }
     if (nowMs - this.#silentSinceMs < limits.pingTimeoutMs) return;
     const judgedMs = this.#silentSinceMs;
-    // Input may wait in the kernel while this process was busy: it is received before the peer is judged.
+    // Reads input that arrived while this process was busy before declaring a timeout.
     clock.nextTurn(() => {
       if (wire.receivedAtMs < judgedMs) wire.end("timeout");
     });
   }
 
   #onPong(token: number): void {
-    // An answer may be late, after another ping; one to a ping that was never sent is made up.
-    if (token === 0 || token > this.#pingToken) throw new ProtocolViolationError(`pong ${token} to no ping`);
+    // A pong may answer an earlier ping, but not one that was never sent.
+    if (token === 0 || token > this.#pingToken) throw new ProtocolViolationError(`unsolicited pong ${token}`);
     if (token === this.#pingToken) this.#owner.measured(this.#wire.receivedAtMs - this.#pingAtMs);
   }
 
@@ -147,7 +148,7 @@ export class Liveness {
       this.#usedMs = nowMs;
     }
     const { channel, dialledHere, ended } = this.#wire;
-    // Those who vote for each other stay connected: an election must not wait for handshakes.
+    // Consensus connections stay open, so that an election never waits for a handshake.
     if (ended || this.#retiring || !dialledHere || channel === "consensus") return;
     if (nowMs - this.#usedMs < this.#host.limits.idleTimeoutMs) return;
     if (!this.#owner.quiet()) return;
@@ -155,14 +156,11 @@ export class Liveness {
     this.#owner.send({ kind: "retire" });
   }
 
-  /**
-   * The dialler sends nothing more until it is answered, and nothing sent from here is under way either where nothing was sent for long:
-   * ended now, the connection loses nothing.
-   */
+  /** Closing loses nothing if this side has been idle too: the dialler sends nothing until it gets an answer. */
   #onRetire(): void {
     const { clock, limits } = this.#host;
     const { channel, dialledHere } = this.#wire;
-    if (dialledHere) throw new ProtocolViolationError("retire from the side that was dialled");
+    if (dialledHere) throw new ProtocolViolationError("retire frame from the acceptor");
     const idleMs = clock.monotonicMs() - this.#usedMs;
     const unused = this.#uses === this.#usesSeen && idleMs >= limits.idleTimeoutMs / 2;
     if (unused && this.#owner.quiet() && (channel === "join" || this.#owner.canDial())) return this.#wire.end("local");

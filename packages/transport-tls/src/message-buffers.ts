@@ -1,16 +1,16 @@
-/** What a connection keeps of memory that consumers are done with. */
+/** The most spare memory that a connection keeps. */
 const keptBytes = 4 * 1024 * 1024;
 
 /**
- * Memory for the large messages of one connection, used again where their consumers allow it.
+ * A pool of buffers for the large messages of one connection, for consumers that allow reuse.
  *
- * Memory that is taken anew for every message makes V8 mark and compact the whole heap every few dozen of them.
+ * Allocating a buffer per message triggers a full garbage collection every few dozen messages.
  */
 export class MessageBuffers {
   readonly #spare: Uint8Array[] = [];
   #spareBytes = 0;
 
-  /** Gives memory of any content. */
+  /** Returns an uninitialized buffer. */
   take(bytes: number): Uint8Array {
     const at = this.#spare.findIndex(({ length }) => length === bytes);
     if (at < 0) return Buffer.allocUnsafeSlow(bytes);
@@ -19,7 +19,7 @@ export class MessageBuffers {
     return found;
   }
 
-  /** Takes a message back that nobody looks at any more. Views into other memory, and what is larger than all that may be kept, are let go. */
+  /** Returns a consumed message's buffer to the pool. Views and oversized buffers are not kept. */
   give(message: Uint8Array): void {
     if (message.length !== message.buffer.byteLength || message.length > keptBytes) return;
     this.#spare.push(message);

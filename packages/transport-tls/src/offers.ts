@@ -12,7 +12,7 @@ export interface Offer {
 /** Protocol names that one side may introduce on one connection. */
 export const maxProtocols = 256;
 
-/** Checks a protocol that a caller names. Throws `FABRIC_INVALID_VALUE`. */
+/** Validates a protocol. Throws `FABRIC_INVALID_VALUE`. */
 export function checkProtocol(protocol: Protocol, channels: Readonly<Record<TransportChannel, string>>): void {
   if (!isProtocolName(protocol.name)) {
     throw new InvalidValueError("protocol.name", protocol.name, "1 to 128 printable ASCII characters");
@@ -28,7 +28,7 @@ interface Introduced {
   context: PeerContext | undefined;
 }
 
-/** What the other side of one connection calls by number, and what is offered under those names here. */
+/** Maps the protocol numbers that a peer uses on one connection to local handlers. */
 export class RemoteProtocols {
   readonly #offers: ReadonlyMap<string, Offer>;
   readonly #peer: NodeId;
@@ -53,7 +53,7 @@ export class RemoteProtocols {
     this.#signal = facts.signal;
   }
 
-  /** Takes a name. Numbers come in order. Throws `TRANSPORT_PROTOCOL_VIOLATION`. */
+  /** Registers a protocol's name. Numbers must be consecutive. Throws `TRANSPORT_PROTOCOL_VIOLATION`. */
   introduce(index: number, name: string): void {
     if (index !== this.#introduced.length || index >= maxProtocols) {
       throw new ProtocolViolationError(
@@ -67,11 +67,11 @@ export class RemoteProtocols {
     return this.#at(index).name;
   }
 
-  /** What is offered now under a number, with the context for its handler. Throws `TRANSPORT_PROTOCOL_VIOLATION`. */
+  /** Looks up the current handler of a number, and its context. Throws `TRANSPORT_PROTOCOL_VIOLATION`. */
   find(index: number): { readonly handler: ProtocolHandler; readonly context: PeerContext } | undefined {
     const introduced = this.#at(index);
     const offer = this.#offers.get(introduced.name);
-    // A name is offered on one channel: what comes on another must not borrow that channel's admission.
+    // A protocol is served only on its own channel, or a peer could bypass that channel's admission.
     if (offer === undefined || offer.protocol.channel !== this.#channel) return undefined;
     if (introduced.offer !== offer || introduced.context === undefined) {
       introduced.offer = offer;

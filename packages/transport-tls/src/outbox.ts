@@ -2,16 +2,16 @@ import type { TLSSocket } from "node:tls";
 import { segmentBytes } from "./core/segment.ts";
 
 /**
- * Payloads up to this size are copied into one buffer with their headers. A write call costs more than a small copy, and
- * `node:tls` copies a write of several buffers anyway, into memory that it takes anew each time.
+ * Payloads up to this size are copied into one buffer with their headers. A write call costs more than a small copy,
+ * and `node:tls` would copy a vectored write into a new buffer anyway.
  */
 const copiedBytes = segmentBytes;
 /** Buffers grow with the traffic from this size to that of a burst. */
 const firstSlabBytes = 16 * 1024;
-/** Bytes handed to the socket at once, so that progress can be seen and streams take turns. */
+/** The size of one socket write, small enough to observe progress and to interleave streams. */
 const burstBytes = 256 * 1024;
 const spareSlabs = 3;
-/** From this size on a buffer leaves by itself: `node:tls` would copy it, together with the others, into memory that it takes anew. */
+/** Buffers of this size or more are written alone, because `node:tls` copies vectored writes. */
 const aloneBytes = 32 * 1024;
 
 interface Chunk {
@@ -21,9 +21,9 @@ interface Chunk {
 }
 
 /**
- * What waits to be written to one connection.
+ * The output queue of one connection.
  *
- * Frames that one callback and its promises add leave in one write. Payloads must not be changed after they were given.
+ * Frames added by one callback and its promise jobs are sent in one write. Payloads must not be modified afterwards.
  */
 export class Outbox {
   readonly #socket: TLSSocket;
@@ -42,23 +42,23 @@ export class Outbox {
   readonly #flush = (): void => this.#onTurn();
   readonly #written = (): void => this.#onWritten();
 
-  /** `onDrain` is called each time that a burst has left for the kernel. */
+  /** `onDrain` is called after each completed write. */
   constructor(socket: TLSSocket, onDrain: () => void) {
     this.#socket = socket;
     this.#onDrain = onDrain;
   }
 
-  /** Given and not yet taken by the kernel. */
+  /** Bytes not yet written to the kernel. */
   get queuedBytes(): number {
     return this.#waitingBytes + this.#writingBytes;
   }
 
-  /** Taken by the kernel so far. */
+  /** Bytes written to the kernel so far. */
   get writtenBytes(): number {
     return this.#writtenBytes;
   }
 
-  /** The buffer into which the header reserved last is to be written. */
+  /** The buffer that holds the last reserved header. */
   get slab(): Uint8Array {
     return this.#slab;
   }
@@ -73,7 +73,6 @@ export class Outbox {
     return offset;
   }
 
-  /** Adds the bytes that follow what was added last. */
   append(bytes: Uint8Array): void {
     const { length } = bytes;
     if (length <= copiedBytes) {
@@ -100,7 +99,7 @@ export class Outbox {
     this.#chunks = [];
   }
 
-  /** Forgets everything; nothing may be added afterwards. */
+  /** Discards queued output. Nothing may be added afterwards. */
   discard(): void {
     this.#closed = true;
     this.#chunks = [];
@@ -109,9 +108,8 @@ export class Outbox {
   }
 
   /**
-   * Flushes behind the callback that added the first frame, and, where a promise callback added it, behind all of those that are
-   * due: one chunk of input answers many requests, and whoever waits for these answers asks anew, all before the write. A turn
-   * later would be a turn in which the socket idles.
+   * Flushes after the current callback and any running promise jobs, so that all requests triggered by one chunk of
+   * responses share a write. Waiting for the next turn would leave the socket idle.
    */
   #schedule(): void {
     this.#scheduled = true;
@@ -163,12 +161,12 @@ export class Outbox {
     this.#writing = [];
     if (this.#closed) return;
     if (this.#waitingBytes === 0) {
-      // The kernel has copied everything, so the slab is ours again.
+      // The kernel has copied everything, so the slab can be reused.
       this.#slabStart = 0;
       this.#slabEnd = 0;
     }
     this.#onDrain();
-    // What streams have added just now need not wait for another turn: the socket would idle.
+    // Writes what `onDrain` has added at once, to keep the socket busy.
     if (this.#writingBytes === 0) this.#write();
   }
 
@@ -178,7 +176,7 @@ export class Outbox {
     this.#slabStart = this.#slabEnd;
   }
 
-  /** A full buffer means traffic: the next one is larger, and those that were written are used again. */
+  /** Replaces a full slab by a spare or a larger one. */
   #nextSlab(bytes: number): void {
     const full = this.#slab;
     this.#seal(full.length === burstBytes ? full : undefined);

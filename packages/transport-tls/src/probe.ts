@@ -4,7 +4,6 @@ import { parseAddress } from "./address.ts";
 import { systemCode } from "./errors.ts";
 import type { SocketSet } from "./socket-set.ts";
 
-/** What a probe needs of the transport. */
 export interface ProbeOptions {
   readonly clock: Clock;
   readonly sockets: SocketSet;
@@ -13,9 +12,9 @@ export interface ProbeOptions {
 }
 
 /**
- * Knocks at every address at once with a plain TCP connect, over which nothing is said.
+ * Opens a plain TCP connection to every address at once, and sends nothing.
  *
- * `refused` only where every address answered that nobody listens: one that is silent may be a host that is cut off.
+ * The result is `refused` only if every address refused: a silent one may be a partitioned host.
  */
 export function probeAddresses(addresses: readonly Address[], options: ProbeOptions): Promise<ProbeResult> {
   const { clock, sockets, timeoutMs, signal } = options;

@@ -16,7 +16,7 @@ import {
 import type { Inbound } from "./inbound.ts";
 import type { EndReason, Wire } from "./wire.ts";
 
-/** What a slot needs of the transport. */
+/** The transport's state and callbacks that a slot uses. */
 export interface SlotHost extends ConnectionHost {
   readonly localId: NodeId;
   readonly session: Uint8Array;
@@ -35,7 +35,7 @@ interface Waiter {
 /** A connection that ends sooner than this counts as a failed dial, so that two nodes that disagree do not spin. */
 const shortLivedMs = 1000;
 
-/** The one connection to one peer on one channel: in use, being dialled, or wanted. */
+/** Manages the single connection to one peer on one channel. */
 export class Slot {
   readonly peer: NodeId;
   readonly channel: TransportChannel;
@@ -43,13 +43,13 @@ export class Slot {
   #live: Connection | undefined;
   #liveSinceMs = 0;
   #dial: Dial | undefined;
-  /** The newest inbound connection that is neither welcomed nor refused. */
+  /** The newest inbound connection that is not yet accepted or refused. */
   #inbound: Inbound | undefined;
   #held = false;
   #yielding = false;
   #cancelYield: () => void = () => {};
   #cancelRetry: (() => void) | undefined;
-  /** True while a connection that was in use is missing, and nobody here ended it. */
+  /** True after an established connection was lost without being closed by this node. */
   #lost = false;
   #failures = 0;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
@@ -71,12 +71,12 @@ export class Slot {
     return this.#live;
   }
 
-  /** The connection, where something new may be sent over it. */
+  /** The connection, if it accepts new traffic. */
   get usable(): Connection | undefined {
     return this.#live?.retiring === true ? undefined : this.#live;
   }
 
-  /** True where forgetting this slot loses nothing. */
+  /** True if the slot has no state and can be removed. */
   get idle(): boolean {
     return (
       this.#live === undefined &&
@@ -103,7 +103,7 @@ export class Slot {
     return this.#live?.roundTripMs ?? this.#roundTripMs;
   }
 
-  /** Sends now, or queues and dials; false where the message was dropped. */
+  /** Sends a message, or queues it and dials. Returns false if it was dropped. */
   send(protocol: Protocol, payload: Uint8Array): boolean {
     const { usable } = this;
     if (usable !== undefined) return usable.send(protocol, payload);
@@ -111,7 +111,7 @@ export class Slot {
     if (this.#waitingBytes > 0 && this.#waitingBytes + payload.length > this.#host.limits.queueBytes) return false;
     if (this.#messages.length >= this.#host.limits.pendingRequests) return false;
     if (!this.#connecting) {
-      // One-way messages are worth a dial but not a wait: what is said after the pause is newer.
+      // One-way messages are dropped during a backoff, because they would be stale afterwards.
       if (this.#host.clock.monotonicMs() < this.#notBeforeMs) return false;
       if (this.#host.addresses(this.peer).length === 0) return false;
       this.#startDial();
@@ -121,7 +121,7 @@ export class Slot {
     return true;
   }
 
-  /** The connection, once there is one. `bytes` are what the caller will send over it. */
+  /** Waits for a connection. `bytes` is the size of what the caller will send. */
   connect(bytes: number, timeoutMs: number, signal: AbortSignal | undefined): Promise<Connection> {
     const { usable } = this;
     if (usable !== undefined) return Promise.resolve(usable);
@@ -155,7 +155,7 @@ export class Slot {
     });
   }
 
-  /** The peer was heard of at other places: what failed before says nothing about them. */
+  /** Resets the backoff, because earlier failures do not apply to new addresses. */
   addressesChanged(): void {
     this.#failures = 0;
     this.#notBeforeMs = Number.NEGATIVE_INFINITY;
@@ -165,14 +165,14 @@ export class Slot {
     this.#ensureDial();
   }
 
-  /** The peer is said to be back: no pause holds any longer, and a connection that was lost, or that somebody waits for, is dialled. */
+  /** Resets the backoff, and dials if the connection was lost or a caller is waiting. */
   redial(): void {
     this.addressesChanged();
     if (!this.#lost || this.#live !== undefined || this.#connecting) return;
     if (this.#admitted() && this.#host.addresses(this.peer).length > 0) this.#startDial();
   }
 
-  /** Asks the policy again. */
+  /** Applies the admission policy again. */
   recheckAdmission(): void {
     if (this.#admitted()) return;
     this.#inbound?.refuse("not-admitted");
@@ -182,7 +182,7 @@ export class Slot {
     this.#fail(new NotAdmittedError(this.peer, this.channel, "local"));
   }
 
-  /** Ends everything; nothing is dialled afterwards. */
+  /** Closes the connection and stops dialling. */
   shutdown(): void {
     this.#cancelTimers();
     this.#dial?.cancel();
@@ -192,11 +192,11 @@ export class Slot {
     this.#fail(new ClosedError("the transport was shut down"));
   }
 
-  tick(nowMs: number, forgive: boolean): void {
-    this.#live?.tick(nowMs, forgive);
+  tick(nowMs: number, hostStalled: boolean): void {
+    this.#live?.tick(nowMs, hostStalled);
   }
 
-  /** A dialler that is admitted said hello. */
+  /** Handles the hello of an admitted dialler. */
   onHello(inbound: Inbound): void {
     this.#inbound?.wire.end("local");
     this.#inbound = inbound;
@@ -220,14 +220,14 @@ export class Slot {
     }
   }
 
-  /** The dialler does not have the connection in use: nobody does. */
+  /** Handles `insist`: the dialler has lost the connection that this node still uses. */
   onInsist(inbound: Inbound): void {
     if (this.#inbound !== inbound) return;
     if (!this.#admitted()) return inbound.refuse("not-admitted");
     this.#welcome(inbound);
   }
 
-  /** An inbound connection was welcomed or is gone. */
+  /** An inbound connection was accepted or has closed. */
   onSettled(inbound: Inbound): void {
     if (this.#inbound !== inbound) return;
     this.#inbound = undefined;
@@ -239,7 +239,7 @@ export class Slot {
       this.#dial !== undefined ||
       this.#yielding ||
       this.#cancelRetry !== undefined ||
-      // What waits for the other side's word goes out over the connection or over the next one.
+      // Calls that wait for the answer to `retire` use this connection or the next one.
       this.#live?.retiring === true
     );
   }
@@ -303,7 +303,7 @@ export class Slot {
     }
   }
 
-  /** Waits, not for ever, for the peer's own dial, of which the peer has said that it goes ahead. */
+  /** Waits, with a deadline, for the peer's simultaneous dial, which has won. */
   #yield(): void {
     this.#yielding = true;
     this.#cancelYield = this.#host.clock.schedule(this.#host.limits.handshakeTimeoutMs, () => {
@@ -347,7 +347,7 @@ export class Slot {
   }
 
   #onLiveEnd(connection: Connection, ended: EndReason, cause: Error | undefined): void {
-    // Let go with both sides' consent: whoever closed first, it says nothing about the peer.
+    // Both sides agreed to close, so this is not a sign of a failed peer.
     const reason = connection.retiring && ended === "closed" ? "local" : ended;
     this.#pastSentBytes += connection.wire.outbox.writtenBytes;
     this.#pastReceivedBytes += connection.wire.receivedBytes;
@@ -359,7 +359,7 @@ export class Slot {
     else this.#failures = 0;
     this.#host.logger.debug("disconnected", { peer: this.peer, channel: this.channel, reason, error: cause });
     this.#host.emit({ type: "disconnected", peer: this.peer, channel: this.channel, reason });
-    // What waited for the other side's word goes out over the next connection, unless another is in use by then.
+    // Redials for calls that waited for the answer to `retire`, unless a connection exists by then.
     if (connection.retiring) this.#host.clock.nextTurn(() => this.#dialForWaiting());
   }
 

@@ -7,7 +7,7 @@ export class SocketSet {
 
   add(socket: Socket): void {
     this.#sockets.add(socket);
-    // The owner of the socket listens as well; an error between two owners must not end the process.
+    // Prevents an unhandled error while the socket passes from one owner to the next.
     socket.on("error", () => {});
     socket.once("close", () => this.#remove(socket));
   }

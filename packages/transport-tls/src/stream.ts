@@ -6,8 +6,8 @@ import { ReceiveWindow, SendWindow } from "./core/window.ts";
 import { BackpressureError, ClosedError, ProtocolViolationError, RemoteError, TooLargeError } from "./errors.ts";
 import type { MessageBuffers } from "./message-buffers.ts";
 
-/** Messages from this size on have memory of their own that can be used again. */
-const leastReusedBytes = 32 * 1024;
+/** Messages of this size or more get a reusable buffer. */
+const minReusedBytes = 32 * 1024;
 
 /** What a stream needs of the connection that carries it. */
 export interface StreamCarrier {
@@ -23,11 +23,11 @@ export interface StreamCarrier {
   writeAbort(id: number, failure: Failure): void;
   /** The stream has something to send and the credit for it. */
   ready(stream: PeerStream): void;
-  /** Sets memory aside for a message beyond the window; calls `granted` at once or when others have freed enough. */
+  /** Reserves memory for a message larger than the window. Calls `granted` as soon as enough is free. */
   reserveLarge(stream: PeerStream, bytes: number, granted: () => void): void;
-  /** Gives back what was set aside. */
+  /** Releases reserved memory. */
   freeLarge(bytes: number): void;
-  /** The stream is over in both directions; what it still wished for is withdrawn. */
+  /** Removes a stream that has ended in both directions, and cancels its pending reservation. */
   release(stream: PeerStream): void;
 }
 
@@ -46,19 +46,19 @@ interface Incoming {
 interface Assembly {
   readonly totalBytes: number;
   readonly largeBytes: number;
-  /** What came before there was a buffer: within the window, or all of a message of one segment. */
+  /** Segments received before a buffer was allocated, or the only segment of a message. */
   readonly parts: Uint8Array[];
-  /** For the whole message, once memory was set aside for it. */
+  /** The buffer for the whole message, once memory is reserved. */
   buffer: Uint8Array | undefined;
   filled: number;
 }
 
-/** One stream over a shared connection; either end may send, each under the other's credit. */
+/** A bidirectional stream over a shared connection, with credit-based flow control. */
 export class PeerStream implements Duplex {
   readonly peer: NodeId;
   readonly channelBinding: Uint8Array;
   readonly id: number;
-  /** Called once with the first credit, which is how the other side accepts, or with what it said instead. */
+  /** Called once: when the peer accepts the stream by granting credit, or with its error. */
   onOpened: ((error: unknown) => void) | undefined;
   readonly #carrier: StreamCarrier;
   readonly #receiveWindow: ReceiveWindow;
@@ -104,7 +104,7 @@ export class PeerStream implements Duplex {
       if (next !== undefined) {
         this.#consumed(next);
         yield next.message;
-        if (reuse && next.message.length >= leastReusedBytes) this.#carrier.buffers.give(next.message);
+        if (reuse && next.message.length >= minReusedBytes) this.#carrier.buffers.give(next.message);
       } else if (this.#remoteEnded) {
         return;
       } else {
@@ -128,7 +128,7 @@ export class PeerStream implements Duplex {
     this.break(new ClosedError("the stream was aborted here", reason));
   }
 
-  /** True while a segment could leave now. */
+  /** True if a segment can be sent now. */
   get sendable(): boolean {
     const next = this.#outgoing[0];
     if (next === undefined || this.#broken !== undefined) return false;
@@ -163,12 +163,12 @@ export class PeerStream implements Duplex {
   }
 
   /**
-   * Where a segment belongs that begins to arrive: in the buffer of the message under way, or in one of its own where it is a large message by
-   * itself. Undefined where it has no buffer or does not fit in it.
+   * The buffer for an arriving segment: part of its message's buffer, or a new one for a large single-segment message.
+   * Undefined if there is none or the segment does not fit.
    */
   placeFor({ payloadBytes, totalBytes }: SegmentHead): Uint8Array | undefined {
     if (totalBytes !== undefined) {
-      const alone = totalBytes === payloadBytes && totalBytes >= leastReusedBytes && totalBytes <= segmentBytes;
+      const alone = totalBytes === payloadBytes && totalBytes >= minReusedBytes && totalBytes <= segmentBytes;
       return alone ? this.#carrier.buffers.take(totalBytes) : undefined;
     }
     const { buffer, filled } = this.#assembly ?? {};
@@ -176,11 +176,13 @@ export class PeerStream implements Duplex {
     return buffer.subarray(filled, filled + payloadBytes);
   }
 
-  /** Takes a segment from the wire; says whether its bytes are still needed. Throws `TRANSPORT_PROTOCOL_VIOLATION`. */
+  /**
+   * Handles a received segment. The result says whether its bytes are retained. Throws `TRANSPORT_PROTOCOL_VIOLATION`.
+   */
   onData(totalBytes: number | undefined, last: boolean, payload: Uint8Array): "done" | "keeps" {
     if (this.#broken !== undefined) return "done";
     if (this.#remoteEnded) throw new ProtocolViolationError(`data on stream ${this.id} after its end`);
-    // Before memory is set aside for the rest: the first segment must have had its credit.
+    // Checks the first segment's credit before reserving memory for the rest.
     this.#receiveWindow.receive(segmentCost(payload.length));
     const assembly = totalBytes === undefined ? this.#assembly : this.#begin(totalBytes, segmentCost(payload.length));
     if (assembly === undefined)
@@ -194,7 +196,7 @@ export class PeerStream implements Duplex {
     assembly.filled = end;
     const { buffer } = assembly;
     if (buffer === undefined) assembly.parts.push(payload);
-    // What was placed lies there already.
+    // A placed segment is already in the buffer.
     else if (payload.buffer !== buffer.buffer) buffer.set(payload, offset);
     if (complete) {
       this.#assembly = undefined;
@@ -204,7 +206,7 @@ export class PeerStream implements Duplex {
     return buffer === undefined ? "keeps" : "done";
   }
 
-  /** Takes credit from the wire. Throws `TRANSPORT_PROTOCOL_VIOLATION`. */
+  /** Handles a credit frame. Throws `TRANSPORT_PROTOCOL_VIOLATION`. */
   onCredit(creditBytes: number): void {
     if (this.#broken !== undefined) return;
     this.#sendWindow.add(creditBytes);
@@ -212,7 +214,7 @@ export class PeerStream implements Duplex {
     if (this.sendable) this.#carrier.ready(this);
   }
 
-  /** The other side sends no more. */
+  /** The peer has closed its sending side. */
   onEnd(): void {
     if (this.#broken !== undefined) return;
     if (this.#remoteEnded || this.#assembly !== undefined) {
@@ -223,14 +225,14 @@ export class PeerStream implements Duplex {
     this.#releaseIfOver();
   }
 
-  /** The other side broke off. */
+  /** The peer has aborted the stream. */
   onAbort(failure: Failure): void {
     const cause = new RemoteError(this.peer, failure.code, failure.message, failure.retryable);
     this.#opened(cause);
     this.break(new ClosedError("the stream was aborted by the other side", cause));
   }
 
-  /** Ends both directions without a word; what was received and not yet taken is dropped. */
+  /** Ends both directions without notifying the peer, and drops unconsumed messages. */
   break(error: ClosedError): void {
     if (this.#broken !== undefined) return;
     this.#broken = error;
@@ -252,17 +254,17 @@ export class PeerStream implements Duplex {
     const assembly: Assembly = { totalBytes, largeBytes: large ? cost : 0, parts: [], buffer: undefined, filled: 0 };
     this.#assembly = assembly;
     if (large) {
-      // One at a time: whoever does not consume the last one is not sent more than a window beyond it.
+      // One large message at a time: until it is consumed, the peer may send only one more window.
       if (this.#largeHeldBytes === 0) this.#reserve(assembly);
       return assembly;
     }
     if (totalBytes > segmentBytes) this.#prepare(assembly);
-    // A message within the window needs no more than what the consumer frees, but all of that.
+    // A message that fits the window may need all freed credit, so it is granted now.
     if (this.#receiveWindow.shortfall(cost - receivedCost) > 0) this.#credit(this.#receiveWindow.refill());
     return assembly;
   }
 
-  /** Asks for memory for all of a message larger than the window, so that the window is left for the message behind it. */
+  /** Reserves memory for a whole large message, which leaves the window free for the next one. */
   #reserve(assembly: Assembly): void {
     const { largeBytes } = assembly;
     this.#carrier.reserveLarge(this, largeBytes, () => {
@@ -273,9 +275,9 @@ export class PeerStream implements Duplex {
     });
   }
 
-  /** Gives a message its buffer, with what has come of it so far. */
+  /** Allocates a message's buffer and copies the segments received so far. */
   #prepare(assembly: Assembly): void {
-    // Never read before it is overwritten: a message is handed out only when every byte of it has come.
+    // Uninitialized memory is safe here: a message is delivered only when complete.
     const buffer = this.#carrier.buffers.take(assembly.totalBytes);
     let offset = 0;
     for (const part of assembly.parts.splice(0)) {
@@ -292,7 +294,7 @@ export class PeerStream implements Duplex {
     }
     const credit = this.#receiveWindow.consume(messageCost(incoming.message.length));
     this.#credit(this.#assembly === undefined ? credit : credit + this.#receiveWindow.refill());
-    // Consumed was the only one; what comes now has waited for it.
+    // The next large message was waiting for this one to be consumed.
     if (incoming.largeBytes > 0 && this.#assembly !== undefined && this.#assembly.largeBytes > 0)
       this.#reserve(this.#assembly);
   }
@@ -305,7 +307,7 @@ export class PeerStream implements Duplex {
     const sent = new Promise<void>((resolve, reject) => {
       this.#outgoing.push({ message, offset: 0, resolve, reject });
     });
-    // A caller may look at the outcome later, or (of `close`) never.
+    // The caller may await the result later, or never.
     sent.catch(() => {});
     if (this.sendable) this.#carrier.ready(this);
     return sent;

@@ -13,16 +13,16 @@ import { MessageBuffers } from "./message-buffers.ts";
 import { PeerStream, type StreamCarrier } from "./stream.ts";
 import type { Wire } from "./wire.ts";
 
-/** Streams stop filling the outbox here, so that other frames of the connection wait little. */
+/** Streams fill the outbox only up to this size, to keep the latency of other frames low. */
 const pumpedBytes = 512 * 1024;
 
-interface LargeWish {
+interface Reservation {
   readonly stream: PeerStream;
   readonly bytes: number;
   readonly granted: () => void;
 }
 
-/** The streams of one connection: who may send next, and how much memory messages beyond their window may take. */
+/** The streams of one connection. Schedules their segments and bounds the memory of large messages. */
 export class Streams implements StreamCarrier {
   readonly peer: NodeId;
   readonly binding: Uint8Array;
@@ -33,7 +33,7 @@ export class Streams implements StreamCarrier {
   readonly #limits: TransportLimits;
   readonly #open = new Map<number, PeerStream>();
   readonly #ready = new Set<PeerStream>();
-  readonly #wishes: LargeWish[] = [];
+  readonly #reservations: Reservation[] = [];
   #largeFreeBytes: number;
   #lastId: number;
   #localCount = 0;
@@ -51,12 +51,12 @@ export class Streams implements StreamCarrier {
     this.#lastId = wire.dialledHere ? -1 : 0;
   }
 
-  /** Streams that are open, either side's. */
+  /** The number of open streams of both sides. */
   get count(): number {
     return this.#open.size;
   }
 
-  /** Opens a stream from this side. Throws `TRANSPORT_BACKPRESSURE` where too many are open. */
+  /** Opens a stream. Throws `TRANSPORT_BACKPRESSURE` if too many are open. */
   create(protocol: number): PeerStream {
     if (this.#localCount >= this.#limits.streams) {
       throw new BackpressureError("open streams", this.#localCount, this.#limits.streams);
@@ -71,10 +71,10 @@ export class Streams implements StreamCarrier {
     return stream;
   }
 
-  /** Takes a stream that the other side opens; undefined where too many are open. Throws `TRANSPORT_PROTOCOL_VIOLATION`. */
+  /** Accepts the peer's stream, or returns undefined if too many are open. Throws `TRANSPORT_PROTOCOL_VIOLATION`. */
   accept(id: number, creditBytes: number): PeerStream | undefined {
     if (this.#isLocal(id) || this.#open.has(id))
-      throw new ProtocolViolationError(`stream ${id} cannot be opened from there`);
+      throw new ProtocolViolationError(`the peer may not open stream id ${id}`);
     const open = this.#open.size - this.#localCount;
     if (open >= this.#limits.streams) {
       const { code, message, retryable } = new BackpressureError("open streams", open, this.#limits.streams);
@@ -91,18 +91,20 @@ export class Streams implements StreamCarrier {
     this.#control({ kind: "stream-abort", id, failure });
   }
 
-  /** Where a segment that begins to arrive belongs, if its message has a buffer. */
+  /** The buffer for an arriving segment, if its message has one. */
   placeFor(head: Uint8Array, bodyBytes: number): Uint8Array | undefined {
     const segment = peekSegment(head, bodyBytes);
     return segment && this.#open.get(segment.id)?.placeFor(segment);
   }
 
-  /** Takes a segment; says whether its bytes are still needed. Throws `TRANSPORT_PROTOCOL_VIOLATION`. */
+  /**
+   * Handles a received segment. The result says whether its bytes are retained. Throws `TRANSPORT_PROTOCOL_VIOLATION`.
+   */
   onData(frame: Extract<Frame, { readonly kind: "stream-data" }>): "done" | "keeps" {
     return this.#open.get(frame.id)?.onData(frame.totalBytes, frame.last, frame.payload) ?? "done";
   }
 
-  /** Frames of a stream that is gone here were under way when it went, and mean nothing. */
+  /** Frames for a closed stream were in flight when it closed, and are ignored. */
   onFrame(frame: Extract<Frame, { readonly kind: "stream-credit" | "stream-end" | "stream-abort" }>): void {
     const stream = this.#open.get(frame.id);
     if (stream === undefined) return;
@@ -116,7 +118,7 @@ export class Streams implements StreamCarrier {
     }
   }
 
-  /** Writes segments, one per stream in turn, while the outbox is short. */
+  /** Writes segments round-robin while the outbox has room. */
   pump(): void {
     if (this.#pumping) return;
     this.#pumping = true;
@@ -125,7 +127,7 @@ export class Streams implements StreamCarrier {
       this.#ready.delete(stream);
       if (!stream.sendable) continue;
       stream.pump();
-      // Added again at the end, where this very loop finds it after the others.
+      // Moves the stream to the end, where this loop reaches it again.
       if (stream.sendable) this.#ready.add(stream);
     }
     this.#pumping = false;
@@ -161,31 +163,35 @@ export class Streams implements StreamCarrier {
   }
 
   reserveLarge(stream: PeerStream, bytes: number, granted: () => void): void {
-    this.#wishes.push({ stream, bytes, granted });
-    this.#grantWishes();
+    this.#reservations.push({ stream, bytes, granted });
+    this.#grantReservations();
   }
 
   freeLarge(bytes: number): void {
     this.#largeFreeBytes += bytes;
-    this.#grantWishes();
+    this.#grantReservations();
   }
 
   release(stream: PeerStream): void {
     if (!this.#open.delete(stream.id)) return;
     if (this.#open.size === 0) this.buffers.clear();
     this.#ready.delete(stream);
-    const index = this.#wishes.findIndex((wish) => wish.stream === stream);
-    if (index >= 0) this.#wishes.splice(index, 1);
-    this.#grantWishes();
+    const index = this.#reservations.findIndex((reservation) => reservation.stream === stream);
+    if (index >= 0) this.#reservations.splice(index, 1);
+    this.#grantReservations();
     if (this.#isLocal(stream.id)) this.#localCount -= 1;
   }
 
-  /** In order of asking, so that a very large message is not passed over for ever. */
-  #grantWishes(): void {
-    for (let wish = this.#wishes[0]; wish !== undefined && wish.bytes <= this.#largeFreeBytes; wish = this.#wishes[0]) {
-      this.#wishes.shift();
-      this.#largeFreeBytes -= wish.bytes;
-      wish.granted();
+  /** Grants reservations in order, so that a very large message is not starved. */
+  #grantReservations(): void {
+    for (
+      let reservation = this.#reservations[0];
+      reservation !== undefined && reservation.bytes <= this.#largeFreeBytes;
+      reservation = this.#reservations[0]
+    ) {
+      this.#reservations.shift();
+      this.#largeFreeBytes -= reservation.bytes;
+      reservation.granted();
     }
   }
 

@@ -9,7 +9,7 @@ interface Traffic {
   receivedBytes: number;
 }
 
-/** Tells metrics what all peers together cost, channel by channel. Single peers are in the statistics: as labels they would be too many. */
+/** Reports traffic metrics per channel. Per-peer figures are in the statistics, to keep label cardinality low. */
 export class TrafficMeter {
   readonly #metrics: Metrics;
   readonly #told = new WeakMap<Slot, { readonly sentBytes: number; readonly receivedBytes: number }>();

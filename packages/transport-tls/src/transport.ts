@@ -38,13 +38,13 @@ import { SocketSet } from "./socket-set.ts";
 import { TrafficMeter } from "./traffic-meter.ts";
 import { alpnOfChannel } from "./wire.ts";
 
-/** What {@link tlsTransport} is made of. */
+/** The options of {@link tlsTransport}. */
 export interface TlsTransportOptions {
   /** The node's ed25519 key: a seed of 32 bytes or a private `KeyObject`. Its public half is the NodeId. */
   readonly privateKey: Uint8Array | KeyObject;
   /** Where to listen, `host:port` with port 0 for any; an empty list only dials. */
   readonly listen: readonly Address[];
-  /** Where peers were said to be, as by `setAddresses`. */
+  /** Initial peer addresses, as for `setAddresses`. */
   readonly addresses?: Iterable<readonly [NodeId, readonly Address[]]>;
   /** Which peers may use which channel. None by default, because anybody can make a key. */
   readonly admission?: AdmissionPolicy;
@@ -182,7 +182,7 @@ class TlsTransport implements Transport {
     parseNodeId(peer, "peer");
     const usable = [...new Set(addresses)].filter((address) => parseAddress(address) !== undefined);
     if (usable.length < addresses.length) {
-      this.#logger.debug("unusable addresses left out", { peer, given: addresses.length, usable: usable.length });
+      this.#logger.debug("ignored invalid addresses", { peer, given: addresses.length, usable: usable.length });
     }
     if (usable.length === 0) this.#addresses.delete(peer);
     else this.#addresses.set(peer, usable.slice(0, maxAddressesPerPeer));
@@ -220,7 +220,7 @@ class TlsTransport implements Transport {
   }
 
   onEvent(listener: (event: TransportEvent) => void): () => void {
-    // Wrapped, so that one function given twice is two listeners.
+    // Wrapped, so that registering one function twice gives two listeners.
     const own = (event: TransportEvent): void => listener(event);
     this.#listeners.add(own);
     return () => {
@@ -296,7 +296,7 @@ class TlsTransport implements Transport {
         onHello: (inbound) => {
           const { peer, channel } = inbound.wire;
           const admitted = this.#host.admission(peer, channel);
-          // A stranger leaves no trace here, however often it comes.
+          // No state is kept for peers that are not admitted.
           if (admitted) slotOf(peer, channel).onHello(inbound);
           else {
             this.#metrics.count("revoada_transport_not_admitted_total", 1, { channel });
@@ -343,7 +343,7 @@ class TlsTransport implements Transport {
     return connection.request(protocol, payload, leftMs, signal);
   }
 
-  /** The slot for a caller's wish. Throws where there can be none. */
+  /** Returns the slot for an outgoing call, or throws if the call is not possible. */
   #slotFor(peer: NodeId, protocol: Protocol): Slot {
     if (!this.#running) throw new ClosedError("the transport is not running");
     checkProtocol(protocol, alpnOfChannel);
@@ -411,14 +411,14 @@ class TlsTransport implements Transport {
   }
 
   #scheduleTick(dueMs: number): void {
-    const beatMs = this.#limits.pingIntervalMs / 2;
-    this.#cancelTick = this.#clock.schedule(beatMs, () => {
+    const tickMs = this.#limits.pingIntervalMs / 2;
+    this.#cancelTick = this.#clock.schedule(tickMs, () => {
       const nowMs = this.#clock.monotonicMs();
-      // A beat that comes late says that this host stood still, and nothing about its peers.
-      const forgive = nowMs - dueMs > 3 * beatMs;
-      for (const slot of this.#allSlots()) slot.tick(nowMs, forgive);
+      // A late tick means that this host stalled, which must not count against peers.
+      const hostStalled = nowMs - dueMs > 3 * tickMs;
+      for (const slot of this.#allSlots()) slot.tick(nowMs, hostStalled);
       this.#meter.tell(this.#allSlots());
-      // Asked steadily, so that its windows stay short.
+      // Polled on every tick to keep its windows short.
       this.#load.perSecond(nowMs);
       for (const peer of [...this.#slots.keys()]) this.#forgetIdle(peer);
       this.#scheduleTick(nowMs);

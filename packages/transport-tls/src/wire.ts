@@ -2,10 +2,10 @@ import type { TLSSocket } from "node:tls";
 import type { Clock, NodeId, TransportChannel } from "@revoada/fabric";
 import { bindingBytes, maxGreetingBytes } from "./core/greeting.ts";
 import { type FramePlacer, FrameReader, type FrameSink } from "./core/frame-reader.ts";
-import { giveBack } from "./give-back.ts";
+import { freeRead } from "./free-read.ts";
 import { Outbox } from "./outbox.ts";
 
-/** Why a connection is over; as in the transport's events. */
+/** Why a connection ended, as reported in transport events. */
 export type EndReason = "closed" | "timeout" | "local" | "error";
 
 /** ALPN identifiers: one per channel, so that the channel is agreed upon before the first byte. */
@@ -28,15 +28,18 @@ export function channelOf(socket: TLSSocket): TransportChannel | undefined {
 /** RFC 9266: the exporter's output under this label is equal on both ends and differs for every connection. */
 const exporterLabel = "EXPORTER-Channel-Binding";
 
-/** Input taken before other connections get their turn: the kernel has up to 2 MiB more of it at hand, which takes milliseconds. */
+/**
+ * Bytes read before yielding to other connections. The kernel may have 2 MiB buffered, which takes milliseconds to
+ * process.
+ */
 const readBurstBytes = 64 * 1024;
-/** Likewise for frames: the smallest take more time than their bytes say. */
+/** The same limit in frames, since small frames cost more per byte. */
 const readBurstFrames = 2048;
 
 const closedCodes = new Set(["ECONNRESET", "EPIPE", "ECONNABORTED", "ENOTCONN"]);
 const silentCodes = new Set(["ETIMEDOUT", "EHOSTUNREACH", "ENETUNREACH", "ENETDOWN", "EHOSTDOWN"]);
 
-/** A TLS connection to a peer whose key is proven; cuts input into frames and gathers output. */
+/** A TLS connection to an authenticated peer. Splits input into frames and batches output. */
 export class Wire {
   readonly peer: NodeId;
   readonly channel: TransportChannel;
@@ -47,7 +50,7 @@ export class Wire {
   readonly outbox: Outbox;
   /** Called once; set by the current owner of the connection. */
   onEnd: (reason: EndReason, cause: Error | undefined) => void = () => {};
-  /** Called each time that a burst of output has left. */
+  /** Called after each completed write. */
   onDrain: () => void = () => {};
   receivedBytes = 0;
   receivedAtMs: number;
@@ -91,12 +94,12 @@ export class Wire {
     return this.#reader.frames;
   }
 
-  /** Bytes of a frame that has begun and has not ended. */
+  /** The received bytes of the incomplete frame. */
   get partialBytes(): number {
     return this.#reader.partialBytes;
   }
 
-  /** Starts reading. Until then nothing that the peer sent is looked at. */
+  /** Starts reading. No input is processed before this call. */
   read(sink: FrameSink): void {
     this.#reader.redirect(maxGreetingBytes, sink);
     const socket = this.#socket;
@@ -106,12 +109,12 @@ export class Wire {
     socket.on("error", (error) => this.end(reasonOf(error), error));
   }
 
-  /** Gives the frames that follow to another sink. */
+  /** Delivers further frames to another sink. */
   redirect(maxBytes: number, sink: FrameSink, placer: FramePlacer): void {
     this.#reader.redirect(maxBytes, sink, placer);
   }
 
-  /** Ends the connection; what is queued is still written out when the end is `local`. */
+  /** Closes the connection. Queued output is flushed if the reason is `local`. */
   end(reason: EndReason, cause?: Error): void {
     if (this.#ended) return;
     this.#ended = true;
@@ -126,7 +129,7 @@ export class Wire {
     this.receivedBytes += chunk.length;
     this.receivedAtMs = this.#clock.monotonicMs();
     try {
-      if (this.#reader.push(chunk) === "done") giveBack(chunk);
+      if (this.#reader.push(chunk) === "done") freeRead(chunk);
     } catch (error) {
       return this.end("error", error as Error);
     }

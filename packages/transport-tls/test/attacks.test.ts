@@ -16,7 +16,7 @@ import { bytes, echo, Events, Nodes, portOf, text } from "./harness.ts";
 const mebibyte = 2 ** 20;
 const keys = { good: 10, known: 11, removed: 12, stranger: 13 } as const;
 
-/** The id of a key, as a transport that is never started tells it. */
+/** The NodeId of a seed. */
 function idOf(byte: number): NodeId {
   return new Nodes().make(byte).localId;
 }
@@ -86,7 +86,7 @@ afterAll(async () => {
   await victim[Symbol.asyncDispose]();
 });
 
-/** A good peer that asks without a pause until it is told to stop; every answer must be right. */
+/** An honest peer that sends requests continuously and checks every response. */
 function asking(): { stop(): Promise<number> } {
   const stopping = new AbortController();
   const run = async (): Promise<number> => {
@@ -104,18 +104,18 @@ function asking(): { stop(): Promise<number> } {
   };
 }
 
-/** What was counted more after than before, in metrics whose name begins like this. */
+/** The increase of the counters with this prefix. */
 function rise(before: VictimReport, after: VictimReport, prefix: string): number {
   const sum = ({ counted }: VictimReport): number =>
     Object.entries(counted).reduce((total, [name, count]) => total + (name.startsWith(prefix) ? count : 0), 0);
   return sum(after) - sum(before);
 }
 
-/** Runs an attack beside a good peer; the victim must come out of it as it went in. */
+/** Runs an attack next to an honest peer, and checks that the victim is unharmed. */
 async function survive(
   attack: () => Promise<void>,
 ): Promise<{ readonly before: VictimReport; readonly after: VictimReport }> {
-  // Code that is compiled and buffers that are made for the first time are not growth.
+  // Warms up, so that compiled code and first allocations do not count as growth.
   for (let index = 0; index < 200; index++) await good.request(victim.id, echo, bytes("warm"));
   const before = await victim.report();
   const peer = asking();
@@ -145,13 +145,13 @@ const framesEach = 500;
 const next = numbers(20_261_127);
 const introduction = encodeControl({ kind: "protocol", index: 0, name: echo.name });
 
-/** What is wrong with a frame, and what counts a known peer's. */
+/** Malformed frames, by their defect. */
 const hostileFrames: Readonly<Record<string, { readonly make: () => Uint8Array; readonly counted: string }>> = {
   oversized: {
     make: () => Uint8Array.of(1 + (next() & 0x7e), 0xff, next() & 0xff, next() & 0xff, kinds.request),
     counted: "revoada_transport_violations_total",
   },
-  // Fields that their length leaves no room for.
+  // Frames too short for their fields.
   truncated: {
     make: () => frame(Uint8Array.of(kinds.request, ...new Uint8Array(next() % 6))),
     counted: "revoada_transport_violations_total",
@@ -159,13 +159,13 @@ const hostileFrames: Readonly<Record<string, { readonly make: () => Uint8Array; 
   random: {
     make: () => {
       const body = Uint8Array.from({ length: 1 + (next() % 40) }, () => next() & 0xff);
-      // Of a known kind, most of them: an unknown one ends everything at once.
+      // Mostly known kinds, since an unknown one closes the connection at once.
       if (next() % 4 > 0) body[0] = 16 + (next() % 14);
       return frame(body);
     },
     counted: "revoada_transport_violations_total",
   },
-  // An answer that was right once, to a request that is long over.
+  // Replays the response to a finished request.
   replayed: {
     make: () => frame(Uint8Array.of(kinds.response, 0, 0, 0, 1, 42)),
     counted: "revoada_transport_stray_answers_total",
@@ -205,7 +205,7 @@ describe("100,000 frames", () => {
 });
 
 describe("a certificate with the right name and the wrong key", () => {
-  test("is a stranger's to the node that it calls on", async () => {
+  test("is not admitted when it dials", async () => {
     const { before, after } = await survive(async () => {
       const foreigner = new Foreigner(victim.address, credentialsNamed(idOf(keys.good)));
       await foreigner.greet();
@@ -215,7 +215,7 @@ describe("a certificate with the right name and the wrong key", () => {
     expect(rise(before, after, "revoada_transport_not_admitted_total")).toBe(1);
   });
 
-  test("is another node's to whoever dials the name, and is told nothing", async () => {
+  test("is treated as the wrong peer when dialled, and receives no data", async () => {
     const impostor = await foreignServer(credentialsNamed(victim.id));
     const other = await nodes.start(keys.known, { listen: [], addresses: [[victim.id, [impostor.address]]] });
     await expect(other.request(victim.id, echo, bytes("secret"))).rejects.toMatchObject({
@@ -226,7 +226,7 @@ describe("a certificate with the right name and the wrong key", () => {
   });
 });
 
-/** A wire tap: passes bytes on and keeps those that go towards the victim. */
+/** A proxy that records the bytes sent to the victim. */
 class Tap implements AsyncDisposable {
   readonly taken: Buffer[] = [];
   readonly #sockets: Socket[] = [];
@@ -258,7 +258,7 @@ class Tap implements AsyncDisposable {
   }
 }
 
-describe("what was overheard on the wire", () => {
+describe("traffic that was recorded", () => {
   test("and is sent again, in the same connection or in another, has no effect and is counted", async () => {
     await using tap = new Tap();
     const overheard = await nodes.start(keys.known, { listen: [] });
@@ -284,7 +284,7 @@ describe("what was overheard on the wire", () => {
 });
 
 describe("a key that is removed", () => {
-  test("loses its open connection at once, and is a stranger from then on", async () => {
+  test("is disconnected at once and not admitted again", async () => {
     const removed = await nodes.start(keys.removed, { listen: [], addresses: [[victim.id, [victim.address]]] });
     const events = new Events(removed);
     const never = { name: "/test/never/1", channel: "gossip" } as const;
@@ -311,7 +311,7 @@ function elsewhere(): Socket {
 }
 
 describe("slow handshakes", () => {
-  test("200 that drip and 200 that say nothing after TLS are dropped in time, and a new peer comes in meanwhile", async () => {
+  test("200 slow and 200 silent connections time out while a new peer connects", async () => {
     const hello = Buffer.concat([Buffer.of(22, 3, 1, 2, 0, 1, 0, 1, 252, 3, 3), randomBytes(32)]);
     const { before, after } = await survive(async () => {
       const closed: Promise<unknown>[] = [];
@@ -327,7 +327,7 @@ describe("slow handshakes", () => {
       for (let index = 0; index < 200; index++) {
         const mute = new Foreigner(victim.address, { ...credentials(keys.known), socket: elsewhere() });
         closed.push(mute.closed);
-        // As many as fit at a time, so that each gets as far as it wants to.
+        // Stays within the limit of pending handshakes, so that none is evicted.
         if (index % 20 === 19) await Promise.race([mute.secured, mute.closed]);
       }
       const late = await nodes.start(keys.known, { listen: [], addresses: [[victim.id, [victim.address]]] });
@@ -340,7 +340,7 @@ describe("slow handshakes", () => {
   });
 });
 
-test("after all of it the node runs, and its memory peaked within its bounds", async () => {
+test("the node survives all attacks within its memory bounds", async () => {
   expect(victim.isAlive).toBe(true);
   const { peakBytes, residentBytes } = await victim.report();
   expect(peakBytes - residentBytes).toBeLessThanOrEqual(64 * mebibyte);

@@ -47,7 +47,7 @@ const control: fc.Arbitrary<Control> = fc.oneof(
 );
 
 describe("frames", () => {
-  test("what is encoded is decoded, however the bytes are cut", () => {
+  test("frames round-trip however the bytes are split", () => {
     fc.assert(
       fc.property(
         fc.array(control, { maxLength: 20 }),
@@ -84,7 +84,7 @@ describe("frames", () => {
     );
   });
 
-  test("the bytes of version 1 are as they always were", () => {
+  test("version 1 matches its golden bytes", () => {
     const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
     expect(hex(encodeControl({ kind: "protocol", index: 1, name: "/a/1" }))).toBe("000000071000012f612f31");
     expect(hex(encodeControl({ kind: "stream-open", id: 3, protocol: 1, creditBytes: 65_536 }))).toBe(
@@ -114,7 +114,7 @@ describe("frames", () => {
     }
   });
 
-  test("the end of a frame in pieces goes where it was told to go, however it is cut, and other frames are as ever", () => {
+  test("a fragmented frame is written to the placer's buffer, and other frames are unaffected", () => {
     const payload = Uint8Array.from({ length: 300 }, (_, index) => index % 251);
     const makeSegment = (totalBytes: number | undefined): Uint8Array => {
       const headerBytes = dataHeaderBytes(totalBytes !== undefined);
@@ -154,7 +154,7 @@ describe("frames", () => {
         );
         for (let offset = 0, turn = 0; offset < stream.length; turn++) {
           const end = offset + (cuts[turn % cuts.length] as number);
-          // As Node hands it out, and gone as soon as nobody keeps it.
+          // A Buffer, as sockets deliver it, that is invalidated unless a sink retains it.
           const chunk = Buffer.from(stream.subarray(offset, end));
           expect(reader.push(chunk)).toBe("done");
           chunk.fill(0xff);
@@ -168,7 +168,7 @@ describe("frames", () => {
     );
   });
 
-  test("a chunk is kept only where a frame lies whole in it and its sink keeps it", () => {
+  test("a chunk is retained only if a sink retains a frame inside it", () => {
     const verdicts: ("done" | "keeps")[] = [];
     const reader = new FrameReader(maxFrameBytes, () => verdicts.shift() as "done" | "keeps");
     const [ping, open] = [
@@ -201,7 +201,7 @@ describe("frames", () => {
 });
 
 describe("greetings", () => {
-  test("hello, every answer and insist come back as they were said", () => {
+  test("hello, every answer and insist round-trip", () => {
     const session = Uint8Array.from({ length: 16 }, (_, index) => index);
     const binding = new Uint8Array(32).fill(7);
     expect(decodeGreeting(encodeHello(session).subarray(4))).toEqual({ kind: "hello", lowest: 1, highest: 1, session });
@@ -218,7 +218,7 @@ describe("greetings", () => {
     }
   });
 
-  test("what a greeting holds does not lie in the bytes that it came in", () => {
+  test("a decoded greeting shares no memory with its input", () => {
     const session = Uint8Array.from({ length: 16 }, (_, index) => index);
     const verdict: Verdict = { kind: "duplicate-live", binding: new Uint8Array(32).fill(7) };
     const received = Buffer.from(encodeAnswer(verdict, session).subarray(4));
@@ -227,7 +227,7 @@ describe("greetings", () => {
     expect(decoded).toEqual({ kind: "answer", verdict, session });
   });
 
-  test("anything else is a violation", () => {
+  test("a malformed greeting is a violation", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         fc.pre(!(bytes.length === 1 && bytes[0] === 3));
@@ -238,7 +238,7 @@ describe("greetings", () => {
 });
 
 describe("settling", () => {
-  test("two dials that meet never both win and never both lose", () => {
+  test("exactly one of two simultaneous dials wins", () => {
     const stages: DialStage[] = ["connecting", "greeting"];
     for (const lower of stages) {
       // The higher one has said hello to the lower, so its own dial is greeting; and the other way round.
@@ -249,7 +249,7 @@ describe("settling", () => {
     }
   });
 
-  test("a connection in use yields to a restarted peer and to whoever dialled it before, and is named otherwise", () => {
+  test("an established connection is replaced if the peer restarted or redialled, and is otherwise named as a duplicate", () => {
     const meet = (dialledHere: boolean, sameSession: boolean) =>
       settle({ localIsLower: true, dial: "none", live: { dialledHere, sameSession } });
     expect(meet(true, false)).toBe("welcome");
@@ -259,7 +259,7 @@ describe("settling", () => {
 });
 
 describe("flow control", () => {
-  test("whatever is sent and consumed, the sender can always go on once all is consumed", () => {
+  test("the sender always has credit once everything is consumed", () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 400_000 }), { maxLength: 60 }), (lengths) => {
         const window = new ReceiveWindow(256 * 1024);

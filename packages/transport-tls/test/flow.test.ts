@@ -6,7 +6,7 @@ import { PeerStream, type StreamCarrier } from "../src/stream.ts";
 
 const windowBytes = 256 * 1024;
 
-/** Two ends of one stream with a wire between them that delivers when told to. */
+/** Both ends of a stream, with manual delivery between them. */
 function joined() {
   const wire: (() => void)[] = [];
   const outcome: { released: number; aborted: number; largeBytes: number } = { released: 0, aborted: 0, largeBytes: 0 };
@@ -47,7 +47,7 @@ function joined() {
   return { near, far, deliver, outcome };
 }
 
-test("every mix of message sizes comes through whole, however late the consumer, and gives all memory back", async () => {
+test("messages of any size arrive intact with a slow consumer, and all memory is released", async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.oneof(fc.integer({ min: 0, max: 300_000 }), fc.integer({ min: 0, max: 2_000_000 })), {

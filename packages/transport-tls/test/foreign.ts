@@ -5,12 +5,12 @@ import { loadPrivateKey, selfSigned } from "../src/certificate.ts";
 import { encodeHello } from "../src/core/greeting.ts";
 import { portOf, seed } from "./harness.ts";
 
-/** Credentials of a node with this seed, as somebody would make them who does not use this package. */
+/** The credentials of a node with this seed, for a raw TLS client. */
 export function credentials(byte: number): { readonly key: string; readonly cert: string } {
   return selfSigned(loadPrivateKey(seed(byte)), Date.now() - 60_000, 3_600_000, randomBytes(16));
 }
 
-/** A self-signed certificate over a key of another kind, which TLS itself has nothing against. */
+/** A valid self-signed certificate for a key that is not ed25519. */
 export function otherCredentials(kind: "rsa" | "ec"): { readonly key: string; readonly cert: string } {
   const pair =
     kind === "rsa"
@@ -21,7 +21,7 @@ export function otherCredentials(kind: "rsa" | "ec"): { readonly key: string; re
   return madeByHand("x", pair, algorithm, "sha256");
 }
 
-/** A sound certificate over a key of one's own that bears somebody else's name. */
+/** A valid certificate that carries another node's name. */
 export function credentialsNamed(name: string): { readonly key: string; readonly cert: string } {
   return madeByHand(name, generateKeyPairSync("ed25519"), Buffer.from("300506032b6570", "hex"), null);
 }
@@ -48,7 +48,7 @@ function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   return Buffer.concat([Buffer.of(tag, 0x82, content.length >>> 8, content.length & 0xff), content]);
 }
 
-/** A TLS client that does as it pleases. */
+/** A raw TLS client that can violate the protocol. */
 export class Foreigner {
   readonly socket: TLSSocket;
   readonly secured: Promise<void>;
@@ -89,7 +89,7 @@ export class Foreigner {
   }
 }
 
-/** A TLS server that answers under other credentials, and what it was sent. */
+/** A TLS server with other credentials that records its input. */
 export async function foreignServer(
   options: { readonly key: string; readonly cert: string },
   onSecure: (socket: TLSSocket) => void = () => {},

@@ -9,15 +9,15 @@ import { bytes, echo, ManualClock, Nodes, portOf, text, until } from "./harness.
 
 const limits = { perSecond: 50, burst: 4, violationWaitMs: 1000 };
 
-/** Begins as many handshakes as may begin now. */
+/** Takes all available handshake tokens. */
 function spend(budget: HandshakeBudget, source: string, nowMs: number, share = 1): number {
   let begun = 0;
   for (; budget.waitMs(source, nowMs, share) === 0; begun++) budget.take(source, nowMs, share);
   return begun;
 }
 
-describe("the budget of handshakes", () => {
-  test("lets a source begin its burst at once, and one more each time that its rate allows", () => {
+describe("the handshake budget", () => {
+  test("allows a burst, and then the configured rate", () => {
     const budget = new HandshakeBudget(limits, 0);
     expect(spend(budget, "a", 0)).toBe(4);
     expect(budget.waitMs("a", 0)).toBeCloseTo(20);
@@ -26,7 +26,7 @@ describe("the budget of handshakes", () => {
     expect(spend(budget, "a", 100_000)).toBe(4);
   });
 
-  test("gives strangers of all sources together twice what it gives to one, and members' sources their own all the same", () => {
+  test("limits all unknown sources together to twice one source's budget, without affecting known sources", () => {
     const budget = new HandshakeBudget(limits, 0);
     budget.take("member", 0);
     budget.admitted("member", "peer consensus", 0);
@@ -36,7 +36,7 @@ describe("the budget of handshakes", () => {
     expect(budget.waitMs("another stranger", 0)).toBeCloseTo(10);
   });
 
-  test("takes nothing for a peer that is admitted, but for one that comes back within a second", () => {
+  test("refunds an admitted peer's handshake unless it reconnects within a second", () => {
     const budget = new HandshakeBudget({ ...limits, perSecond: 0.001, burst: 4 }, 0);
     const come = (who: string, nowMs: number): void => {
       budget.take("a", nowMs);
@@ -50,7 +50,7 @@ describe("the budget of handshakes", () => {
     expect(spend(budget, "a", 1999)).toBe(2);
   });
 
-  test("has a source wait for a second after a connection from there broke the protocol, at any share, and nobody else", () => {
+  test("blocks only the offending source for a second after a violation", () => {
     for (const share of [1, 0.05]) {
       const budget = new HandshakeBudget(limits, 0);
       budget.admitted("member", "peer consensus", 0);
@@ -62,7 +62,7 @@ describe("the budget of handshakes", () => {
     }
   });
 
-  test("gives a share of rate and burst where it is asked for one, but never less than four at once", () => {
+  test("scales rate and burst by the share, with a burst of at least four", () => {
     const wide = new HandshakeBudget({ ...limits, perSecond: 50, burst: 100 }, 0);
     expect(spend(wide, "a", 0, 0.1)).toBe(10);
     expect(wide.waitMs("a", 0, 0.1)).toBeCloseTo(200);
@@ -74,7 +74,7 @@ describe("the budget of handshakes", () => {
     expect(spend(single, "a", 0, 0.1)).toBe(1);
   });
 
-  test("forgets sources when there are too many, and never a member's before a stranger's", () => {
+  test("evicts unknown sources before known ones", () => {
     const budget = new HandshakeBudget({ ...limits, perSecond: 1, burst: 1 }, 0);
     budget.admitted("member", "peer consensus", 0);
     for (let index = 0; index < 10_000; index++) budget.waitMs(`stranger ${index}`, 0);
@@ -85,8 +85,8 @@ describe("the budget of handshakes", () => {
   });
 });
 
-describe("the load that admitted peers make", () => {
-  test("leaves handshakes all of their budget while it is calm, and then in inverse proportion down to a twentieth", () => {
+describe("traffic load", () => {
+  test("reduces the handshake budget in inverse proportion to traffic, down to a twentieth", () => {
     const load = new TrafficLoad(0);
     const shareAfter = (frames: number, fromMs: number): number => {
       load.perSecond(fromMs);
@@ -101,7 +101,7 @@ describe("the load that admitted peers make", () => {
     expect(shareAfter(0, 10_000)).toBe(1);
   });
 
-  test("is felt before its window is over, and forgotten a window after it has ended", () => {
+  test("takes effect within a window and decays after one", () => {
     const load = new TrafficLoad(0);
     load.frames += 60;
     expect(load.perSecond(10)).toBeCloseTo(300);
@@ -111,7 +111,7 @@ describe("the load that admitted peers make", () => {
   });
 });
 
-/** Turns and time by hand. */
+/** A clock whose time and turns are advanced manually. */
 class SteppedClock extends ManualClock {
   readonly #turns: (() => void)[] = [];
 
@@ -124,8 +124,8 @@ class SteppedClock extends ManualClock {
   }
 }
 
-describe("the gate of handshakes", () => {
-  test("begins one beside no other, in the next turn after it is over or when it has taken 5 ms", () => {
+describe("the handshake gate", () => {
+  test("starts the next handshake when the previous one ends or has taken 5 ms", () => {
     const clock = new SteppedClock();
     const gate = new HandshakeGate(clock, { ...limits, perSecond: 50, burst: 100 }, new TrafficLoad(0));
     const begun: number[] = [];
@@ -139,7 +139,7 @@ describe("the gate of handshakes", () => {
     expect(begun).toEqual([0, 1]);
     clock.advance(1);
     expect(begun).toEqual([0, 1, 2]);
-    // One that was given up is passed over, and nothing is left behind.
+    // An abandoned handshake is skipped and leaves no state.
     leave[3]?.();
     clock.turn();
     clock.advance(1000);
@@ -147,7 +147,7 @@ describe("the gate of handshakes", () => {
     expect(clock.pending).toBe(0);
   });
 
-  test("sources take turns, however many wait at one of them, and each waits for its own budget", () => {
+  test("serves sources round-robin, each within its own budget", () => {
     const clock = new SteppedClock();
     const gate = new HandshakeGate(clock, { ...limits, perSecond: 50, burst: 2 }, new TrafficLoad(0));
     const begun: string[] = [];
@@ -169,7 +169,7 @@ describe("the gate of handshakes", () => {
   });
 });
 
-test("a flood gets a twentieth of its turns while admitted peers have much to say, and all of them soon after", () => {
+test("throttles a flood to a twentieth under load, and recovers afterwards", () => {
   const clock = new SteppedClock();
   const load = new TrafficLoad(0);
   const gate = new HandshakeGate(clock, { ...limits, perSecond: 50, burst: 8 }, load);
@@ -215,7 +215,7 @@ test("a source is an IPv4 address or 64 bits of an IPv6 one", () => {
 });
 
 describe("a listener", () => {
-  /** A connection that speaks at once, or never. */
+  /** A connection that sends at once, or never. */
   const knock = (node: { listening(): readonly string[] }, from: string, said?: Uint8Array): Socket => {
     const socket = connectTcp({ port: portOf(node.listening()[0]), host: "127.0.0.1", localAddress: from });
     socket.on("error", () => {});
@@ -223,7 +223,7 @@ describe("a listener", () => {
     return socket.resume();
   };
 
-  test("makes strangers of one address wait once it has begun too many of their handshakes, and lets a member of another in", async () => {
+  test("delays an address that exceeds its budget, but not a member at another address", async () => {
     await using nodes = new Nodes();
     const clock = new ManualClock();
     const refused: string[] = [];
@@ -246,13 +246,13 @@ describe("a listener", () => {
     expect(refused).toEqual(Array.from({ length: 3 }, () => "handshake"));
     clock.advance(1000);
     await until(() => refused.length === 4);
-    // The others have waited as long as a handshake may take.
+    // The others have reached the handshake deadline.
     clock.advance(2000);
     await until(() => refused.filter((reason) => reason === "timeout").length >= 15);
     for (const socket of flood) socket.destroy();
   });
 
-  test("makes an admitted peer wait whose connection broke the protocol, and nobody of another address", async () => {
+  test("delays an admitted peer after a violation, but no other address", async () => {
     await using nodes = new Nodes();
     const clock = new ManualClock();
     const node = await nodes.start(1, { clock, limits: { handshakesPerSecond: 10, handshakeBurst: 3 } });
@@ -274,7 +274,7 @@ describe("a listener", () => {
     second.socket.destroy();
   });
 
-  test("counts nothing for a connection that says nothing, such as a probe of its port", async () => {
+  test("does not charge a connection that sends nothing", async () => {
     await using nodes = new Nodes();
     const node = await nodes.start(1, {
       clock: new ManualClock(),

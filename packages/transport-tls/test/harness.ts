@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { Address, Clock, NodeId, Protocol, Random, Transport, TransportEvent } from "@revoada/fabric";
 import { tlsTransport, type TlsTransportOptions } from "@revoada/transport-tls";
 
-/** Real time: what sockets do is waited for, never slept for. */
+/** The system clock. Tests wait for socket events and never sleep. */
 export const realClock: Clock = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
@@ -15,7 +15,7 @@ export const realClock: Clock = {
   },
 };
 
-/** Timers that only `advance` moves; the event loop itself, which sockets need, goes on. */
+/** Timers that fire only in `advance`. The event loop keeps running for sockets. */
 export class ManualClock implements Clock {
   #nowMs = 1000;
   #timers: { readonly atMs: number; readonly callback: () => void }[] = [];
@@ -57,7 +57,7 @@ export class ManualClock implements Clock {
     this.#nowMs = endMs;
   }
 
-  /** Moves time as one leap, as a process sees it that was not running. */
+  /** Jumps ahead, as time does for a suspended process. */
   leap(ms: number): void {
     this.#nowMs += ms;
   }
@@ -119,7 +119,7 @@ export function introduce(left: Transport, right: Transport): void {
   right.setAddresses(left.localId, left.listening());
 }
 
-/** Every event so far, and a promise for the next that fits. */
+/** Records transport events. */
 export class Events {
   readonly seen: TransportEvent[] = [];
   readonly #waiting: { fits: (event: TransportEvent) => boolean; resolve: (event: TransportEvent) => void }[] = [];
@@ -135,7 +135,7 @@ export class Events {
     });
   }
 
-  /** Resolves with the first event, past or future, that fits. */
+  /** Resolves with the first matching event, past or future. */
   async first(fits: (event: TransportEvent) => boolean): Promise<TransportEvent> {
     return this.seen.find(fits) ?? (await new Promise((resolve) => this.#waiting.push({ fits, resolve })));
   }

@@ -28,8 +28,8 @@ function frame(body: Uint8Array): Uint8Array {
   return whole;
 }
 
-describe("who answers a dial", () => {
-  test("another key than the one dialled is left before a byte is written", async () => {
+describe("outbound connections", () => {
+  test("a server with the wrong key is disconnected before any data is sent", async () => {
     await using nodes = new Nodes();
     const left = await nodes.start(1);
     const right = nodes.make(2);
@@ -43,7 +43,7 @@ describe("who answers a dial", () => {
   });
 
   for (const kind of ["rsa", "ec"] as const) {
-    test(`a certificate over an ${kind} key is no identity, whatever it says`, async () => {
+    test(`a certificate for an ${kind} key is refused`, async () => {
       await using nodes = new Nodes();
       const left = await nodes.start(1);
       const right = nodes.make(2);
@@ -68,7 +68,7 @@ describe("who answers a dial", () => {
     await impostor.close();
   });
 
-  test("plain bytes instead of TLS are unreachable, not a crash", async () => {
+  test("a server that does not speak TLS is unreachable", async () => {
     await using nodes = new Nodes();
     const left = await nodes.start(1);
     const right = nodes.make(2);
@@ -94,7 +94,7 @@ describe("who answers a dial", () => {
   });
 });
 
-describe("who dials in", () => {
+describe("inbound connections", () => {
   const strangers: readonly (readonly [string, () => object, string?])[] = [
     ["no certificate", () => ({})],
     ["an RSA certificate", () => otherCredentials("rsa")],
@@ -104,7 +104,7 @@ describe("who dials in", () => {
     ["TLS 1.2", () => ({ ...credentials(3), maxVersion: "TLSv1.2" })],
   ];
   for (const [name, options, alpn] of strangers) {
-    test(`${name} ends in a closed connection, with nothing said and the others served`, async () => {
+    test(`${name} is disconnected without a response, and other peers are served`, async () => {
       await using nodes = new Nodes();
       const asked: NodeId[] = [];
       const node = await victim(nodes, {
@@ -123,7 +123,7 @@ describe("who dials in", () => {
     });
   }
 
-  test("plain garbage on the port disturbs nobody", async () => {
+  test("garbage on the port does not affect other peers", async () => {
     await using nodes = new Nodes();
     const node = await victim(nodes);
     for (let index = 0; index < 10; index++) {
@@ -136,7 +136,7 @@ describe("who dials in", () => {
     await stillServes(nodes, node);
   });
 
-  test("a key that is not admitted is told so, and nothing of what it says is handled", async () => {
+  test("a key that is not admitted is refused, and its frames are ignored", async () => {
     await using nodes = new Nodes();
     const asked: string[] = [];
     const [left, right] = await nodes.pair();
@@ -159,7 +159,7 @@ describe("who dials in", () => {
     expect(asked).toContain("true join");
   });
 
-  test("a dialler that speaks only versions of the future is told that there is none in common", async () => {
+  test("a dialler with only newer versions gets a version mismatch", async () => {
     await using nodes = new Nodes();
     const node = await victim(nodes);
     const foreigner = new Foreigner(node.listening()[0], credentials(3));
@@ -170,7 +170,7 @@ describe("who dials in", () => {
     expect(decodeGreeting(foreigner.received.subarray(4))).toMatchObject({ verdict: { kind: "version-mismatch" } });
   });
 
-  test("a policy that throws admits nobody", async () => {
+  test("a policy that throws denies the peer", async () => {
     await using nodes = new Nodes();
     const [left, right] = await nodes.pair();
     right.setAdmission(() => {
@@ -179,7 +179,7 @@ describe("who dials in", () => {
     await expect(left.request(right.localId, echo, bytes("x"))).rejects.toMatchObject(code("TRANSPORT_NOT_ADMITTED"));
   });
 
-  test("nobody is admitted where no policy was given", async () => {
+  test("all peers are denied without a policy", async () => {
     await using nodes = new Nodes();
     const left = await nodes.start(1);
     const right = await nodes.start(2, { admission: undefined as never });
@@ -203,7 +203,7 @@ describe("who dials in", () => {
   });
 });
 
-describe("what an admitted peer sends", () => {
+describe("invalid input from an admitted peer", () => {
   const violations: readonly (readonly [string, Uint8Array])[] = [
     ["an oversized frame", Uint8Array.of(0x7f, 0xff, 0xff, 0xff, 1)],
     ["an empty frame", Uint8Array.of(0, 0, 0, 0)],
@@ -303,7 +303,7 @@ describe("what an admitted peer sends", () => {
   });
 });
 
-test("killing a peer's process closes the connection, and its door answers refused", async () => {
+test("killing a peer's process closes the connection, and a probe is refused", async () => {
   await using nodes = new Nodes();
   const left = await nodes.start(1, { listen: [] });
   const child = fork(new URL("./fixtures/peer-process.ts", import.meta.url), {

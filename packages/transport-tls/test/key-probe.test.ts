@@ -5,8 +5,8 @@ import { Events, ManualClock, Nodes, random, realClock, seed } from "./harness.t
 
 const probe = keyProbe({ privateKey: seed(9), clock: realClock, random });
 
-describe("a probe for keys", () => {
-  test("learns which key is at an address, and whoever is there takes it for nobody's connection", async () => {
+describe("a key probe", () => {
+  test("learns the key at an address without creating a peer connection", async () => {
     await using nodes = new Nodes();
     const node = await nodes.start(1);
     const events = new Events(node);
@@ -15,7 +15,7 @@ describe("a probe for keys", () => {
     expect([events.seen, node.statistics()]).toEqual([[], []]);
   });
 
-  test("says why where nobody is there, nobody answers in TLS, or the address is none", async () => {
+  test("reports a closed port, a server without TLS and an invalid address", async () => {
     const server = createServer((socket) => socket.end("hello\n", () => socket.destroy()));
     await new Promise<void>((resolve) => {
       server.listen(0, "127.0.0.1", resolve);
@@ -31,7 +31,7 @@ describe("a probe for keys", () => {
     expect(await probe("nowhere", { timeoutMs: 5_000 })).toEqual({ why: "not an address" });
   });
 
-  test("gives up in time on who says nothing, and at once where its signal aborts", async () => {
+  test("times out on a silent server, and stops at once when aborted", async () => {
     const server = createServer();
     await new Promise<void>((resolve) => {
       server.listen(0, "127.0.0.1", resolve);

@@ -57,7 +57,7 @@ describe("streams", () => {
     await expect(far.send(new Uint8Array(16 * 1024 * 1024 + 1))).rejects.toMatchObject({ code: "TRANSPORT_TOO_LARGE" });
   });
 
-  test("a consumer that is done with each message gets the next ones in the same memory, and any other consumer does not", async () => {
+  test("message buffers are reused only if the consumer allows it", async () => {
     const memories = async (reuse: boolean, bytesEach: number): Promise<Set<ArrayBufferLike>> => {
       await using nodes = new Nodes();
       const { near, far } = await streamPair(nodes);
@@ -136,7 +136,7 @@ describe("streams", () => {
     await stuck;
   });
 
-  test("behind a message larger than the window a window of the next one is sent before anybody consumes, and no more", async () => {
+  test("after an unconsumed large message, the sender may send one more window", async () => {
     await using nodes = new Nodes();
     const windowBytes = 256 * 1024;
     const { near, far, left, right } = await streamPair(nodes, { limits: { streamWindowBytes: windowBytes } });
@@ -159,7 +159,7 @@ describe("streams", () => {
     for (const [at, message] of received.entries()) expect(message.every((byte) => byte === at + 1)).toBe(true);
   });
 
-  test("large messages beyond the memory set aside wait for each other and all arrive", async () => {
+  test("large messages beyond the memory limit are queued and all arrive", async () => {
     await using nodes = new Nodes();
     const [left, right] = await nodes.pair({
       limits: { streamWindowBytes: 256 * 1024, largeMessageBytes: 17 * 1024 * 1024 },

@@ -8,7 +8,7 @@ import { bytes, echo, Events, gossip, ManualClock, Nodes, portOf, text, until } 
 
 const code = (expected: string) => ({ code: expected });
 
-/** A TCP hop between two nodes that can stop passing bytes on without closing anything. */
+/** A TCP proxy that can stop forwarding without closing. */
 class Hop implements AsyncDisposable {
   readonly #sockets: Socket[] = [];
   readonly #server = createTcpServer();
@@ -33,7 +33,7 @@ class Hop implements AsyncDisposable {
     for (const socket of this.#sockets) socket.unpipe().pause();
   }
 
-  /** Ends the half towards the target; the other half learns nothing. */
+  /** Closes the target's side without telling the other. */
   cutTarget(): void {
     for (const socket of this.#sockets) socket.unpipe();
     for (const socket of this.#sockets.filter((_, index) => index % 2 === 1)) socket.destroy();
@@ -176,8 +176,8 @@ describe("deadlines", () => {
   });
 });
 
-describe("signs of life", () => {
-  test("a round trip is known of a peer that only listens, without any handler's time in it", async () => {
+describe("liveness", () => {
+  test("pings measure the round-trip time of a peer that sends no requests", async () => {
     await using nodes = new Nodes();
     const clock = new ManualClock();
     const [left, right] = await nodes.pair({ clock });
@@ -219,7 +219,7 @@ describe("signs of life", () => {
     await lost;
   });
 
-  test("a host that stood still itself does not blame its peers", async () => {
+  test("a local stall does not time out peers", async () => {
     await using nodes = new Nodes();
     await using hop = new Hop();
     const { clock, left, right } = await hopped(nodes, hop);
@@ -231,7 +231,7 @@ describe("signs of life", () => {
     expect(events.seen).toEqual([]);
   });
 
-  test("output that the peer's side does not take is not kept for ever", async () => {
+  test("a connection whose output is not read times out", async () => {
     await using nodes = new Nodes();
     await using hop = new Hop();
     const { clock, left, right } = await hopped(nodes, hop);
@@ -248,7 +248,7 @@ describe("signs of life", () => {
   });
 });
 
-test("metrics tell connections, queues and bytes of each channel at every beat", async () => {
+test("metrics report connections, queues and bytes per channel on every tick", async () => {
   await using nodes = new Nodes();
   const clock = new ManualClock();
   const counts = new Map<string, number>();
@@ -278,7 +278,7 @@ test("metrics tell connections, queues and bytes of each channel at every beat",
   expect(before?.receivedBytes).toBeGreaterThan(5000);
 });
 
-describe("a frame that never ends", () => {
+describe("an incomplete frame", () => {
   const head = Uint8Array.of(0, 0x80, 0, 0, kinds.request, 0, 0, 0, 1, 0, 0);
 
   async function begun(nodes: Nodes) {
@@ -300,7 +300,7 @@ describe("a frame that never ends", () => {
     return { clock, events, dripper, drip };
   }
 
-  test("drips in byte by byte and ends the connection, although its sender is never silent", async () => {
+  test("closes the connection if it arrives byte by byte", async () => {
     await using nodes = new Nodes();
     const { clock, events, dripper, drip } = await begun(nodes);
     for (let beat = 0; beat < 22 && events.seen.length === 1; beat++) {
@@ -311,7 +311,7 @@ describe("a frame that never ends", () => {
     await dripper.closed;
   });
 
-  test("but that grows steadily is waited for, however long it takes", async () => {
+  test("is waited for as long as it grows steadily", async () => {
     await using nodes = new Nodes();
     const { clock, events, dripper, drip } = await begun(nodes);
     for (let beat = 0; beat < 80; beat++) {
@@ -323,7 +323,7 @@ describe("a frame that never ends", () => {
   });
 });
 
-describe("a connection that nobody uses", () => {
+describe("an idle connection", () => {
   const limits = { idleTimeoutMs: 30_000 };
 
   /** Two nodes with a gossip connection that left has dialled; both are as old as `clock`. */
@@ -339,7 +339,7 @@ describe("a connection that nobody uses", () => {
     return { clock, left, right, events: { left: new Events(left), right: new Events(right) } };
   }
 
-  /** Lets time pass in beats, between which pings are answered. */
+  /** Advances time in ticks, between which pings are answered. */
   async function pass(clock: ManualClock, node: Transport, ms: number, done: () => boolean = () => false) {
     for (let passed = 0; passed < ms && !done(); passed += 1000) {
       const heard = node.statistics()[0]?.receivedBytes ?? 0;
@@ -348,7 +348,7 @@ describe("a connection that nobody uses", () => {
     }
   }
 
-  test("is let go, as ended from both sides; that of consensus stays, and the next request dials anew", async () => {
+  test("is closed by agreement, except on consensus, and the next request redials", async () => {
     await using nodes = new Nodes();
     const { clock, left, right, events } = await idle(nodes, { canDialBack: true });
     const gone = (): boolean => events.left.seen.length > 0 && events.right.seen.length > 0;
@@ -372,7 +372,7 @@ describe("a connection that nobody uses", () => {
     expect([...events.left.seen, ...events.right.seen]).toEqual([]);
   });
 
-  test("stays where the other side could not dial back", async () => {
+  test("stays open if the peer could not dial back", async () => {
     await using nodes = new Nodes();
     const { clock, left, right, events } = await idle(nodes, { canDialBack: false });
     await pass(clock, left, 70_000);
@@ -380,7 +380,7 @@ describe("a connection that nobody uses", () => {
     expect(text(await right.request(left.localId, gossip, bytes("by the old one")))).toBe("by the old one");
   });
 
-  test("what is asked while it is being let go arrives over the next one", async () => {
+  test("delivers a request made while it closes over the next connection", async () => {
     await using nodes = new Nodes();
     const { clock, left, right, events } = await idle(nodes, { canDialBack: true });
     const got: string[] = [];
@@ -389,7 +389,7 @@ describe("a connection that nobody uses", () => {
       { onMessage: (payload) => void got.push(text(payload)) },
     );
     await pass(clock, left, 29_000);
-    // The beats in which left asks right to let go, and nothing of right's answer has been read yet.
+    // Advances until left has sent `retire`, without reading right's answer.
     clock.advance(2000);
     const asked = left.request(right.localId, gossip, bytes("in between"));
     expect(left.send(right.localId, { name: "/test/words/1", channel: "gossip" }, bytes("a word"))).toBe(true);
@@ -400,7 +400,7 @@ describe("a connection that nobody uses", () => {
 });
 
 describe("dialling again", () => {
-  test("a peer that is said to be back is dialled at once, in the middle of a pause and with nothing to say", async () => {
+  test("redial reconnects at once, during a backoff and without pending traffic", async () => {
     await using nodes = new Nodes();
     const clock = new ManualClock();
     const left = await nodes.start(1, { clock });
@@ -410,7 +410,7 @@ describe("dialling again", () => {
     right.handle(echo, { onRequest: async (payload) => payload });
     await left.request(right.localId, echo, bytes("warm"));
     const events = new Events(left);
-    // Not one that was lost as soon as it stood, after which there would be a pause.
+    // Ages the connection, since losing a short-lived one starts a backoff.
     clock.advance(1000);
     await right.shutdown();
     await events.disconnected();
@@ -422,7 +422,7 @@ describe("dialling again", () => {
     expect(left.statistics()[0]?.connected).toEqual(["consensus"]);
   });
 
-  test("after a failure there is a pause, which new addresses end at once", async () => {
+  test("new addresses reset the backoff", async () => {
     await using nodes = new Nodes();
     const clock = new ManualClock();
     const left = await nodes.start(1, { clock });
@@ -436,7 +436,7 @@ describe("dialling again", () => {
     expect(text(await waiting)).toBe("now");
   });
 
-  test("what waits for a connection is bounded in bytes and rejected when the dial fails", async () => {
+  test("calls that wait for a connection are bounded in bytes and rejected if the dial fails", async () => {
     await using nodes = new Nodes();
     const clock = new ManualClock();
     const left = await nodes.start(1, { clock, limits: { queueBytes: 16 * 1024 * 1024 } });
@@ -453,7 +453,7 @@ describe("dialling again", () => {
     await mute.close();
   });
 
-  test("a peer that has lost the connection insists, and the one that still believes in it gives it up", async () => {
+  test("a half-open connection is replaced when the peer insists", async () => {
     await using nodes = new Nodes();
     await using hop = new Hop();
     const clock = new ManualClock();

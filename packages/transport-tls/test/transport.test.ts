@@ -21,7 +21,7 @@ import {
 const code = (expected: string) => ({ code: expected });
 
 describe("requests", () => {
-  test("a request is answered by the peer's handler, which is told who asks", async () => {
+  test("a request reaches the peer's handler with the caller's id", async () => {
     await using nodes = new Nodes();
     const [left, right] = await nodes.pair();
     right.handle(echo, {
@@ -34,7 +34,7 @@ describe("requests", () => {
     expect(text(await left.request(right.localId, echo, bytes("there and")))).toBe("there and back");
   });
 
-  test("an answer that finds no room is TRANSPORT_CLOSED and never a refusal, for the handler has acted", async () => {
+  test("a response that overflows the queue gives TRANSPORT_CLOSED, because the handler has run", async () => {
     await using nodes = new Nodes();
     const limits = { queueBytes: 16 * 1024 * 1024 };
     const left = await nodes.start(1, { limits });
@@ -72,7 +72,7 @@ describe("requests", () => {
     expect(left.listening()).toEqual([]);
   });
 
-  test("64 requests in flight come back to those who asked, whatever order the answers take", async () => {
+  test("64 concurrent requests get their own responses in any order", async () => {
     await using nodes = new Nodes();
     const [left, right] = await nodes.pair();
     const held: (() => void)[] = [];
@@ -114,7 +114,7 @@ describe("requests", () => {
     expect(text(await left.request(right.localId, bulk, bytes("x")))).toBe("x");
   });
 
-  test("an error of ours reaches the caller with its code, message and retryable; any other keeps its secrets", async () => {
+  test("a FabricError reaches the caller intact, and other errors are not disclosed", async () => {
     await using nodes = new Nodes();
     const [left, right] = await nodes.pair();
     const { FabricError } = await import("@revoada/fabric");
@@ -193,7 +193,7 @@ describe("one-way messages", () => {
     expect(got).toEqual(Array.from({ length: 500 }, (_, index) => index));
   });
 
-  test("send is false and never throws where the message cannot go", async () => {
+  test("send returns false instead of throwing if the message is dropped", async () => {
     await using nodes = new Nodes();
     const left = await nodes.start(1);
     const right = nodes.make(2);
@@ -256,7 +256,7 @@ describe("life cycle", () => {
     }
   });
 
-  test("what is no key, address, limit or timeout is refused before anything is opened", async () => {
+  test("invalid keys, addresses, limits and timeouts are refused before anything is opened", async () => {
     const options = { privateKey: seed(1), listen: [], clock: realClock, random };
     const bad = code("FABRIC_INVALID_VALUE");
     expect(() => tlsTransport({ ...options, privateKey: new Uint8Array(31) })).toThrow(expect.objectContaining(bad));
@@ -270,7 +270,7 @@ describe("life cycle", () => {
     }
   });
 
-  test("shutdown rejects what waits, closes every socket and stays shut", async () => {
+  test("shutdown rejects pending calls, closes every socket and is final", async () => {
     await using nodes = new Nodes();
     const [left, right] = await nodes.pair();
     const aborted = new Promise<void>((resolve) => {
@@ -294,7 +294,7 @@ describe("life cycle", () => {
     expect(left.listening()).toEqual([]);
   });
 
-  test("a peer that goes down is seen as closed, its door as refused, and it is found again at a new address", async () => {
+  test("a stopped peer is reported as closed and refused, and is reached again at a new address", async () => {
     await using nodes = new Nodes();
     const [left, right] = await nodes.pair();
     right.handle(echo, { onRequest: async (payload) => payload });
@@ -324,7 +324,7 @@ describe("life cycle", () => {
     expect(text(await left.request(right.localId, echo, bytes("back")))).toBe("back");
   });
 
-  test("a restarted peer that dials in replaces the connection of its former life", async () => {
+  test("a restarted peer's connection replaces its old one", async () => {
     await using nodes = new Nodes();
     const left = await nodes.start(1);
     const right = await nodes.start(2, { addresses: [[left.localId, left.listening()]] });
@@ -336,7 +336,7 @@ describe("life cycle", () => {
     expect(events.seen.map((event) => event.type)).toEqual(["disconnected", "connected"]);
   });
 
-  test("without an address a peer is not dialled, and nobody dials itself", async () => {
+  test("a peer without an address and the node itself cannot be dialled", async () => {
     await using nodes = new Nodes();
     const left = await nodes.start(1);
     const stranger = nodes.make(2).localId;
@@ -348,7 +348,7 @@ describe("life cycle", () => {
     await expect(left.request(left.localId, echo, bytes(""))).rejects.toMatchObject(code("TRANSPORT_SELF_DIAL"));
   });
 
-  test("a dead address beside a live one does not stand in the way", async () => {
+  test("a dead address does not block a live one", async () => {
     await using nodes = new Nodes();
     const [left, right] = await nodes.pair();
     right.handle(echo, { onRequest: async (payload) => payload });
@@ -373,8 +373,8 @@ describe("life cycle", () => {
   });
 });
 
-describe("two that dial each other at once", () => {
-  test("they settle on one connection, and nothing that was asked over either is lost", async () => {
+describe("simultaneous dials", () => {
+  test("they settle on one connection and lose no request", async () => {
     for (let round = 0; round < 20; round++) {
       await using nodes = new Nodes();
       const [left, right] = await nodes.pair();

@@ -5,8 +5,8 @@ export interface BackoffLimits {
 }
 
 /**
- * The pause after the given number of failures in a row: doubling, capped, and drawn from its upper half so that nodes that
- * lost a peer at the same moment do not all come back at the same moment.
+ * The exponential backoff after consecutive failures. It is capped, and drawn from its upper half so that nodes do not
+ * all redial at once.
  *
  * @param jitter uniform in [0, 1).
  */

@@ -2,46 +2,50 @@ import { ProtocolViolationError } from "../errors.ts";
 import { prefixBytes, readUint32, segmentHeadBytes } from "./frame.ts";
 
 /**
- * Takes the body of one frame: a view into what was received, or bytes of its own when the frame came in pieces.
+ * Receives the body of a frame: a view into the input, or a separate buffer if the frame arrived in pieces.
  *
- * Where the end of the body was written to a place that a {@link FramePlacer} named, `placed` is that place and `body` only what stands
- * before it. Returns `done` where it has no more use for the bytes, which may then be written over.
+ * If a {@link FramePlacer} supplied a buffer for the end of the body, `placed` is that buffer and `body` is only the
+ * part before it. Returns `done` if the bytes may be overwritten.
  */
 export type FrameSink = (body: Uint8Array, placed: Uint8Array | undefined) => "done" | "keeps";
 
 /**
- * Says where the end of a frame may be written at once as it arrives, or undefined where it may be anywhere.
+ * Supplies a buffer into which the end of a frame is written as it arrives, or undefined for none.
  *
- * `head` is the beginning of a body of `bodyBytes`. The place must be shorter than the body, by no more than `head` is long.
+ * `head` is the start of a body of `bodyBytes`. The buffer must be shorter than the body, by at most the length of
+ * `head`.
  */
 export type FramePlacer = (head: Uint8Array, bodyBytes: number) => Uint8Array | undefined;
 
 const nowhere: FramePlacer = () => undefined;
 
-/** Up to this size a frame in pieces gets its whole buffer at once; a larger one only grows as its bytes arrive. */
+/** A fragmented frame up to this size is allocated at once. A larger one grows as its bytes arrive. */
 const eagerBytes = 1024 * 1024;
 
 /**
- * Cuts a byte stream into frames.
+ * Splits a byte stream into frames.
  *
- * Holds at most one incomplete frame: twice what of it has arrived plus 1 MiB, whatever length its prefix claims.
+ * Buffers at most one incomplete frame, in at most twice its received bytes plus 1 MiB, whatever length its prefix
+ * claims.
  */
 export class FrameReader {
   readonly #allocate: (bytes: number) => Uint8Array;
   #maxBytes: number;
   #sink: FrameSink;
   #placer: FramePlacer = nowhere;
-  /** Where the rest of the incomplete frame goes, and what came before it. Only the first `#filled` bytes of it are valid. */
+  /**
+   * The placer's buffer for the incomplete frame, and the bytes before it. Only the first `#filled` bytes are valid.
+   */
   #place: { readonly head: Uint8Array; readonly target: Uint8Array } | undefined;
   /** Bytes of the incomplete frame, prefix included; only the first `#filled` are valid. */
   #partial: Uint8Array | undefined;
   #filled = 0;
-  /** Bytes that a sink was done with, for the next frame in pieces. */
+  /** A buffer that a sink has released, for the next fragmented frame. */
   #spare: Uint8Array | undefined;
   #stopped = false;
   #frames = 0;
 
-  /** `allocate` may give bytes of any content: none is handed out before it was received. */
+  /** `allocate` may return uninitialized memory: only received bytes are passed on. */
   constructor(
     maxBytes: number,
     sink: FrameSink,
@@ -52,25 +56,25 @@ export class FrameReader {
     this.#sink = sink;
   }
 
-  /** Frames handed out so far. */
+  /** The number of frames delivered so far. */
   get frames(): number {
     return this.#frames;
   }
 
-  /** Bytes of a frame that has begun and has not ended; 0 between frames. */
+  /** The received bytes of the incomplete frame; 0 between frames. */
   get partialBytes(): number {
     if (this.#place !== undefined) return prefixBytes + this.#place.head.length + this.#filled;
     return this.#partial === undefined ? 0 : this.#filled;
   }
 
-  /** Gives the frames that follow, also those of the chunk being read, to another sink under another limit. */
+  /** Switches to another sink and size limit, also for the rest of the current chunk. */
   redirect(maxBytes: number, sink: FrameSink, placer: FramePlacer = nowhere): void {
     this.#maxBytes = maxBytes;
     this.#sink = sink;
     this.#placer = placer;
   }
 
-  /** Drops what is held and ignores all that follows. */
+  /** Drops buffered bytes and ignores further input. */
   stop(): void {
     this.#stopped = true;
     this.#partial = undefined;
@@ -79,8 +83,8 @@ export class FrameReader {
   }
 
   /**
-   * Takes the next bytes and hands out each frame that they complete; says whether a sink keeps a view into the chunk itself, of which
-   * nobody has any use otherwise. Throws `TRANSPORT_PROTOCOL_VIOLATION`.
+   * Delivers each frame that the chunk completes. The result says whether a sink keeps a view into the chunk. Throws
+   * `TRANSPORT_PROTOCOL_VIOLATION`.
    */
   push(chunk: Uint8Array): "done" | "keeps" {
     let kept: "done" | "keeps" = "done";
@@ -120,19 +124,19 @@ export class FrameReader {
     this.#filled = rest.length;
   }
 
-  /** Begins a frame of which the end has a place; false where it has none. */
+  /** Starts a frame in the placer's buffer. Returns false if the placer supplies none. */
   #begin(body: Uint8Array, bodyBytes: number): boolean {
     const target = this.#placer(body, bodyBytes);
     if (target === undefined) return false;
     const fields = bodyBytes - target.length;
-    // Copied by a constructor: `slice` of Node's Buffer is a view into the chunk, which is not kept.
+    // Copies, because `Buffer.slice` would be a view into a chunk that is about to be freed.
     this.#place = { head: new Uint8Array(body.subarray(0, fields)), target };
     target.set(body.subarray(fields));
     this.#filled = body.length - fields;
     return true;
   }
 
-  /** Completes the frame that has a place from the start of `chunk`; returns how many of its bytes were taken. */
+  /** Continues a placed frame. Returns the number of bytes consumed from `chunk`. */
   #fillPlace(chunk: Uint8Array): number {
     const { head, target } = this.#place as { readonly head: Uint8Array; readonly target: Uint8Array };
     const missing = target.length - this.#filled;
@@ -147,7 +151,7 @@ export class FrameReader {
     return taken;
   }
 
-  /** Completes the frame in pieces from the start of `chunk`; returns how many of its bytes were taken. */
+  /** Continues a fragmented frame. Returns the number of bytes consumed from `chunk`. */
   #resume(chunk: Uint8Array): number {
     let taken = 0;
     if (this.#filled < prefixBytes) {

@@ -55,11 +55,11 @@ export type Frame =
   | { readonly kind: "stream-abort"; readonly id: number; readonly failure: Failure }
   | { readonly kind: "ping"; readonly token: number }
   | { readonly kind: "pong"; readonly token: number }
-  /** The dialler would let an idle connection go, and sends nothing more until it is ended or told to stay. */
+  /** The dialler asks to close an idle connection, and sends nothing until it is closed or the peer answers `stay`. */
   | { readonly kind: "retire" }
   | { readonly kind: "stay" };
 
-/** An error as it travels. */
+/** The wire form of an error. */
 export interface Failure {
   readonly code: string;
   readonly message: string;
@@ -152,7 +152,7 @@ export function dataHeaderBytes(first: boolean): number {
   return first ? 14 : 10;
 }
 
-/** Writes the header of one segment of a stream message; `totalBytes` stands in the first segment. */
+/** Writes the header of a stream segment. Only a message's first segment has `totalBytes`. */
 export function writeDataHeader(
   target: Uint8Array,
   offset: number,
@@ -241,9 +241,10 @@ function truncateUtf8(text: string): Uint8Array {
 }
 
 /**
- * Decodes a frame's body (what follows the length prefix). `placed` is the payload of a stream's segment of which `body` holds the fields only.
+ * Decodes a frame's body, without the length prefix. If `placed` is given, it is a stream segment's payload and `body`
+ * holds only the header.
  *
- * Throws `TRANSPORT_PROTOCOL_VIOLATION` for an unknown kind, a wrong length, or a field out of its bounds.
+ * Throws `TRANSPORT_PROTOCOL_VIOLATION` for an unknown kind, a wrong length, or a field out of range.
  */
 export function decodeFrame(body: Uint8Array, placed?: Uint8Array): Frame {
   const kind = body[0];
@@ -296,19 +297,19 @@ export function decodeFrame(body: Uint8Array, placed?: Uint8Array): Frame {
   }
 }
 
-/** What the beginning of a stream's segment says; `totalBytes` of the whole message in its first segment only. */
+/** The header of a stream segment. Only a message's first segment has `totalBytes`. */
 export interface SegmentHead {
   readonly id: number;
   readonly payloadBytes: number;
   readonly totalBytes: number | undefined;
 }
 
-/** The fields of a stream's segment, the kind included: as many bytes of a body as {@link peekSegment} wants to see. */
+/** The number of bytes that {@link peekSegment} needs. */
 export const segmentHeadBytes = 10;
 
 /**
- * Reads the fields of a stream's segment from the beginning of its body, for a receiver that wants to know where its bytes belong before they
- * have come: undefined for any other frame. Nothing of it is checked yet.
+ * Reads a stream segment's header before its payload has arrived, without validating it. Returns undefined for other
+ * frames.
  */
 export function peekSegment(head: Uint8Array, bodyBytes: number): SegmentHead | undefined {
   if (head[0] !== kinds.streamData) return undefined;

@@ -21,7 +21,7 @@ export const bindingBytes = 32;
 /** The largest frame of a greeting. */
 export const maxGreetingBytes = 128;
 
-/** What the acceptor makes of a hello; see `settle.ts` for the duplicates. */
+/** The acceptor's answer to a hello. See `settle.ts` for duplicate connections. */
 export type Verdict =
   | { readonly kind: "welcome" }
   | { readonly kind: "not-admitted" }
@@ -68,7 +68,7 @@ export function encodeAnswer(verdict: Verdict, session: Uint8Array): Uint8Array 
   return bytes;
 }
 
-/** Encodes the dialler's word that the connection named by a duplicate-live answer is gone, prefix included. */
+/** Encodes `insist`, prefix included: the dialler no longer has the connection that a duplicate-live answer named. */
 export function encodeInsist(): Uint8Array {
   return frame(1, 3);
 }
@@ -77,9 +77,9 @@ export function encodeInsist(): Uint8Array {
 export function decodeGreeting(body: Uint8Array): Greeting {
   if (body[0] === 3 && body.length === 1) return { kind: "insist" };
   if (body.length < answerBytes || !magic.every((byte, index) => body[1 + index] === byte)) {
-    throw new ProtocolViolationError("the greeting does not begin as one");
+    throw new ProtocolViolationError("the greeting has a wrong magic");
   }
-  // Copied by a constructor: `slice` of Node's Buffer is a view into what was received, which is not kept.
+  // Copies, because `Buffer.slice` would be a view into a chunk that is about to be freed.
   const session = new Uint8Array(body.subarray(7, answerBytes));
   if (body[0] === 1 && body.length === answerBytes) {
     return { kind: "hello", lowest: body[5] as number, highest: body[6] as number, session };

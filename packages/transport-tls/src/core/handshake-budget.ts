@@ -1,14 +1,14 @@
-/** How many handshakes may begin. */
+/** Rate limits for inbound handshakes. */
 export interface HandshakeLimits {
   /** Per second, from one source. */
   readonly perSecond: number;
-  /** At once from one source that has begun none for a while. */
+  /** The burst size per source. */
   readonly burst: number;
-  /** How long none from a source begins after a connection from there broke the protocol. */
+  /** How long a source is blocked after a protocol violation. */
   readonly violationWaitMs: number;
 }
 
-/** Fills steadily up to its depth; of both there is only a share while the process has better things to do. */
+/** A token bucket whose rate and depth shrink under load. */
 class Bucket {
   readonly #perMs: number;
   readonly #depth: number;
@@ -22,10 +22,10 @@ class Bucket {
     this.#atMs = nowMs;
   }
 
-  /** How long until there is one to take; 0 where there is one. */
+  /** The time until a token is available; 0 if one is. */
   waitMs(nowMs: number, share: number): number {
     const level = this.#fill(nowMs, share);
-    // Levels are sums of fractions: what is one but for rounding is one.
+    // Allows for floating-point rounding.
     return level > 0.999_999 ? 0 : (1 - level) / (this.#perMs * share);
   }
 
@@ -33,13 +33,13 @@ class Bucket {
     this.#level = this.#fill(nowMs, share) - 1;
   }
 
-  /** Is empty, and fills from then on. */
+  /** Empties the bucket and delays its refill until the given time. */
   emptyUntil(atMs: number): void {
     this.#level = 0;
     this.#atMs = atMs;
   }
 
-  giveBack(): void {
+  refund(): void {
     this.#level = Math.min(this.#depth, this.#level + 1);
   }
 
@@ -48,7 +48,7 @@ class Bucket {
   }
 
   #depthAt(share: number): number {
-    return Math.max(Math.min(leastDepth, this.#depth), this.#depth * share);
+    return Math.max(Math.min(minBurst, this.#depth), this.#depth * share);
   }
 
   #fill(nowMs: number, share: number): number {
@@ -65,77 +65,81 @@ interface Source {
   notBeforeMs: number;
 }
 
-/** So many may be under way at once however busy the process is: of members beyond the first, which wait for the network in between. */
-const leastDepth = 4;
-/** All strangers' sources together may begin as many as so many single ones. */
-const strangersShare = 2;
-/** From a source that an admitted peer came from, later handshakes do not count among the strangers' for so long. */
+/** The smallest burst under any load, so that members' handshakes can overlap their round trips. */
+const minBurst = 4;
+/** All unknown sources together get this multiple of one source's budget. */
+const unknownSourcesFactor = 2;
+/** How long a source counts as known after an admitted peer connected from it. */
 const knownMs = 10 * 60_000;
 const maxSources = 4096;
 const never = Number.NEGATIVE_INFINITY;
-/** A peer that comes back sooner than this has cost its handshake. */
-const comebackMs = 1000;
+/** A peer that reconnects within this time gets no refund. */
+const minReconnectMs = 1000;
 const maxComebacks = 4096;
 
 /**
- * Limits TLS handshakes by source: each costs a millisecond of CPU time, whoever asks for it.
+ * Rate-limits TLS handshakes by source, since each costs a millisecond of CPU time.
  *
- * Each source has a bucket of its own, and those from which no admitted peer has come share another one, so that neither one
- * stranger nor many keep members out. A handshake that has shown an admitted peer is given back, but once a second for a peer's channel. Where
- * a connection ends by what came over it, its source waits.
+ * Each source has a bucket, and unknown sources also share a common one, so that they cannot lock members out. An
+ * admitted peer's handshake is refunded, at most once per second and channel. A protocol violation blocks its source
+ * for a while.
  */
 export class HandshakeBudget {
   readonly #limits: HandshakeLimits;
-  readonly #strangers: Bucket;
-  /** Those used longest ago first. */
+  readonly #unknownSources: Bucket;
+  /** Least recently used first. */
   readonly #sources = new Map<string, Source>();
   readonly #seenMs = new Map<string, number>();
 
   constructor(limits: HandshakeLimits, nowMs: number) {
     this.#limits = limits;
-    this.#strangers = new Bucket(limits.perSecond * strangersShare, limits.burst * strangersShare, nowMs);
+    this.#unknownSources = new Bucket(
+      limits.perSecond * unknownSourcesFactor,
+      limits.burst * unknownSourcesFactor,
+      nowMs,
+    );
   }
 
-  /** How long until a source may begin a handshake, under a share of the limits from 0 to 1; 0 where it may now. */
+  /** The time until a source may start a handshake, with the limits scaled by a share from 0 to 1. */
   waitMs(source: string, nowMs: number, share = 1): number {
     const { bucket, knownUntilMs, notBeforeMs } = this.#source(source, nowMs, share);
     const ownMs = Math.max(bucket.waitMs(nowMs, share), notBeforeMs - nowMs);
-    return knownUntilMs > nowMs ? ownMs : Math.max(ownMs, this.#strangers.waitMs(nowMs, share));
+    return knownUntilMs > nowMs ? ownMs : Math.max(ownMs, this.#unknownSources.waitMs(nowMs, share));
   }
 
   /** Counts a handshake that begins. */
   take(source: string, nowMs: number, share = 1): void {
     const { bucket, knownUntilMs } = this.#source(source, nowMs, share);
     bucket.take(nowMs, share);
-    if (knownUntilMs <= nowMs) this.#strangers.take(nowMs, share);
+    if (knownUntilMs <= nowMs) this.#unknownSources.take(nowMs, share);
   }
 
-  /** A handshake from this source has shown an admitted peer, named together with its channel. */
+  /** Records that a handshake from this source authenticated an admitted peer, identified with its channel. */
   admitted(source: string, who: string, nowMs: number): void {
     const from = this.#source(source, nowMs, 1);
     const lastMs = this.#seenMs.get(who);
     this.#seenMs.delete(who);
     if (this.#seenMs.size >= maxComebacks) this.#seenMs.delete(first(this.#seenMs));
     this.#seenMs.set(who, nowMs);
-    if (lastMs === undefined || nowMs - lastMs >= comebackMs) {
-      from.bucket.giveBack();
-      if (from.knownUntilMs <= nowMs) this.#strangers.giveBack();
+    if (lastMs === undefined || nowMs - lastMs >= minReconnectMs) {
+      from.bucket.refund();
+      if (from.knownUntilMs <= nowMs) this.#unknownSources.refund();
     }
     from.knownUntilMs = nowMs + knownMs;
   }
 
-  /** A connection from this source broke the protocol, whoever came over it. */
+  /** Blocks a source after a protocol violation. */
   violated(source: string, nowMs: number): void {
     const from = this.#source(source, nowMs, 1);
     from.notBeforeMs = nowMs + this.#limits.violationWaitMs;
-    // Or as many as fit would begin together once the wait is over.
+    // Prevents a full burst when the block ends.
     from.bucket.emptyUntil(from.notBeforeMs);
   }
 
   #source(name: string, nowMs: number, share: number): Source {
     let source = this.#sources.get(name);
     if (source === undefined) {
-      if (this.#sources.size >= maxSources) this.#sources.delete(this.#leastMissed(nowMs, share));
+      if (this.#sources.size >= maxSources) this.#sources.delete(this.#evictionCandidate(nowMs, share));
       const { perSecond, burst } = this.#limits;
       source = { bucket: new Bucket(perSecond, burst, nowMs), knownUntilMs: never, notBeforeMs: never };
     } else {
@@ -145,8 +149,8 @@ export class HandshakeBudget {
     return source;
   }
 
-  /** The oldest about which nothing is worth knowing, and of none such the oldest. */
-  #leastMissed(nowMs: number, share: number): string {
+  /** The source to evict: the oldest without relevant state, or else the oldest. */
+  #evictionCandidate(nowMs: number, share: number): string {
     for (const [name, { bucket, knownUntilMs, notBeforeMs }] of this.#sources)
       if (Math.max(knownUntilMs, notBeforeMs) <= nowMs && bucket.isFull(nowMs, share)) return name;
     return first(this.#sources);

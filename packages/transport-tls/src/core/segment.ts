@@ -1,4 +1,4 @@
-/** A stream message travels in segments of exactly this size, the last one aside. */
+/** The size of every segment of a stream message except the last. */
 export const segmentBytes: number = 64 * 1024;
 
 /** What a segment costs beyond its payload, so that empty ones are not free. */

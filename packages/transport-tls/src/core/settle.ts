@@ -1,13 +1,13 @@
 /**
- * Two nodes that dial each other at once end up with one connection, always the same one from either view.
+ * Resolves simultaneous dials, so that both nodes keep the same single connection.
  *
- * The dialler of a connection says hello once it has proven the other's key; the acceptor decides. Of two dials that meet,
- * the one of the lower NodeId wins as soon as it has said hello; the higher one's acceptor therefore holds its answer back
- * until its own dial is answered. A connection that is already in use wins over a newcomer only if both sides still have
- * it, so the acceptor names it and the dialler may insist that it is gone.
+ * The dialler sends hello once it has verified the peer's key, and the acceptor decides. The dial of the lower NodeId
+ * wins once it has sent hello, so the higher node delays its answer until its own dial is answered. An established
+ * connection wins over a new one only if both sides still have it: the acceptor names it, and the dialler may insist
+ * that it is gone.
  */
 
-/** How far a node's own dial to the peer has come. */
+/** The progress of this node's own dial to the peer. */
 export type DialStage = "none" | "connecting" | "greeting" | "insisting";
 
 /** What an acceptor knows when a hello arrives. */
@@ -27,18 +27,18 @@ export interface Meeting {
  */
 export type Settlement = "welcome" | "hold" | "duplicate-pending" | "duplicate-live";
 
-/** Decides what becomes of an inbound connection whose dialler has said hello. */
+/** Decides how to answer the hello of an inbound connection. */
 export function settle(meeting: Meeting): Settlement {
   const { live, dial, localIsLower } = meeting;
   if (live !== undefined) {
-    // A restarted peer has lost everything, and a peer dials anew only after it has lost what it dialled before.
+    // A restarted peer has no connections, and a peer redials only after losing the connection that it dialled before.
     if (!live.sameSession || !live.dialledHere) return "welcome";
     return "duplicate-live";
   }
   switch (dial) {
     case "none":
     case "connecting":
-      // Nothing was said on the own dial yet, so giving it up cannot leave the peer with a connection that we dropped.
+      // This node's dial has not sent hello, so it can be cancelled without the peer having adopted it.
       return "welcome";
     case "greeting":
       return localIsLower ? "duplicate-pending" : "hold";

@@ -1,18 +1,18 @@
-/** A rate is told of windows of this length. */
+/** The window over which the rate is measured. */
 const windowMs = 200;
-/** Frames per second up to which a handshake delays hardly any of them. */
+/** Up to this frame rate, handshakes get their full budget. */
 const calmPerSecond = 25;
-/** What is left to strangers however busy the process is. */
-const leastShare = 0.05;
+/** The smallest share of the budget under any load. */
+const minShare = 0.05;
 
 /**
- * How much of their budget handshakes may use, by the frames that admitted peers send.
+ * Scales the handshake budget by the traffic of admitted peers.
  *
- * A handshake holds the process up for a millisecond, and every frame that comes meanwhile. Handshakes are let through in inverse proportion
- * to the frames, so that the number of frames that strangers delay each second stays the same however many there are.
+ * A handshake blocks the event loop for a millisecond. Allowing handshakes in inverse proportion to the frame rate
+ * keeps the number of delayed frames per second constant.
  */
 export class TrafficLoad {
-  /** Frames of admitted peers so far, signs of life aside; counted by whoever takes them. */
+  /** The number of frames from admitted peers, without pings. Connections increment it. */
   frames = 0;
   #windowFrames = 0;
   #windowAtMs: number;
@@ -22,7 +22,7 @@ export class TrafficLoad {
     this.#windowAtMs = nowMs;
   }
 
-  /** Frames per second: of the last window, or what the present one has shown already where that is more. */
+  /** The frame rate of the last window, or of the current one if that is already higher. */
   perSecond(nowMs: number): number {
     const elapsedMs = nowMs - this.#windowAtMs;
     const since = this.frames - this.#windowFrames;
@@ -33,8 +33,8 @@ export class TrafficLoad {
     return this.#perSecond;
   }
 
-  /** The share of their budget that handshakes may use now: 1 while it is calm, never less than a twentieth. */
+  /** The share of the handshake budget that is available now, from 1/20 to 1. */
   share(nowMs: number): number {
-    return Math.max(leastShare, Math.min(1, calmPerSecond / Math.max(1, this.perSecond(nowMs))));
+    return Math.max(minShare, Math.min(1, calmPerSecond / Math.max(1, this.perSecond(nowMs))));
   }
 }

@@ -1,9 +1,9 @@
 import { ProtocolViolationError } from "../errors.ts";
 
 /**
- * The receiving end of a stream's flow control: how much the sender may still send, and when to let it send more.
+ * The receiving side of a stream's flow control.
  *
- * The sender may be ahead of the consumer by `windowBytes`, and by one larger message for which memory was set aside.
+ * The sender may be ahead of the consumer by `windowBytes`, plus one larger message for which memory was reserved.
  */
 export class ReceiveWindow {
   readonly windowBytes: number;
@@ -21,7 +21,7 @@ export class ReceiveWindow {
     return this.#received - this.#consumed;
   }
 
-  /** Counts what arrived. Throws `TRANSPORT_PROTOCOL_VIOLATION` where the sender had no credit for it. */
+  /** Counts received bytes. Throws `TRANSPORT_PROTOCOL_VIOLATION` if they exceed the sender's credit. */
   receive(bytes: number): void {
     this.#received += bytes;
     if (this.#received > this.#granted) {
@@ -29,7 +29,7 @@ export class ReceiveWindow {
     }
   }
 
-  /** How much more than is granted the rest of a message, `remainingBytes`, will need. */
+  /** The additional credit that the remaining bytes of a message need. */
   shortfall(remainingBytes: number): number {
     return Math.max(0, this.#received + remainingBytes - this.#granted);
   }
@@ -39,7 +39,7 @@ export class ReceiveWindow {
     this.#granted += bytes;
   }
 
-  /** Counts what the consumer took; returns the credit to send now, 0 until half a window has gathered. */
+  /** Counts consumed bytes. Returns the credit to send, which is 0 until half a window has accumulated. */
   consume(bytes: number): number {
     this.#consumed += bytes;
     return this.#withheld < this.windowBytes / 2 ? 0 : this.refill();
@@ -57,7 +57,7 @@ export class ReceiveWindow {
   }
 }
 
-/** The sending end: credit that the receiver gave and that is not yet used. */
+/** The sending side of a stream's flow control: the unused credit. */
 export class SendWindow {
   #credit: number;
 
@@ -69,7 +69,7 @@ export class SendWindow {
     return this.#credit;
   }
 
-  /** Adds credit. Throws `TRANSPORT_PROTOCOL_VIOLATION` where the sum is more than any receiver could mean. */
+  /** Adds credit. Throws `TRANSPORT_PROTOCOL_VIOLATION` if the total is implausibly large. */
   add(bytes: number): void {
     this.#credit += bytes;
     if (this.#credit > 0xffff_ffff) throw new ProtocolViolationError(`stream credit of ${this.#credit} bytes`);
