@@ -16,7 +16,7 @@ export function cidOf(sha256Digest: Uint8Array): CID {
 }
 
 /** kad-dht silently drops provider records of any multihash but SHA-256, so the BLAKE3 hash is hashed again. */
-function blobCid(hash: ContentHash): CID {
+export function blobCid(hash: ContentHash): CID {
   return cidOf(sha256(Buffer.concat([Buffer.from("revoada/blob/1"), Buffer.from(hash, "hex")])));
 }
 
@@ -66,7 +66,7 @@ export class DhtRouter implements ContentRouter {
     }
   }
 
-  /** Works off the pending records. Call it again when a connection opens. */
+  /** Processes the pending records. Call it again when a connection opens. */
   async flush(): Promise<void> {
     if (this.#isFlushing) return;
     this.#isFlushing = true;

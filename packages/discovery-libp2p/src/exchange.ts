@@ -14,7 +14,7 @@ import { keyOf, nodeIdOf, nodeIdOfKey } from "./keys.ts";
 /** Both sides send their addresses: one message each, the dialler first. */
 export const whereaboutsProtocol = "/revoada/whereabouts/1";
 
-/** Speaks the protocol for one node. */
+/** One node's side of the address exchange. */
 export class Exchange {
   readonly #privateKey: Ed25519PrivateKey;
   readonly #context: Uint8Array;
@@ -26,7 +26,7 @@ export class Exchange {
     this.#addresses = addresses;
   }
 
-  /** Sends this node's addresses to a peer and returns the peer's. Rejects where the answer is invalid or late. */
+  /** Sends this node's addresses to a peer and returns the peer's. Rejects if the answer is invalid or late. */
   async ask(connection: Connection, signal: AbortSignal): Promise<Whereabouts> {
     const stream = await connection.newStream(whereaboutsProtocol, { signal });
     return this.#speak(stream, connection, signal, async (words) => {
@@ -54,7 +54,7 @@ export class Exchange {
     try {
       const heard = await conversation({
         say: async () => words.write(await this.#own(), { signal }),
-        hear: async () => this.#believe((await words.read({ signal })).subarray(), connection),
+        hear: async () => this.#verify((await words.read({ signal })).subarray(), connection),
       });
       await stream.close({ signal });
       return heard;
@@ -70,7 +70,7 @@ export class Exchange {
   }
 
   /** A node may publish only its own addresses, and signs them. */
-  async #believe(bytes: Uint8Array, connection: Connection): Promise<Whereabouts> {
+  async #verify(bytes: Uint8Array, connection: Connection): Promise<Whereabouts> {
     const { whereabouts, message, signature } = decodeWhereabouts(bytes, this.#context);
     const peer = nodeIdOf(connection.remotePeer);
     if (whereabouts.id !== peer) throw new InvalidValueError("whereabouts.body.id", whereabouts.id, `${peer}`);

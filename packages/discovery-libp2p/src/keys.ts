@@ -3,7 +3,7 @@ import type { Ed25519PrivateKey, Ed25519PublicKey, PeerId } from "@libp2p/interf
 import type { NodeId } from "@revoada/fabric";
 import { DiscoveryOptionsError } from "./errors.ts";
 
-/** The libp2p key of a node: its own. Rejects with `DISCOVERY_INVALID_OPTIONS`. */
+/** Converts a node's seed to its libp2p key. Rejects with `DISCOVERY_INVALID_OPTIONS`. */
 export async function privateKeyOf(seed: Uint8Array): Promise<Ed25519PrivateKey> {
   // The value is a secret: only its shape may appear in a message.
   if (seed.length !== 32) throw new DiscoveryOptionsError("privateKey", undefined, "an ed25519 seed of 32 bytes");
@@ -20,7 +20,6 @@ export function nodeIdOfKey(key: Ed25519PublicKey): NodeId {
   return Buffer.from(key.raw).toString("hex") as NodeId;
 }
 
-/** The key of a node. */
 export function keyOf(node: NodeId): Ed25519PublicKey {
   return publicKeyFromRaw(Buffer.from(node, "hex")) as Ed25519PublicKey;
 }

@@ -6,8 +6,8 @@ import type { MdnsOptions } from "./options.ts";
 export type LanComponents = Parameters<ReturnType<typeof mdns>>[0];
 
 /**
- * mDNS outside of libp2p, which would store and dial every peer that it discovers, and anybody on a LAN can announce any number of them. Here
- * `onPeer` gets each announcement and decides.
+ * Runs mDNS outside of libp2p's peer discovery, which would store and dial every peer that any host on the LAN
+ * announces. `onPeer` decides instead.
  */
 export class Lan implements Startable {
   readonly #discovery: PeerDiscovery & Partial<Startable>;

@@ -34,9 +34,9 @@ export interface Libp2pDiscovery extends Discovery {
 const [retrySearchMs, searchIntervalMs, jitter] = [2_000, 15_000, 0.25];
 /** How long the addresses of a peer count as fresh. */
 const freshMs = 30_000;
-/** How long a conversation, a dial and a look-up in the DHT may take. */
+/** The deadlines of an address exchange, a dial and a DHT query. */
 const [exchangeMs, dialMs, lookUpMs] = [3_000, 5_000, 10_000];
-/** How often the node renews its record in the DHT, beside each new contact. */
+/** How often the node republishes its DHT record. It also does so when it gains peers. */
 const provideMs = 10 * 60_000;
 /** The number of connections above which no more are made; each search closes one, so that all peers get their turn. */
 const targetConnections = 32;
@@ -72,7 +72,7 @@ type Source = "mdns" | "dht" | "libp2p";
 export function libp2pDiscovery(options: Libp2pDiscoveryOptions): Libp2pDiscovery {
   if (options.group.length !== groupLength)
     throw new DiscoveryOptionsError("group", options.group, `${groupLength} bytes`);
-  if (options.listen.length === 0) throw new DiscoveryOptionsError("listen", options.listen, "an address at least");
+  if (options.listen.length === 0) throw new DiscoveryOptionsError("listen", options.listen, "at least one address");
   if ((options.peers?.length ?? 0) > maxPeers)
     throw new DiscoveryOptionsError("peers", options.peers, `at most ${maxPeers}`);
   return new Libp2pSource(options, {
@@ -97,7 +97,7 @@ class Libp2pSource implements Libp2pDiscovery {
   readonly #dialledMs = new Map<string, number>();
   /** How a dialled peer was found. */
   readonly #sources = new Map<string, Source>();
-  /** Who answered at the addresses that were given to begin with. */
+  /** The PeerId that answered at each bootstrap address. */
   readonly #bootstrapPeers = new Map<Multiaddr, PeerId>();
   readonly #unreached = new Set<Multiaddr>();
   readonly #exchanging = new Set<string>();
@@ -160,7 +160,7 @@ class Libp2pSource implements Libp2pDiscovery {
       maxOutboundStreams: 4,
     });
     network.addEventListener("connection:open", ({ detail }) => {
-      // One of the two sides asks, and both get an answer.
+      // Only the dialler starts the exchange; both sides learn addresses from it.
       if (detail.direction === "outbound") void this.#track(this.#ask(detail));
     });
     try {
@@ -225,7 +225,7 @@ class Libp2pSource implements Libp2pDiscovery {
     this.#metrics.gauge("revoada_discovery_libp2p_connections", network.getConnections().length);
   }
 
-  /** One of the configured peers, if it is not connected. */
+  /** Dials a configured peer unless it is connected. */
   async #dialBootstrapPeer(network: Libp2p, address: Multiaddr): Promise<void> {
     const known = this.#bootstrapPeers.get(address);
     if (known !== undefined && network.getConnections(known).length > 0) return;
@@ -240,7 +240,7 @@ class Libp2pSource implements Libp2pDiscovery {
     }
   }
 
-  /** Said once aloud; with every further attempt there may be another reason. */
+  /** Logs the first failure as a warning, and repeats at debug level. */
   #logDialFailure(address: Multiaddr, error: unknown): void {
     if (this.#abort.signal.aborted) return;
     this.#metrics.count("revoada_discovery_failures_total", 1, { source: "libp2p" });
@@ -251,7 +251,7 @@ class Libp2pSource implements Libp2pDiscovery {
     this.#unreached.add(address);
   }
 
-  /** Closes one connection where there are enough, so that peers which are found later can connect. */
+  /** At the connection target, closes a random connection to make room for other peers. */
   #pruneConnections(network: Libp2p): void {
     const connections = network.getConnections();
     if (connections.length < targetConnections) return;
@@ -259,7 +259,7 @@ class Libp2pSource implements Libp2pDiscovery {
     if (chosen !== undefined) void this.#track(chosen.close({ signal: this.#deadline(exchangeMs) }));
   }
 
-  /** Says in the DHT that this node is one of the group, and asks who else is. */
+  /** Publishes this node as a provider of the group's key, and looks up the other providers. */
   async #queryDht(network: Libp2p): Promise<void> {
     const nowMs = this.#options.clock.monotonicMs();
     const peers = network.getPeers().length;
@@ -314,7 +314,7 @@ class Libp2pSource implements Libp2pDiscovery {
     const whole = addresses.map((address) =>
       address.toString().includes("/p2p/") ? address : address.encapsulate(`/p2p/${id.toString()}`),
     );
-    // What came in an announcement counts before what was known: the node may have moved.
+    // Dials the announced addresses rather than stored ones, since the node may have moved.
     await network.dial(whole, { signal: this.#deadline(dialMs) });
   }
 
@@ -323,7 +323,7 @@ class Libp2pSource implements Libp2pDiscovery {
     return exchangedMs !== undefined && this.#options.clock.monotonicMs() - exchangedMs < freshMs;
   }
 
-  /** Closes a connection without an answer: to the kernel it may look alive for hours. */
+  /** Exchanges addresses, and closes the connection if that fails: TCP may take hours to notice a dead peer. */
   async #ask(connection: Connection): Promise<void> {
     const exchange = this.#exchange;
     const key = connection.remotePeer.toString();
@@ -362,7 +362,7 @@ function withoutPeer(address: Multiaddr): string {
   return address.toString().replace(/\/p2p\/.*$/, "");
 }
 
-/** Drops the oldest entry where there are too many. */
+/** Sets an entry, and evicts the oldest if the map is full. */
 function remember<V>(map: Map<string, V>, key: string, value: V): void {
   map.delete(key);
   map.set(key, value);

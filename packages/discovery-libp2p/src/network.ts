@@ -15,7 +15,6 @@ import { Lan, type LanComponents } from "./lan.ts";
 import type { MdnsOptions } from "./options.ts";
 import { Reachability, type AddressComponents } from "./reachability.ts";
 
-/** What a network is made of, understood. */
 export interface NetworkOptions {
   readonly privateKey: Ed25519PrivateKey;
   readonly rendezvous: Rendezvous;
@@ -34,7 +33,6 @@ const maxConnections = 128;
 const hourMs = 3_600_000;
 const maxRecords = 16_384;
 
-/** What libp2p runs here. */
 interface Services extends ServiceMap {
   readonly identify: Identify;
   readonly ping: Ping;
@@ -66,7 +64,7 @@ function swarmKey(key: Uint8Array): Uint8Array {
   return new TextEncoder().encode(text);
 }
 
-/** A libp2p under the node's key, in the private network of its group, that was not started. */
+/** Creates a libp2p node with the node's key, in its group's private network, without starting it. */
 export function createNetwork(options: NetworkOptions): Promise<Libp2p> {
   const { privateKey, rendezvous, listen, peers, mdns, dht, onAnnounced } = options;
   const deny = (peer: PeerId): boolean => {
@@ -87,7 +85,7 @@ export function createNetwork(options: NetworkOptions): Promise<Libp2p> {
     connectionEncrypters: [noise()],
     streamMuxers: [yamux()],
     connectionGater: {
-      // A name that a stranger has chosen would be looked up in the DNS, and the threads for that are few.
+      // Announced host names are not resolved: an untrusted peer could exhaust the DNS thread pool.
       denyDialMultiaddr: (address) => !isPlain(address.toString()) && !peers.includes(address.toString()),
       denyDialPeer: deny,
       denyInboundEncryptedConnection: deny,
@@ -105,7 +103,7 @@ export function createNetwork(options: NetworkOptions): Promise<Libp2p> {
       maxIncomingPendingConnections: 32,
       reconnectRetries: 0,
     },
-    // It takes a stalled event loop for a broken link; dead links are found by asking.
+    // The monitor mistakes a stalled event loop for a dead link. The address exchange detects dead links instead.
     connectionMonitor: { enabled: false },
     services: {
       identify: identify({ protocolPrefix: "revoada" }),

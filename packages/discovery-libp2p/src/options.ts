@@ -7,7 +7,7 @@ export interface Libp2pDiscoveryOptions {
   readonly group: Uint8Array;
   /** Where libp2p listens: `host:port` or multiaddrs over TCP. Port 0 is any. */
   readonly listen: readonly string[];
-  /** Others' libp2p, to begin with: `host:port` or multiaddrs. Dialled again for as long as they are not connected. */
+  /** Bootstrap peers, as `host:port` or multiaddrs. They are redialled whenever they are not connected. */
   readonly peers?: readonly string[];
   /** Searches and answers on the local network. Off by default. */
   readonly mdns?: boolean | MdnsOptions;

@@ -19,8 +19,8 @@ const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
 const group = new Uint8Array(32).fill(7);
 const invalid = expect.objectContaining({ code: "FABRIC_INVALID_VALUE" });
 
-describe("where a group meets", () => {
-  test("follows from the group alone, and stays what it was", () => {
+describe("a rendezvous", () => {
+  test("is derived from the group and matches its golden value", () => {
     const { networkKey, serviceTag, providerDigest, context } = rendezvousOf(group);
     expect({
       key: hex(networkKey),
@@ -36,7 +36,7 @@ describe("where a group meets", () => {
     expect(rendezvousOf(Uint8Array.from(group))).toEqual(rendezvousOf(group));
   });
 
-  test("is another one in each part for another group", () => {
+  test("differs in every part between groups", () => {
     const [one, other] = [rendezvousOf(group), rendezvousOf(new Uint8Array(32).fill(8))];
     expect([hex(one.networkKey), one.serviceTag, hex(one.providerDigest), hex(one.context)]).not.toContain([
       hex(other.networkKey),
@@ -49,7 +49,7 @@ describe("where a group meets", () => {
     expect(one.serviceTag).not.toBe(other.serviceTag);
   });
 
-  test("shows nothing of the group, nor one part of another", () => {
+  test("has no part that reveals the group or another part", () => {
     const { networkKey, serviceTag, providerDigest, context } = rendezvousOf(group);
     const parts = [
       hex(group),
@@ -72,7 +72,7 @@ describe("where a group meets", () => {
   });
 });
 
-describe("a place of libp2p", () => {
+describe("a configured address", () => {
   test.each([
     ["10.0.0.1:7401", "/ip4/10.0.0.1/tcp/7401"],
     ["[fd00::1]:7401", "/ip6/fd00::1/tcp/7401"],
@@ -103,7 +103,7 @@ describe("a place of libp2p", () => {
   });
 });
 
-describe("an address that a stranger gives", () => {
+describe("an announced address", () => {
   test.each([
     ["/ip4/10.0.0.1/tcp/7401", true],
     ["/ip6/fd00::1/tcp/7401/p2p/12D3KooWK99VoVxNE7XzyBwXEzW7xhK7Gpv85r9F3V3fyKSUKPH5", true],
@@ -117,7 +117,7 @@ describe("an address that a stranger gives", () => {
   });
 });
 
-describe("what a node says of where it is", () => {
+describe("a signed address record", () => {
   const { privateKey, publicKey } = generateKeyPairSync("ed25519");
   const id = parseNodeId(publicKey.export({ format: "der", type: "spki" }).subarray(-32).toString("hex"));
   const { context } = rendezvousOf(group);
@@ -125,8 +125,8 @@ describe("what a node says of where it is", () => {
   const signature = new Uint8Array(sign(null, messageOf(body, context), privateKey));
   const bytes = encodeWhereabouts(body, signature);
 
-  /** Whether bytes are believed: they can be read, and their signature is that of the node that they name. */
-  const isBelieved = async (given: Uint8Array, in_: Uint8Array = context): Promise<boolean> => {
+  /** True if the bytes parse and are signed by the node that they name. */
+  const isValid = async (given: Uint8Array, in_: Uint8Array = context): Promise<boolean> => {
     try {
       const { whereabouts, message, signature: signed } = decodeWhereabouts(given, in_);
       return await keyOf(whereabouts.id).verify(message, signed);
@@ -136,25 +136,25 @@ describe("what a node says of where it is", () => {
     }
   };
 
-  test("is read as it was written, and its signature counts in its group alone", async () => {
+  test("round-trips, and its signature is valid only in its group", async () => {
     expect(decodeWhereabouts(bytes, context).whereabouts).toEqual({
       id,
       addresses: ["10.0.0.1:7400", "[fd00::1]:7400"],
     });
-    expect(await isBelieved(bytes)).toBe(true);
-    expect(await isBelieved(bytes, rendezvousOf(new Uint8Array(32).fill(8)).context)).toBe(false);
+    expect(await isValid(bytes)).toBe(true);
+    expect(await isValid(bytes, rendezvousOf(new Uint8Array(32).fill(8)).context)).toBe(false);
   });
 
-  test("is not believed with any bit of it changed, nor with any part of it missing", async () => {
+  test("is rejected if any bit is changed or it is truncated", async () => {
     for (let at = 0; at < bytes.length; at += 1) {
       const changed = Uint8Array.from(bytes);
       changed[at] = (changed[at] ?? 0) ^ (1 << (at % 8));
-      expect(await isBelieved(changed), `byte ${at}`).toBe(false);
-      expect(await isBelieved(bytes.subarray(0, at)), `${at} bytes`).toBe(false);
+      expect(await isValid(changed), `byte ${at}`).toBe(false);
+      expect(await isValid(bytes.subarray(0, at)), `${at} bytes`).toBe(false);
     }
   });
 
-  test("leaves addresses out beyond sixteen, and one with more of them is refused", () => {
+  test("is encoded with at most sixteen addresses, and refused with more", () => {
     const many = Array.from({ length: 40 }, (_, index) => `10.0.0.1:${index + 1}`);
     const short = encodeWhereabouts(encodeBody({ id, addresses: many }), signature);
     expect(decodeWhereabouts(short, context).whereabouts.addresses).toHaveLength(16);
@@ -183,7 +183,7 @@ describe("what a node says of where it is", () => {
     expect(() => decodeWhereabouts(new Uint8Array(maxWhereaboutsBytes + 1), context)).toThrow(invalid);
   });
 
-  test("breaks nothing, whatever bytes there are", () => {
+  test("of random bytes never crashes the decoder", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (given) => {
         try {

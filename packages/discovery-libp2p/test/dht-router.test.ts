@@ -1,12 +1,16 @@
 import type { Libp2pDiscovery } from "@revoada/discovery-libp2p";
-import type { ContentHash, NodeId } from "@revoada/fabric";
+import { silentLogger, type ContentHash, type NodeId } from "@revoada/fabric";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { idOf, Sources, untilFound } from "./kit.ts";
+import { rendezvousOf } from "../src/core/rendezvous.ts";
+import { blobCid, DhtRouter } from "../src/dht-router.ts";
+import { privateKeyOf } from "../src/keys.ts";
+import { createNetwork } from "../src/network.ts";
+import { group, idOf, seedOf, Sources } from "./kit.ts";
 
 const hash = "ab".repeat(32) as ContentHash;
 const patiently = { timeout: 15_000 };
 
-async function providers({ content }: Libp2pDiscovery): Promise<NodeId[]> {
+async function providers({ content }: Pick<Libp2pDiscovery, "content">): Promise<NodeId[]> {
   const found = new Set<NodeId>();
   for await (const node of content.findProviders(hash, { signal: AbortSignal.timeout(3_000) })) found.add(node);
   return [...found];
@@ -32,16 +36,33 @@ test("a lookup without connections ends at once", async () => {
   expect(await lookup.next()).toMatchObject({ done: true });
 });
 
-test("a new node finds members that joined seven hours ago, after one of them has died", async () => {
-  await using sources = new Sources();
-  const hub = await sources.start(1);
-  const peers = hub.listening();
-  const [old, dead] = [await sources.start(2, { peers }), await sources.start(3, { peers })];
-  await untilFound(old, 1, 3);
-  for (const node of [old, dead]) node.content.provide(hash);
-  await expect.poll(() => providers(hub), patiently).toHaveLength(2);
-  await dead.shutdown();
+test("a node answers lookups for a provider that it first saw seven hours ago", async () => {
+  const start = async (name: number) => {
+    const options = {
+      rendezvous: rendezvousOf(group),
+      listen: ["/ip4/127.0.0.1/tcp/0"],
+      mdns: undefined,
+      dht: true,
+      peers: [],
+    };
+    const network = await createNetwork({
+      ...options,
+      privateKey: await privateKeyOf(seedOf(name)),
+      isWelcome: () => true,
+      onAnnounced() {},
+    });
+    onTestFinished(() => network.stop());
+    await network.start();
+    const content = new DhtRouter(() => network, new AbortController().signal, silentLogger);
+    return { network, content };
+  };
+  const [hub, provider, newcomer] = [await start(1), await start(2), await start(3)];
+  await provider.network.dial(hub.network.getMultiaddrs());
+  await provider.network.contentRouting.provide(blobCid(hash));
+  await expect.poll(() => providers(hub), patiently).toEqual([idOf(2)]);
+  // Only the hub can answer from here on.
+  await provider.network.stop();
   skipHours(7);
-  const newcomer = await sources.start(4, { peers });
-  await expect.poll(() => providers(newcomer), patiently).toContain(idOf(2));
+  await newcomer.network.dial(hub.network.getMultiaddrs());
+  await expect.poll(() => providers(newcomer), patiently).toEqual([idOf(2)]);
 });

@@ -17,7 +17,7 @@ export function idOf(name: number): NodeId {
   return parseNodeId(createPublicKey(key).export({ format: "der", type: "spki" }).subarray(-32).toString("hex"));
 }
 
-/** Where a test's node says that its transport is. */
+/** The transport address that a test node advertises. */
 export function addressOf(name: number): string {
   return `127.0.0.1:${7000 + name}`;
 }
@@ -35,7 +35,7 @@ export function source(name: number, more: Partial<Libp2pDiscoveryOptions> = {})
   });
 }
 
-/** Sources that are ended with their test. */
+/** Sources that are shut down after their test. */
 export class Sources implements AsyncDisposable {
   readonly #sources: Libp2pDiscovery[] = [];
 
@@ -63,7 +63,7 @@ export async function untilFound(from: Libp2pDiscovery, ...names: readonly numbe
   return hints;
 }
 
-/** A logger that tells when something was said. */
+/** A logger that lets a test wait for a message. */
 export function listening(): { readonly logger: Logger; said(message: string): Promise<void> } {
   const heard = new Set<string>();
   const waiting = new Map<string, () => void>();

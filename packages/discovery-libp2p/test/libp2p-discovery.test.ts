@@ -23,7 +23,7 @@ describe("discovery over libp2p", () => {
   });
   for (const { name, run } of cases) test(name, run);
 
-  test("nodes that know one of them find each other through the DHT, and that one finds all", async () => {
+  test("nodes with one bootstrap peer find each other through the DHT", async () => {
     await using sources = new Sources();
     const first = await sources.start(1);
     const peers = first.listening();
@@ -51,7 +51,7 @@ describe("discovery over libp2p", () => {
     await untilFound(second, 1);
   });
 
-  test("a peer that is not there yet is found once it is", async () => {
+  test("a bootstrap peer that starts late is found", async () => {
     await using sources = new Sources();
     const before = await sources.start(1);
     const peers = before.listening();
@@ -96,7 +96,7 @@ describe("discovery over libp2p", () => {
     expect([...named]).toEqual([idOf(2)]);
   });
 
-  test("random bytes and silence at its door change nothing", async () => {
+  test("connections that send random bytes or nothing do not disturb discovery", async () => {
     await using sources = new Sources();
     const first = await sources.start(1);
     const [, port] = /\/tcp\/(\d+)\//.exec(first.listening()[0] ?? "") ?? [];
@@ -112,7 +112,7 @@ describe("discovery over libp2p", () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  test("says nothing of a node whose transport listens nowhere yet, and tells once it does", async () => {
+  test("a node is reported only once its transport listens", async () => {
     await using sources = new Sources();
     let addresses: readonly string[] = [];
     const { logger, said } = listening();
@@ -133,7 +133,7 @@ describe("discovery over libp2p", () => {
     await second.shutdown();
   });
 
-  test("options that cannot work are refused", async () => {
+  test("invalid options are refused", async () => {
     expect(() => source(1, { group: group.subarray(1) })).toThrow(invalid);
     expect(() => source(1, { listen: [] })).toThrow(invalid);
     expect(() => source(1, { listen: ["nowhere"] })).toThrow(invalid);

@@ -1,3 +1,5 @@
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
 import { multiaddr } from "@multiformats/multiaddr";
 import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
 import { expect, test } from "vitest";
@@ -42,4 +44,24 @@ test("a network that runs has its addresses confirmed", async () => {
   await network.start();
   expect(confirmed).toEqual([expect.stringMatching(/^\/ip4\/127\.0\.0\.1\/tcp\/\d{2,5}$/)]);
   await network.stop();
+});
+
+test("nodes with public addresses find each other and a blob", { timeout: 60_000 }, ({ skip }) => {
+  skip(
+    spawnSync("unshare", ["--net", "ip", "link"]).status !== 0,
+    "a network namespace needs root and iproute2 on Linux",
+  );
+  // libp2p counts documentation ranges as private. These addresses exist only on the loopback of a namespace without any other link.
+  const setup = 'ip link set lo up && ip address add 203.0.114.0/24 dev lo && exec "$@"';
+  const program = [
+    process.execPath,
+    "--conditions=@revoada/source",
+    join(import.meta.dirname, "fixtures/public-addresses.ts"),
+  ];
+  const hosts = [1, 2, 3].map((host) => `203.0.114.${host}`);
+  const result = spawnSync("unshare", ["--net", "sh", "-c", setup, "sh", ...program, ...hosts], {
+    encoding: "utf8",
+    timeout: 45_000,
+  });
+  expect(result.stdout, result.stderr).toBe("found\n");
 });

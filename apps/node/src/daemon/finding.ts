@@ -24,7 +24,7 @@ export interface FindingOptions {
   /** The node's ed25519 seed. */
   readonly seed: Uint8Array;
   readonly transport: Transport;
-  /** Where a node was before, or was written down to be. */
+  /** A node's cached or configured addresses. */
   readonly known: (id: NodeId) => readonly Address[];
   readonly clock: Clock;
   readonly random: Random;
@@ -32,28 +32,28 @@ export interface FindingOptions {
   readonly metrics: Metrics;
 }
 
-/** Most addresses of one node that the transport is given. */
+/** The most addresses per node that the transport accepts. */
 const maxAddresses = 16;
 const mdnsSource = "mdns";
 const dnsPrefix = "dns:";
 
 /**
- * How a node finds the others: by what its configuration names, for as long as it runs.
+ * Runs the configured discovery sources for the lifetime of the node.
  *
- * What is found only tells the transport where to knock. Nobody is believed to be who the hint says, and nobody is let in for it.
+ * Results only tell the transport where to dial. Peers still have to prove their key and be admitted.
  */
 export class Finding implements AsyncDisposable {
   readonly #options: FindingOptions;
   #config: NodeConfig;
   #finder: PeerFinder | undefined;
   #group: Uint8Array | undefined;
-  /** Whom it is to look for, also while it has nothing to look with. */
+  /** The group to discover, kept while no source is configured. */
   #wanted: Uint8Array | undefined;
-  /** Switches one after the other. */
+  /** Serializes changes of the group and the configuration. */
   #turn: Promise<void> = Promise.resolve();
   #isClosed = false;
   #isKnown: (id: NodeId) => boolean = () => true;
-  /** Whoever is known to be alive is not sought. */
+  /** Hints about live members are ignored. */
   #isAlive: (id: NodeId) => boolean = () => false;
   #isRemoved: (id: NodeId) => boolean = () => false;
   #dht: ContentRouter | undefined;
@@ -78,15 +78,15 @@ export class Finding implements AsyncDisposable {
     this.#config = options.config;
   }
 
-  /** True where the configuration names anything to find others by. */
+  /** True if any discovery source is configured. */
   get isLooking(): boolean {
     const { seeds = [], discover = [], libp2pListen, libp2pPeers = [] } = this.#config;
     return seeds.length + discover.length + libp2pPeers.length > 0 || libp2pListen !== undefined;
   }
 
   /**
-   * Looks for those who know the same 32 bytes: the cluster's id or, before there is one, what those who found it have in common.
-   * Goes on where it already does. Rejects with what can never work.
+   * Discovers the nodes that share these 32 bytes: the cluster id, or the founders' common value before there is one.
+   * Does nothing if the group is unchanged. Rejects if a source cannot start.
    */
   meet(group: Uint8Array): Promise<void> {
     const turn = this.#turn.then(() => this.#meet(group));
@@ -94,7 +94,7 @@ export class Finding implements AsyncDisposable {
     return turn;
   }
 
-  /** Looks by what these settings name from now on. Rejects with what can never work, and goes on as before then. */
+  /** Restarts discovery with new settings. If that fails, it restores the previous ones and rejects. */
   reconfigure(config: NodeConfig): Promise<void> {
     const turn = this.#turn.then(async () => {
       const before = this.#config;
@@ -117,25 +117,25 @@ export class Finding implements AsyncDisposable {
     if (this.#wanted !== undefined) await this.#meet(this.#wanted);
   }
 
-  /** Where a node may be: what was found before what is known. */
+  /** A node's possible addresses, the discovered ones first. */
   addressesOf(id: NodeId): readonly Address[] {
     const found = this.#finder?.addressesOf(id) ?? [];
     return [...new Set([...found, ...this.#options.known(id)])].slice(0, maxAddresses);
   }
 
-  /** From now on these are looked for: before there is a membership, those who found a cluster or let somebody in. */
+  /** Sets the nodes of interest before gossip runs: the founders, or the voters of a join token. */
   seek(isKnown: (id: NodeId) => boolean): void {
     this.#isKnown = isKnown;
   }
 
-  /** From now on those are looked for who belong here and are not known to be alive. */
+  /** From now on, passes on hints only for members that gossip does not report as alive. */
   follow(membership: Pick<Membership, "view">, isKnown: (id: NodeId) => boolean): void {
     this.#isKnown = isKnown;
     this.#isAlive = (id) => membership.view().members.get(id)?.status === "alive";
     for (const id of this.#finder?.found() ?? []) this.#found(id);
   }
 
-  /** Those are not met again who were removed. */
+  /** Excludes removed nodes from discovery. */
   shun(isRemoved: (id: NodeId) => boolean): void {
     this.#isRemoved = isRemoved;
   }
@@ -187,7 +187,7 @@ export class Finding implements AsyncDisposable {
     return libp2p === undefined ? sources : [...sources, libp2p];
   }
 
-  /** Only who asks for it has libp2p loaded: it is the larger part of what a node is made of. */
+  /** libp2p is large, so it is loaded only if it is configured. */
   async #libp2p(group: Uint8Array): Promise<Discovery | undefined> {
     const { seed, transport, clock, random, logger, metrics } = this.#options;
     const { discover = [], libp2pListen, libp2pPeers = [], listen = defaultListen, advertise } = this.#config;
@@ -197,7 +197,7 @@ export class Finding implements AsyncDisposable {
     const { libp2pDiscovery } = await import("@revoada/discovery-libp2p");
     const own = libp2pListen ?? listen.replace(/:\d+$/, ":0");
     if (mdns && /^(?:127\.|localhost:|\[::1\]:)/.test(own))
-      logger.warn("mDNS tells others of an address that only this host reaches: see --listen", { listen: own });
+      logger.warn("mDNS announces a loopback address that other hosts cannot reach: see --listen", { listen: own });
     const discovery = libp2pDiscovery({
       privateKey: seed,
       group,
@@ -219,7 +219,7 @@ export class Finding implements AsyncDisposable {
   }
 
   #refuse(id: NodeId): false {
-    this.#options.logger.debug("a removed node asked where others are", { node: shortId(id) });
+    this.#options.logger.debug("refused a discovery connection from a removed node", { node: shortId(id) });
     return false;
   }
 }

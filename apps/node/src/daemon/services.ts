@@ -28,13 +28,12 @@ import { advertisedAddresses } from "./addresses.ts";
 import type { PreparedNode } from "./prepare.ts";
 import { ReleaseStack } from "./release-stack.ts";
 
-/** What the services of a node are made of. */
 export interface ServiceOptions {
   readonly cluster: Cluster;
   readonly node: PreparedNode;
   readonly name: string;
   readonly config: NodeConfig;
-  /** Where faces and pods keep their files. */
+  /** The directory for the files of faces, pods and content. */
   readonly directory: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -50,7 +49,7 @@ interface StartedServices {
   readonly pods: PodRunner;
 }
 
-/** What a node offers over its cluster: the faces that its settings name, and the cluster's certificates and tokens. */
+/** The services that a node runs on top of its cluster: faces, pods, content, certificates and tokens. */
 export class NodeServices implements AsyncDisposable {
   readonly encryption: Encryption = new Encryption();
   readonly content: NodeContent = new NodeContent();
@@ -59,13 +58,13 @@ export class NodeServices implements AsyncDisposable {
   #parts: StartedServices | undefined;
   readonly #release = new ReleaseStack();
 
-  /** Duties of masters that these services bring. They begin once the services have started. */
+  /** The master duties of these services. They wait until the services have started. */
   duties(random: Random): readonly Duty[] {
     const parts = this.#started.promise;
     return [controllersOf(parts, this.#formats, random), formationObjects(parts, this.#formats)];
   }
 
-  /** Starts what the settings name. Faces that cannot be served yet are tried again by themselves. */
+  /** Starts the configured services. A face that fails to start is retried in the background. */
   start(options: ServiceOptions): void {
     const { cluster, node, name, config, directory, clock, random, logger, metrics } = options;
     const abort = new AbortController();
@@ -139,12 +138,12 @@ export class NodeServices implements AsyncDisposable {
     return this.#require().pods.agents;
   }
 
-  /** How this node runs programs. */
+  /** The state of this node's pod runtimes. */
   runtimes(): readonly RuntimeReport[] {
     return this.#parts?.pods.reports() ?? [];
   }
 
-  /** Programs outlive a restart of the node, and end where it has left its cluster. */
+  /** Programs keep running across a restart, but are stopped if the node has left its cluster. */
   async beforeStop(reason: "stopped" | "left" | "rotated" | "failed"): Promise<void> {
     if (reason === "left") await this.#parts?.pods.endPrograms();
     if (reason === "stopped") await this.#parts?.pods.prepareRestart();

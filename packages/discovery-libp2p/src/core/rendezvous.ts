@@ -13,7 +13,7 @@ export interface Rendezvous {
   readonly context: Uint8Array;
 }
 
-/** Bytes of what a group is derived from. */
+/** The length of a group's secret in bytes. */
 export const groupLength = 32;
 
 const base32 = "abcdefghijklmnopqrstuvwxyz234567";

@@ -16,10 +16,10 @@ const addressPattern = /^(?:\[[0-9a-fA-F:.]+(?:%[\w.-]+)?\]|[\w.-]+):\d{1,5}$/;
 const maxAddressLength = 261;
 const signatureLength = 64;
 
-/** A message that was taken apart and is not yet believed. */
+/** A parsed message whose signature has not been verified. */
 export interface SignedWhereabouts {
   readonly whereabouts: Whereabouts;
-  /** What the signature is over. */
+  /** The signed bytes. */
   readonly message: Uint8Array;
   readonly signature: Uint8Array;
 }
@@ -34,7 +34,7 @@ export function encodeBody({ id, addresses }: Whereabouts): Uint8Array {
   return encode({ id, addresses: addresses.slice(0, maxAddresses) }, rfc8949EncodeOptions);
 }
 
-/** The bytes that travel. */
+/** Encodes a message for the wire. */
 export function encodeWhereabouts(body: Uint8Array, signature: Uint8Array): Uint8Array {
   return encode({ version: 1, body, signature }, rfc8949EncodeOptions);
 }
