@@ -68,22 +68,20 @@ export function registryClient(url: string) {
   return { url, call, outcome, push };
 }
 
-/** One node per letter of `zones`, each with a registry, over one catalog. Up to three copies are kept. */
+/** One node per letter of `zones`, each with a registry, over one catalog. The first three are voters. */
 export async function testCluster(zones: string, options: Partial<ClusterContentOptions> = {}) {
   const { network, connect } = testNetwork();
   const catalog = Object.assign(memoryCatalog(), { compactedRevision: () => 0 as Revision });
-  const members: { id: NodeId; zone: string; isAlive: boolean }[] = [];
-  const start = async (zone: string) => {
+  const members: { id: NodeId; zone: string; isAlive: boolean; isVoter: boolean }[] = [];
+  const start = async (zone: string, index: number) => {
     const transport = await connect();
-    const member = { id: transport.localId, zone, isAlive: true };
+    const member = { id: transport.localId, zone, isAlive: true, isVoter: index < 3 };
     members.push(member);
-    const copies = () => Math.min(3, zones.length);
     const content = await openClusterContent({
       directory: temporaryDirectory(),
       transport,
       catalog,
       members: () => members,
-      copies,
       ...options,
     });
     onTestFinished(async () => content[Symbol.asyncDispose]());

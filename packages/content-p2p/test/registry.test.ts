@@ -216,6 +216,14 @@ describe("deletion", () => {
     await expect(images.remove("revoada.internal/team/app:v1")).rejects.toMatchObject(code("CONTENT_NOT_FOUND"));
   });
 
+  test("pruning removes an old image whose tag was moved, and keeps a recent one", async () => {
+    let nowMs = 0;
+    const { first } = await testCluster("a", { clock: { ...systemClock(), wallMs: () => nowMs } });
+    for (nowMs of [1, 2, 3]) await first.push("app", "latest", imageOf(nowMs));
+    expect(await first.images.prune(1)).toEqual([`revoada.internal/app@${image.digest}`]);
+    expect([await first.blobs.collect(), (await first.images.list()).length]).toEqual([3, 2]);
+  });
+
   test("a sweep releases the layer of an abandoned push only after hours", async () => {
     let nowMs = 0;
     const { first } = await testCluster("a", { clock: { ...systemClock(), wallMs: () => nowMs } });

@@ -55,6 +55,17 @@ test("copies cannot be collected between their replication and the commit", asyn
   await expect.poll(() => first.blobs.collect(), patiently).toBe(1);
 });
 
+test("a catalog value is copied to the voters, and to another node in place of a dead one", async () => {
+  const { nodes, first, holders } = await testCluster("aaaaaaaa");
+  const publish = (seed: number) =>
+    first.values.publish([bytesOf(100, seed)], async ([blob]) =>
+      holders(blob!.hash).map(({ member }) => member.isVoter),
+    );
+  expect(await publish(1)).toEqual([true, true, true]);
+  nodes[1]!.kill();
+  expect(await publish(2)).toEqual([true, true, false]);
+});
+
 test("an image is pulled from every node after the one that it was pushed to and the quorum are gone", async () => {
   const { nodes, first, catalog } = await testCluster("aaaaa");
   const image = imageOf(1);

@@ -36,6 +36,7 @@ export class ContentControl {
       collect: (fields) =>
         blobs.collect(fields.boolean("all") ? 0 : cluster.declaration.strategy.content.gcRetentionMs),
       listImages: () => content.images.list(),
+      pruneImages: (fields) => content.images.prune(fields.number("ageMs")),
       removeImage: (fields) => content.images.remove(text(fields, "name")),
       token: (fields) => registries.issueToken(fields.oneOf("access", ["pull", "push"]), fields.number("ttlMs")),
       registries: async () => registries.urls,

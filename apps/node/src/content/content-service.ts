@@ -4,7 +4,7 @@ import {
   type ClusterContent,
   type ContentMember,
 } from "@revoada/content-p2p/cluster";
-import { replicasOf, type ClusterNodes, type ProtocolHandler } from "@revoada/fabric";
+import { type ClusterNodes, type ProtocolHandler } from "@revoada/fabric";
 import { ContentControl } from "./content-control.ts";
 import type { ContentServiceOptions } from "./options.ts";
 import { Registries } from "./registries.ts";
@@ -29,9 +29,9 @@ function parseMirror(setting: string): [host: string, url: string] {
 
 function membersOf(nodes: ClusterNodes): ContentMember[] {
   const { members } = nodes.membership();
-  return Array.from(nodes.formation().nodes, ([id, { zone }]) => {
+  return Array.from(nodes.formation().nodes, ([id, { zone, replica }]) => {
     const status = members.get(id)?.status;
-    return { id, zone, isAlive: status === "alive" || status === "suspect" };
+    return { id, zone, isVoter: replica === "voter", isAlive: status === "alive" || status === "suspect" };
   });
 }
 
@@ -55,7 +55,6 @@ export async function startContentService(options: ContentServiceOptions): Promi
     },
     catalog: cluster.catalog(),
     members: () => membersOf(nodes),
-    copies: () => Math.max(1, replicasOf(nodes.formation(), "voter").length),
     routers: [hints, options.dht],
     mirrors: new Map(config.registryMirrors?.map(parseMirror)),
     quotaBytes: config.contentQuota ?? defaultQuotaBytes,

@@ -25,8 +25,6 @@ export interface ClusterContentOptions extends Omit<ContentOptions, "peers" | "i
   readonly catalog: PrivateCatalog & Pick<Catalog, "compactedRevision">;
   /** The nodes that store blobs, this one included. */
   readonly members: () => readonly ContentMember[];
-  /** How many copies of a blob the cluster keeps. */
-  readonly copies: () => number;
   /** The registries to pull through: each host, as in an image name, with its URL. */
   readonly mirrors?: ReadonlyMap<string, string>;
 }
@@ -45,7 +43,7 @@ export interface ClusterContent extends AsyncDisposable {
   sweep(): Promise<void>;
 }
 
-/** A change of the live members must last for one check before copies are made, so that a restart moves no data. */
+/** A repair follows one check after the members changed, so that a quick restart moves no data. */
 const checkMs = 5_000;
 const [retryMs, repairMs, sweepMs] = [60_000, 600_000, 3_600_000];
 /** How long a pushed layer waits for its manifest. */
@@ -63,7 +61,7 @@ export async function openClusterContent(options: ClusterContentOptions): Promis
   });
   const wallMs = (): number => node.context.clock.wallMs();
   const records = new Records(privateCatalog(catalog, recordOwner));
-  const replicator: Replicator = new Replicator(node, records, options.copies);
+  const replicator: Replicator = new Replicator(node, records, members);
   const repositories = new Repositories(records, replicator, wallMs);
   const mirror = new Mirror(node, records, replicator, options.mirrors ?? new Map());
   const backend: Backend = { node, repositories, replicator, mirror };
@@ -102,8 +100,8 @@ async function maintain(
   while (!signal.aborted) {
     try {
       await sleep(clock, checkMs, signal);
-      const alive = options.members().flatMap(({ id, isAlive }) => (isAlive ? id : []));
-      const view = [options.copies(), ...alive.sort()].join();
+      const alive = options.members().filter(({ isAlive }) => isAlive);
+      const view = JSON.stringify(alive);
       if (view !== seen) repairAtMs = Math.min(repairAtMs, clock.monotonicMs() + checkMs);
       seen = view;
       if (clock.monotonicMs() >= repairAtMs && content.blobs.list().length > 0) {

@@ -32,7 +32,7 @@ export function namedFiles(records: Records, replicator: Replicator, wallMs: () 
       if (/^[0-9a-f]{64}$/.test(name) && name !== hash)
         throw new InvalidValueError("name", name, "a name that cannot be mistaken for another blob's hash");
       const file = { name, hash, size, addedMs: wallMs() };
-      await replicator.publish([hash], "majority", () =>
+      await replicator.publish([hash], "spread", () =>
         records.update(async () => {
           const old = await records.get<NamedFile>(key);
           return {

@@ -6,6 +6,8 @@ export interface ContentMember {
   readonly id: NodeId;
   readonly zone: string;
   readonly isAlive: boolean;
+  /** The cluster keeps as many copies of a blob as it has voters. */
+  readonly isVoter: boolean;
 }
 
 /**

@@ -49,14 +49,14 @@ export class Records {
   }
 
   /** The records under a prefix, in key order. Always linearizable. */
-  async list<T>(prefix: string, limit: number = Infinity): Promise<StoredRecord<T>[]> {
+  async list<T>(prefix: string): Promise<StoredRecord<T>[]> {
     const end = Buffer.concat([Buffer.from(prefix), Uint8Array.of(0xff)]);
     const records: StoredRecord<T>[] = [];
     for (let start = prefix; ; start = `${records.at(-1)?.key}\0`) {
-      const request = { start: Buffer.from(start), end, limit: Math.min(limit, pageSize), count: false };
+      const request = { start: Buffer.from(start), end, limit: pageSize, count: false };
       const { entries, more } = await this.#catalog.range(request);
       records.push(...entries.map((entry) => parse<T>(entry)));
-      if (!more || records.length >= limit) return records;
+      if (!more) return records;
     }
   }
 

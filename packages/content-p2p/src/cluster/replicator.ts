@@ -3,10 +3,19 @@ import { abortable, sleep } from "../async.ts";
 import type { ContentNode } from "../content-node.ts";
 import { ContentError, messageOf } from "../errors.ts";
 import { encode, withStream, type MessageStream } from "../exchange/wire.ts";
+import { parseValueHold } from "../large-values/reference.ts";
+import { placement, type ContentMember } from "./placement.ts";
 import { holdKey, type Records } from "./records.ts";
 
-/** How many copies must exist before a reference to a blob is committed: as many as the cluster keeps, or a majority of that number. */
-export type Durability = "all" | "majority";
+/**
+ * `spread`: on any nodes; a majority of the copies must exist before a commit.
+ * `voters`: on the voters first, so that a catalog value survives whatever the log survives; all copies must exist before a commit.
+ */
+type Policy = "spread" | "voters";
+
+function policyOf(holds: readonly { readonly key: string }[]): Policy {
+  return holds.some(({ key }) => parseValueHold(key) !== undefined) ? "voters" : "spread";
+}
 
 /** How many nodes beyond the preferred holders are tried. */
 const spareHolders = 5;
@@ -21,21 +30,21 @@ const unknownOutcomeMs = 30_000;
 export class Replicator {
   readonly #node: ContentNode;
   readonly #records: Records;
-  readonly #copies: () => number;
+  readonly #members: () => readonly ContentMember[];
 
-  constructor(node: ContentNode, records: Records, copies: () => number) {
+  constructor(node: ContentNode, records: Records, members: () => readonly ContentMember[]) {
     this.#node = node;
     this.#records = records;
-    this.#copies = copies;
+    this.#members = members;
     node.server.handle("replicate", (request, stream) => this.#serve(request, stream));
   }
 
   /** Copies local blobs to their holders, then runs `commit`, which must write a hold for each. No copy can be collected in between. */
-  async publish<T>(hashes: readonly ContentHash[], durability: Durability, commit: () => Promise<T>): Promise<T> {
-    const required = durability === "all" ? this.#copies() : Math.floor(this.#copies() / 2) + 1;
+  async publish<T>(hashes: readonly ContentHash[], policy: Policy, commit: () => Promise<T>): Promise<T> {
+    const required = policy === "voters" ? this.#copies() : Math.floor(this.#copies() / 2) + 1;
     const { promise: released, resolve: release } = Promise.withResolvers<void>();
     try {
-      for (const hash of hashes) await this.#replicate(hash, required, released);
+      for (const hash of hashes) await this.#replicate(hash, policy, required, released);
     } catch (error) {
       release();
       throw error;
@@ -48,14 +57,17 @@ export class Replicator {
 
   /** Restores the number of copies of each held blob that this node has. Returns how many still have too few. */
   async repair(): Promise<number> {
-    const held = new Set((await this.#records.list("hold/")).map(({ key }) => key.split("/")[1] as ContentHash));
+    const held = Map.groupBy(await this.#records.list("hold/"), ({ key }) => key.split("/")[1] as ContentHash);
     const failures: unknown[] = [];
-    for (const hash of held) {
+    for (const [hash, holds] of held) {
       this.#node.signal.throwIfAborted();
       if (!(await this.#node.has(hash))) continue;
-      const holders = this.#node.context.peers(hash).slice(0, this.#copies());
+      const policy = policyOf(holds);
+      const holders = this.candidates(hash, policy).slice(0, this.#copies());
       if ((await this.#countComplete(hash, holders)) === holders.length) continue;
-      await this.#replicate(hash, holders.length, Promise.resolve()).catch((error: unknown) => failures.push(error));
+      await this.#replicate(hash, policy, holders.length, Promise.resolve()).catch((error: unknown) =>
+        failures.push(error),
+      );
     }
     const { logger, metrics } = this.#node.context;
     metrics.gauge("revoada_content_under_replicated_blobs", failures.length);
@@ -70,9 +82,10 @@ export class Replicator {
    * Counting only preceding nodes means that two nodes never rely on each other's copy.
    */
   async isRetained(hash: ContentHash): Promise<boolean> {
-    if ((await this.#records.list(holdKey(hash, ""), 1)).length === 0) return false;
-    const { peers, transport } = this.#node.context;
-    const order = peers(hash).slice(0, this.#copies() + spareHolders);
+    const holds = await this.#records.list(holdKey(hash, ""));
+    if (holds.length === 0) return false;
+    const { transport } = this.#node.context;
+    const order = this.candidates(hash, policyOf(holds));
     const position = order.indexOf(transport.localId);
     const preceding = position < 0 ? order : order.slice(0, position);
     return preceding.length < this.#copies() || (await this.#countComplete(hash, preceding)) < this.#copies();
@@ -88,15 +101,29 @@ export class Replicator {
     return (await confirmed) || (await this.#node.providers(hash)).some(({ complete }) => complete);
   }
 
+  /** The live nodes that may hold a blob, in order of preference. */
+  candidates(hash: ContentHash, policy: Policy): NodeId[] {
+    const members = this.#members();
+    const voters = policy === "voters" ? members.filter(({ isVoter }) => isVoter) : [];
+    return [...new Set([...placement(hash, voters), ...placement(hash, members)])].slice(
+      0,
+      this.#copies() + spareHolders,
+    );
+  }
+
+  #copies(): number {
+    return Math.max(1, this.#members().filter(({ isVoter }) => isVoter).length);
+  }
+
   async #countComplete(hash: ContentHash, nodes: readonly NodeId[]): Promise<number> {
     const answers = await Promise.all(nodes.map((node) => this.#node.askProvider(node, hash, this.#node.signal)));
     return answers.filter((answer) => answer?.complete === true).length;
   }
 
-  async #replicate(hash: ContentHash, required: number, released: Promise<void>): Promise<void> {
-    const { peers, transport } = this.#node.context;
+  async #replicate(hash: ContentHash, policy: Policy, required: number, released: Promise<void>): Promise<void> {
+    const { transport } = this.#node.context;
     void released.then(this.#node.pin(hash));
-    const candidates = [...new Set([...peers(hash).slice(0, this.#copies() + spareHolders), transport.localId])];
+    const candidates = [...new Set([...this.candidates(hash, policy), transport.localId])];
     let reason = `only ${candidates.length} nodes are alive`;
     const placeOneCopy = async (): Promise<boolean> => {
       for (let peer = candidates.shift(); peer !== undefined; peer = candidates.shift()) {

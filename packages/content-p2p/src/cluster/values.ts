@@ -8,7 +8,10 @@ import type { Replicator } from "./replicator.ts";
 
 export function valueBlobs(node: ContentNode, replicator: Replicator): ValueBlobs {
   return {
-    read: (hash, signal) => readAll(node.read(hash, signal && { signal }), "a catalog value", maxLargeValueBytes),
+    read(hash, signal = node.signal) {
+      const from = replicator.candidates(hash, "voters");
+      return readAll(node.read(hash, { from, signal }), "a catalog value", maxLargeValueBytes);
+    },
     async publish(values, commit) {
       const writers: BlobWriter[] = [];
       const blobs: BlobRef[] = [];
@@ -21,7 +24,7 @@ export function valueBlobs(node: ContentNode, replicator: Replicator): ValueBlob
         }
         return await replicator.publish(
           blobs.map(({ hash }) => hash),
-          "all",
+          "voters",
           () => commit(blobs),
         );
       } finally {

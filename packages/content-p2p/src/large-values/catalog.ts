@@ -173,10 +173,15 @@ class Resolver {
   }
 
   async *watch(batches: AsyncIterable<WatchBatch>, signal: AbortSignal): AsyncGenerator<WatchBatch> {
-    for await (const batch of batches) {
-      if (batch.type === "reset") yield { ...batch, entries: await this.#entries(batch.entries, signal) };
-      else if (batch.type === "progress" || !batch.events.some(eventHasReference)) yield batch;
-      else yield { ...batch, events: await this.#events(batch.events, signal) };
+    try {
+      for await (const batch of batches) {
+        if (batch.type === "reset") yield { ...batch, entries: await this.#entries(batch.entries, signal) };
+        else if (batch.type === "progress" || !batch.events.some(eventHasReference)) yield batch;
+        else yield { ...batch, events: await this.#events(batch.events, signal) };
+      }
+    } catch (error) {
+      // An aborted watch ends without an error, also in the middle of a value.
+      if (!signal.aborted) throw error;
     }
   }
 

@@ -52,7 +52,7 @@ export function parseValueHold(hold: string): { readonly hash: ContentHash; read
 /** Where large values are kept. */
 export interface ValueBlobs {
   read(hash: ContentHash, signal: AbortSignal | undefined): Promise<Uint8Array>;
-  /** Stores values on as many nodes as the cluster keeps copies, and pins them there while `commit` runs. */
+  /** Stores values on as many nodes as there are voters, and pins them there while `commit` runs. */
   publish<T>(
     values: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
     commit: (blobs: readonly BlobRef[]) => Promise<T>,

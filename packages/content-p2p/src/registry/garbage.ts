@@ -44,6 +44,17 @@ export function selectImage(repository: Repository, reference: string): Reposito
   ];
 }
 
+/** The images that have no tag and were pushed before `beforeMs`, with the parts that nothing else uses. */
+export function selectUntagged(repository: Repository, beforeMs: number): RepositoryRecord[] {
+  const links = [...repository.manifest, ...repository.blob];
+  const roots = [...repository.tag, ...links.filter(({ value }) => value.pushedMs >= beforeMs)];
+  const used = reachable(
+    repository,
+    roots.map(({ value }) => value.digest),
+  );
+  return links.filter(({ value }) => !used.has(value.digest));
+}
+
 /** Blobs that no manifest refers to and that were pushed before `beforeMs`. */
 export function selectOrphans(repository: Repository, beforeMs: number): RepositoryRecord[] {
   const used = new Set(repository.manifest.flatMap(({ value }) => value.references));

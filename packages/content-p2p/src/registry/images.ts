@@ -1,6 +1,6 @@
 import type { ByteSource } from "../async.ts";
 import { ContentError } from "../errors.ts";
-import { selectImage } from "./garbage.ts";
+import { selectImage, selectUntagged } from "./garbage.ts";
 import type { Backend } from "./http.ts";
 import { importImages, type ImportedImage } from "./import.ts";
 import { formatImageName, parseImageName } from "./oci.ts";
@@ -19,6 +19,8 @@ export interface Images {
   list(): Promise<readonly ImageInfo[]>;
   /** Removes a tag or digest, and the parts that no other image uses. Returns its full name; rejects with `CONTENT_NOT_FOUND`. */
   remove(name: string): Promise<string>;
+  /** Removes the images without a tag that are older than `ageMs`, and returns their names. */
+  prune(ageMs: number): Promise<readonly string[]>;
 }
 
 async function listRepository({ repositories }: Backend, repository: string): Promise<ImageInfo[]> {
@@ -46,6 +48,18 @@ export function images(backend: Backend): Images {
       const all: ImageInfo[] = [];
       for (const repository of await repositories.names()) all.push(...(await listRepository(backend, repository)));
       return all.sort((a, b) => (a.name < b.name ? -1 : 1));
+    },
+    async prune(ageMs) {
+      const beforeMs = backend.node.context.clock.wallMs() - ageMs;
+      const removed: string[] = [];
+      for (const repository of await repositories.names()) {
+        const names = async (): Promise<Set<string>> =>
+          new Set((await listRepository(backend, repository)).map(({ name }) => name));
+        const before = await names();
+        await repositories.delete(repository, (records) => selectUntagged(records, beforeMs));
+        removed.push(...before.difference(await names()));
+      }
+      return removed;
     },
     async remove(name) {
       const image = parseImageName(name);

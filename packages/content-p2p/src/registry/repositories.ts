@@ -95,7 +95,7 @@ export class Repositories {
   /** Replicates a pinned local blob and links it into a repository. */
   async putBlob(name: string, blob: DigestedBlob): Promise<void> {
     const put = linkWrites(name, "blob", { ...blob, pushedMs: this.#wallMs() });
-    await this.#replicator.publish([blob.hash], "majority", () => this.#records.commit({ put }));
+    await this.#replicator.publish([blob.hash], "spread", () => this.#records.commit({ put }));
   }
 
   /** Links a blob of another repository. Returns false if that one does not have it. */
@@ -121,7 +121,7 @@ export class Repositories {
       require: required.map(({ key }) => key),
       put: [...linkWrites(name, "manifest", link), ...tagWrites],
     };
-    if (!(await this.#replicator.publish([blob.hash], "majority", () => this.#records.commit(change))))
+    if (!(await this.#replicator.publish([blob.hash], "spread", () => this.#records.commit(change))))
       throw new RegistryError(400, "MANIFEST_BLOB_UNKNOWN", "a part of the image was deleted during the push");
   }
 

@@ -21,7 +21,7 @@ export interface ContentStoreFixture extends AsyncDisposable {
   readonly left: ContentStore;
   readonly right: ContentStore;
   readonly third: ContentStore;
-  /** Makes `right` serve other bytes than those it was given, for every blob that it holds now. */
+  /** Corrupts every blob that `right` has now. */
   corruptRight(): Promise<void>;
 }
 

@@ -5,7 +5,7 @@ import { formatSpan, renderTable } from "../output.ts";
 import { formatBytes } from "../progress.ts";
 import { clientFlags, durationFlag, show } from "./common.ts";
 
-const defaultTokenTtlMs = 86_400_000;
+const dayMs = 86_400_000;
 
 const importImage: CommandSpec = {
   path: ["image", "import"],
@@ -64,6 +64,26 @@ const remove: CommandSpec = {
   }),
 };
 
+const prune: CommandSpec = {
+  path: ["image", "prune"],
+  summary: "remove the images that have no tag",
+  details: [
+    "An image stays when its tag is moved, because pods may name it by digest. This does not check whether any do.",
+  ],
+  arguments: [],
+  flags: [
+    { name: "older-than", value: "DURATION", summary: "only those pushed before (default: 24h)" },
+    ...clientFlags,
+  ],
+  examples: [{ command: "revoada image prune --older-than 7d", meaning: "keep the builds of the last week" }],
+  run: withContent(async (client, invocation) => {
+    const removed = await client.call<string[]>("pruneImages", {
+      ageMs: durationFlag(invocation, "older-than") ?? dayMs,
+    });
+    show(invocation, { removed }, () => removed.map((name) => `removed ${name}\n`).join("") || "nothing to remove\n");
+  }),
+};
+
 const token: CommandSpec = {
   path: ["image", "token"],
   summary: "print a password for the registry of every node",
@@ -84,7 +104,7 @@ const token: CommandSpec = {
     const access = invocation.has("pull-only") ? "pull" : "push";
     const issued = await client.call<{ token: string }>("token", {
       access,
-      ttlMs: durationFlag(invocation, "ttl") ?? defaultTokenTtlMs,
+      ttlMs: durationFlag(invocation, "ttl") ?? dayMs,
     });
     show(invocation, issued, () => `${issued.token}\n`);
   }),
@@ -109,4 +129,4 @@ const registry: CommandSpec = {
 };
 
 /** The commands of `revoada image`. */
-export const imageCommands: readonly CommandSpec[] = [importImage, list, remove, token, registry];
+export const imageCommands: readonly CommandSpec[] = [importImage, list, remove, prune, token, registry];
