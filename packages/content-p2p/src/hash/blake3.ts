@@ -20,7 +20,7 @@ const rotate = (word: number, bits: number): number => (word >>> bits) | (word <
 /**
  * Compresses the `length` bytes of a chunk or parent node at `words[at]` into a chaining value at `out[outAt]` (§2.2).
  *
- * State and message are local variables so that V8 keeps them out of arrays. Each line of a round is half of the function G.
+ * State and message are local variables so that V8 keeps them out of arrays. Each pair of lines in a round is the function G.
  */
 // prettier-ignore
 function compress(words: Int32Array, at: number, length: number, counter: number, lastFlags: number, out: Int32Array, outAt: number): void {
@@ -37,20 +37,20 @@ function compress(words: Int32Array, at: number, length: number, counter: number
     let v12 = counter | 0, v13 = 0, v14 = Math.min(length, blockBytes), v15 = length > blockBytes ? flags : flags | lastFlags;
     for (let round = 0; ; round++) {
       v0 = (v0 + m0 + v4) | 0; v12 = rotate(v12 ^ v0, 16); v8 = (v8 + v12) | 0; v4 = rotate(v4 ^ v8, 12);
-      v1 = (v1 + m2 + v5) | 0; v13 = rotate(v13 ^ v1, 16); v9 = (v9 + v13) | 0; v5 = rotate(v5 ^ v9, 12);
-      v2 = (v2 + m4 + v6) | 0; v14 = rotate(v14 ^ v2, 16); v10 = (v10 + v14) | 0; v6 = rotate(v6 ^ v10, 12);
-      v3 = (v3 + m6 + v7) | 0; v15 = rotate(v15 ^ v3, 16); v11 = (v11 + v15) | 0; v7 = rotate(v7 ^ v11, 12);
       v0 = (v0 + m1 + v4) | 0; v12 = rotate(v12 ^ v0, 8); v8 = (v8 + v12) | 0; v4 = rotate(v4 ^ v8, 7);
+      v1 = (v1 + m2 + v5) | 0; v13 = rotate(v13 ^ v1, 16); v9 = (v9 + v13) | 0; v5 = rotate(v5 ^ v9, 12);
       v1 = (v1 + m3 + v5) | 0; v13 = rotate(v13 ^ v1, 8); v9 = (v9 + v13) | 0; v5 = rotate(v5 ^ v9, 7);
+      v2 = (v2 + m4 + v6) | 0; v14 = rotate(v14 ^ v2, 16); v10 = (v10 + v14) | 0; v6 = rotate(v6 ^ v10, 12);
       v2 = (v2 + m5 + v6) | 0; v14 = rotate(v14 ^ v2, 8); v10 = (v10 + v14) | 0; v6 = rotate(v6 ^ v10, 7);
+      v3 = (v3 + m6 + v7) | 0; v15 = rotate(v15 ^ v3, 16); v11 = (v11 + v15) | 0; v7 = rotate(v7 ^ v11, 12);
       v3 = (v3 + m7 + v7) | 0; v15 = rotate(v15 ^ v3, 8); v11 = (v11 + v15) | 0; v7 = rotate(v7 ^ v11, 7);
       v0 = (v0 + m8 + v5) | 0; v15 = rotate(v15 ^ v0, 16); v10 = (v10 + v15) | 0; v5 = rotate(v5 ^ v10, 12);
-      v1 = (v1 + m10 + v6) | 0; v12 = rotate(v12 ^ v1, 16); v11 = (v11 + v12) | 0; v6 = rotate(v6 ^ v11, 12);
-      v2 = (v2 + m12 + v7) | 0; v13 = rotate(v13 ^ v2, 16); v8 = (v8 + v13) | 0; v7 = rotate(v7 ^ v8, 12);
-      v3 = (v3 + m14 + v4) | 0; v14 = rotate(v14 ^ v3, 16); v9 = (v9 + v14) | 0; v4 = rotate(v4 ^ v9, 12);
       v0 = (v0 + m9 + v5) | 0; v15 = rotate(v15 ^ v0, 8); v10 = (v10 + v15) | 0; v5 = rotate(v5 ^ v10, 7);
+      v1 = (v1 + m10 + v6) | 0; v12 = rotate(v12 ^ v1, 16); v11 = (v11 + v12) | 0; v6 = rotate(v6 ^ v11, 12);
       v1 = (v1 + m11 + v6) | 0; v12 = rotate(v12 ^ v1, 8); v11 = (v11 + v12) | 0; v6 = rotate(v6 ^ v11, 7);
+      v2 = (v2 + m12 + v7) | 0; v13 = rotate(v13 ^ v2, 16); v8 = (v8 + v13) | 0; v7 = rotate(v7 ^ v8, 12);
       v2 = (v2 + m13 + v7) | 0; v13 = rotate(v13 ^ v2, 8); v8 = (v8 + v13) | 0; v7 = rotate(v7 ^ v8, 7);
+      v3 = (v3 + m14 + v4) | 0; v14 = rotate(v14 ^ v3, 16); v9 = (v9 + v14) | 0; v4 = rotate(v4 ^ v9, 12);
       v3 = (v3 + m15 + v4) | 0; v14 = rotate(v14 ^ v3, 8); v9 = (v9 + v14) | 0; v4 = rotate(v4 ^ v9, 7);
       if (round === 6) break;
       // The message permutation consists of two cycles.
