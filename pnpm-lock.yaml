@@ -389,6 +389,25 @@ importers:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
+  examples/content-share:
+    dependencies:
+      '@revoada/content-p2p':
+        specifier: workspace:^
+        version: link:../../packages/content-p2p
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../packages/fabric
+      '@revoada/transport-tls':
+        specifier: workspace:^
+        version: link:../../packages/transport-tls
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
   examples/face-config-http:
     devDependencies:
       '@revoada/fabric':
