@@ -45,6 +45,7 @@ const allowed: Readonly<Record<Tag, readonly string[] | undefined>> = {
 /** Examples show what one package can do alone: what they say that they need is all they may use. */
 const narrowed: Readonly<Record<string, readonly string[]>> = {
   "examples/raft-alone": ["fabric", "consensus-raft"],
+  "examples/content-share": ["fabric", "content-p2p", "transport-tls"],
   "examples/face-config-http": ["fabric"],
   "examples/topology-three-regions": ["fabric", "topology"],
 };

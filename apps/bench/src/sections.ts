@@ -38,6 +38,11 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
   faces: { faces: async (scope) => ({ faces: await measureFaces(scope) }) },
   objects: table("objects", () => import("./faces/objects.ts")),
   containers: table("containers", () => import("./containers/containers.ts")),
+  content: {
+    ...table("content", () => import("./content/transfer.ts")),
+    ...table("content-writes", () => import("./content/consensus.ts")),
+    ...table("content-faults", () => import("./content/faults.ts")),
+  },
   groups: { groups: async (scope) => ({ groups: await measureGroups(scope) }) },
   snapshots: { snapshots: async (scope) => ({ snapshots: await measureSnapshots(scope) }) },
   losses: {
