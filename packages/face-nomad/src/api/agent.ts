@@ -67,7 +67,7 @@ function self({ api, rights, message }: Request): object {
       Client: { Enabled: true },
       ACL: { Enabled: settings.acl },
       TLSConfig: { EnableHTTP: settings.tls },
-      UI: { Enabled: false },
+      UI: { Enabled: false, ShowCLIHints: false },
       Version: {
         Version: nomadVersion,
         VersionPrerelease: "",

@@ -11,7 +11,7 @@ import { objectName } from "../names.ts";
 import { openCall, podNameOf } from "./agent-calls.ts";
 import { targetAllocation } from "./allocations.ts";
 
-type Messages = AsyncIterableIterator<Buffer[]>;
+type Messages = AsyncIterableIterator<Buffer[], undefined>;
 
 const handshakeMs = 10_000;
 const frameBytes = 32_768;
@@ -76,8 +76,8 @@ async function session(request: Request, socket: WebSocket, command: readonly st
     if (request.flag("ws_handshake")) {
       // Browsers cannot set headers on a WebSocket, so they send the token first.
       const cancel = request.api.context.clock.schedule(handshakeMs, () => socket.terminate());
-      const { value } = await messages.next().finally(cancel);
-      request.secret = struct({ auth_token: text })(JSON.parse(String(value)), "").auth_token || request.secret;
+      const { value: [first] = [] } = await messages.next().finally(cancel);
+      request.secret = struct({ auth_token: text })(JSON.parse(String(first)), "").auth_token || request.secret;
     }
     const stream = await start(request, command);
     forwardInput(messages, stream).catch((error: unknown) => {

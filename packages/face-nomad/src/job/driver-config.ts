@@ -17,6 +17,9 @@ export interface DriverConfig {
   readonly args: readonly string[];
   readonly work_dir: string;
   readonly network_mode: string;
+  readonly hostname: string;
+  readonly dns_servers: readonly string[];
+  readonly extra_hosts: readonly string[];
   readonly pids_limit: number;
   readonly cpu_hard_limit: boolean;
   readonly force_pull: boolean;
@@ -41,6 +44,9 @@ export const driverOptions: Fields<readonly string[]> = {
     "ports",
     "port_map",
     "network_mode",
+    "hostname",
+    "dns_servers",
+    "extra_hosts",
     "volumes",
     "mount",
     "mounts",
@@ -77,6 +83,9 @@ const decode = struct({
   args: list(word),
   work_dir: text,
   network_mode: text,
+  hostname: text,
+  dns_servers: list(text),
+  extra_hosts: list(text),
   pids_limit: whole,
   cpu_hard_limit: toggle,
   force_pull: toggle,

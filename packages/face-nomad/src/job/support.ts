@@ -56,10 +56,11 @@ function* groupRefusals(group: TaskGroup): Generator<string> {
   }
   for (const [name, { Type }] of Object.entries(group.Volumes))
     if (Type !== "host") yield `volume ${quote(name)}: ${Type.toUpperCase()} volumes are not supported`;
-  for (const { Mode, DNS } of networksOf(group)) {
+  for (const { Mode, DNS, Hostname } of networksOf(group)) {
     if (Mode === "bridge" && !hasImages) yield 'network mode "bridge" is supported only for docker';
     if (!["", "host", "bridge"].includes(Mode)) yield `network mode ${quote(Mode)} is not supported`;
-    if (DNS !== null) yield "the dns block of a network is not supported";
+    if ((DNS !== null || Hostname !== "") && !hasImages)
+      yield "dns and hostname of a network are supported only for docker";
   }
   for (const { HostNetwork } of portsOf(group))
     if (HostNetwork !== "default") yield `host_network ${quote(HostNetwork)} is not supported`;
@@ -103,7 +104,7 @@ function* groupWarnings(group: TaskGroup): Generator<string> {
   if (group.EphemeralDisk.Migrate) yield "the ephemeral disk is kept on the same node but not copied to another";
   if (networksOf(group).some(({ MBits }) => MBits > 0))
     yield "mbits has been deprecated as of Nomad 0.12.0. Please remove mbits from the network block";
-  if (networksOf(group).some(({ Hostname }) => Hostname !== "")) yield "the hostname of a network has no effect";
+
   for (const task of group.Tasks) yield* taskWarnings(task).map((warning) => `task ${quote(task.Name)}: ${warning}`);
 }
 

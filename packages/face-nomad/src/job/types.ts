@@ -63,7 +63,7 @@ export interface Network {
   readonly IP: string;
   readonly Hostname: string;
   readonly MBits: number;
-  readonly DNS: Fields | null;
+  readonly DNS: Readonly<Record<"Servers" | "Searches" | "Options", readonly string[]>> | null;
   readonly ReservedPorts: readonly Port[];
   readonly DynamicPorts: readonly Port[];
 }

@@ -188,10 +188,10 @@ function* minimumErrors({ CPU, Cores, MemoryMB }: Resources): Errors {
 }
 
 function* resourceErrors(resources: Resources): Errors {
-  const { CPU, Cores, MemoryMB, MemoryMaxMB, DiskMB } = resources;
+  const { CPU, Cores, MemoryMB, MemoryMaxMB } = resources;
   if (CPU > 0 && Cores > 0) yield "Task can only ask for 'cpu' or 'cores' resource, not both.";
   yield* nested(minimumErrors(resources));
-  if (DiskMB > 0) yield "Task can't ask for disk resources, they have to be specified at the task group level.";
+
   if (MemoryMaxMB !== 0 && MemoryMaxMB < MemoryMB)
     yield `MemoryMaxMB value (${MemoryMaxMB}) should be larger than MemoryMB value (${MemoryMB})`;
 }
@@ -248,7 +248,9 @@ function* groupErrors(job: JobSpec, group: TaskGroup): Errors {
   if (group.Name === "") yield "Missing task group name";
   if (group.Count < 0) yield "Task group count can't be negative";
   if (group.Count > maxCount) yield `Task group count can't exceed ${maxCount}`;
-  if (Tasks.length === 0) yield "Missing tasks for task group";
+  // Nomad adds the task of a Connect gateway itself. Such a group is refused later, with a better reason.
+  if (Tasks.length === 0 && group.Services.every(({ Connect }) => Connect === null))
+    yield "Missing tasks for task group";
   yield* placementErrors(job, group);
   yield* nested(restartErrors(group.RestartPolicy));
   if (reschedule !== null && isSystem(job)) yield "System jobs should not have a reschedule policy";

@@ -11,6 +11,7 @@ import {
   type PlacementMetrics,
 } from "../state/records.ts";
 import type { Transaction } from "../state/transaction.ts";
+import { taskVariables } from "./environment.ts";
 import { findPlacement, isInScope, mismatch, type PlacementRequest } from "./placement.ts";
 import { annotatePod, newPod, stopAnnotation, versionAnnotation } from "./pods.ts";
 import { rescheduleHistory } from "./reschedule.ts";
@@ -168,7 +169,10 @@ export class Plan {
       mayOversubscribe: schedulerConfig(tx).MemoryOversubscriptionEnabled,
       placedMs: tx.nowMs,
     });
-    tx.put("pods", newPod(allocation, group, job.ParentID || job.ID));
+    tx.put(
+      "pods",
+      newPod(allocation, group, job.ParentID || job.ID, taskVariables({ job, group, allocation, node: chosen.node })),
+    );
     if (previous !== undefined && tx.patch("allocations", previous, { NextAllocation: ID }).DesiredStatus === "run")
       this.#stop(previous, hasFailed ? stopReasons.rescheduled : stopReasons.updated);
   }

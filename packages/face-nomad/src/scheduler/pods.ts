@@ -1,8 +1,8 @@
 // The pod of an allocation, and the annotations through which the controller and the pod's worker talk.
-import { type Container, pendingPod, type Pod, workerAnnotation } from "@revoada/workload";
+import { type Container, pendingPod, type Pod, type PodSpec, workerAnnotation } from "@revoada/workload";
 import { type Fields, own } from "../decode.ts";
 import { driverConfig } from "../job/driver-config.ts";
-import { runtimeOf } from "../job/spec.ts";
+import { interpolate, runtimeOf } from "../job/spec.ts";
 import type { Task, TaskGroup } from "../job/types.ts";
 import { apiGroup, apiVersion, objectName, scoped } from "../names.ts";
 import type { AllocatedPort, Allocation, ClientStatus, TaskState } from "../state/records.ts";
@@ -81,8 +81,28 @@ function containerOf(task: Task): Container {
   };
 }
 
-/** `rootJob`: the id of the job, or of its parent. */
-export function newPod(allocation: Allocation, group: TaskGroup, rootJob: string): Pod {
+/** The containers of a group share one host name, resolver and hosts file. */
+function nameResolution(group: TaskGroup, values: Fields<string>): Partial<PodSpec> {
+  const expand = (text: string): string => interpolate(text, values);
+  const configs = group.Tasks.map(driverConfig);
+  const { DNS, Hostname } = group.Networks[0] ?? {};
+  const hostname = Hostname || configs.find((config) => config.hostname !== "")?.hostname;
+  const nameservers = [...(DNS?.Servers ?? []), ...configs.flatMap((config) => config.dns_servers)].map(expand);
+  const hosts = configs.flatMap((config) => config.extra_hosts).map((entry) => expand(entry).split(":"));
+  return {
+    ...(hostname === undefined ? {} : { hostname: expand(hostname) }),
+    ...(nameservers.length === 0 ? {} : { dnsPolicy: "None" }),
+    dnsConfig: {
+      nameservers,
+      searches: DNS?.Searches.map(expand) ?? [],
+      options: DNS?.Options.map((name) => ({ name })) ?? [],
+    },
+    hostAliases: hosts.map(([name = "", ...address]) => ({ ip: address.join(":"), hostnames: [name] })),
+  };
+}
+
+/** `rootJob`: the id of the job, or of its parent. `values`: what interpolations can refer to. */
+export function newPod(allocation: Allocation, group: TaskGroup, rootJob: string, values: Fields<string>): Pod {
   const { ID, Namespace, JobID } = allocation;
   const { kind } = schemas.allocations;
   const hostNetwork = usesHostNetwork(group);
@@ -120,6 +140,7 @@ export function newPod(allocation: Allocation, group: TaskGroup, rootJob: string
       runtimeClassName: runtimeOf(group),
       hostNetwork,
       restartPolicy: "Never",
+      ...(runtimeOf(group) === "cri" ? nameResolution(group, values) : {}),
       automountServiceAccountToken: false,
       terminationGracePeriodSeconds: Math.max(30, Math.ceil(stopNs / second)),
       containers: group.Tasks.map((task, index) => ({ ...containerOf(task), ...(index === 0 ? { ports } : {}) })),

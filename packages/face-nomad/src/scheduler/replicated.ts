@@ -3,7 +3,7 @@ import { findGroup, isBatch } from "../job/spec.ts";
 import type { TaskGroup } from "../job/types.ts";
 import { type Allocation, type Deployment, hasEnded, isActive, isLive, type Job } from "../state/records.ts";
 import { jobKey } from "../state/tables.ts";
-import { isoTime } from "../time.ts";
+import { isoTime, toMs } from "../time.ts";
 import { awaitsPromotion, currentDeployment, joinDeployment } from "./deployments.ts";
 import { evaluate } from "./jobs.ts";
 import { type AllocationRequest, type Plan, stopReasons } from "./plan.ts";
@@ -18,11 +18,9 @@ const isCanary = (allocation: Allocation): boolean => allocation.DeploymentStatu
 export function holdsSlot(allocation: Allocation, job: Job): boolean {
   if (!hasEnded(allocation) || allocation.DesiredStatus === "stop") return isLive(allocation);
   if (allocation.ClientStatus === "complete" && !isBatch(job)) return false;
-  // During an update, an old allocation that fails must still wait for its reschedule delay.
-  return (
-    allocation.versionId === job.versionId ||
-    (!isBatch(job) && allocation.lineageId === job.lineageId && allocation.CreateTime > job.SubmitTime)
-  );
+  if (allocation.versionId === job.versionId) return true;
+  // An old allocation that fails during an update still waits for its reschedule delay.
+  return !isBatch(job) && allocation.lineageId === job.lineageId && (allocation.endedMs ?? 0) > toMs(job.SubmitTime);
 }
 
 /**
@@ -53,12 +51,10 @@ export class ReplicatedGroup {
     this.#startDeployment(toReplace.size > 0);
     for (const allocation of outdated)
       if (!toReplace.has(allocation)) plan.updateInPlace(allocation, job, this.#deploymentId());
-    const rollout = own(this.#deployment?.TaskGroups ?? {}, group.Name);
-    if (rollout !== undefined && awaitsPromotion(rollout)) {
-      if (!this.#isHalted()) this.#fill(rollout.DesiredCanaries, { ...this.#request(), isCanary: true });
-      this.#fill(group.Count, this.#unpromotedRequest());
+    this.#fill(group.Count, false);
+    if (this.#wantedCanaries() > 0) {
+      if (!this.#isHalted()) this.#fill(this.#wantedCanaries(), true);
     } else {
-      this.#fill(group.Count, this.#request());
       const remaining = this.#holders().filter((one) => toReplace.has(one));
       for (const previous of remaining.slice(0, this.#updateLimit()))
         plan.place({ ...this.#request(), slot: previous.slot, previous }, "DestructiveUpdate");
@@ -94,14 +90,23 @@ export class ReplicatedGroup {
     return { job: this.#job, group: this.#group, deploymentId: this.#deploymentId() };
   }
 
-  /** Until the canaries are promoted, the other slots are refilled with the version that they ran. */
-  #unpromotedRequest(): Omit<AllocationRequest, "slot"> {
-    const [latest] = this.#allocations()
-      .filter((one) => !isCanary(one))
-      .sort((a, b) => b.placedMs - a.placedMs);
-    const job = this.#plan.tx.get("versions", latest?.versionId ?? "");
+  #wantedCanaries(): number {
+    const rollout = own(this.#deployment?.TaskGroups ?? {}, this.#group.Name);
+    return rollout !== undefined && awaitsPromotion(rollout) ? rollout.DesiredCanaries : 0;
+  }
+
+  /** While the new version must not spread, a slot is refilled only with the version that it had. */
+  #sameVersion(previous: Allocation | undefined): Omit<AllocationRequest, "slot"> | undefined {
+    if (previous?.versionId === this.#job.versionId) return this.#request();
+    const job = this.#plan.tx.get("versions", previous?.versionId ?? "");
     const group = findGroup(job, this.#group.Name);
-    return job === undefined || group === undefined ? this.#request() : { job, group };
+    return job && group && { job, group };
+  }
+
+  /** False if the slot starts afresh: after a purge, a stop, scaling in, or a batch run of an older version. */
+  #isSucceeded({ lineageId, versionId, DesiredStatus, DesiredDescription }: Allocation): boolean {
+    if (lineageId !== this.#job.lineageId || DesiredDescription === stopReasons.unneeded) return false;
+    return !isBatch(this.#job) || versionId === this.#job.versionId || DesiredStatus === "stop";
   }
 
   #stopSurplus(): void {
@@ -131,27 +136,21 @@ export class ReplicatedGroup {
   }
 
   /** Fills the empty slots below `count`, and those whose allocation failed and is due to be rescheduled. */
-  #fill(count: number, request: Omit<AllocationRequest, "slot">): void {
-    const candidates = this.#allocations().filter(
-      (one) => isCanary(one) === (request.isCanary === true) && one.NextAllocation === "",
-    );
+  #fill(count: number, withCanaries: boolean): void {
+    const candidates = this.#allocations().filter((one) => isCanary(one) === withCanaries && one.NextAllocation === "");
     const bySlot = Map.groupBy(candidates, ({ slot }) => slot);
-    const mayGrow = !this.#isHalted() && request.job === this.#job;
+    const isHeldBack = this.#isHalted() || (this.#wantedCanaries() > 0 && !withCanaries);
     for (let slot = 0; slot < count && !this.#plan.tx.isFull; slot += 1) {
       const earlier = (bySlot.get(slot) ?? []).sort((a, b) => b.CreateTime - a.CreateTime);
       const holder = earlier.find((one) => holdsSlot(one, this.#job));
       if (holder !== undefined && !this.#isRescheduleDue(holder)) continue;
       const last = holder ?? earlier[0];
-      const previous =
-        last?.lineageId === this.#job.lineageId &&
-        last.DesiredDescription !== stopReasons.unneeded &&
-        (holder || !isBatch(this.#job) || last.DesiredStatus === "stop")
-          ? last
-          : undefined;
-      if (previous === undefined && !mayGrow) continue;
-      const kind = request.isCanary === true ? "Canary" : "Place";
+      const previous = last && this.#isSucceeded(last) ? last : undefined;
+      const request = isHeldBack ? this.#sameVersion(previous) : this.#request();
+      if (request === undefined) continue;
+      const kind = withCanaries ? "Canary" : "Place";
       this.#plan.place(
-        { ...request, slot, previous },
+        { ...request, slot, previous, isCanary: withCanaries },
         previous?.DesiredDescription === stopReasons.migrated ? undefined : kind,
       );
     }

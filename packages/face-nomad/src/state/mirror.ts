@@ -1,5 +1,6 @@
 import type { ObjectChange, ResourceRef } from "@revoada/fabric";
 import { changedRef, Informer, type InformerContext, refText } from "@revoada/workload";
+import { pick } from "../decode.ts";
 import { messageOf } from "../errors.ts";
 import { indexScope, MemoryState, rowScope, type State } from "./state.ts";
 import { type Rows, schemas, type TableName, tableOf, type TableSchema } from "./tables.ts";
@@ -12,6 +13,8 @@ export interface Query extends State {
   readonly scopes: ReadonlySet<string>;
   /** The revision of the last change to anything that was read. */
   index(): number;
+  /** True if something that was read has been written since. */
+  isStale(): boolean;
 }
 
 /** Keeps tables in memory, current with the catalog, and wakes the queries that wait for them. */
@@ -35,8 +38,8 @@ export class Mirror {
     this.#informer.onChange((changes, revision) => {
       this.#listedAt ??= revision;
       const scopes = changes.flatMap((change) => {
-        const table = tableOf(changedRef(change));
-        return table !== undefined && tables.includes(table) ? this.#apply(table, change, revision) : [];
+        const table = tableOf(changedRef(change), tables);
+        return table === undefined ? [] : this.#apply(table, change, revision);
       });
       for (const scope of scopes) for (const wake of this.#waiters.get(scope) ?? []) wake();
     });
@@ -76,6 +79,7 @@ export class Mirror {
     return {
       scopes,
       index: () => index,
+      isStale: () => scopes.values().some((scope) => (this.#changedAt.get(scope) ?? 0) > index),
       get: (table, key) => track(table, rowScope(table, key)).get(table, key),
       all: (table) => track(table, table).all(table),
       by: (table, name, value) => track(table, indexScope(table, name, value)).by(table, name, value),
@@ -124,7 +128,9 @@ export class Mirror {
       return scopes;
     } catch (error) {
       this.#context.logger.warn("ignoring an object that cannot be decoded", { object: ref, error: messageOf(error) });
-      return [];
+      return change.type === "put"
+        ? this.#apply(table, { type: "delete", ...pick(change.object, "ref", "revision") }, revision)
+        : [];
     }
   }
 }

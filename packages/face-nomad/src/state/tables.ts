@@ -2,6 +2,7 @@
 import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
 import {
   controllerOf,
+  demandOf,
   type Deployment as KubeDeployment,
   type KubernetesObject,
   type Node,
@@ -51,6 +52,8 @@ export interface Rows {
   namespaces: Namespace;
   pools: NodePool;
   variables: Variable;
+  /** The Secrets of the variables, without their content. An agent can decrypt them only one by one. */
+  sealedVariables: KubernetesObject;
   policies: AclPolicy;
   roles: AclRole;
   tokens: AclToken;
@@ -211,6 +214,11 @@ export const schemas: { readonly [Name in TableName]: TableSchema<Rows[Name]> } 
     (row) => scoped(row.Namespace, row.Path),
     (row) => row.Namespace,
   ),
+  sealedVariables: {
+    ...shared("", "Secret"),
+    namePrefix: "nomad-variable.",
+    decode: ({ ref }) => objectOf({ ref, value: {} }),
+  },
   policies: record<AclPolicy>("NomadPolicy", byName),
   roles: record<AclRole>("NomadRole", byId),
   tokens: secret<AclToken>(
@@ -221,15 +229,26 @@ export const schemas: { readonly [Name in TableName]: TableSchema<Rows[Name]> } 
   ),
   bootstrap: record<Indexed>("NomadBootstrap", () => onlyRow),
   scheduler: record<SchedulerConfig>("NomadScheduler", () => onlyRow),
-  pods: shared<Pod>("", "Pod", (pod) => ({ node: pod.spec.nodeName, deployment: deploymentKey(pod) })),
+  pods: {
+    ...shared<Pod>("", "Pod", (pod) => ({ node: pod.spec.nodeName, deployment: deploymentKey(pod) })),
+    decode(object) {
+      const pod = objectOf<Pod>(object);
+      // Throws for a malformed pod, which would otherwise fail every placement on its node.
+      demandOf(pod);
+      return pod;
+    },
+  },
   kubeNodes: shared<Node>("", "Node"),
   kubeDeployments: shared<KubeDeployment>("apps", "Deployment"),
 };
 
-export const tableNames: readonly TableName[] = Object.keys(schemas) as TableName[];
+/** The tables that the API reads. */
+export const tableNames: readonly TableName[] = (Object.keys(schemas) as TableName[]).filter(
+  (name) => name !== "sealedVariables",
+);
 
-export function tableOf(ref: ResourceRef): TableName | undefined {
-  return tableNames.find((name) => {
+export function tableOf(ref: ResourceRef, among: readonly TableName[] = tableNames): TableName | undefined {
+  return among.find((name) => {
     const { group, kind, namePrefix = "" } = schemas[name];
     return ref.kind === kind && (ref.group ?? "") === group && ref.name.startsWith(namePrefix);
   });

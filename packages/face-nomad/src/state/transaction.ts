@@ -30,6 +30,8 @@ export class Transaction implements State {
   readonly #base: State;
   readonly #written = new MemoryState();
   readonly #writes = new Map<string, Operation>();
+  /** The rows of the base that were replaced or deleted. */
+  readonly #shadowed = new Set<unknown>();
   readonly #checks = new Map<string, Operation>();
 
   constructor(base: State, moment: { readonly nowMs: number; readonly revision: number; readonly random: Random }) {
@@ -54,15 +56,16 @@ export class Transaction implements State {
   }
 
   get<Name extends TableName>(table: Name, key: string): Rows[Name] | undefined {
-    return (this.#writes.has(rowScope(table, key)) ? this.#written : this.#base).get(table, key);
+    const stored = this.#base.get(table, key);
+    return stored === undefined || this.#shadowed.has(stored) ? this.#written.get(table, key) : stored;
   }
 
   all<Name extends TableName>(table: Name): readonly Rows[Name][] {
-    return [...this.#unwritten(table, this.#base.all(table)), ...this.#written.all(table)];
+    return [...this.#unwritten(this.#base.all(table)), ...this.#written.all(table)];
   }
 
   by<Name extends TableName>(table: Name, index: IndexName, value: string): readonly Rows[Name][] {
-    return [...this.#unwritten(table, this.#base.by(table, index, value)), ...this.#written.by(table, index, value)];
+    return [...this.#unwritten(this.#base.by(table, index, value)), ...this.#written.by(table, index, value)];
   }
 
   /** Writes a row unless it is unchanged. */
@@ -70,6 +73,7 @@ export class Transaction implements State {
     const key = schemas[table].key(row);
     if (isDeepStrictEqual(this.get(table, key), row)) return row;
     const stamped = "ModifyTime" in row ? { ...row, ModifyTime: this.nowNs } : row;
+    this.#shadowed.add(this.#base.get(table, key));
     this.#written.set(table, key, stamped);
     this.#writes.set(rowScope(table, key), { type: "put", table, row: stamped });
     return stamped;
@@ -83,6 +87,7 @@ export class Transaction implements State {
   delete(table: TableName, key: string): void {
     const row = this.get(table, key);
     if (row === undefined) return;
+    this.#shadowed.add(row);
     this.#written.set(table, key, undefined);
     this.#writes.set(rowScope(table, key), { type: "delete", table, row });
   }
@@ -104,9 +109,7 @@ export class Transaction implements State {
     return uuidOf(this.random.bytes(16));
   }
 
-  #unwritten<Name extends TableName>(table: Name, rows: readonly Rows[Name][]): readonly Rows[Name][] {
-    return this.#writes.size === 0
-      ? rows
-      : rows.filter((row) => !this.#writes.has(rowScope(table, schemas[table].key(row))));
+  #unwritten<Row>(rows: readonly Row[]): readonly Row[] {
+    return rows.filter((row) => !this.#shadowed.has(row));
   }
 }

@@ -1,13 +1,18 @@
-import type { ObjectCatalog } from "@revoada/fabric";
-import { type FaceWorkerContext, sleep } from "@revoada/workload";
+import { isFabricError, type ObjectCatalog } from "@revoada/fabric";
+import { type FaceWorkerContext, type KubernetesObject, refOf, retry, sleep } from "@revoada/workload";
 import { taskMayRead } from "../acl/authorize.ts";
 import type { Template } from "../job/types.ts";
 import { digest } from "../names.ts";
 import { Mirror, type Query } from "../state/mirror.ts";
+import type { Variable } from "../state/records.ts";
+import { schemas } from "../state/tables.ts";
 import { MissingDependency, renderTemplate, type TemplateSources } from "../template/render.ts";
 import { toMs } from "../time.ts";
 import type { Sandbox } from "./sandbox.ts";
 
+/** A variable may be missing only because this node cannot decrypt it yet, which no change announces. */
+const missingRetryMs = 30_000;
+const decrypted = new WeakMap<KubernetesObject, Variable>();
 const mirrors = new WeakMap<
   ObjectCatalog,
   { readonly mirror: Mirror; readonly stop: AbortController; users: number }
@@ -20,7 +25,7 @@ function sharedMirror({ objects, clock, logger }: FaceWorkerContext, signal: Abo
   const shared = mirrors.get(objects) ?? {
     mirror: new Mirror({ objects, clock, logger, signal: stop.signal }, [
       "services",
-      "variables",
+      "sealedVariables",
       "policies",
       "bootstrap",
     ]),
@@ -74,15 +79,37 @@ export class Templates {
     await this.#mirror.synced();
     for (;;) {
       await this.#changed;
+      const variables = this.#mirror.query();
+      await retry("failed to read variables", { ...this.#sandbox.context.agent, signal: this.#signal }, () =>
+        this.#decrypt(variables),
+      );
       this.#signal.throwIfAborted();
+      if (variables.isStale()) continue;
       const query = this.#mirror.query();
       try {
-        return this.#render(query);
+        const changed = this.#render(query);
+        this.#changed = this.#awaitChange(query);
+        return changed;
       } catch (error) {
         if (!(error instanceof MissingDependency)) throw error;
         onMissing(error.message);
-      } finally {
-        this.#changed = this.#awaitChange(query);
+        this.#changed = this.#mirror.changed(query, this.#signal, missingRetryMs);
+      }
+    }
+  }
+
+  /** Decrypts the namespace's variables, as far as this node may, if a template might read them. */
+  async #decrypt(query: Query): Promise<void> {
+    const { agent, assignment } = this.#sandbox.context;
+    if (!this.#sandbox.task.Templates.some(({ EmbeddedTmpl: text }) => text === "" || text.includes("nomadVar")))
+      return;
+    for (const sealed of query.all("sealedVariables")) {
+      if (sealed.metadata.namespace !== assignment.job.Namespace || decrypted.has(sealed)) continue;
+      try {
+        const object = await agent.objects.get(refOf(sealed), { signal: this.#signal });
+        if (object !== undefined) decrypted.set(sealed, schemas.variables.decode(object));
+      } catch (error) {
+        if (isFabricError(error) && error.code !== "ACCESS_SECRET_UNREADABLE") throw error;
       }
     }
   }
@@ -109,7 +136,11 @@ export class Templates {
       env: sandbox.variables({}),
       nowMs: this.#nowMs,
       services: () => query.all("services").filter(({ Namespace }) => Namespace === job.Namespace),
-      variables: () => query.all("variables").filter(taskMayRead(query, identity)),
+      variables: () =>
+        query
+          .all("sealedVariables")
+          .flatMap((sealed) => decrypted.get(sealed) ?? [])
+          .filter(taskMayRead(query, identity)),
       file: (path) => directory.readText(sandbox.resolve(path)),
     };
     const outputs = sandbox.task.Templates.map((template) => {

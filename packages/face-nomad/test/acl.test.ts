@@ -1,0 +1,118 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { virtualClock } from "@revoada/fabric/memory";
+import { expect, test } from "vitest";
+import { Cluster } from "./support/cluster.ts";
+import { job, readyNode, task } from "./support/jobs.ts";
+
+async function bootstrapped(nomad = new Cluster()) {
+  await nomad.start({});
+  const BootstrapSecret = readFileSync(join(nomad.directory, "bootstrap-token"), "utf8");
+  nomad.token = (await nomad.put("acl/bootstrap", { BootstrapSecret })).SecretID;
+  return nomad;
+}
+
+async function tokenFor(nomad: Cluster, Rules: string, fields = {}): Promise<string> {
+  await nomad.put("acl/policy/p", { Name: "p", Rules });
+  await nomad.put("acl/role", { Name: "r", Policies: [{ Name: "p" }] });
+  return (await nomad.put("acl/token", { Type: "client", Roles: [{ Name: "r" }], ...fields })).SecretID;
+}
+
+test("bootstrapping needs the node's secret and works once", async () => {
+  await expect(
+    (await new Cluster().start({})).put("acl/bootstrap", { BootstrapSecret: crypto.randomUUID() }),
+  ).rejects.toThrow("403");
+  await expect((await bootstrapped()).put("acl/bootstrap")).rejects.toThrow("already done");
+});
+
+test("without a token, nothing can be read or changed", async () => {
+  const nomad = await bootstrapped();
+  await nomad.store(readyNode("a", "a".repeat(64)));
+  await nomad.run(job());
+  await nomad.put("var/a", { Items: { a: "b" } });
+  const { ID, NodeID, EvalID, DeploymentID } = await nomad.get(`allocation/${(await nomad.get("allocations"))[0].ID}`);
+  nomad.token = "";
+  const paths = {
+    GET: `jobs?namespace=* job/web job/web/scale allocations allocation/${ID} evaluation/${EvalID} deployment/${DeploymentID} nodes node/${NodeID} services var/a event/stream metrics agent/self acl/tokens client/fs/cat/${ID}?path=a`,
+    PUT: `jobs job/web/plan job/web/dispatch job/web/scale allocation/${ID}/stop deployment/fail/${DeploymentID} node/${NodeID}/drain client/allocation/${ID}/signal var/a namespace node/pools search system/gc acl/token acl/policy/p operator/scheduler/configuration`,
+    DELETE: "job/web var/a namespace/a node/pool/a service/a/b evaluations acl/policy/p",
+  };
+  for (const [method, all] of Object.entries(paths))
+    for (const path of all.split(" "))
+      await expect(nomad.call(method, path, method === "PUT" ? { Job: job() } : undefined), path).rejects.toThrow(
+        "403: Permission denied",
+      );
+  expect(await nomad.get("vars")).toEqual([]);
+});
+
+test("the most specific namespace rule decides", async () => {
+  const nomad = await bootstrapped();
+  for (const Name of ["dev-a", "dev-secret", "prod"]) {
+    await nomad.put("namespace", { Name });
+    await nomad.run(job({ Namespace: Name }));
+  }
+  nomad.token = await tokenFor(
+    nomad,
+    'namespace "*" { policy = "read" }\nnamespace "dev-*" { policy = "write" }\nnamespace "dev-secret" { policy = "deny" }',
+  );
+  expect(await nomad.get("jobs?namespace=*")).toMatchObject([{ Namespace: "dev-a" }, { Namespace: "prod" }]);
+  await nomad.run(job({ Namespace: "dev-a" }));
+  await expect(nomad.run(job({ Namespace: "prod" }))).rejects.toThrow("403");
+});
+
+test("a token that may only write a variable does not see it in a conflict", async () => {
+  const nomad = await bootstrapped();
+  await nomad.put("var/app/key", { Items: { a: "hidden" } });
+  nomad.token = await tokenFor(
+    nomad,
+    JSON.stringify({ namespace: { default: { variables: { path: { "app/*": { capabilities: ["write"] } } } } } }),
+  );
+  await expect(nomad.put("var/app/key?cas=0", { Items: { a: "b" } })).rejects.toThrow(/^409(?!.*hidden)/);
+  await expect(nomad.put("var/other", { Items: { a: "b" } })).rejects.toThrow("403");
+});
+
+test("a token stops working when it expires", async () => {
+  const clock = virtualClock();
+  const nomad = await bootstrapped(new Cluster(clock));
+  nomad.token = await tokenFor(nomad, 'node { policy = "read" }', { ExpirationTTL: "1m" });
+  await nomad.get("nodes");
+  await clock.advance(60_000);
+  await expect(nomad.get("nodes")).rejects.toThrow("expired");
+});
+
+test("a token's Secret counts only in its own namespace", async () => {
+  const nomad = await bootstrapped();
+  const [secret] = await nomad.objects("Secret");
+  await nomad.remove(secret);
+  await nomad.store({ ...secret, metadata: { ...secret.metadata, namespace: "default" } });
+  await expect(nomad.get("jobs")).rejects.toThrow("ACL token not found");
+});
+
+test.skipIf(process.platform !== "linux")(
+  "a template sees the variables of its job and of attached policies only",
+  async () => {
+    const nomad = await bootstrapped();
+    await nomad.addProcessNode();
+    for (const path of ["nomad/jobs/web", "nomad/jobs/other", "shared", "private"])
+      await nomad.put(`var/${path}`, { Items: { a: "b" } });
+    await nomad.put("acl/policy/p", {
+      Name: "p",
+      JobACL: { Namespace: "default", JobID: "web" },
+      Rules: 'namespace "default" {\n variables {\n path "shared" { capabilities = ["read"] }\n }\n}',
+    });
+    await nomad.run(
+      job(
+        {},
+        {
+          Tasks: [
+            task(undefined, {
+              Templates: [{ DestPath: "seen", EmbeddedTmpl: "{{ range nomadVarList }}{{ .Path }};{{ end }}" }],
+            }),
+          ],
+        },
+      ),
+    );
+    const { ID } = await nomad.until("allocations", ([one]) => one?.ClientStatus === "running" && one);
+    expect(await nomad.get(`client/fs/cat/${ID}?path=t/seen`)).toBe("nomad/jobs/web;shared;");
+  },
+);

@@ -1,0 +1,229 @@
+import { jobManifest } from "../src/job/manifest.ts";
+import { virtualClock } from "@revoada/fabric/memory";
+import { expect, test } from "vitest";
+import { Cluster } from "./support/cluster.ts";
+import { job, readyNode, second, task } from "./support/jobs.ts";
+
+const nodeId = (name: string) => [8, 4, 4, 4, 12].map((length) => name.repeat(length)).join("-");
+
+/** A cluster in virtual time, in which the test reports what the tasks do. */
+class Simulated extends Cluster {
+  readonly clock;
+
+  constructor() {
+    const clock = virtualClock();
+    super(clock);
+    this.clock = clock;
+  }
+
+  addNode = (name: string, labels = {}) => this.store(readyNode(name, name.repeat(64), labels));
+
+  async live(id = "web"): Promise<any[]> {
+    return (await this.get(`job/${id}/allocations`)).filter(
+      (one: any) => one.DesiredStatus === "run" && ["pending", "running"].includes(one.ClientStatus),
+    );
+  }
+
+  async liveValues(field: string, id = "web") {
+    return (await this.live(id))
+      .map((one) => String(one[field]))
+      .sort()
+      .join("");
+  }
+
+  async report(id: string, State: string, Failed = false) {
+    const pod = (await this.objects("Pod")).find(({ metadata }) => metadata.uid === id);
+    const report = JSON.stringify({ tasks: { t: { State, Failed, Restarts: 0, Events: [] } }, checksPass: true });
+    await this.store({
+      ...pod,
+      metadata: { ...pod.metadata, annotations: { ...pod.metadata.annotations, "nomad.revoada.dev/report": report } },
+    });
+  }
+
+  async pass(seconds: number) {
+    await this.clock.advance(seconds * 1000);
+    await this.settle();
+  }
+
+  /** Starts and stops tasks as the scheduler asked, and waits for the default `min_healthy_time`. */
+  async step() {
+    for (const { ID, DesiredStatus, ClientStatus } of await this.get("allocations"))
+      if (["pending", "running"].includes(ClientStatus))
+        await this.report(ID, DesiredStatus === "run" ? "running" : "dead");
+    await this.pass(10);
+  }
+}
+
+async function cluster(nodes = "ab", running?: object) {
+  const made = await new Simulated().start();
+  for (const name of nodes) await made.addNode(name, { "meta.nomad.revoada.dev/rack": name === "a" ? "1" : "2" });
+  if (running !== undefined) await made.run(running);
+  await made.step();
+  return made;
+}
+
+const changed = (Update: object, group = {}) => job({ Update }, { Count: 3, Tasks: [task("new")], ...group });
+
+test("a rolling update replaces max_parallel allocations at a time, then marks the version stable", async () => {
+  const nomad = await cluster("ab", job({}, { Count: 3 }));
+  await nomad.run(changed({ MaxParallel: 2 }));
+  expect(await nomad.liveValues("JobVersion")).toBe("011");
+  await nomad.step();
+  expect(await nomad.liveValues("JobVersion")).toBe("111");
+  expect(await nomad.get("job/web")).toMatchObject({ Stable: false });
+  await nomad.step();
+  expect(await nomad.get("job/web")).toMatchObject({ Stable: true });
+});
+
+test("canaries run beside the old version and can be promoted only when healthy", async () => {
+  const nomad = await cluster("ab", job({}, { Count: 3 }));
+  await nomad.run(changed({ Canary: 1 }));
+  const { ID } = await nomad.get("job/web/deployment");
+  const promote = () => nomad.put(`deployment/promote/${ID}`, { DeploymentID: ID, All: true });
+  await expect(promote()).rejects.toThrow("0/1 healthy");
+  await nomad.step();
+  await nomad.pass(3600);
+  expect(await nomad.liveValues("JobVersion")).toBe("0001");
+  await promote();
+  expect(await nomad.liveValues("JobVersion")).toBe("011");
+});
+
+test("allocations lost before the promotion are replaced by their own version", async () => {
+  const nomad = await cluster("ab", job({}, { Count: 3 }));
+  await nomad.run(changed({ Canary: 1 }));
+  for (const pod of await nomad.objects("Pod")) await nomad.remove(pod);
+  expect((await nomad.get("job/web/summary")).Summary.g).toMatchObject({ Lost: 4, Starting: 4 });
+  expect(await nomad.liveValues("JobVersion")).toBe("0001");
+});
+
+test("a deployment that misses its progress deadline reverts without touching the old allocations", async () => {
+  const nomad = await cluster("ab", job({}, { Count: 3 }));
+  const before = await nomad.liveValues("ID");
+  await nomad.run(changed({ Canary: 1, AutoRevert: true }));
+  await nomad.pass(600);
+  expect((await nomad.get("job/web/deployments"))[1].StatusDescription).toBe(
+    "Failed due to progress deadline - rolling back to job version 0",
+  );
+  expect(await nomad.liveValues("ID")).toBe(before);
+});
+
+test("an old allocation lost after a failed update is replaced by the old version", async () => {
+  const nomad = await cluster("ab", job({}, { Count: 3 }));
+  await nomad.run(changed({}));
+  await nomad.pass(600);
+  for (const pod of await nomad.objects("Pod")) await nomad.remove(pod);
+  expect(await nomad.liveValues("JobVersion")).toBe("001");
+});
+
+test("a failed allocation is rescheduled on another node with a growing delay", async () => {
+  const nomad = await cluster("ab", job());
+  for (const delay of [30, 60]) {
+    const [failing] = await nomad.live();
+    await nomad.report(failing.ID, "dead", true);
+    await nomad.pass(delay - 1);
+    expect(await nomad.live()).toEqual([]);
+    await nomad.pass(1);
+    expect(await nomad.liveValues("NodeName")).toBe(failing.NodeName === "a" ? "b" : "a");
+  }
+});
+
+const rack = "${meta.rack}";
+test.each([
+  ["a constraint", { Constraints: [{ LTarget: rack, Operand: "<", RTarget: "2" }] }, "aaaa"],
+  ["a version range", { Constraints: [{ LTarget: rack, Operand: "version", RTarget: ">= 1.5, < 10" }] }, "bbcc"],
+  ["distinct_hosts", { Constraints: [{ Operand: "distinct_hosts" }] }, "abc"],
+  ["distinct_property", { Constraints: [{ LTarget: rack, Operand: "distinct_property" }] }, "ab"],
+  ["a static port", { Networks: [{ ReservedPorts: [{ Label: "http", Value: 80 }] }] }, "abc"],
+  ["a negative affinity", { Affinities: [{ LTarget: rack, Operand: "=", RTarget: "1", Weight: -100 }] }, "bbcc"],
+  ["spread targets", { Spreads: [{ Attribute: rack, SpreadTarget: [{ Value: "1", Percent: 75 }] }] }, "aaab"],
+])("placement follows %s", async (_, group, nodes) => {
+  const nomad = await cluster("abc", job({}, { Count: 4, ...group }));
+  expect(await nomad.liveValues("NodeName")).toBe(nodes);
+});
+
+test("a job is blocked while a Kubernetes pod holds the capacity, and placed when it is gone", async () => {
+  const nomad = await cluster("a");
+  const pod = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "big", uid: "big", namespace: "default" },
+    spec: { nodeName: "a", containers: [{ name: "c", resources: { requests: { memory: "64Gi" } } }] },
+  };
+  await nomad.store(pod);
+  const { EvalID } = await nomad.run(job());
+  expect((await nomad.get(`evaluation/${EvalID}`)).FailedTGAllocs.g.DimensionExhausted).toEqual({ memory: 1 });
+  await nomad.remove(pod);
+  expect(await nomad.live()).toHaveLength(1);
+  expect(await nomad.get("evaluations?status=blocked")).toEqual([]);
+});
+
+test("a job too large for one transaction is placed and stopped completely", async () => {
+  const nomad = await cluster();
+  await nomad.run(job({}, { Count: 160 }));
+  expect(new Set((await nomad.live()).map(({ Name }) => Name)).size).toBe(160);
+  await nomad.call("DELETE", "job/web");
+  expect(await nomad.live()).toEqual([]);
+});
+
+test("a drain migrates one allocation at a time and stops system jobs last", async () => {
+  const nomad = await cluster("a", job({}, { Count: 2 }));
+  await nomad.run(job({ ID: "system", Type: "system" }));
+  await nomad.addNode("b");
+  await nomad.put(`node/${nodeId("a")}/drain`, { DrainSpec: { Deadline: 3600 * second } });
+  for (const expected of [
+    ["ab", "ab"],
+    ["bb", "ab"],
+    ["bb", "b"],
+  ]) {
+    expect([await nomad.liveValues("NodeName"), await nomad.liveValues("NodeName", "system")]).toEqual(expected);
+    await nomad.step();
+  }
+  expect(await nomad.get(`node/${nodeId("a")}`)).toMatchObject({ Drain: false, SchedulingEligibility: "ineligible" });
+  expect((await nomad.objects("Node"))[0].spec.unschedulable).toBe(true);
+});
+
+test("a system job is updated one node per stagger", async () => {
+  const nomad = await cluster("ab", job({ Type: "system" }));
+  await nomad.run({ ...changed({ Stagger: 20 * second }, { Count: 1 }), Type: "system" });
+  expect(await nomad.liveValues("JobVersion")).toBe("01");
+  await nomad.pass(20);
+  expect(await nomad.liveValues("JobVersion")).toBe("11");
+});
+
+test.each([
+  [false, 2],
+  [true, 1],
+])("a periodic job with prohibit_overlap %s has %i children after two launches", async (ProhibitOverlap, Running) => {
+  const nomad = await cluster("a");
+  await nomad.run(job({ Type: "batch", Periodic: { Spec: "* * * * *", ProhibitOverlap } }));
+  await nomad.pass(60);
+  await nomad.pass(60);
+  expect((await nomad.get("job/web/summary")).Children).toMatchObject({ Running });
+});
+
+test("a finished batch job is not run again, and all its records are collected after four hours", async () => {
+  const nomad = await cluster("a");
+  const count = async () => (await nomad.context.objects.list({})).items.length;
+  const before = await count();
+  await nomad.run(job({ Type: "batch" }));
+  await nomad.report(await nomad.liveValues("ID"), "dead");
+  await nomad.pass(2 * 3600);
+  expect(await nomad.get("allocations")).toMatchObject([{ ClientStatus: "complete" }]);
+  await nomad.pass(2 * 3600);
+  expect(await count()).toBe(before);
+});
+
+test("a stored Job object is registered, refused when it turns invalid, and purged when deleted", async () => {
+  const nomad = await cluster("a");
+  const manifest = jobManifest(job());
+  await nomad.store(manifest);
+  expect(await nomad.objects("Job")).toMatchObject([{ status: { phase: "running", version: 0 } }]);
+  await nomad.store({ ...manifest, spec: job({ Type: "batch" }) });
+  expect((await nomad.objects("Job"))[0].status).toMatchObject({
+    phase: "refused",
+    message: expect.stringContaining("cannot update job from type"),
+  });
+  expect(await nomad.live()).toHaveLength(1);
+  await nomad.remove(manifest);
+  expect([await nomad.get("jobs"), await nomad.live()]).toEqual([[], []]);
+});
