@@ -30,7 +30,7 @@ export async function findPod(invocation: Invocation, node: NodeClient): Promise
     const found = await node.face.get(ref, { format: "json", signal });
     if (ref.kind === "Pod" && ref.group === undefined) return podOf(found);
     const { spec } = valueOf(found) as { readonly spec?: { readonly selector?: LabelSelector } };
-    const selector = { kind: "Pod", group: "", namespace: ref.namespace ?? "" };
+    const selector = { kind: "Pod", group: "", namespace: ref.namespace ?? "default" };
     const { items } = await listAll(node.face, selector, { format: "json", signal });
     const pods = items.map(podOf).filter(({ metadata }) => matchesLabels(spec?.selector, metadata.labels));
     const pod = pods.find(({ status }) => status?.phase === "Running") ?? pods[0];

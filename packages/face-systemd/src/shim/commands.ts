@@ -19,6 +19,8 @@ export interface CommandContext {
   readonly environment: readonly string[];
 }
 
+const directoryMode = 0o755;
+
 type DirectoryKey = keyof typeof directories;
 const directoryKeys = Object.keys(directories) as DirectoryKey[];
 const directoryExitStatuses = {
@@ -37,7 +39,7 @@ function directoriesToCreate(machine: Machine, settings: Settings): string[] {
   return directoryKeys.flatMap((key) =>
     pathsOf(machine, settings, key).flatMap((path) => [
       // Anybody can create names in /var/tmp, so the shim first checks that the user owns this one.
-      ...(path.startsWith(machine.scratch) ? [`${directoryExitStatuses[key]}:${0o755}:${machine.scratch}`] : []),
+      ...(path.startsWith(machine.scratch) ? [`${directoryExitStatuses[key]}:${directoryMode}:${machine.scratch}`] : []),
       `${directoryExitStatuses[key]}:${settings[`${key}Mode`]}:${path}`,
     ]),
   );
