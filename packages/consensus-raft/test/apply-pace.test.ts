@@ -4,7 +4,7 @@ import { ApplyPace } from "../src/driver/apply-pace.ts";
 import { entry } from "./support/cluster.ts";
 import { ListMachine, World } from "./support/replicas.ts";
 
-test("a machine gets as much at once as it applies in some milliseconds, large entries one by one", () => {
+test("the batch size follows the time that the last batch took", () => {
   const clock = virtualClock();
   const pace = new ApplyPace(clock, 8 * 1024 * 1024);
   const small = Array.from({ length: 10_000 }, (_, at) => entry(at + 1, 1));
@@ -17,9 +17,11 @@ test("a machine gets as much at once as it applies in some milliseconds, large e
   expect(applyAt(0)).toBe(64);
   for (let round = 0; round < 20; round += 1) applyAt(0);
   expect(applyAt(1)).toBe(8192);
-  expect(applyAt(1)).toBe(10);
+  expect(applyAt(1)).toBe(40);
   for (let round = 0; round < 20; round += 1) applyAt(0.1);
-  expect(applyAt(0.1)).toBeLessThanOrEqual(100);
+  expect(applyAt(0.1)).toBe(192);
+  for (let round = 0; round < 20; round += 1) applyAt(1 / 64);
+  expect(applyAt(1)).toBe(640);
   expect(applyAt(100, large)).toBe(1);
 });
 

@@ -1,3 +1,4 @@
+import { memoryDisk } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";
 import { ListMachine, World } from "./support/replicas.ts";
 
@@ -51,5 +52,30 @@ test("forwarded proposals and follower reads do not wait for commitNoticeDelayMs
   await world.run(leader.consensus.propose("b"));
   await world.run(follower.consensus.readBarrier(), 50);
   expect(follower.machine.commands).toEqual(["a", "b"]);
+  await world.stop();
+});
+
+test("coalesced proposals wait for the leader's write in flight, but no longer than a heartbeat interval", async () => {
+  const world = new World();
+  let blocked: PromiseWithResolvers<void> | undefined;
+  const disk = memoryDisk({ onOperation: () => blocked?.promise });
+  const { consensus } = await world.form([1], () => ({ disk, coalesceProposals: true }));
+  await world.clock.advanceAsync(1_000);
+  const before = consensus.status().lastIndex;
+  const appended = () => consensus.status().lastIndex - before;
+  const proposals: Promise<unknown>[] = [];
+  const propose = async () => {
+    proposals.push(consensus.propose("w"));
+    await world.clock.advanceAsync(1);
+  };
+  blocked = Promise.withResolvers();
+  for (let count = 0; count < 3; count++) await propose();
+  expect(appended()).toBe(1);
+  await world.clock.advanceAsync(30);
+  expect(appended()).toBe(3);
+  await propose();
+  expect(appended()).toBe(3);
+  blocked.resolve();
+  await world.run(Promise.all(proposals), 5);
   await world.stop();
 });

@@ -12,7 +12,7 @@ function steppedClock(): ReturnType<typeof systemClock> & { spend(ms: number): v
   return { ...systemClock(), monotonicMs: () => nowMs, spend: (ms) => void (nowMs += ms) };
 }
 
-test("work is spread over turns of the event loop, some milliseconds in each, one step of each connection after the other", async () => {
+test("slow steps run round-robin and yield after the longest slice", async () => {
   const clock = steppedClock();
   const slices = new WorkSlices(clock);
   const log: string[] = [];
@@ -22,7 +22,7 @@ test("work is spread over turns of the event loop, some milliseconds in each, on
       if (left === 0) return false;
       left -= 1;
       log.push(name);
-      clock.spend(2);
+      clock.spend(15);
       return true;
     });
   };
@@ -35,8 +35,23 @@ test("work is spread over turns of the event loop, some milliseconds in each, on
     seen.push(log.length);
   }
   expect(log.slice(0, 6).join("")).toBe("aababa");
-  // 5 ms are over after three steps of 2 ms.
+  // The longest slice, 40 ms, is over after three steps.
   expect(seen.slice(0, 2)).toEqual([3, 6]);
+});
+
+test.each([
+  [1 / 32, 320],
+  [1 / 4, 128],
+])("steps of %s ms run %s to a turn", async (stepMs, expected) => {
+  const clock = steppedClock();
+  let steps = 0;
+  const turn = nextTurn();
+  new WorkSlices(clock).add(() => {
+    clock.spend(stepMs);
+    return ++steps < 400;
+  });
+  await turn;
+  expect(steps).toBe(expected);
 });
 
 interface TestWrite {

@@ -57,7 +57,7 @@ export interface LayerOptions {
 
 const raftLimits = {
   // A snapshot flushes the store, which rewrites every leaf that was touched since the last one.
-  minSnapshotIntervalMs: 1_000,
+  minSnapshotIntervalMs: 3_000,
   commitNoticeDelayMs: 3,
   // Entries that stay cached for long are promoted by the garbage collector. Followers that lag further are served from the log's files.
   cacheBytes: 256 * 1024,
@@ -111,6 +111,7 @@ export function nodeLayers(options: LayerOptions): ClusterLayers {
         electionTimeoutMs: declaration.strategy.consensus.electionTimeoutMs,
         snapshotIntervalEntries: declaration.strategy.consensus.snapshotIntervalEntries,
         limits: raftLimits,
+        coalesceProposals: true,
         ...(founding ? { bootstrap: loneVoter } : {}),
         logStore: logStores(options, groupIdOf(genesis.clusterId)),
         groupId: groupIdOf(genesis.clusterId),

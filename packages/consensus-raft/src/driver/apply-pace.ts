@@ -2,6 +2,9 @@ import type { Clock, LogEntry } from "@revoada/fabric";
 
 /** How long the machine may keep the event loop at a time. */
 const longestMs = 10;
+/** Small batches may take longer: on an overloaded host the time is mostly preemption, and smaller batches would only add overhead. */
+const smallBytes = 192 * 1024;
+const longestSmallMs = 40;
 const leastBytes = 1024;
 const firstBytes = 64 * 1024;
 
@@ -36,9 +39,10 @@ export class ApplyPace {
     const result = apply();
     const tookMs = this.#clock.monotonicMs() - startMs;
     const bytes = batch.reduce((sum, entry) => sum + weightOf(entry), 0);
-    if (tookMs > longestMs) this.#bytes = Math.max(leastBytes, (bytes * longestMs) / tookMs);
-    else if (bytes > this.#bytes / 2 && tookMs < longestMs / 2)
-      this.#bytes = Math.min(this.#mostBytes, 2 * this.#bytes);
+    const bytesPerMs = bytes / tookMs;
+    const fitting = Math.max(leastBytes, bytesPerMs * longestMs, Math.min(smallBytes, bytesPerMs * longestSmallMs));
+    // A short batch that ended in time says nothing about the limit.
+    if (fitting < bytes || bytes > this.#bytes / 2) this.#bytes = Math.min(fitting, 2 * this.#bytes, this.#mostBytes);
     return result;
   }
 }

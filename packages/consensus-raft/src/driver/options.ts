@@ -123,6 +123,11 @@ export interface RaftOptions<Command, Result> {
    */
   readonly forward?: boolean;
   /**
+   * Holds proposals on the leader while its log is syncing, for at most a heartbeat interval. They could not be applied before the next sync anyway, and
+   * followers get fewer, larger appends. Default: false.
+   */
+  readonly coalesceProposals?: boolean;
+  /**
    * Returns false for nodes that may never vote or lead. Their candidate and leader messages, and those of a later
    * term, are dropped. Default: always true.
    */

@@ -46,6 +46,8 @@ export interface ProposalDependencies<Result> {
   /** Starts the timer that checks deadlines. */
   watch(): void;
   isLeader(): boolean;
+  /** True while new proposals should wait for the write in flight. */
+  isCoalescing(): boolean;
   /** The leader to forward to, where one is known. */
   leader(): NodeId | undefined;
   notLeader(): Error;
@@ -102,6 +104,7 @@ export class Proposals<Result> {
   /** Number of proposals with a waiting caller. */
   #pending = 0;
   #flushScheduled = false;
+  #isHolding = false;
   /** False if no queued proposal has to be refused when this replica does not lead. */
   #mayHoldLocalOnly = false;
   #retryAtMs = 0;
@@ -210,8 +213,15 @@ export class Proposals<Result> {
     this.#flushScheduled = true;
     this.#dependencies.clock.nextTurn(() => {
       this.#flushScheduled = false;
-      this.flush();
+      this.#isHolding = this.#dependencies.isCoalescing();
+      if (!this.#isHolding) this.flush();
     });
+  }
+
+  /** A write of the log has completed. */
+  onDurable(): void {
+    if (this.#isHolding) this.flush();
+    this.#isHolding = false;
   }
 
   /** Appends or forwards the queued proposals if a leader is known. */

@@ -100,6 +100,7 @@ export class Replica<Command, Result> {
     this.proposals = new Proposals<Result>({
       ...shared,
       forward: (to, commands, timeoutMs) => forwardCommands(this.#options, to, commands, timeoutMs),
+      isCoalescing: () => options.coalesceProposals === true && this.isLeader && this.#queue.isBusy,
       decodeResult: (bytes) => codec.decodeResult(bytes),
     });
     this.reads = new Reads({
@@ -227,6 +228,7 @@ export class Replica<Command, Result> {
       durable: (writes) => {
         for (const write of writes) for (const message of write.release) this.#outbox.add(message);
         this.dispatch({ type: "persisted", seq: writes.at(-1)?.seq ?? 0 });
+        this.proposals.onDurable();
       },
       failed: (error) => this.#onStorageFailed(queue, error),
     });

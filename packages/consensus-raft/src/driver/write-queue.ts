@@ -83,6 +83,10 @@ export class WriteQueue {
     this.#outcome = outcome;
   }
 
+  get isBusy(): boolean {
+    return this.#busy;
+  }
+
   write(persist: Persist): void {
     if (this.#dead) return;
     this.#waiting.push(persist);

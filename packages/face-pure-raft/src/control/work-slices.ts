@@ -2,14 +2,20 @@ import type { Clock } from "@revoada/fabric";
 
 /** How long calls may keep the event loop before timers and other input are served. One step may take longer. */
 const sliceMs = 10;
+/**
+ * On an overloaded host most of a slice passes while the process is preempted. Ending it on time would shrink the batches of writes, which makes each
+ * write more expensive. So a slice with few steps is extended, up to a limit.
+ */
+const minSteps = 128;
+const maxSliceMs = 40;
 
 /** Runs the work of all connections round-robin in time slices, so that load cannot delay heartbeats. */
 export class WorkSlices {
   readonly #clock: Clock;
   readonly #steps: (() => boolean)[] = [];
   #running = false;
-  /** When the slice of this turn of the event loop ends; undefined in a turn without work so far. */
-  #endMs: number | undefined;
+  /** The slice of this event loop turn, once it has started. */
+  #slice: { readonly startMs: number; steps: number } | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -24,7 +30,7 @@ export class WorkSlices {
   async #run(): Promise<void> {
     this.#running = true;
     for (let step = this.#steps.shift(); step !== undefined; step = this.#steps.shift()) {
-      while (this.#isOver()) await new Promise<void>((resolve) => this.#clock.nextTurn(resolve));
+      while (!this.#admitStep()) await new Promise<void>((resolve) => this.#clock.nextTurn(resolve));
       if (step()) this.#steps.push(step);
       // Lets calls go on to their first wait, so that the slice counts it.
       await Promise.resolve();
@@ -32,14 +38,14 @@ export class WorkSlices {
     this.#running = false;
   }
 
-  #isOver(): boolean {
+  #admitStep(): boolean {
     const nowMs = this.#clock.monotonicMs();
-    if (this.#endMs === undefined) {
-      this.#endMs = nowMs + sliceMs;
+    if (this.#slice === undefined) {
+      this.#slice = { startMs: nowMs, steps: 0 };
       this.#clock.nextTurn(() => {
-        this.#endMs = undefined;
+        this.#slice = undefined;
       });
     }
-    return nowMs >= this.#endMs;
+    return nowMs - this.#slice.startMs < (this.#slice.steps++ < minSteps ? maxSliceMs : sliceMs);
   }
 }
