@@ -56,7 +56,7 @@ export interface FileStoreOptions {
 
 const mebibyte = 1_048_576;
 /** Files up to this size are verified before use, larger ones in the background. */
-const checkedAtOnceBytes = 128 * mebibyte;
+const checkedAtOnceBytes = 16 * mebibyte;
 /** Bytes verified per request to the writer thread, which bounds how long a flush waits. */
 const checkedBytes = 4 * mebibyte;
 
