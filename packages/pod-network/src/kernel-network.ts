@@ -6,7 +6,7 @@ import { cniFileName, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
 import { type Cidr, formatCidr, isAddress, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
 import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core/nodes.ts";
-import { dnsPort, type HostPort, serviceRules } from "./core/service-rules.ts";
+import { dnsPort, type HostPort, type RuleInput, serviceRules } from "./core/service-rules.ts";
 import { DnsServer } from "./dns-server.ts";
 import { Firewall } from "./firewall.ts";
 import {
@@ -72,7 +72,7 @@ export async function removeKernelNetwork(directory: string): Promise<void> {
 /**
  * A node's part of the pod network: its address range, bridge, routes, Service rules and DNS server.
  *
- * Disposing of it stops only the DNS server. Packets keep flowing while the node restarts.
+ * Disposing of it hands DNS over to another node and leaves the rest in place, so packets keep flowing while the node restarts.
  */
 export class KernelNetwork implements AsyncDisposable {
   readonly #options: KernelNetworkOptions;
@@ -83,6 +83,7 @@ export class KernelNetwork implements AsyncDisposable {
   #dns: { readonly host: string; readonly server: DnsServer } | undefined;
   /** The topology that the kernel has, as JSON. */
   #applied = "";
+  #rules: RuleInput | undefined;
   #ready: { readonly podRange: string; readonly nameServers: readonly string[] } | undefined;
 
   constructor(options: KernelNetworkOptions) {
@@ -95,7 +96,7 @@ export class KernelNetwork implements AsyncDisposable {
     this.#firewall = new Firewall(options.directory);
   }
 
-  /** Defined once pods can start. The second name server is another node's, which answers while this one restarts. */
+  /** Defined once pods can start. The second name server is another node's, in case this one crashes. */
   get ready(): { readonly podRange: string; readonly nameServers: readonly string[] } | undefined {
     return this.#ready;
   }
@@ -115,8 +116,9 @@ export class KernelNetwork implements AsyncDisposable {
     const topology: Topology = { owner: this.#owner, self, peers, range, device: underlay.device, mtu };
     const hasChanged = JSON.stringify(topology) !== this.#applied;
     if (hasChanged) await this.#install(topology);
-    await this.#firewall.apply(serviceRules({ ...state, self, range }));
     await this.#serveDns(self, state);
+    this.#rules = { ...state, self, range };
+    await this.#firewall.apply(serviceRules(this.#rules));
     const alive = peers.filter(({ name }) => !state.deadNodes.has(name));
     const standby = alive.find(({ pods }) => pods.base > self.pods.base) ?? alive[0];
     this.#ready = {
@@ -135,6 +137,15 @@ export class KernelNetwork implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    const dnsStandby = this.#ready?.nameServers[1];
+    this.#ready = undefined;
+    // If this fails, pods fall back to their second name server after a timeout.
+    if (this.#rules !== undefined && dnsStandby !== undefined)
+      await this.#firewall.apply(serviceRules({ ...this.#rules, dnsStandby })).catch(() => undefined);
+    await this.#stopDns();
+  }
+
+  async #stopDns(): Promise<void> {
     await this.#dns?.server[Symbol.asyncDispose]();
     this.#dns = undefined;
   }
@@ -155,7 +166,7 @@ export class KernelNetwork implements AsyncDisposable {
   async #serveDns(self: NetworkNode, { services, upstreams }: KernelNetworkState): Promise<void> {
     const host = gatewayOf(self);
     if (this.#dns?.host !== host) {
-      await this[Symbol.asyncDispose]();
+      await this.#stopDns();
       this.#dns = { host, server: await DnsServer.listen({ host, port: dnsPort }) };
     }
     // The host may itself be configured to ask this server.

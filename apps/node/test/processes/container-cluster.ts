@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Machine } from "@revoada/runtime-cri/unstable/testing";
-import { isPodReady, type Pod } from "@revoada/workload";
+import { isPodReady, type Node, type Pod } from "@revoada/workload";
 import { connectNode, type NodeClient } from "../../src/client.ts";
 import { patientStrategy, until } from "./revoada.ts";
 
@@ -42,6 +42,12 @@ export class ContainerCluster implements AsyncDisposable {
       (["b", "c"] as const).map((name) => this.up(name, "--join", join(this.a.dataDirectory, "join-token"), ...flags)),
     );
     for (const name of ["a", "b", "c"] as const) await this.untilNetworkReady(name);
+    const schedulable = async () =>
+      (await this.list<Node>("Node")).filter(
+        ({ metadata, spec }) =>
+          "node-role.kubernetes.io/control-plane" in (metadata.labels ?? {}) && spec?.taints === undefined,
+      );
+    await until("three schedulable masters", async () => (await schedulable())[2], patienceMs);
   }
 
   async boot(name: NodeName): Promise<void> {

@@ -30,6 +30,8 @@ export interface RuleInput {
   readonly deadNodes: ReadonlySet<string>;
   /** The `address:port` at which each node's daemon listens. No Service can take these over. */
   readonly reserved: readonly string[];
+  /** Another node's gateway, which answers DNS queries in place of this one. */
+  readonly dnsStandby?: string;
 }
 
 /** What the kernel must know to forward Services and host ports. */
@@ -119,6 +121,7 @@ class RuleBuilder {
   finish(): Rules {
     const { chains, sets } = this.#table;
     const gateway = gatewayOf(this.#input.self);
+    const dnsServer = `${this.#input.dnsStandby ?? gateway}:${dnsPort}`;
     const verdicts = (name: string, key: string, map: ReadonlyMap<string, string>): void =>
       void sets.set(name, {
         kind: "map",
@@ -131,7 +134,7 @@ class RuleBuilder {
     sets.set("hairpins", { kind: "set", type: "ipv4_addr . ipv4_addr", elements: hairpins });
     const dispatch = this.#chain("services", [
       "ip daddr 127.0.0.0/8 accept",
-      ...["udp", "tcp"].map((protocol) => `ip daddr ${gateway} ${protocol} dport 53 dnat to ${gateway}:${dnsPort}`),
+      ...["udp", "tcp"].map((protocol) => `ip daddr ${gateway} ${protocol} dport 53 dnat to ${dnsServer}`),
       "ip daddr . meta l4proto . th dport vmap @addresses",
       "fib daddr type local meta l4proto . th dport vmap @node-ports",
     ]);
