@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { processRuntime } from "@revoada/workload/agent";
 import type { NodeConfig } from "../config/config.ts";
 import { ServiceError } from "../errors.ts";
-import { removeContainers } from "../workloads/container-runtime.ts";
+import { removeContainers, removePodNetwork } from "../workloads/container-runtime.ts";
 import { processDirectory } from "../workloads/pod-runner.ts";
 import { renderUnit, stateDirectoryOf } from "./unit.ts";
 
@@ -103,7 +103,7 @@ export async function removeService(
   if (existsSync(programs))
     await (await processRuntime({ directory: programs, address: "127.0.0.1" })).shutdown({ graceMs });
   // The containers and links of this machine do not belong to an image.
-  if (host.root === "/") await removeContainers(config, data, graceMs);
+  if (host.root === "/") await removeContainers(data, graceMs).then(() => removePodNetwork(data));
   rmSync(path);
   if (isStarted) systemctl(host.root, "daemon-reload");
   if (options.purge) rmSync(data, { recursive: true, force: true });

@@ -1,4 +1,4 @@
-import { existsSync, readlinkSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PodRuntimeError } from "@revoada/fabric";
 import type { RuntimeInfo } from "@revoada/runtime-cri";
@@ -31,10 +31,6 @@ function controlsHostNetwork(): boolean {
   }
 }
 
-function existingSockets({ containers = "auto" }: Settings): readonly string[] {
-  return containers === "auto" ? wellKnownSockets.filter((path) => existsSync(path)) : [containers];
-}
-
 /** Why a runtime that nobody named is left alone. */
 async function whyInUse(info: RuntimeInfo, settings: Settings): Promise<string | undefined> {
   if (info.hasForeignPods) return "runs the pods of another orchestrator";
@@ -42,6 +38,26 @@ async function whyInUse(info: RuntimeInfo, settings: Settings): Promise<string |
   const { foreignCniConfigs } = await import("@revoada/pod-network");
   const [foreign] = await foreignCniConfigs(settings.cniConfigDir ?? info.cniConfigDirectory);
   return foreign === undefined ? undefined : `already has the network ${foreign}`;
+}
+
+async function inspect(socket: string): Promise<FoundRuntime> {
+  return { socket, info: await (await import("@revoada/runtime-cri")).inspectRuntime(socket) };
+}
+
+function socketFile(dataDirectory: string): string {
+  return join(containerDirectory(dataDirectory), "socket-path");
+}
+
+/** Records the runtime that may have containers of this node from now on. */
+export function rememberSocket(dataDirectory: string, socket: string): void {
+  if (previousSocket(dataDirectory) === socket) return;
+  mkdirSync(containerDirectory(dataDirectory), { recursive: true, mode: 0o700 });
+  writeFileSync(socketFile(dataDirectory), socket, { flush: true });
+}
+
+function previousSocket(dataDirectory: string): string | undefined {
+  const path = socketFile(dataDirectory);
+  return (existsSync(path) && readFileSync(path, "utf8")) || undefined;
 }
 
 /**
@@ -54,36 +70,46 @@ export async function findRuntime(
   node: { readonly directory: string; readonly isLoopbackOnly: boolean },
 ): Promise<FoundRuntime | { readonly skipped: string } | undefined> {
   const { containers = "auto" } = settings;
-  if (containers === "off") return undefined;
-  if (containers === "auto" && (node.isLoopbackOnly || !controlsHostNetwork())) return undefined;
-  const isRequired = containers !== "auto" || existsSync(containerDirectory(node.directory));
+  if (containers !== "auto") return containers === "off" ? undefined : inspect(containers);
+  const mayAdopt = !node.isLoopbackOnly && controlsHostNetwork();
+  const previous = previousSocket(node.directory);
+  if (previous !== undefined) {
+    if (mayAdopt) return inspect(previous);
+    throw new PodRuntimeError(
+      "RUNTIME_UNAVAILABLE",
+      `this node has run containers: pass --containers ${previous} to keep them, or --containers off to remove them`,
+    );
+  }
+  if (!mayAdopt) return undefined;
   const reasons: string[] = [];
-  for (const socket of existingSockets(settings)) {
+  for (const socket of wellKnownSockets.filter((path) => existsSync(path))) {
     try {
-      const info = await (await import("@revoada/runtime-cri")).inspectRuntime(socket);
-      const conflict = isRequired ? undefined : await whyInUse(info, settings);
-      if (conflict === undefined) return { socket, info };
-      reasons.push(`${info.name} ${conflict}; --containers ${socket} uses it anyway`);
+      const found = await inspect(socket);
+      const conflict = await whyInUse(found.info, settings);
+      if (conflict === undefined) return found;
+      reasons.push(`${found.info.name} ${conflict}; --containers ${socket} uses it anyway`);
     } catch (error) {
       reasons.push((error as Error).message);
     }
   }
-  if (!isRequired) return reasons.length === 0 ? undefined : { skipped: reasons.join("; ") };
-  const missing = "the container runtime that this node used is not running: start it, or pass --containers off";
-  throw new PodRuntimeError("RUNTIME_UNAVAILABLE", reasons.join("; ") || missing);
+  return reasons.length === 0 ? undefined : { skipped: reasons.join("; ") };
 }
 
-/** Removes the containers and the pod network of a node whose agent has stopped. Touches nothing if the node never had them. */
-export async function removeContainers(settings: Settings, dataDirectory: string, graceMs: number): Promise<void> {
-  const [directory, network] = [containerDirectory(dataDirectory), networkDirectory(dataDirectory)];
-  try {
-    if (!existsSync(directory)) return;
-    const found = await findRuntime(settings, { directory: dataDirectory, isLoopbackOnly: false });
-    if (found === undefined || "skipped" in found) return;
-    const { criRuntime } = await import("@revoada/runtime-cri");
-    await using runtime = await criRuntime({ socket: found.socket, directory, address: "127.0.0.1" });
-    await runtime.shutdown({ graceMs });
-  } finally {
-    if (existsSync(network)) await (await import("@revoada/pod-network")).removeKernelNetwork(network);
-  }
+/** Removes the containers of a node whose agent is not running. Touches nothing if the node never had any. */
+export async function removeContainers(dataDirectory: string, graceMs: number): Promise<void> {
+  const socket = previousSocket(dataDirectory);
+  if (socket === undefined) return;
+  const { criRuntime } = await import("@revoada/runtime-cri");
+  await using runtime = await criRuntime({
+    socket,
+    directory: containerDirectory(dataDirectory),
+    address: "127.0.0.1",
+  });
+  await runtime.shutdown({ graceMs });
+}
+
+/** Call after {@link removeContainers}: the runtime needs the CNI configuration to tear sandboxes down. */
+export async function removePodNetwork(dataDirectory: string): Promise<void> {
+  const directory = networkDirectory(dataDirectory);
+  if (existsSync(directory)) await (await import("@revoada/pod-network")).removeKernelNetwork(directory);
 }

@@ -20,6 +20,7 @@ import type { CriRuntime } from "@revoada/runtime-cri";
 import { retry, sleep, workloadKeys, type TaskContext } from "@revoada/workload";
 import {
   agentAccess,
+  defaultUserPolicy,
   nodeAgent,
   processRuntime,
   serveAgentCalls,
@@ -31,7 +32,14 @@ import {
 import type { NodeConfig } from "../config/config.ts";
 import { agentExtensions } from "../faces/extensions.ts";
 import { version } from "../version.ts";
-import { containerDirectory, findRuntime, networkDirectory, removeContainers } from "./container-runtime.ts";
+import {
+  containerDirectory,
+  findRuntime,
+  networkDirectory,
+  rememberSocket,
+  removeContainers,
+  removePodNetwork,
+} from "./container-runtime.ts";
 import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";
 import type { NodeNetwork } from "./node-network.ts";
 
@@ -51,7 +59,7 @@ export interface RuntimeReport {
 
 export interface PodRunnerOptions {
   readonly node: { readonly id: NodeId; readonly name: string; readonly addresses: readonly Address[] };
-  readonly processes: NodeConfig["processes"];
+  readonly processes?: NodeConfig["processes"];
   readonly config: NodeConfig;
   readonly nodes: ClusterNodes;
   readonly issueToken?: NodeAgentOptions["issueToken"];
@@ -137,13 +145,14 @@ export class PodRunner implements AsyncDisposable {
 
   /** Stops all pods and removes what was created for them, except persistent volumes: the node has left its cluster. */
   async endPrograms(): Promise<void> {
-    const { config, directory, logger } = this.#options;
+    const { directory, logger } = this.#options;
     const report = (error: unknown): void => logger.error("failed to remove the pods of this node", { error });
     await (this.#stopping ??= this.#stop());
     await Promise.all([
       this.#processes?.shutdown({ graceMs: leaveGraceMs }).catch(report),
-      removeContainers(config, directory, leaveGraceMs).catch(report),
+      removeContainers(directory, leaveGraceMs).catch(report),
     ]);
+    await removePodNetwork(directory).catch(report);
     await rm(join(directory, "pods", "volumes", "pods"), { recursive: true, force: true }).catch(report);
   }
 
@@ -184,13 +193,17 @@ export class PodRunner implements AsyncDisposable {
   }
 
   async #openProcesses(): Promise<Omit<RuntimeReport, "name"> | undefined> {
-    const { processes = "off", directory, clock, random } = this.#options;
+    const { config, directory, clock, random } = this.#options;
+    const { processes = "off", processIds = [] } = config;
     if (processes === "off") return undefined;
     if (!this.#reports.has("process")) this.#reports.set("process", { name: "process", state: "starting" });
+    const extraIds = processIds
+      .map((range) => range.split("-").map(Number))
+      .map(([from = 1, to = 0]) => ({ from, to }));
     const searchPath = processes === "own-user" ? process.env["PATH"] : undefined;
     this.#processes = await processRuntime({
       directory: processDirectory(directory),
-      users: { allowNodeUser: processes === "own-user" },
+      users: { allowNodeUser: processes === "own-user", allowedIds: [...defaultUserPolicy.allowedIds, ...extraIds] },
       ...(searchPath === undefined ? {} : { searchPath }),
       address: this.#address,
       clock,
@@ -201,10 +214,15 @@ export class PodRunner implements AsyncDisposable {
 
   async #openContainers(): Promise<Omit<RuntimeReport, "name"> | undefined> {
     const { node, config, directory, transport, registryUrl, logger } = this.#options;
+    if (config.containers === "off")
+      await removeContainers(directory, leaveGraceMs).catch((error: unknown) =>
+        logger.warn("failed to remove the containers of this node", { error }),
+      );
     const isLoopbackOnly = transport.listening().every(isLoopback) || node.addresses.every(isLoopback);
     const found = await findRuntime(config, { directory, isLoopbackOnly });
     if (found === undefined) return undefined;
     if ("skipped" in found) return { state: "unused", detail: `not used: ${found.skipped}` };
+    rememberSocket(directory, found.socket);
     const { criRuntime } = await import("@revoada/runtime-cri");
     // Only the agent causes these calls, and it starts after the network.
     const network = (): NodeNetwork => this.#network as NodeNetwork;

@@ -69,8 +69,10 @@ export class ContainerCluster implements AsyncDisposable {
     await machine.startContainerd();
   }
 
-  async up(name: NodeName, ...flags: readonly string[]): Promise<void> {
-    const listen = flags.includes("--listen") ? [] : ["--listen", `${addresses[name]}:7400`];
+  async up(name: NodeName | "router", ...flags: readonly string[]): Promise<void> {
+    const listen = flags.includes("--listen")
+      ? []
+      : ["--listen", `${name === "router" ? routerAddress : addresses[name]}:7400`];
     const place = ["--data-dir", this[name].dataDirectory, "--resolv-conf", join(this.directory, "resolv.conf")];
     await this[name].startService("revoada", [...program, "up", "--name", name, ...listen, ...place, ...flags]);
     await until(
@@ -82,6 +84,11 @@ export class ContainerCluster implements AsyncDisposable {
     });
   }
 
+  async down(name: NodeName): Promise<void> {
+    await this[name].signalService("revoada", "TERM");
+    await this[name].run("sh", "-c", 'while [ -e "/proc/$(cat /run/revoada.pid)" ]; do sleep 0.1; done');
+  }
+
   async untilNetworkReady(name: NodeName): Promise<void> {
     const find = async () =>
       (await this.ask(name, (node) => node.status())).runtimes.find(
@@ -90,7 +97,7 @@ export class ContainerCluster implements AsyncDisposable {
     await until(`the network of ${name}`, () => find().catch(() => undefined), patienceMs);
   }
 
-  async ask<T>(name: NodeName, work: (node: NodeClient) => Promise<T>): Promise<T> {
+  async ask<T>(name: NodeName | "router", work: (node: NodeClient) => Promise<T>): Promise<T> {
     await using node = await connectNode(this[name].dataDirectory);
     return await work(node);
   }

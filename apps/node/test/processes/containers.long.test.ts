@@ -51,6 +51,7 @@ const web = (version: string) => ({
   },
 });
 
+const leftovers = /revoada[0 .]|vxlan|veth|table|10\.244|containerd|netns/;
 const eventually = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 60_000, interval: 300 });
 const distinctLines = (text: string) => [...new Set(text.trim().split("\n"))].toSorted();
 const namesOf = (pods: readonly Pod[]) => pods.map((one) => one.metadata.name).toSorted();
@@ -189,8 +190,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
 
   test("no request fails while the client's daemon restarts", async () => {
     const since = await uptime();
-    await cluster.a.signalService("revoada", "TERM");
-    await cluster.a.run("sh", "-c", 'while [ -e "/proc/$(cat /run/revoada.pid)" ]; do sleep 0.1; done');
+    await cluster.down("a");
     await cluster.up("a");
     await cluster.untilNetworkReady("a");
     expect(await failuresSince(since)).toEqual([]);
@@ -240,26 +240,37 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     expect(await eventually(() => fromOutside(`${addresses.b}:30080`))).toBe("solo");
   });
 
+  test("a node without a runtime proxies node ports to containers", async () => {
+    const token = await cluster.ask("a", (node) => node.createToken());
+    await cluster.up("router", "--join", token, "--processes", "on");
+    expect(await eventually(() => fromOutside(`${routerAddress}:30080`))).toBe("solo");
+    expect(await cluster.router.run("nft", "list", "ruleset")).toBe("");
+  });
+
   test("a node that leaves removes what it created and returns its range", async () => {
     await cluster.apply(pod("last", "c", { containers: [container(server)] }));
     await cluster.readyPods("last", 1);
     const range = (await cluster.list<Node>("Node")).find((node) => node.metadata.name === "c")?.spec?.podCIDR;
     await cluster.revoada("c", "leave");
     await eventually(async () => {
-      expect((await cluster.footprint("c")).join("\n")).not.toMatch(
-        /revoada[0 .]|vxlan|veth|table|10\.244|containerd|netns/,
-      );
+      expect((await cluster.footprint("c")).join("\n")).not.toMatch(leftovers);
       expect(readdirSync(join(cluster.c.dataDirectory, "pods"))).toEqual(["volumes"]);
       expect((await cluster.list<Node>("Node")).map(({ spec }) => spec?.podCIDR)).not.toContain(range);
       expect((await cluster.footprint("a")).join("\n")).not.toContain("vxlan");
     });
   });
 
+  test("switching containers off removes them and the pod network", async () => {
+    await cluster.down("a");
+    await cluster.up("a", "--containers", "off");
+    await eventually(async () => expect((await cluster.footprint("a")).join("\n")).not.toMatch(leftovers));
+  });
+
   test.for([
     ["listens on loopback only", ["--listen", "127.0.0.1:7400"]],
     ["has no container runtime", ["--containers", "off"]],
   ] as const)("a node that %s changes nothing on its machine", async ([, flags]) => {
-    await cluster.c.powerOff();
+    await cluster.c[Symbol.asyncDispose]();
     rmSync(cluster.c.dataDirectory, { recursive: true });
     await cluster.boot("c");
     const before = await cluster.footprint("c");
