@@ -16,7 +16,7 @@ import { KindRegistry } from "./kinds/registry.ts";
 import { Informer } from "./store/informer.ts";
 import { Store } from "./store/store.ts";
 
-/** What the API knows of the cluster at any moment: kinds, roles, namespaces and addresses. */
+/** The API server's view of the cluster: the store, the served kinds and the informers. */
 export class Cluster {
   readonly registry: KindRegistry = new KindRegistry();
   readonly store: Store;
@@ -25,7 +25,7 @@ export class Cluster {
   readonly namespaces: Informer;
   readonly priorities: Informer;
   readonly services: Informer;
-  /** Addresses that services have. */
+  /** The allocated cluster IPs. */
   readonly addresses: Informer;
   readonly definitions: Informer;
   readonly signingRequests: Informer;
@@ -88,7 +88,7 @@ export class Cluster {
     this.priorities = this.informer("scheduling.k8s.io", "PriorityClass");
   }
 
-  /** Makes what every cluster has, and resolves once everything is known that requests depend on. */
+  /** Creates the initial objects and waits for the informers to sync. */
   static async open(context: ServedFaceContext, serviceRange: AddressRange): Promise<Cluster> {
     const cluster = new Cluster(context);
     await createInitialObjects(cluster, context, serviceRange);
@@ -97,21 +97,20 @@ export class Cluster {
     return cluster;
   }
 
-  /** A kind that is built in. */
   kind(group: string, kind: string): Kind {
     const found = this.registry.stored({ group, kind });
-    if (found === undefined) throw new TypeError(`${kind} is no kind that is built in`);
+    if (found === undefined) throw new TypeError(`${kind} is not a built-in kind`);
     return found;
   }
 
-  /** Keeps all objects of a kind that is built in. */
+  /** Starts an informer for a built-in kind. */
   informer(group: string, kind: string): Informer {
     const informer = new Informer(this.kind(group, kind), this.store, this.#context);
     this.#informers.push(informer);
     return informer;
   }
 
-  /** An object of the core group: what this node knows of it, or what the cluster does where this node knows of none. */
+  /** Reads a core object from the local replica, and linearizably if it is missing there. */
   async find(kind: string, namespace: string, name: string): Promise<KubeObject | undefined> {
     const own = this.kind("", kind);
     const near = await this.store.get(own, namespace, name, { freshness: "any" });

@@ -15,7 +15,7 @@ import { serveDefinitions } from "./controllers/definition-controller.ts";
 import { aggregateRoles } from "./controllers/role-aggregation.ts";
 import { AuditLog } from "./http/audit.ts";
 import type { Exchange } from "./http/exchange.ts";
-import { defaultLimits } from "./http/limits.ts";
+import type { ServerLimits } from "./http/limits.ts";
 import { ApiServer } from "./http/server.ts";
 import { Api } from "./serve/api.ts";
 import { Discovery } from "./serve/discovery.ts";
@@ -25,7 +25,7 @@ import { OpenApi } from "./serve/openapi.ts";
 import { servePath } from "./serve/paths.ts";
 import { PodMetrics } from "./serve/pod-metrics.ts";
 import { Aggregator } from "./serve/aggregator.ts";
-import type { ResourceParts } from "./serve/resources.ts";
+import type { ResourceDependencies } from "./serve/resources.ts";
 import { Reviews } from "./serve/reviews.ts";
 import { resourceRoutes } from "./serve/routes.ts";
 import { ServiceAccountTokens } from "./serve/service-account-tokens.ts";
@@ -44,10 +44,10 @@ export function kubernetesFace(settings: KubernetesSettings): ServedFace {
   };
 }
 
-/** Listens once everything is known that requests depend on. Leaves nothing behind where that fails. */
+/** Listens once the informers have synced. Releases everything on failure. */
 async function startFace(settings: KubernetesSettings, context: ServedFaceContext): Promise<StartedFace> {
   const { access, clock, logger, node } = context;
-  const { host, port, names, auditLog, serviceRange } = settings;
+  const { host, port, names, auditLog, serviceRange, limits } = settings;
   const stop = new AbortController();
   const signal = AbortSignal.any([stop.signal, context.signal]);
   setMaxListeners(0, signal);
@@ -62,20 +62,20 @@ async function startFace(settings: KubernetesSettings, context: ServedFaceContex
     const shownHost = reachable.includes(":") ? `[${reachable}]` : reachable;
     // The real port is known once the server listens.
     let address = `${shownHost}:${port}`;
-    const api = await buildApi({ ...context, signal }, { serviceRange, audit, address: () => address });
+    const api = await buildApi({ ...context, signal }, { serviceRange, limits, audit, address: () => address });
     const server = await ApiServer.start(
       {
         host,
         port,
         names: [node.name, advertised, formatAddress(serviceRange.start + 1), ...names],
-        limits: defaultLimits,
+        limits,
         access,
         clock,
         logger,
       },
       {
-        onRequest: (request, response) => void api.answer(request, response),
-        onUpgrade: (request, socket, head) => void api.answerUpgrade(request, { socket, head }),
+        onRequest: (request, response) => void api.handle(request, response),
+        onUpgrade: (request, socket, head) => void api.handleUpgrade(request, { socket, head }),
       },
     );
     address = `${shownHost}:${server.port}`;
@@ -97,6 +97,7 @@ async function buildApi(
   context: ServedFaceContext,
   options: {
     readonly serviceRange: AddressRange;
+    readonly limits: ServerLimits;
     readonly audit: AuditLog | undefined;
     readonly address: () => string;
   },
@@ -118,9 +119,18 @@ async function buildApi(
   completePending(store, context, tokenSecrets(cluster, context));
   const isPrimary = (): boolean => isPrimaryServer(context);
   const aggregator = new Aggregator({ ...context, apiServices, registry, writer, dial, isPrimary });
-  const reader = new ObjectReader(schemas, defaultLimits.bodyBytes);
+  const reader = new ObjectReader(schemas, options.limits.bodyBytes);
   const watcher = new Watcher(store, clock, random);
-  const parts: ResourceParts = { store, writer, admission, reader, schemas, lister: new Lister(store), watcher, nowMs };
+  const parts: ResourceDependencies = {
+    store,
+    writer,
+    admission,
+    reader,
+    schemas,
+    lister: new Lister(store),
+    watcher,
+    nowMs,
+  };
   const discovery = new Discovery(aggregator, options.address);
   const openApi = new OpenApi(registry, nowMs);
   const paths = {
@@ -137,7 +147,7 @@ async function buildApi(
     authorizer,
     audit: options.audit,
     serveRemote: (exchange) => aggregator.proxy(exchange),
-    limits: defaultLimits,
+    limits: options.limits,
     encodeProtobuf: (object) => schemas.encodeProtobuf(object),
     serveResource: resourceRoutes({
       parts,

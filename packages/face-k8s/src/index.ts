@@ -9,7 +9,7 @@ import { parseSettings } from "./settings.ts";
 
 export { FeedBehindError, StatusError } from "./errors.ts";
 
-/** Makes the face from the settings of an entry of `faces:`. Throws `FABRIC_INVALID_VALUE`. */
+/** Creates the face from an entry of `faces:`. Throws `FABRIC_INVALID_VALUE`. */
 export function servedFace(settings: ServedFaceSettings): ServedFace {
   return kubernetesFace(parseSettings(settings));
 }

@@ -15,7 +15,7 @@ export type { Kind } from "./kinds/kind.ts";
 export { formatSpan, since } from "./print/format.ts";
 export type { Column, Printer } from "./print/table.ts";
 
-/** The columns of a kind, and how its objects fill them. */
+/** The table printer of a kind. */
 export function printerOf(kind: Pick<Kind, "storageGroup" | "kind" | "custom">): Printer {
   return kind.custom === undefined ? builtinPrinter(kind.storageGroup, kind.kind) : customPrinter(kind.custom);
 }

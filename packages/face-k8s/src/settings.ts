@@ -1,15 +1,16 @@
 import { FieldReader, InvalidValueError, type ServedFaceSettings } from "@revoada/fabric";
 import { type AddressRange, parseAddressRange } from "./admission/service-addresses.ts";
+import { defaultLimits, type ServerLimits } from "./http/limits.ts";
 
-/** The settings of one entry of `faces:`. */
 export interface KubernetesSettings {
   readonly host: string;
   readonly port: number;
-  /** Further names and addresses that clients reach this node under. */
+  readonly limits: ServerLimits;
+  /** Additional names and addresses for the serving certificate. */
   readonly names: readonly string[];
-  /** The network that services get their addresses from. */
+  /** The range of cluster IPs. */
   readonly serviceRange: AddressRange;
-  /** The file that the audit log is written to; none unless it is set. */
+  /** The path of the audit log, which is off by default. */
   readonly auditLog?: string;
 }
 
@@ -24,11 +25,12 @@ function parseListen(value: unknown, path: string): { readonly host: string; rea
   return { host, port: Number(port) };
 }
 
-/** Checks the settings of the face. Throws `FABRIC_INVALID_VALUE`. */
+/** Validates the settings of the face. Throws `FABRIC_INVALID_VALUE`. */
 export function parseSettings(given: ServedFaceSettings): KubernetesSettings {
   const fields = new FieldReader(given, "faces[@revoada/face-k8s]");
   const listen = parseListen(fields.take("listen") ?? defaultListen, fields.at("listen"));
-  const names = fields.take("names") ?? [];
+  const givenNames = fields.take("names") ?? [];
+  const names = typeof givenNames === "string" ? givenNames.split(",") : givenNames;
   if (!Array.isArray(names) || names.some((name) => typeof name !== "string" || name === ""))
     throw new InvalidValueError(fields.at("names"), names, "a list of DNS names and IP addresses");
   const serviceRange = fields.take("serviceRange") ?? defaultServiceRange;
@@ -42,9 +44,22 @@ export function parseSettings(given: ServedFaceSettings): KubernetesSettings {
   const auditLog = fields.take("auditLog");
   if (auditLog !== undefined && (typeof auditLog !== "string" || auditLog === ""))
     throw new InvalidValueError(fields.at("auditLog"), auditLog, "a path");
+  const limit = (name: string, fallback: number): number => {
+    const value = fields.take(name) ?? fallback;
+    // Settings from a `--face` flag are strings.
+    const count = typeof value === "string" ? Number(value) : value;
+    if (typeof count === "number" && Number.isSafeInteger(count) && count > 0) return count;
+    throw new InvalidValueError(fields.at(name), value, "a positive integer");
+  };
+  const limits = {
+    ...defaultLimits,
+    reads: limit("maxReads", defaultLimits.reads),
+    writes: limit("maxWrites", defaultLimits.writes),
+  };
   fields.finish();
   return {
     ...listen,
+    limits,
     names: names as readonly string[],
     serviceRange: range,
     ...(auditLog === undefined ? {} : { auditLog }),

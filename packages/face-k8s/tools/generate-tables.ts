@@ -38,7 +38,7 @@ const packages: Readonly<Record<string, string>> = {
   "apiextensions.v1": "apiextensions-apiserver/pkg/apis/apiextensions/v1",
 };
 
-/** Types that the schema code knows by itself, because their JSON and their message differ. */
+/** Types with custom JSON forms, which the schema code handles itself. */
 const builtIn: Readonly<Record<string, string>> = {
   "k8s.io/apimachinery/pkg/api/resource.Quantity": "Quantity",
   "k8s.io/apimachinery/pkg/util/intstr.IntOrString": "IntOrString",
@@ -59,7 +59,7 @@ const builtIn: Readonly<Record<string, string>> = {
 const scalars = new Set(["string", "bool", "int32", "int64", "int", "float64", "byte"]);
 const nonMessages = new Set(["string", "bool", "int32", "int64", "float64", "bytes"]);
 
-/** Types of the library that are no part of any body. */
+/** Types that appear in no body. */
 const leftOut = new Set(["InternalEvent", "TypeMeta", "Timestamp", "Patch"]);
 
 function readPackage(root: string, folder: string): GoPackage {
@@ -148,7 +148,7 @@ class TableWriter {
     return this.#packages.get(owner)?.types.get(name)?.underlying !== undefined;
   }
 
-  /** A Go type as the tables write it; `owner` is the package in which it stands. */
+  /** Resolves a Go type that is used in package `owner`. */
   #resolve(type: string, owner: string): string {
     if (type === "[]byte") return "bytes";
     if (type.startsWith("*")) return `*${this.#resolve(type.slice(1), owner)}`;

@@ -3,7 +3,7 @@
  * It understands the regular form in which Kubernetes writes them, not Go in general.
  */
 
-/** `// +name=value` lines above a declaration; a marker may stand more than once. */
+/** The `// +name=value` lines above a declaration. A marker may repeat. */
 export type Markers = ReadonlyMap<string, readonly string[]>;
 
 export interface GoField {
@@ -18,7 +18,7 @@ export interface GoField {
 export interface GoType {
   readonly name: string;
   readonly markers: Markers;
-  /** What stands behind the name, where it is no struct. */
+  /** The underlying type of a non-struct. */
   readonly underlying?: string;
   readonly fields: readonly GoField[];
 }
@@ -58,7 +58,6 @@ export class GoSourceReader {
   #markers = new Map<string, string[]>();
   #detached = new Map<string, string[]>();
 
-  /** The package as read so far. */
   result(): GoPackage {
     return { types: this.#types, constants: this.#constants, imports: this.#imports };
   }
@@ -77,7 +76,7 @@ export class GoSourceReader {
     const comment = line.trimStart().startsWith("//");
     if (comment) return addMarker(this.#markers, line);
     if (line.trim() === "") {
-      // Markers may stand apart from the documentation by an empty line.
+      // A blank line may separate markers from the doc comment.
       if (this.#markers.size > 0) this.#detached = this.#markers;
       this.#markers = new Map();
       return;

@@ -18,17 +18,17 @@ import type { FaceUser, Random } from "@revoada/fabric";
 
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const dayMs = 86_400_000;
-/** Clocks of clients may be behind by this much. */
+/** The tolerated clock skew of clients. */
 const backdateMs = 5 * 60_000;
 const authorityDays = 3650;
 
-/** The private half of an authority: PKCS #8 as base64, and its certificate as PEM. */
+/** A CA's private key (PKCS #8 in base64) and certificate (PEM). */
 export interface AuthorityKeys {
   readonly privateKey: string;
   readonly certificate: string;
 }
 
-/** Makes the certificate authority of a cluster, valid for ten years. */
+/** Creates a certificate authority that is valid for ten years. */
 export async function createAuthority(clusterName: string, nowMs: number, random: Random): Promise<AuthorityKeys> {
   const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
   const certificate = await X509CertificateGenerator.createSelfSigned({
@@ -49,7 +49,7 @@ export async function createAuthority(clusterName: string, nowMs: number, random
 }
 
 function serial(random: Random): string {
-  // Positive and without a leading zero byte, as RFC 5280 wants it.
+  // RFC 5280 requires a positive serial number without a leading zero byte.
   const bytes = random.bytes(16);
   bytes[0] = ((bytes[0] as number) & 0x7f) | 0x40;
   return Buffer.from(bytes).toString("hex");

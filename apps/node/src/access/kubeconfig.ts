@@ -1,7 +1,7 @@
 import type { ClusterAccess } from "@revoada/fabric";
 import { writeYaml } from "@revoada/format";
 
-/** The gossip key under which a node tells where it serves the Kubernetes API. */
+/** The gossip key under which a node publishes the URL of its Kubernetes API. */
 export const kubernetesEndpointKey = "face.kubernetes";
 
 export interface KubeconfigOrder {
@@ -13,7 +13,7 @@ export interface KubeconfigOrder {
   readonly ttlMs: number;
 }
 
-/** A kubeconfig with the cluster's certificate and a new token: a context for each node that serves the API. */
+/** Builds a kubeconfig with a new token and one context per API server. */
 export async function createKubeconfig(access: ClusterAccess, order: KubeconfigOrder): Promise<string> {
   const { servers, clusterName, user, groups, ttlMs } = order;
   const [authority, { token }] = await Promise.all([

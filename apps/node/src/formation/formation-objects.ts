@@ -18,13 +18,13 @@ import { storedObjectCodec } from "../faces/object-codec.ts";
 
 const group = "revoada.dev";
 const apiVersion = `${group}/v1`;
-/** Shifts that are shown; the chain has all of them. */
+/** The number of RoleShift objects that are kept; the chain has all shifts. */
 const maxShifts = 500;
 /** Blocks that are verified in one turn of the event loop. */
 const blocksPerTurn = 16;
 const retryMs = 2_000;
-/** How often to look whether a face has defined the kinds. */
-const lookMs = 1_000;
+/** The interval between checks for the CustomResourceDefinitions. */
+const pollMs = 1_000;
 
 export interface FormationParts {
   readonly cluster: Cluster;
@@ -39,8 +39,8 @@ interface Shift {
 }
 
 /**
- * Shows the formation and its latest shifts as objects of `revoada.dev`, once a face has defined these kinds: `kubectl get roleshifts -w` follows a failover.
- * One master does so.
+ * The singleton duty that publishes the Formation and RoleShift objects, once the Kubernetes face has defined these
+ * kinds.
  */
 export function formationObjects(parts: Promise<FormationParts>, formats: FormatRegistry): Duty {
   return {
@@ -57,8 +57,8 @@ class FormationObjects implements AsyncDisposable {
   readonly #stopWatching: () => void;
   #verifier: ChainVerifier | undefined;
   #shifts: readonly Shift[] = [];
-  /** What was last shown. */
-  #shown = "";
+  /** The state that was last published. */
+  #published = "";
   #work: Promise<void> | undefined;
   #isStopped = false;
 
@@ -66,8 +66,8 @@ class FormationObjects implements AsyncDisposable {
     this.#context = context;
     this.#parts = parts;
     this.#objects = objectCatalog(context.catalog, storedObjectCodec(formats));
-    this.#stopWatching = parts.cluster.running().machine.onApplied(() => this.#look());
-    this.#look();
+    this.#stopWatching = parts.cluster.running().machine.onApplied(() => this.#sync());
+    this.#sync();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -76,36 +76,36 @@ class FormationObjects implements AsyncDisposable {
     await this.#work;
   }
 
-  #look(): void {
-    if (this.#isStopped || this.#work !== undefined || this.#state() === this.#shown) return;
+  #sync(): void {
+    if (this.#isStopped || this.#work !== undefined || this.#state() === this.#published) return;
     const again = (delayMs: number): void => {
       this.#context.clock.schedule(delayMs, () => {
         this.#work = undefined;
-        this.#look();
+        this.#sync();
       });
     };
-    this.#work = this.#show().then(
-      (isShown) => {
-        if (!isShown) return again(lookMs);
+    this.#work = this.#publish().then(
+      (isPublished) => {
+        if (!isPublished) return again(pollMs);
         this.#work = undefined;
-        this.#look();
+        this.#sync();
       },
       (error: unknown) => {
         if (isFabricError(error, "CATALOG_FENCED", "DUTY_LOST")) return;
-        this.#context.logger.debug("failed to show the formation", { error: String(error) });
+        this.#context.logger.debug("failed to publish the formation", { error: String(error) });
         again(retryMs);
       },
     );
   }
 
-  /** Differs whenever there is something new to show. */
+  /** Changes whenever the chain grows or is sealed. */
   #state(): string {
     const heads = this.#parts.cluster.chainHeads();
     return `${heads?.head.height} ${heads?.sealed.height}`;
   }
 
-  /** Resolves with false where no face has defined the kinds. */
-  async #show(): Promise<boolean> {
+  /** Resolves with false if the kinds are not defined yet. */
+  async #publish(): Promise<boolean> {
     const state = this.#state();
     const definition = { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition", name: `roleshifts.${group}` };
     if ((await this.#objects.get(definition, { consistency: "stale" })) === undefined) return false;
@@ -123,7 +123,7 @@ class FormationObjects implements AsyncDisposable {
     const ref = { group, kind: "Formation", name: "cluster" };
     wanted.set("Formation/cluster", { ref, value: this.#formation(), timeMs: this.#context.clock.wallMs() });
     await this.#write(wanted);
-    this.#shown = state;
+    this.#published = state;
     return true;
   }
 
@@ -149,7 +149,7 @@ class FormationObjects implements AsyncDisposable {
     if (writes.length > 0) await this.#objects.write({ writes }, { signal: this.#context.signal });
   }
 
-  /** Reads the blocks that are new since the last time. */
+  /** Reads the blocks appended since the previous call. */
   async #readChain(): Promise<void> {
     const { cluster } = this.#parts;
     const parts = cluster.chainParts();
@@ -220,7 +220,7 @@ function shiftOf(
   return { height, timeMs: command.timeMs, spec, hash };
 }
 
-/** A value whose maps have their keys in order, so that equal ones have equal texts. */
+/** Sorts keys recursively, so that equal values serialize equally. */
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (typeof value !== "object" || value === null) return value;

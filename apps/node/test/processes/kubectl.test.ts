@@ -70,7 +70,7 @@ async function start() {
 const hasKubectl = spawnSync("kubectl", ["version", "--client"]).status === 0;
 
 describe.skipIf(!hasKubectl)("an unmodified kubectl", () => {
-  test("runs a Deployment as processes, looks into them, updates them without a failed request, and ends them", async () => {
+  test("runs, inspects, updates and deletes a Deployment without a failed request", async () => {
     const { folder, daemon, again, kubectl, environment } = await start();
     const file = join(folder, "web.json");
     writeFileSync(file, JSON.stringify(deployment));

@@ -5,7 +5,7 @@ import { mapAt, textAt, type KubeObject } from "../api/object.ts";
 import { unauthorized } from "../api/status.ts";
 import { anonymous, authenticatedGroup, serviceAccountUser, type User } from "./user.ts";
 
-/** The audience that tokens for this API name, unless a program asks for another one. */
+/** The default audience of tokens. */
 export const apiAudience = "https://kubernetes.default.svc";
 
 /** Finds objects that a token is bound to. */
@@ -16,7 +16,7 @@ export type BoundObjectLookup = (
 ) => Promise<KubeObject | undefined>;
 
 const maxKnownTokens = 1000;
-/** A token that was good a moment ago need not be verified again. Objects that it is bound to are looked up each time. */
+/** How long a verified signature is cached. Bound objects are still looked up on every request. */
 const knownTokenMs = 10_000;
 
 const certificateUsers = new WeakMap<TLSSocket, { readonly user: User; readonly expiresMs: number }>();
@@ -26,7 +26,7 @@ function textsOf(value: unknown): readonly string[] {
   return all.filter((one): one is string => typeof one === "string");
 }
 
-/** Who a client certificate is for: its CN is the user, each O a group. */
+/** The user of a client certificate: CN is the name, and each O is a group. */
 function certificateUser(socket: unknown, nowMs: number): User | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
   let known = certificateUsers.get(socket);
@@ -45,7 +45,7 @@ function certificateUser(socket: unknown, nowMs: number): User | undefined {
   return known.user;
 }
 
-/** Tells who sends a request, by its certificate or its token. */
+/** Authenticates requests by client certificate or bearer token. */
 export class Authenticator {
   readonly #access: Pick<ClusterAccess, "verifyToken">;
   readonly #find: BoundObjectLookup;
@@ -58,7 +58,7 @@ export class Authenticator {
     this.#nowMs = nowMs;
   }
 
-  /** Rejects with a 401 for a token that is not good; who shows nothing is {@link anonymous}. */
+  /** Rejects with a 401 for an invalid token. A request without credentials is {@link anonymous}. */
   async authenticate(request: IncomingMessage): Promise<User> {
     const user = certificateUser(request.socket, this.#nowMs());
     if (user !== undefined) return user;
@@ -72,7 +72,7 @@ export class Authenticator {
     return found.user;
   }
 
-  /** The user of a token and those of the wanted audiences that it is for; undefined for a bad token. */
+  /** Returns a token's user and its matching audiences; undefined for an invalid token. */
   async review(
     token: string,
     audiences: readonly string[],
@@ -108,7 +108,7 @@ export class Authenticator {
     }
     const namespace = textAt(bound, "namespace");
     const account = mapAt(bound, "serviceaccount");
-    if (!(await this.#isThere("ServiceAccount", namespace, account))) return undefined;
+    if (!(await this.#exists("ServiceAccount", namespace, account))) return undefined;
     const extra: Record<string, readonly string[]> = {};
     const tokenId = textAt(claims, "jti");
     if (tokenId !== "") extra["authentication.kubernetes.io/credential-id"] = [`JTI=${tokenId}`];
@@ -118,7 +118,7 @@ export class Authenticator {
     ] as const) {
       const reference = mapAt(bound, field);
       if (Object.keys(reference).length === 0) continue;
-      if (!(await this.#isThere(kind, namespace, reference))) return undefined;
+      if (!(await this.#exists(kind, namespace, reference))) return undefined;
       if (field === "pod") {
         extra["authentication.kubernetes.io/pod-name"] = [textAt(reference, "name")];
         extra["authentication.kubernetes.io/pod-uid"] = [textAt(reference, "uid")];
@@ -127,8 +127,8 @@ export class Authenticator {
     return { ...serviceAccountUser(namespace, textAt(account, "name"), textAt(account, "uid")), extra };
   }
 
-  /** A token goes with what it is bound to. */
-  async #isThere(kind: "ServiceAccount" | "Pod" | "Secret", namespace: string, reference: unknown): Promise<boolean> {
+  /** A token is valid only while the objects it is bound to exist. */
+  async #exists(kind: "ServiceAccount" | "Pod" | "Secret", namespace: string, reference: unknown): Promise<boolean> {
     const found = await this.#find(kind, namespace, textAt(reference, "name"));
     return found !== undefined && found.metadata.uid === textAt(reference, "uid");
   }

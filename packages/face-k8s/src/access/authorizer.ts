@@ -2,7 +2,7 @@ import { listAt, mapAt, textAt, type KubeObject } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import { mastersGroup, serviceAccountOf, type User } from "./user.ts";
 
-/** Something that is to be done to a resource. */
+/** The attributes by which a resource request is authorized. */
 export interface ResourceAttributes {
   readonly type: "resource";
   readonly verb: string;
@@ -13,10 +13,8 @@ export interface ResourceAttributes {
   readonly name: string;
 }
 
-/** What somebody wants to do. */
 export type Attributes = ResourceAttributes | { readonly type: "path"; readonly verb: string; readonly path: string };
 
-/** One rule of a role. */
 export interface PolicyRule {
   readonly verbs: readonly string[];
   readonly apiGroups?: readonly string[];
@@ -25,7 +23,7 @@ export interface PolicyRule {
   readonly nonResourceURLs?: readonly string[];
 }
 
-/** Roles and bindings as they are now. */
+/** The current roles and bindings. */
 export interface Policy {
   role(kind: "Role" | "ClusterRole", namespace: string, name: string): KubeObject | undefined;
   clusterBindings(): Iterable<KubeObject>;
@@ -34,7 +32,7 @@ export interface Policy {
 
 const all = "*";
 
-/** The rules of a role, whatever was stored. */
+/** A role's rules, ignoring malformed entries. */
 export function rulesOf(role: KubeObject | undefined): readonly PolicyRule[] {
   const texts = (rule: unknown, field: string): readonly string[] =>
     listAt(rule, field).filter((one): one is string => typeof one === "string");
@@ -60,7 +58,7 @@ function allowsPath(rule: PolicyRule, path: string): boolean {
   );
 }
 
-/** True where one rule allows all of a request. */
+/** True if one rule allows all of a request. */
 export function ruleAllows(rule: PolicyRule, wanted: Attributes): boolean {
   if (!rule.verbs.includes(all) && !rule.verbs.includes(wanted.verb)) return false;
   if (wanted.type === "path") return allowsPath(rule, wanted.path);
@@ -90,7 +88,7 @@ function isSubject(subject: unknown, user: User, bindingNamespace: string): bool
   }
 }
 
-/** Decides by roles and bindings, as `rbac.authorization.k8s.io` defines them. */
+/** The RBAC authorizer. */
 export class Authorizer {
   readonly #policy: Policy;
 
@@ -105,7 +103,7 @@ export class Authorizer {
     return false;
   }
 
-  /** Every rule that holds for a user: across the cluster, and in one namespace. */
+  /** The user's cluster-wide rules and those in one namespace. */
   *rules(user: User, namespace: string): Generator<PolicyRule, void, undefined> {
     if (user.groups.includes(mastersGroup)) {
       yield { verbs: [all], apiGroups: [all], resources: [all] };
@@ -130,14 +128,14 @@ export class Authorizer {
   }
 }
 
-/** Throws a 403 unless a user may do what he asks for. */
-export function requireRight(authorizer: Authorizer, user: User, wanted: Attributes): void {
+/** Throws a 403 unless the user is authorized. */
+export function requirePermission(authorizer: Authorizer, user: User, wanted: Attributes): void {
   if (authorizer.isAllowed(user, wanted)) return;
   const about = wanted.type === "resource" ? wanted : { group: "", resource: "", name: "" };
   throw forbiddenStatus(about, about.name, describeDenial(user, wanted));
 }
 
-/** Why a request is refused, as Kubernetes says it. */
+/** Kubernetes' message for a denied request. */
 export function describeDenial(user: User, wanted: Attributes): string {
   const who = `User ${JSON.stringify(user.name)} cannot ${wanted.verb}`;
   if (wanted.type === "path") return `${who} path ${JSON.stringify(wanted.path)}`;

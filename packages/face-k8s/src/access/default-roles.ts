@@ -36,7 +36,7 @@ function role(name: string, given: readonly PolicyRule[], labels: Readonly<Recor
 
 const aggregateTo = (name: string): string => `${rbac}/aggregate-to-${name}`;
 
-/** A role for people that is the sum of all roles with its label. */
+/** A ClusterRole that aggregates all roles with its label. */
 function aggregated(name: string, part: string): KubeObject {
   const partOf =
     name === "view" ? { [aggregateTo("edit")]: "true" } : name === "edit" ? { [aggregateTo("admin")]: "true" } : {};
@@ -97,7 +97,7 @@ const nodeRules = rules(
   "read / node.k8s.io / runtimeclasses",
 );
 
-/** The roles that are there from the start. */
+/** The standard roles. */
 export const defaultRoles: readonly KubeObject[] = [
   role("cluster-admin", [
     { verbs: ["*"], apiGroups: ["*"], resources: ["*"] },
@@ -183,7 +183,7 @@ function binding(name: string, ...groups: readonly string[]): KubeObject {
   };
 }
 
-/** Who has them from the start. */
+/** The standard bindings. */
 export const defaultBindings: readonly KubeObject[] = [
   binding("cluster-admin", "system:masters"),
   binding("system:discovery", "system:authenticated"),

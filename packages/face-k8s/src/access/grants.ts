@@ -1,6 +1,6 @@
 import type { PolicyRule } from "./authorizer.ts";
 
-/** The rules for one verb of one resource or path each, which together say the same. */
+/** Expands a rule into one rule per verb and resource or path. */
 function* parts(rule: PolicyRule): Generator<PolicyRule, void, undefined> {
   const { verbs, apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] } = rule;
   for (const verb of verbs) {
@@ -41,7 +41,7 @@ function covers(own: PolicyRule, part: PolicyRule): boolean {
   return hasAny(own.apiGroups, group) && coversResource(own.resources, resource) && hasName;
 }
 
-/** What `wanted` allows and `own` does not: one rule for each resource, with all verbs that are missing. */
+/** The permissions in `wanted` that `own` does not cover, grouped by resource. */
 export function missingRules(own: readonly PolicyRule[], wanted: readonly PolicyRule[]): readonly PolicyRule[] {
   const missing = new Map<string, PolicyRule>();
   for (const part of wanted.flatMap((rule) => [...parts(rule)])) {
@@ -67,7 +67,7 @@ export function describeRule({ verbs, apiGroups, resources, resourceNames, nonRe
   return `{${fields.flatMap(([name, texts]) => ((texts ?? []).length === 0 ? [] : `${name}:${quoted(texts ?? [])}`)).join(", ")}}`;
 }
 
-/** Why somebody may not hand out these rights. */
+/** Kubernetes' message for a privilege escalation. */
 export function describeGrant(
   user: { readonly name: string; readonly groups: readonly string[] },
   missing: readonly PolicyRule[],

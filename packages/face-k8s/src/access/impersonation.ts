@@ -18,7 +18,7 @@ interface Wanted {
 }
 
 function headerValues(exchange: Exchange, name: string): readonly string[] {
-  // Node joins repeated headers; groups come one in each.
+  // Node joins repeated headers with commas, which a group name may contain.
   const raw = exchange.request.rawHeaders;
   const values: string[] = [];
   for (let index = 0; index + 1 < raw.length; index += 2)
@@ -59,7 +59,7 @@ function wantedUser(exchange: Exchange): Wanted | undefined {
   return { user: { name, groups: [...all], ...(uid === undefined ? {} : { uid }), extra }, rights };
 }
 
-/** The user to act as, where the headers name one that the caller may be. Rejects with a 403 otherwise. */
+/** The user that the Impersonate-* headers name, if any. Throws a 403 if the caller may not impersonate that user. */
 export function impersonated(exchange: Exchange, authorizer: Authorizer): User | undefined {
   if (!Object.keys(exchange.request.headers).some((header) => header.startsWith("impersonate-"))) return undefined;
   const wanted = wantedUser(exchange);

@@ -1,7 +1,6 @@
 import type { Policy } from "./authorizer.ts";
 import type { Informer } from "../store/informer.ts";
 
-/** Roles and bindings as informers know them. */
 export interface PolicyInformers {
   readonly roles: Informer;
   readonly clusterRoles: Informer;
@@ -9,7 +8,7 @@ export interface PolicyInformers {
   readonly clusterBindings: Informer;
 }
 
-/** The cluster's roles and bindings, up to date. */
+/** A policy backed by informers. */
 export function livePolicy({ roles, clusterRoles, bindings, clusterBindings }: PolicyInformers): Policy {
   return {
     role: (kind, namespace, name) => (kind === "Role" ? roles.get(namespace, name) : clusterRoles.get("", name)),

@@ -1,4 +1,3 @@
-/** Who asks, as the API shows it. */
 export interface User {
   readonly name: string;
   readonly uid?: string;
@@ -6,12 +5,12 @@ export interface User {
   readonly extra?: Readonly<Record<string, readonly string[]>>;
 }
 
-/** The group of everybody who showed a certificate or a token. */
+/** The group of all authenticated users. */
 export const authenticatedGroup = "system:authenticated";
 export const unauthenticatedGroup = "system:unauthenticated";
 export const mastersGroup = "system:masters";
 
-/** Who shows neither a certificate nor a token. The standard roles let them see health and version. */
+/** The user of requests without credentials. The standard roles allow it health and version only. */
 export const anonymous: User = { name: "system:anonymous", groups: [unauthenticatedGroup] };
 
 /** The API server itself, when it calls agents. */
@@ -22,7 +21,7 @@ export const frontProxyName = "system:front-proxy";
 
 const accountPrefix = "system:serviceaccount:";
 
-/** The user that programs of a service account are. */
+/** The user that a service account authenticates as. */
 export function serviceAccountUser(namespace: string, name: string, uid?: string): User {
   return {
     name: `${accountPrefix}${namespace}:${name}`,
@@ -31,7 +30,7 @@ export function serviceAccountUser(namespace: string, name: string, uid?: string
   };
 }
 
-/** The service account that a user's name stands for. */
+/** Parses a service account's user name. */
 export function serviceAccountOf(user: string): { readonly namespace: string; readonly name: string } | undefined {
   if (!user.startsWith(accountPrefix)) return undefined;
   const [namespace, name, ...rest] = user.slice(accountPrefix.length).split(":");

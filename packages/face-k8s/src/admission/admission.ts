@@ -4,7 +4,7 @@ import type { WriteOptions } from "../api/options.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { WriteTarget } from "../write/writer.ts";
 
-/** A write that is about to happen. */
+/** A request under admission. */
 export interface AdmissionRequest {
   readonly target: WriteTarget;
   readonly operation: "CREATE" | "UPDATE" | "DELETE" | "CONNECT";
@@ -15,29 +15,29 @@ export interface AdmissionRequest {
   readonly isDryRun: boolean;
 }
 
-/** An object that is written together with another one, or goes with it. */
+/** An object that is created or deleted in the same transaction as another. */
 export interface Companion {
   readonly kind: Kind;
   readonly ref: ResourceRef;
-  /** Absent where it is to go. Otherwise there must be none yet. */
+  /** Absent to delete. Otherwise the object must not exist yet. */
   readonly object?: KubeObject;
 }
 
-/** One rule of the cluster for what is written. */
-export interface AdmissionRule {
-  /** Changes an object that belongs to the caller, or resolves with another one. */
+/** An admission plugin. */
+export interface AdmissionPlugin {
+  /** Mutates the object in place, or returns a replacement. */
   mutate?(request: AdmissionRequest & { readonly object: KubeObject }): Promise<KubeObject | void> | KubeObject | void;
-  /** Rejects with what the client is told. */
+  /** Throws a StatusError to deny the request. */
   validate?(request: AdmissionRequest): Promise<void> | void;
-  /** What has to be written in the same transaction. */
-  alongside?(request: AdmissionRequest): readonly Companion[];
+  /** Additional writes for the same transaction. */
+  companions?(request: AdmissionRequest): readonly Companion[];
 }
 
-/** What the cluster has to say about writes besides the rules of each kind. Rules are asked in their order. */
+/** Runs admission plugins in order. */
 export class Admission {
-  readonly #rules: readonly AdmissionRule[];
+  readonly #rules: readonly AdmissionPlugin[];
 
-  constructor(rules: readonly AdmissionRule[]) {
+  constructor(rules: readonly AdmissionPlugin[]) {
     this.#rules = rules;
   }
 
@@ -65,8 +65,8 @@ export class Admission {
     await this.review(requestOf(target, object, previous, isDryRun));
   }
 
-  /** What has to be written, or to go, together with a change. `object` is absent for a deletion. */
-  alongside(
+  /** Collects the plugins' additional writes. `object` is absent for a deletion. */
+  companions(
     target: WriteTarget,
     object: KubeObject | undefined,
     previous: KubeObject | undefined,
@@ -75,7 +75,7 @@ export class Admission {
       object === undefined
         ? { target, operation: "DELETE", isDryRun: false, ...(previous === undefined ? {} : { previous }) }
         : requestOf(target, object, previous, false);
-    return this.#rules.flatMap((rule) => rule.alongside?.(request) ?? []);
+    return this.#rules.flatMap((rule) => rule.companions?.(request) ?? []);
   }
 
   /** Runs the validating plugins. Deletions, evictions and connections have no other phase. */

@@ -1,9 +1,9 @@
 import type { KubeObject } from "../api/object.ts";
 import { StatusError } from "../api/status.ts";
-import type { AdmissionRule } from "./admission.ts";
+import type { AdmissionPlugin } from "./admission.ts";
 
-/** Nothing is made of a kind whose definition is going: it would never be gone. */
-export function definitionRule(find: (name: string) => KubeObject | undefined): AdmissionRule {
+/** Refuses new custom resources while their definition is terminating. */
+export function definitionRule(find: (name: string) => KubeObject | undefined): AdmissionPlugin {
   return {
     validate({ target, operation }) {
       const { custom } = target.kind;

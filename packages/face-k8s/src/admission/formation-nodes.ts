@@ -2,12 +2,12 @@ import { isFabricError, type ClusterNodes, type NodeId } from "@revoada/fabric";
 import { providerPrefix } from "@revoada/workload";
 import { at, type KubeObject, textAt } from "../api/object.ts";
 import { conflict } from "../api/status.ts";
-import type { AdmissionRule } from "./admission.ts";
+import type { AdmissionPlugin } from "./admission.ts";
 
 const isCordoned = (node: KubeObject | undefined): boolean => at(node, "spec", "unschedulable") === true;
 
-/** Nodes are members of the formation: it is told to take no work to them, or to let them go, before their objects say so. */
-export function formationRule(nodes: Pick<ClusterNodes, "list" | "order">): AdmissionRule {
+/** Applies cordon, uncordon and deletion of a Node to the formation before the object changes. */
+export function formationRule(nodes: Pick<ClusterNodes, "list" | "order">): AdmissionPlugin {
   const order = async (...given: Parameters<ClusterNodes["order"]>): Promise<void> => {
     try {
       await nodes.order(...given);

@@ -5,16 +5,16 @@ import { scaled, scaleOf } from "../kinds/scale.ts";
 import type { ExpressionCompiler, RequestAuthorizer } from "../schema/index.ts";
 import type { AdmissionRequest } from "./admission.ts";
 
-/** What a webhook or a policy is told of the cluster. */
+/** The cluster state that webhooks and policies depend on. */
 export interface ClusterFacts {
-  /** The versions of a kind that show the same objects, its own among them. */
+  /** The other API versions that serve the same objects. */
   readonly equivalents: (kind: Kind) => readonly Kind[];
   readonly convert: (kind: Kind, object: KubeObject) => Promise<KubeObject>;
   /** Prunes and defaults a mutated object again. */
   readonly reshape: (kind: Kind, object: Json) => KubeObject;
   readonly newUid: () => string;
   readonly namespace: (name: string) => KubeObject | undefined;
-  /** What the author of a request may do. */
+  /** The CEL `authorizer` for the requesting user. */
   readonly authorizer: (target: AdmissionRequest["target"]) => RequestAuthorizer;
 }
 
@@ -54,7 +54,7 @@ function isInNamespaces(
 }
 
 /**
- * The version of the object in which a request matches; undefined where it does not. `rules` name the requests, and `criteria` has the selectors for labels.
+ * The API version in which a request matches `rules` and the selectors in `criteria`; undefined if it does not match.
  */
 export function matchedKind(
   rules: readonly unknown[],
@@ -104,7 +104,7 @@ function typeOf(served: Kind, subresource: string): object {
 
 const resourceOf = ({ group, version, plural }: Kind): object => ({ group, version, resource: plural });
 
-/** A request as webhooks and expressions see it. */
+/** Builds the `AdmissionRequest` of `admission.k8s.io`, without its objects. */
 export function describeRequest(request: AdmissionRequest, kind: Kind, uid: string): Readonly<Record<string, unknown>> {
   const { target, operation, isDryRun } = request;
   const { user, subresource, namespace } = target;
@@ -133,7 +133,7 @@ export function describeRequest(request: AdmissionRequest, kind: Kind, uid: stri
   };
 }
 
-/** True where all conditions hold. Throws where one cannot be evaluated and no other is false. */
+/** True if all conditions hold. Throws if one cannot be evaluated and no other is false. */
 export function meetsConditions(
   conditions: readonly unknown[],
   compiler: ExpressionCompiler,

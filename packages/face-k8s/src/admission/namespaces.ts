@@ -1,12 +1,12 @@
 import { textAt, type KubeObject } from "../api/object.ts";
 import { forbiddenStatus, notFound } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
-import type { AdmissionRule } from "./admission.ts";
+import type { AdmissionPlugin } from "./admission.ts";
 
 const protectedNamespaces = new Set(["default", "kube-system", "kube-public"]);
 
-/** Nothing is made in a namespace that is not there or that is going, and three namespaces stay. */
-export function namespaceRule(find: (name: string) => Promise<KubeObject | undefined>): AdmissionRule {
+/** Refuses creations in missing or terminating namespaces, and the deletion of system namespaces. */
+export function namespaceRule(find: (name: string) => Promise<KubeObject | undefined>): AdmissionPlugin {
   return {
     async validate({ target, operation, object }) {
       const { kind, namespace, name } = target;

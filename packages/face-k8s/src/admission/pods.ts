@@ -13,7 +13,7 @@ import { forbiddenStatus } from "../api/status.ts";
 import type { Cluster } from "../cluster.ts";
 import { resourceName } from "../kinds/kind.ts";
 import type { WriteTarget } from "../write/writer.ts";
-import type { AdmissionRule } from "./admission.ts";
+import type { AdmissionPlugin } from "./admission.ts";
 
 const podType = "core.v1.Pod";
 const claimType = "core.v1.PersistentVolumeClaim";
@@ -28,7 +28,7 @@ export function awaitsAdmission(pod: unknown): boolean {
 }
 
 /** Adds the service account, its token, the priority and default resources to a new pod. */
-export function podDefaultsRule(cluster: Cluster): AdmissionRule {
+export function podDefaultsRule(cluster: Cluster): AdmissionPlugin {
   return {
     async mutate({ target, operation, object }) {
       const { kind, namespace } = target;
@@ -48,7 +48,7 @@ export function podDefaultsRule(cluster: Cluster): AdmissionRule {
 }
 
 /** Enforces LimitRanges on pods and claims. */
-export function limitRangeRule({ limitRanges }: Cluster): AdmissionRule {
+export function limitRangeRule({ limitRanges }: Cluster): AdmissionPlugin {
   return {
     validate({ target, operation, object, previous }) {
       const { kind, namespace, subresource } = target;
@@ -62,7 +62,7 @@ export function limitRangeRule({ limitRanges }: Cluster): AdmissionRule {
 }
 
 /** Enforces the namespace's Pod Security level on pods, and warns about pod templates. */
-export function podSecurityRule({ namespaces }: Cluster): AdmissionRule {
+export function podSecurityRule({ namespaces }: Cluster): AdmissionPlugin {
   return {
     validate({ target, operation, object, previous }) {
       const { kind, subresource } = target;
@@ -93,7 +93,7 @@ const defaultClasses: Readonly<Record<string, readonly [group: string, kind: str
 };
 
 /** Gives a new claim or Ingress without a class the newest default class. */
-export function defaultClassRule(cluster: Cluster): AdmissionRule {
+export function defaultClassRule(cluster: Cluster): AdmissionPlugin {
   return {
     async mutate({ target, operation, object }) {
       const entry = defaultClasses[target.kind.type];
@@ -102,7 +102,7 @@ export function defaultClassRule(cluster: Cluster): AdmissionRule {
       const spec = mapAt(object, "spec");
       if (spec[field] !== undefined || object.metadata.annotations?.["kubernetes.io/ingress.class"] !== undefined)
         return;
-      const { objects } = await cluster.store.everything(cluster.kind(group, kind), target.signal);
+      const { objects } = await cluster.store.list(cluster.kind(group, kind), target.signal);
       const createdAt = (candidate: KubeObject): string => candidate.metadata.creationTimestamp ?? "";
       const [newest] = objects
         .map((found) => found.object)

@@ -7,7 +7,7 @@ import { policyCompiler as compiler } from "../schema/cel/mutations.ts";
 import { type Kind, resourceName } from "../kinds/kind.ts";
 import { ruleValue } from "../schema/cel/rule-values.ts";
 import { describeFailure } from "../schema/index.ts";
-import type { AdmissionRequest, AdmissionRule } from "./admission.ts";
+import type { AdmissionRequest, AdmissionPlugin } from "./admission.ts";
 import {
   type ClusterFacts,
   describeRequest,
@@ -17,13 +17,12 @@ import {
   unmatchedObject,
 } from "./matching.ts";
 
-/** What policies are judged by. */
-export interface PolicyParts extends ClusterFacts {
+export interface PolicyDependencies extends ClusterFacts {
   /** Pairs of a policy and a binding to it. */
   readonly bound: (type: "mutating" | "validating") => readonly (readonly [KubeObject, KubeObject])[];
   /** Merges an apply configuration into an object, without changing its managed fields. */
   readonly merge: (kind: Kind, object: KubeObject, configuration: Json) => KubeObject;
-  /** Objects that policies take their parameters from: one, or all of a namespace. */
+  /** Reads parameter objects: one by name, or all of a namespace. */
   readonly parameters: (
     kind: { readonly apiVersion: string; readonly kind: string },
     from: Partial<Pick<ResourceRef, "namespace" | "name">>,
@@ -40,7 +39,7 @@ const statusCodes: Readonly<Record<string, number>> = {
   Unauthorized: 401,
 };
 
-/** The variables of a policy by their names. One that cannot be evaluated is missing, and what uses it fails. */
+/** Evaluates a policy's variables. A variable that fails is omitted. */
 function variablesOf(policy: KubeObject, values: Values): Json {
   const variables: Json = {};
   for (const variable of listAt(policy, "spec", "variables")) {
@@ -48,7 +47,7 @@ function variablesOf(policy: KubeObject, values: Values): Json {
       const value = compiler.compile(textAt(variable, "expression")).evaluate({ ...values, variables });
       variables[textAt(variable, "name")] = value;
     } catch {
-      // Variables are evaluated where they are used.
+      // Only expressions that use the variable fail.
     }
   }
   return variables;
@@ -61,7 +60,7 @@ function messageOf(validation: unknown, values: Values): string {
       const text = compiler.compile(expression).evaluate(values);
       if (typeof text === "string" && text.trim() !== "") return text;
     } catch {
-      // The fixed text stands in.
+      // Falls back to the static message.
     }
   }
   return textAt(validation, "message") || `failed expression: ${textAt(validation, "expression")}`;
@@ -70,14 +69,14 @@ function messageOf(validation: unknown, values: Values): string {
 interface Failure {
   readonly text: string;
   readonly reason: string;
-  /** Refuses the request whatever the binding wants: the policy could not be asked. */
+  /** Denies regardless of the binding's actions, because the policy is misconfigured. */
   readonly isFinal?: boolean;
 }
 
-/** What a policy says against a request. What cannot be evaluated counts unless the policy passes over it. */
+/** Evaluates a policy's validations. Evaluation errors count as failures unless `failurePolicy` is `Ignore`. */
 function failuresOf(policy: KubeObject, given: Values): readonly Failure[] {
-  const passesOver = textAt(policy, "spec", "failurePolicy") === "Ignore";
-  const failed = (text: string): readonly Failure[] => (passesOver ? [] : [{ text, reason: "Invalid" }]);
+  const ignoresErrors = textAt(policy, "spec", "failurePolicy") === "Ignore";
+  const failed = (text: string): readonly Failure[] => (ignoresErrors ? [] : [{ text, reason: "Invalid" }]);
   try {
     if (!meetsConditions(listAt(policy, "spec", "matchConditions"), compiler, given)) return [];
   } catch (error) {
@@ -95,20 +94,20 @@ function failuresOf(policy: KubeObject, given: Values): readonly Failure[] {
   });
 }
 
-/** Judges what is written by the expressions of `ValidatingAdmissionPolicy` objects, wherever bindings put them in force. */
-export class AdmissionPolicies implements AdmissionRule {
-  readonly #parts: PolicyParts;
+/** Evaluates bound MutatingAdmissionPolicies and ValidatingAdmissionPolicies. */
+export class AdmissionPolicies implements AdmissionPlugin {
+  readonly #dependencies: PolicyDependencies;
 
-  constructor(parts: PolicyParts) {
-    this.#parts = parts;
+  constructor(parts: PolicyDependencies) {
+    this.#dependencies = parts;
   }
 
   async validate(request: AdmissionRequest): Promise<void> {
-    // Nobody could repair a policy that had a say in its own object.
+    // Exempt, so that a broken policy can always be repaired.
     if (request.target.kind.group === "admissionregistration.k8s.io") return;
     let refusal: StatusError | undefined;
-    for (const [policy, binding] of this.#parts.bound("validating")) {
-      for (const failure of await this.#judge(policy, binding, request)) {
+    for (const [policy, binding] of this.#dependencies.bound("validating")) {
+      for (const failure of await this.#evaluate(policy, binding, request)) {
         const refused = act(policy, binding, request, failure);
         refusal ??= refused;
       }
@@ -119,7 +118,7 @@ export class AdmissionPolicies implements AdmissionRule {
   async mutate(request: AdmissionRequest & { readonly object: KubeObject }): Promise<KubeObject> {
     let { object } = request;
     if (request.target.kind.group === "admissionregistration.k8s.io") return object;
-    const bound = this.#parts.bound("mutating");
+    const bound = this.#dependencies.bound("mutating");
     let lastChange = 0;
     for (const [index, [policy, binding]] of bound.entries()) {
       const next = await this.#mutate(policy, binding, { ...request, object });
@@ -140,7 +139,7 @@ export class AdmissionPolicies implements AdmissionRule {
     const kind = this.#match(policy, binding, request);
     if (kind === undefined) return request.object;
     try {
-      let object = (await matchedObjects(request, kind, this.#parts)).object as KubeObject;
+      let object = (await matchedObjects(request, kind, this.#dependencies)).object as KubeObject;
       for (const given of await this.#values(policy, binding, request, kind)) {
         if (!meetsConditions(listAt(policy, "spec", "matchConditions"), compiler, given)) continue;
         for (const mutation of listAt(policy, "spec", "mutations")) {
@@ -150,10 +149,10 @@ export class AdmissionPolicies implements AdmissionRule {
             textAt(mutation, isPatch ? "jsonPatch" : "applyConfiguration", "expression"),
           );
           const result = jsonValue(expression.evaluate({ ...values, variables: variablesOf(policy, values) }));
-          object = isPatch ? patchIfTestsPass(object, result) : this.#parts.merge(kind, object, result as Json);
+          object = isPatch ? patchIfTestsPass(object, result) : this.#dependencies.merge(kind, object, result as Json);
         }
       }
-      return await unmatchedObject(request, object, this.#parts);
+      return await unmatchedObject(request, object, this.#dependencies);
     } catch (error) {
       if (textAt(policy, "spec", "failurePolicy") === "Ignore") return request.object;
       const text = `policy '${policy.metadata.name}' with binding '${binding.metadata.name}' denied request: ${describeFailure(error)}`;
@@ -170,13 +169,13 @@ export class AdmissionPolicies implements AdmissionRule {
 
   #kindOf(constraints: unknown, request: AdmissionRequest): Kind | undefined {
     const excluded = listAt(constraints, "excludeResourceRules");
-    if (excluded.length > 0 && matchedKind(excluded, {}, request, this.#parts) !== undefined) return undefined;
+    if (excluded.length > 0 && matchedKind(excluded, {}, request, this.#dependencies) !== undefined) return undefined;
     const rules = listAt(constraints, "resourceRules");
     const any = { operations: ["*"], apiGroups: ["*"], apiVersions: ["*"], resources: ["*/*"] };
-    return matchedKind(rules.length === 0 ? [any] : rules, constraints, request, this.#parts);
+    return matchedKind(rules.length === 0 ? [any] : rules, constraints, request, this.#dependencies);
   }
 
-  async #judge(policy: KubeObject, binding: KubeObject, request: AdmissionRequest): Promise<readonly Failure[]> {
+  async #evaluate(policy: KubeObject, binding: KubeObject, request: AdmissionRequest): Promise<readonly Failure[]> {
     const kind = this.#match(policy, binding, request);
     if (kind === undefined) return [];
     try {
@@ -196,16 +195,16 @@ export class AdmissionPolicies implements AdmissionRule {
   ): Promise<readonly Values[]> {
     const { target } = request;
     const values = {
-      ...(await matchedObjects(request, kind, this.#parts)),
-      request: describeRequest(request, kind, this.#parts.newUid()),
-      namespaceObject: (kind.isNamespaced ? this.#parts.namespace(target.namespace) : undefined) ?? null,
+      ...(await matchedObjects(request, kind, this.#dependencies)),
+      request: describeRequest(request, kind, this.#dependencies.newUid()),
+      namespaceObject: (kind.isNamespaced ? this.#dependencies.namespace(target.namespace) : undefined) ?? null,
     };
-    const authorizer = this.#parts.authorizer(target);
+    const authorizer = this.#dependencies.authorizer(target);
     const parameters = await this.#parameters(policy, binding, target);
     return parameters.map((params) => ({ ...(ruleValue(undefined, { ...values, params }) as Values), authorizer }));
   }
 
-  /** What the policy is judged with: one object each, or nothing. */
+  /** The binding's parameter objects; `[null]` if the policy takes none. */
   async #parameters(
     policy: KubeObject,
     binding: KubeObject,
@@ -217,7 +216,7 @@ export class AdmissionPolicies implements AdmissionRule {
     const name = textAt(reference, "name");
     const from = { namespace: textAt(reference, "namespace") || namespace, ...(name === "" ? {} : { name }) };
     const kind = { apiVersion: textAt(type, "apiVersion"), kind: textAt(type, "kind") };
-    const found = await this.#parts.parameters(kind, from, signal);
+    const found = await this.#dependencies.parameters(kind, from, signal);
     const selector = reference["selector"];
     const selected = found.filter(
       ({ metadata }) => !isMap(selector) || matchesLabels(selector as LabelSelector, metadata.labels),
@@ -227,7 +226,7 @@ export class AdmissionPolicies implements AdmissionRule {
   }
 }
 
-/** Warns of a failure, or answers with the refusal of the request, as the binding wants. */
+/** Applies the binding's `validationActions`: adds a warning, or returns the denial. */
 function act(
   policy: KubeObject,
   binding: KubeObject,

@@ -3,7 +3,7 @@ import { describeGrant, missingRules } from "../access/grants.ts";
 import { equal, type KubeObject, textAt } from "../api/object.ts";
 import { forbiddenStatus, notFound } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
-import type { AdmissionRequest, AdmissionRule } from "./admission.ts";
+import type { AdmissionRequest, AdmissionPlugin } from "./admission.ts";
 
 const rbac = "rbac.authorization.k8s.io";
 const everything: readonly PolicyRule[] = [
@@ -14,8 +14,8 @@ const everything: readonly PolicyRule[] = [
 const isSame = (one: KubeObject, other: KubeObject | undefined, ...fields: readonly string[]): boolean =>
   other !== undefined && fields.every((field) => equal(one[field], other[field]));
 
-/** Nobody gives rights that he does not have himself, unless he may `escalate` roles or `bind` them. */
-export function roleGrantRule(authorizer: Authorizer): AdmissionRule {
+/** Prevents privilege escalation: granting a permission requires holding it, or the verb `escalate` or `bind`. */
+export function roleGrantRule(authorizer: Authorizer): AdmissionPlugin {
   const check = ({ target }: AdmissionRequest, wanted: readonly PolicyRule[]): void => {
     const { user, namespace, kind, name } = target;
     const missing = missingRules([...authorizer.rules(user, namespace)], wanted);
@@ -34,7 +34,7 @@ export function roleGrantRule(authorizer: Authorizer): AdmissionRule {
       if (kind.kind === "Role" || kind.kind === "ClusterRole") {
         if (isSame(object, previous, "rules", "aggregationRule")) return;
         if (may(request, "escalate", kind.plural, target.name)) return;
-        // Roles of others, of which nobody knows yet what they will allow.
+        // An aggregation rule can select any permission.
         check(request, object["aggregationRule"] === undefined ? rulesOf(object) : everything);
         return;
       }

@@ -73,7 +73,7 @@ function admissionPolicies(
     async parameters(type, { namespace = "", name }, signal) {
       const kind = registry.ofObject(type);
       if (kind === undefined) throw new Error(`the parameter kind ${type.kind} is not served`);
-      const { objects } = await store.everything(kind, signal, kind.isNamespaced ? namespace : "");
+      const { objects } = await store.list(kind, signal, kind.isNamespaced ? namespace : "");
       return objects.flatMap(({ object }) => (name === undefined || object.metadata.name === name ? object : []));
     },
   });
@@ -113,7 +113,7 @@ export function clusterAdmission(
     }),
     // Again, for containers that were injected above.
     podDefaultsRule(cluster),
-    // The last one: nothing else may refuse what the formation has been told.
+    // Last, because a change of the formation cannot be undone if a later plugin denies the request.
     formationRule(nodes),
   ]);
 }

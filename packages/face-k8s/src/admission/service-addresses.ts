@@ -4,7 +4,7 @@ import { invalid, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type Json, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { internalError, invalidObject } from "../api/status.ts";
 import { type Kind, refOf } from "../kinds/kind.ts";
-import type { AdmissionRequest, AdmissionRule, Companion } from "./admission.ts";
+import type { AdmissionRequest, AdmissionPlugin, Companion } from "./admission.ts";
 
 const firstNodePort = 30_000;
 const nodePorts = 2768;
@@ -17,7 +17,7 @@ export interface AddressRange {
   readonly size: number;
 }
 
-/** Reads a network; undefined for a text that is none. */
+/** Parses an IPv4 CIDR; undefined if it is invalid. */
 export function parseAddressRange(text: unknown): AddressRange | undefined {
   if (typeof text !== "string") return undefined;
   const [, address = "", bits] = /^(\d+\.\d+\.\d+\.\d+)\/(\d+)$/.exec(text) ?? [];
@@ -33,24 +33,23 @@ export function formatAddress(number: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join(".");
 }
 
-/** What addresses are given out from, and what is taken. */
-export interface ServiceAddressParts {
+export interface ServiceAddressDependencies {
   readonly range: AddressRange;
   readonly random: Random;
   readonly services: () => Iterable<KubeObject>;
-  /** The kind that an address is kept as, so that nobody else can have it. */
+  /** The kind IPAddress, whose objects reserve addresses. */
   readonly addresses: Kind;
   readonly isTaken: (address: string) => boolean;
 }
 
 const isExposed = (type: string): boolean => type === "NodePort" || type === "LoadBalancer";
 
-/** Gives each service an address of its own, and a port of every node where it is to be reached from outside. */
-export class ServiceAddresses implements AdmissionRule {
-  readonly #parts: ServiceAddressParts;
+/** Allocates cluster IPs and node ports. */
+export class ServiceAddresses implements AdmissionPlugin {
+  readonly #dependencies: ServiceAddressDependencies;
 
-  constructor(parts: ServiceAddressParts) {
-    this.#parts = parts;
+  constructor(parts: ServiceAddressDependencies) {
+    this.#dependencies = parts;
   }
 
   mutate({ target, object, previous }: AdmissionRequest & { readonly object: KubeObject }): void {
@@ -70,12 +69,12 @@ export class ServiceAddresses implements AdmissionRule {
     this.#givePorts(object, spec, previous, type);
   }
 
-  /** The address is kept as an object beside the service: two services cannot have it at once. */
-  alongside({ target, operation, object, previous }: AdmissionRequest): readonly Companion[] {
+  /** Creates the IPAddress in the Service's transaction, so that no two Services get the same address. */
+  companions({ target, operation, object, previous }: AdmissionRequest): readonly Companion[] {
     if (!isService(target.kind) || target.subresource !== "") return [];
     const [now, before] = [addressOf(object), addressOf(previous)];
     if (now === before) return [];
-    const { addresses } = this.#parts;
+    const { addresses } = this.#dependencies;
     const companions: Companion[] = [];
     if (before !== "") companions.push({ kind: addresses, ref: refOf(addresses, "", before) });
     if (now !== "" && operation !== "DELETE")
@@ -88,7 +87,7 @@ export class ServiceAddresses implements AdmissionRule {
   }
 
   #checkRequested({ metadata }: KubeObject, address: string): void {
-    const { range, isTaken } = this.#parts;
+    const { range, isTaken } = this.#dependencies;
     const offset = address.split(".").reduce((sum, part) => sum * 256 + Number(part), 0) - range.start;
     const isInRange = offset > 0 && offset < range.size - 1;
     if (isInRange && !isTaken(address)) return;
@@ -101,7 +100,7 @@ export class ServiceAddresses implements AdmissionRule {
   }
 
   #freeAddress(): string {
-    const { range, random, isTaken } = this.#parts;
+    const { range, random, isTaken } = this.#dependencies;
     for (let attempt = 0; attempt < attempts; attempt += 1) {
       // Skips the network and broadcast addresses, and those of the API (1) and of the cluster DNS.
       const offset = 2 + (random.uint32() % (range.size - 3));
@@ -120,7 +119,7 @@ export class ServiceAddresses implements AdmissionRule {
       return;
     }
     const { name, namespace } = object.metadata;
-    const others = [...this.#parts.services()].filter(
+    const others = [...this.#dependencies.services()].filter(
       ({ metadata }) => metadata.name !== name || metadata.namespace !== namespace,
     );
     const taken = new Set(others.flatMap((one) => listAt(one, "spec", "ports").map((port) => at(port, "nodePort"))));
@@ -129,7 +128,7 @@ export class ServiceAddresses implements AdmissionRule {
       ...taken,
       ...[...ports, ...listAt(previous, "spec", "ports")].map((port) => at(port, "nodePort")),
     ]);
-    const faults: FieldError[] = [];
+    const errors: FieldError[] = [];
     for (const [index, port] of ports.entries()) {
       if (!isMap(port)) continue;
       const path = `spec.ports[${index}].nodePort`;
@@ -137,19 +136,19 @@ export class ServiceAddresses implements AdmissionRule {
       const wanted = port["nodePort"] ?? at(old, "nodePort");
       if (wanted === undefined && spec["allocateLoadBalancerNodePorts"] === false) continue;
       if (typeof wanted !== "number" || wanted === 0) port["nodePort"] = this.#freePort(avoided);
-      else if (taken.has(wanted)) faults.push(invalid(path, wanted, "provided port is already allocated"));
+      else if (taken.has(wanted)) errors.push(invalid(path, wanted, "provided port is already allocated"));
       else if (wanted < firstNodePort || wanted >= firstNodePort + nodePorts)
-        faults.push(
+        errors.push(
           invalid(path, wanted, "provided port is not in the valid range. The range of valid ports is 30000-32767"),
         );
       else port["nodePort"] = wanted;
       avoided.add(port["nodePort"]);
     }
-    if (faults.length > 0) throw invalidObject("", "Service", name ?? "", faults);
+    if (errors.length > 0) throw invalidObject("", "Service", name ?? "", errors);
   }
 
   #freePort(taken: ReadonlySet<unknown>): number {
-    const start = this.#parts.random.uint32();
+    const start = this.#dependencies.random.uint32();
     for (let offset = 0; offset < nodePorts; offset += 1) {
       const port = firstNodePort + ((start + offset) % nodePorts);
       if (!taken.has(port)) return port;

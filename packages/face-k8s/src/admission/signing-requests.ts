@@ -4,7 +4,7 @@ import { at, equal, type KubeObject, listAt, mapAt, textAt } from "../api/object
 import { forbiddenStatus } from "../api/status.ts";
 import { clientSigner, requestedUser } from "../controllers/client-certificates.ts";
 import { resourceName } from "../kinds/kind.ts";
-import type { AdmissionRule } from "./admission.ts";
+import type { AdmissionPlugin } from "./admission.ts";
 
 const group = "certificates.k8s.io";
 
@@ -15,7 +15,7 @@ function decisions(request: KubeObject | undefined): readonly unknown[] {
 }
 
 /** Records the requester of a certificate, refuses privileged subjects, and checks the `approve` and `sign` permissions for the signer. */
-export function signingRequestRule(authorizer: Authorizer): AdmissionRule {
+export function signingRequestRule(authorizer: Authorizer): AdmissionPlugin {
   return {
     mutate({ target, operation, object }) {
       if (target.kind.group !== group || operation !== "CREATE") return;

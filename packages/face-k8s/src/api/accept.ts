@@ -1,10 +1,10 @@
 import { StatusError } from "./status.ts";
 
-/** How an answer is encoded, and into what an object or a list is turned before. */
-export interface Answer {
+/** The negotiated encoding and transformation of a response. */
+export interface ResponseFormat {
   readonly encoding: "json" | "yaml" | "protobuf";
   readonly as?: "Table" | "PartialObjectMetadata" | "PartialObjectMetadataList";
-  /** The version of `meta.k8s.io` that `as` is wanted in. */
+  /** The `meta.k8s.io` version of the transformation. */
   readonly asVersion?: string;
 }
 
@@ -14,13 +14,13 @@ interface MediaRange {
   readonly parameters: ReadonlyMap<string, string>;
 }
 
-const encodings: readonly (readonly [string, Answer["encoding"]])[] = [
+const encodings: readonly (readonly [string, ResponseFormat["encoding"]])[] = [
   ["application/json", "json"],
   ["application/yaml", "yaml"],
   ["application/vnd.kubernetes.protobuf", "protobuf"],
 ];
 
-/** Transformations that every object and list knows. */
+/** The transformations that all kinds support. */
 const transformations = new Set(["Table", "PartialObjectMetadata", "PartialObjectMetadataList"]);
 
 /** The media ranges of an Accept header (RFC 9110 §12.5.1), best first. */
@@ -46,7 +46,7 @@ function covers(range: string, type: string): boolean {
   return range === "*/*" || range === type || (range.endsWith("/*") && type.startsWith(range.slice(0, -1)));
 }
 
-function answerOf(range: MediaRange): Answer | undefined {
+function answerOf(range: MediaRange): ResponseFormat | undefined {
   const encoding = encodings.find(([type]) => covers(range.type, type))?.[1];
   if (encoding === undefined) return undefined;
   const as = range.parameters.get("as");
@@ -56,20 +56,20 @@ function answerOf(range: MediaRange): Answer | undefined {
     transformations.has(as) &&
     range.parameters.get("g") === "meta.k8s.io" &&
     (version === "v1" || version === "v1beta1");
-  return isKnown ? { encoding, as: as as NonNullable<Answer["as"]>, asVersion: version } : undefined;
+  return isKnown ? { encoding, as: as as NonNullable<ResponseFormat["as"]>, asVersion: version } : undefined;
 }
 
-/** The refusal of a request whose client takes nothing that is served. */
+/** The 406 error. */
 export function notAcceptable(): StatusError {
   const types = encodings.map(([type]) => type).join(", ");
   return new StatusError(406, "NotAcceptable", `only the following media types are accepted: ${types}`);
 }
 
 /**
- * Chooses how to answer. JSON and YAML go before protobuf where the client takes both: JSON is what objects are kept in. Throws a 406 where nothing
- * fits.
+ * Negotiates the response format, preferring JSON and YAML to protobuf, which is slower to encode here. Throws a 406 if
+ * no media type is supported.
  */
-export function negotiate(header: string | undefined): Answer {
+export function negotiate(header: string | undefined): ResponseFormat {
   if (header === undefined || header === "") return { encoding: "json" };
   const answers = mediaRanges(header).flatMap((range) => answerOf(range) ?? []);
   const [first] = answers;

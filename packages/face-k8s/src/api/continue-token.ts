@@ -1,9 +1,9 @@
 import type { ResourceRef, Revision } from "@revoada/fabric";
 import { badRequest } from "./status.ts";
 
-/** Where a list goes on. */
+/** The position of a paginated list. */
 export interface Continuation {
-  /** The revision that the first page showed; undefined to go on at the newest one. */
+  /** The revision of the first page; undefined to continue at the latest one. */
   readonly revision: Revision | undefined;
   readonly namespace: string;
   readonly name: string;
@@ -11,10 +11,10 @@ export interface Continuation {
 
 const encodedVersion = "meta.k8s.io/v1";
 
-/** The token that a page ends with. `after`: its last object. */
+/** Encodes a continue token. `after` is the last object of the page. */
 export function encodeContinuation(after: ResourceRef, revision: Revision | undefined): string {
   const start = after.namespace === undefined ? after.name : `${after.namespace}/${after.name}`;
-  // The byte after the name is where etcd would go on; it keeps tokens alike.
+  // The trailing zero byte matches kube-apiserver's token format.
   const token = { v: encodedVersion, rv: revision ?? -1, start: `${start}\u0000` };
   return Buffer.from(JSON.stringify(token)).toString("base64url");
 }

@@ -7,13 +7,13 @@ interface Level {
 
 const token = /[{}[\],:]|"(?:[^"\\]|\\.)*"|[^\s{}[\],:"]+/gsu;
 
-/** Where the last value of these maps and lists stands: `spec.containers[0].image`. */
+/** The current field path, such as `spec.containers[0].image`. */
 function placeOf(levels: readonly Level[]): string {
   const parts = levels.map(({ keys, key, index }) => (keys === undefined ? `[${index}]` : `.${key}`));
   return parts.join("").replace(/^\./, "");
 }
 
-/** How many fields a text has: each has one colon outside of strings. */
+/** Counts fields by their colons outside of strings. */
 function countFields(text: string): number {
   let count = 0;
   for (let index = 0; index < text.length; index += 1) {
@@ -34,7 +34,7 @@ function countKeys(value: unknown): number {
   return count;
 }
 
-/** Keys that stand twice in one map of a JSON text, by their paths. `JSON.parse` keeps the last of them and says nothing. `value`: what it made of the text. */
+/** The paths of duplicate keys in a JSON text, which `JSON.parse` accepts silently. `value` is the parsed text. */
 export function duplicateFields(text: string, value: unknown): readonly string[] {
   if (countFields(text) === countKeys(value)) return [];
   const found: string[] = [];

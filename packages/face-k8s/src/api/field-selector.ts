@@ -1,12 +1,11 @@
 import { badRequest } from "./status.ts";
 
-/** The value of a field as selectors compare it: text, empty where there is none. */
+/** Reads a field as a string; empty if it is unset. */
 export type FieldReader = (object: unknown) => string;
 
-/** A field selector of a query. */
 export interface FieldMatcher {
   readonly isEmpty: boolean;
-  /** The fields that have to hold exactly one value, such as `metadata.name`. */
+  /** The fields that the selector pins to one value. */
   readonly exact: ReadonlyMap<string, string>;
   matches(object: unknown): boolean;
 }
@@ -31,10 +30,7 @@ function parseTerms(text: string): readonly Term[] {
   });
 }
 
-/**
- * Reads the `fieldSelector` of a query: `metadata.name=a,status.phase!=Failed`. `reader` gives how to read a field, or throws the refusal of one that
- * cannot be selected by.
- */
+/** Parses a field selector such as `metadata.name=a,status.phase!=Failed`. `reader` throws for unsupported fields. */
 export function parseFieldSelector(text: string, reader: (field: string) => FieldReader): FieldMatcher {
   const terms = parseTerms(text).map((term) => ({ ...term, read: reader(term.field) }));
   return {

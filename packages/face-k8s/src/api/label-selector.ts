@@ -11,7 +11,7 @@ interface Requirement {
   readonly values: readonly string[];
 }
 
-/** A label selector of a query: what an object's labels must hold. */
+/** A parsed label selector. */
 export interface LabelMatcher {
   readonly isEmpty: boolean;
   matches(labels: Labels | undefined): boolean;
@@ -126,9 +126,9 @@ class SelectorReader {
   }
 }
 
-function checkPart(path: string, value: string, faults: readonly string[]): void {
-  if (faults.length > 0)
-    throw badRequest(`unable to parse requirement: ${path}: Invalid value: ${JSON.stringify(value)}: ${faults[0]}`);
+function checkPart(path: string, value: string, errors: readonly string[]): void {
+  if (errors.length > 0)
+    throw badRequest(`unable to parse requirement: ${path}: Invalid value: ${JSON.stringify(value)}: ${errors[0]}`);
 }
 
 function meets(labels: Labels, { key, operator, values }: Requirement): boolean {
@@ -155,7 +155,7 @@ function meets(labels: Labels, { key, operator, values }: Requirement): boolean 
   }
 }
 
-/** Reads the `labelSelector` of a query: `app=web,tier in (a,b),!old`. Throws a 400 that says what was expected. */
+/** Parses a label selector such as `app=web,tier in (a,b),!old`. Throws a 400 for invalid syntax. */
 export function parseLabelSelector(text: string): LabelMatcher {
   const requirements = new SelectorReader(text).all();
   return {

@@ -1,6 +1,6 @@
 import type { KubernetesObject } from "@revoada/workload";
 
-/** An object of the API: a map, as JSON has it. Objects that come out of the store are shared: copy before you change one. */
+/** A JSON object. Objects from the store are shared: copy one before changing it. */
 export type Json = { [key: string]: unknown };
 
 /** The part of `metadata` that this package reads. */
@@ -31,7 +31,6 @@ export interface OwnerReference {
   readonly blockOwnerDeletion?: boolean;
 }
 
-/** An object with its metadata. */
 export interface KubeObject extends Json {
   apiVersion?: string;
   kind?: string;
@@ -53,7 +52,7 @@ export function isMap(value: unknown): value is Json {
   return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
 }
 
-/** What stands at a path of keys; undefined where any part is missing. */
+/** The value at a path; undefined if any step is missing. */
 export function at(value: unknown, ...path: readonly (string | number)[]): unknown {
   let current = value;
   for (const key of path) {
@@ -63,38 +62,38 @@ export function at(value: unknown, ...path: readonly (string | number)[]): unkno
   return current;
 }
 
-/** The map at a path; an empty one where there is none. */
+/** The map at a path, or an empty one. */
 export function mapAt(value: unknown, ...path: readonly (string | number)[]): Json {
   const found = at(value, ...path);
   return isMap(found) ? found : {};
 }
 
-/** The list at a path; an empty one where there is none. */
+/** The list at a path, or an empty one. */
 export function listAt(value: unknown, ...path: readonly (string | number)[]): readonly unknown[] {
   const found = at(value, ...path);
   return Array.isArray(found) ? found : [];
 }
 
-/** The text at a path; empty where there is none. */
+/** The string at a path, or an empty one. */
 export function textAt(value: unknown, ...path: readonly (string | number)[]): string {
   const found = at(value, ...path);
   return typeof found === "string" ? found : "";
 }
 
-/** A text, a number or a truth value as text; `otherwise` for anything else. */
+/** Converts a scalar to a string; returns `otherwise` for other values. */
 export function scalarText(value: unknown, otherwise = ""): string {
   return typeof value === "string" || typeof value === "number" || typeof value === "boolean"
     ? String(value)
     : otherwise;
 }
 
-/** The number at a path; `otherwise` where there is none. */
+/** The number at a path, or `otherwise`. */
 export function numberAt(value: unknown, path: readonly (string | number)[], otherwise = 0): number {
   const found = at(value, ...path);
   return typeof found === "number" ? found : otherwise;
 }
 
-/** A copy that can be changed without changing the original. Fields that are undefined are left out. */
+/** A deep copy without undefined fields. */
 export function copy<Value>(value: Value): Value {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
   if (Array.isArray(value)) return value.map((item) => copy(item as unknown)) as Value;
@@ -107,7 +106,7 @@ export function copy<Value>(value: Value): Value {
   return result as Value;
 }
 
-/** True where two values of JSON are equal, whatever the order of their keys. An undefined field is a missing one. */
+/** Deep equality of JSON values. Ignores key order and undefined fields. */
 export function equal(one: unknown, other: unknown): boolean {
   if (one === other) return true;
   if (typeof one !== "object" || typeof other !== "object" || one === null || other === null) return false;

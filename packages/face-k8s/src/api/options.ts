@@ -3,10 +3,10 @@ import { isMap, type Json } from "./object.ts";
 import { flag } from "./request-info.ts";
 import { badRequest, invalidObject } from "./status.ts";
 
-/** How strictly fields are taken that the schema does not know. */
+/** How unknown and duplicate fields are treated. */
 export type FieldValidation = "Ignore" | "Warn" | "Strict";
 
-/** The options of a write, whatever its verb. */
+/** The options of a create, update or patch. */
 export interface WriteOptions {
   readonly isDryRun: boolean;
   readonly fieldManager: string;
@@ -43,7 +43,7 @@ function refuse(kind: string, errors: readonly FieldError[]): void {
   if (errors.length > 0) throw invalidObject("meta.k8s.io", kind, "", errors);
 }
 
-/** A whole number of a query; undefined where it is not given. Throws a 400 for anything else. */
+/** An integer query parameter; undefined if absent. Throws a 400 if it is malformed. */
 function integer(query: URLSearchParams, name: string): number | undefined {
   const text = query.get(name);
   if (text === null || text === "") return undefined;
@@ -52,32 +52,32 @@ function integer(query: URLSearchParams, name: string): number | undefined {
   return Number(text);
 }
 
-function dryRunFaults(values: readonly string[]): readonly FieldError[] {
+function dryRunErrors(values: readonly string[]): readonly FieldError[] {
   return values.every((value) => value === "All") ? [] : [unsupported("dryRun", values, ["All"])];
 }
 
 const maxManagerLength = 128;
 
-function managerFaults(manager: string): readonly FieldError[] {
-  const faults: FieldError[] = [];
-  if (Buffer.byteLength(manager) > maxManagerLength) faults.push(tooLong("fieldManager", maxManagerLength));
+function managerErrors(manager: string): readonly FieldError[] {
+  const errors: FieldError[] = [];
+  if (Buffer.byteLength(manager) > maxManagerLength) errors.push(tooLong("fieldManager", maxManagerLength));
   const position = manager.search(/[\p{C}\p{Z}]/u);
   if (position >= 0 && manager[position] !== " ") {
     const point = manager.codePointAt(position) ?? 0;
     const name = `U+${point.toString(16).toUpperCase().padStart(4, "0")}`;
-    faults.push(invalid("fieldManager", manager, `invalid character ${name} (at position ${position})`));
+    errors.push(invalid("fieldManager", manager, `invalid character ${name} (at position ${position})`));
   }
-  return faults;
+  return errors;
 }
 
 const validations = ["", "Ignore", "Strict", "Warn"];
 
-/** The manager that a request's User-Agent names: what stands before the first slash. */
+/** The default field manager: the User-Agent up to the first slash. */
 function agentName(userAgent: string): string {
   return (userAgent.split("/")[0] as string).slice(0, maxManagerLength) || "unknown";
 }
 
-/** Reads the options of a create, an update or a patch. `kind`: `CreateOptions`, … Throws a 422 that names each fault. */
+/** Parses write options. Throws a 422 that lists all errors. */
 export function writeOptions(
   query: URLSearchParams,
   kind: "CreateOptions" | "UpdateOptions" | "PatchOptions",
@@ -92,7 +92,7 @@ export function writeOptions(
       if (manager === "") errors.push(required("fieldManager", "is required for apply patch"));
     } else if (query.has("force")) errors.push(forbidden("force", "may not be specified for non-apply patch"));
   }
-  errors.push(...managerFaults(manager), ...dryRunFaults(dryRun));
+  errors.push(...managerErrors(manager), ...dryRunErrors(dryRun));
   if (!validations.includes(validation)) errors.push(unsupported("fieldValidation", validation, validations));
   refuse(kind, errors);
   return {
@@ -105,7 +105,7 @@ export function writeOptions(
 
 const policies: readonly string[] = ["Foreground", "Background", "Orphan"];
 
-/** Puts the query's options and those of the body together; the body goes first, as for Kubernetes. */
+/** Parses delete options from the body or, without one, from the query. */
 export function deleteOptions(query: URLSearchParams, body: unknown): DeleteOptions {
   const given: Json = isMap(body) ? body : {};
   const preconditions = isMap(given["preconditions"]) ? given["preconditions"] : {};
@@ -121,7 +121,7 @@ export function deleteOptions(query: URLSearchParams, body: unknown): DeleteOpti
   }
   if (policy !== undefined && policy !== null && !policies.includes(policy as string))
     errors.push(unsupported("propagationPolicy", policy, [...policies, "nil"]));
-  errors.push(...dryRunFaults(dryRun));
+  errors.push(...dryRunErrors(dryRun));
   refuse("DeleteOptions", errors);
   const grace = fromQuery ? integer(query, "gracePeriodSeconds") : given["gracePeriodSeconds"];
   const chosen = policy ?? (typeof orphans === "boolean" ? (orphans ? "Orphan" : "Background") : undefined);
@@ -140,7 +140,7 @@ function textsOf(value: unknown): readonly string[] {
   return Array.isArray(value) ? value.filter((item): item is string => typeof item === "string") : [];
 }
 
-function listFaults(query: URLSearchParams, match: string, version: string): readonly FieldError[] {
+function listErrors(query: URLSearchParams, match: string, version: string): readonly FieldError[] {
   const errors: FieldError[] = [];
   const path = "resourceVersionMatch";
   if (match !== "") {
@@ -156,7 +156,7 @@ function listFaults(query: URLSearchParams, match: string, version: string): rea
   return errors;
 }
 
-function watchFaults(query: URLSearchParams, match: string): readonly FieldError[] {
+function watchErrors(query: URLSearchParams, match: string): readonly FieldError[] {
   const errors: FieldError[] = [];
   const path = "resourceVersionMatch";
   const hasInitial = query.has("sendInitialEvents");
@@ -169,13 +169,13 @@ function watchFaults(query: URLSearchParams, match: string): readonly FieldError
   return errors;
 }
 
-/** Reads the options of a list or a watch. Throws a 400 or a 422 that names each fault. */
+/** Parses list or watch options. Throws a 400 or a 422. */
 export function listOptions(query: URLSearchParams, isWatch: boolean): ListOptions {
   const match = query.get("resourceVersionMatch") ?? "";
   const resourceVersion = query.get("resourceVersion") ?? "";
   const timeoutSeconds = integer(query, "timeoutSeconds");
   const limit = integer(query, "limit") ?? 0;
-  refuse("ListOptions", isWatch ? watchFaults(query, match) : listFaults(query, match, resourceVersion));
+  refuse("ListOptions", isWatch ? watchErrors(query, match) : listErrors(query, match, resourceVersion));
   const isFromNow = resourceVersion === "" || resourceVersion === "0";
   return {
     isWatch,
@@ -187,7 +187,7 @@ export function listOptions(query: URLSearchParams, isWatch: boolean): ListOptio
     continue: query.get("continue") ?? "",
     ...(timeoutSeconds === undefined ? {} : { timeoutSeconds }),
     allowBookmarks: flag(query, "allowWatchBookmarks"),
-    // A watch that names no version begins with what is there.
+    // A watch without a resource version starts with the current objects.
     sendInitialEvents: isWatch && (query.has("sendInitialEvents") ? flag(query, "sendInitialEvents") : isFromNow),
   };
 }

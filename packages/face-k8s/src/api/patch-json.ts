@@ -16,7 +16,7 @@ const maxOperations = 10_000;
 /** Repeated `copy` operations grow a document exponentially. */
 const maxCopiedBytes = 3 * 1024 * 1024;
 
-/** A patch that is well formed and does not fit the object. */
+/** The error for a well-formed patch that cannot be applied. */
 function rejected(cause: string): StatusError {
   const text = "the server rejected our request due to an error in our request";
   return new StatusError(422, "Invalid", text, {}, { cause });
@@ -24,7 +24,7 @@ function rejected(cause: string): StatusError {
 
 function segmentsOf(pointer: unknown): readonly string[] {
   if (typeof pointer !== "string" || (pointer !== "" && !pointer.startsWith("/")))
-    throw rejected(`${JSON.stringify(pointer)} is no path`);
+    throw rejected(`${JSON.stringify(pointer)} is not a JSON pointer`);
   return pointer
     .split("/")
     .slice(1)
@@ -35,7 +35,7 @@ function indexIn(list: readonly unknown[], segment: string, isInsert: boolean): 
   const last = isInsert ? list.length : list.length - 1;
   if (segment === "-" && isInsert) return list.length;
   const index = /^(0|-?[1-9]\d*)$/.test(segment) ? Number(segment) : Number.NaN;
-  // As the library that Kubernetes uses, -1 is the last item.
+  // As in Kubernetes, -1 is the last item.
   const found = index < 0 ? last + 1 + index : index;
   if (Number.isNaN(found) || found < 0 || found > last)
     throw rejected(`${segment} is no index of ${list.length} items`);
@@ -97,7 +97,7 @@ function perform(document: unknown, operation: Json): unknown {
   }
 }
 
-/** Applies a JSON patch (RFC 6902) to a copy of an object. Throws a 400 for what is no patch and a 422 for one that does not fit. */
+/** Applies a JSON patch (RFC 6902) to a copy. Throws a 400 if it is malformed and a 422 if it cannot be applied. */
 export function jsonPatch(target: unknown, patch: unknown): unknown {
   if (!Array.isArray(patch) || !patch.every(isMap))
     throw badRequest("error decoding patch: json: cannot unmarshal object into Go value of type jsonpatch.Patch");

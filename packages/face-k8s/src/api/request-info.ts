@@ -1,6 +1,6 @@
 import { parseFieldSelector } from "./field-selector.ts";
 
-/** A request for a resource, as its path, method and query say. */
+/** A resource request, parsed from method, path and query. */
 export interface ResourceRequest {
   readonly type: "resource";
   readonly verb: string;
@@ -11,9 +11,9 @@ export interface ResourceRequest {
   /** Empty for requests across namespaces and for kinds without one. */
   readonly namespace: string;
   readonly name: string;
-  /** What follows the subresource, as a proxied path does. */
+  /** The path segments after the subresource, for proxying. */
   readonly rest: readonly string[];
-  /** True where the path names one object; a field selector may name one too. */
+  /** True if the path names one object; a field selector may name one too. */
   readonly isItem: boolean;
 }
 
@@ -37,13 +37,13 @@ const verbs: Readonly<Record<string, string>> = {
 
 const namespaceSubresources = new Set(["status", "finalize"]);
 
-/** True where a query parameter is given and is neither `false` nor `0`, as Kubernetes reads booleans. */
+/** True if a query parameter is given and is neither `false` nor `0`, as Kubernetes reads booleans. */
 export function flag(query: URLSearchParams, name: string): boolean {
   const value = query.get(name);
   return value !== null && value.toLowerCase() !== "false" && value !== "0";
 }
 
-/** The segments of a path, decoded. Undefined for paths that hide a separator, climb or are badly encoded. */
+/** Decodes a path. Undefined for encoded slashes, dot segments, empty segments and invalid escapes. */
 export function pathSegments(path: string): readonly string[] | undefined {
   const segments: string[] = [];
   for (const part of path.split("/").slice(1)) {
@@ -62,7 +62,7 @@ export function pathSegments(path: string): readonly string[] | undefined {
   return empty < 0 || (segments[6] === "proxy" && empty > 6) ? segments : undefined;
 }
 
-/** The only object that a field selector can match, where it says `metadata.name=x`. */
+/** The name that a field selector pins with `metadata.name=x`. */
 function selectedName(query: URLSearchParams): string {
   try {
     // Authorization must read the selector exactly as the list does.
@@ -107,12 +107,12 @@ function resourceRequest(
   };
 }
 
-/** Reads what a request is about. `segments` come from {@link pathSegments}. */
+/** Classifies a request. `segments` come from {@link pathSegments}. */
 export function requestInfo(method: string, segments: readonly string[], query: URLSearchParams): RequestInfo {
   const [root, ...parts] = segments;
   if (root === "api" && parts.length > 1) return resourceRequest(method, "", parts[0] as string, parts.slice(1), query);
   if (root === "apis" && parts.length > 2)
     return resourceRequest(method, parts[0] as string, parts[1] as string, parts.slice(2), query);
-  // As for Kubernetes, the verb of a path that is no resource is its method.
+  // The verb of a non-resource request is its HTTP method.
   return { type: "path", verb: method.toLowerCase(), path: `/${segments.join("/")}` };
 }

@@ -7,14 +7,13 @@ export interface ResourceName {
   readonly resource: string;
 }
 
-/** One cause of a refusal. */
 export interface StatusCause {
   readonly reason?: string;
   readonly message?: string;
   readonly field?: string;
 }
 
-/** What a Status says beside its message, for programs. */
+/** The machine-readable details of a Status. */
 export interface StatusDetails {
   readonly name?: string;
   readonly group?: string;
@@ -24,12 +23,12 @@ export interface StatusDetails {
   readonly retryAfterSeconds?: number;
 }
 
-/** A request that is refused or that failed, as the client is told: `meta/v1.Status`. */
+/** An error that is sent to the client as a `meta/v1.Status`. */
 export class StatusError extends FabricError {
   readonly httpStatus: number;
   readonly reason: string;
   readonly details: StatusDetails | undefined;
-  /** Where a list that cannot go on as it began may go on nevertheless. */
+  /** A token that continues an expired list inconsistently. */
   readonly continue: string | undefined;
 
   constructor(
@@ -87,7 +86,7 @@ export function alreadyExists(resource: ResourceName, name: string, prefix = "")
   return new StatusError(409, "AlreadyExists", message, about(resource, name));
 }
 
-/** The message of a write that was made for another version of the object. */
+/** The message for a stale resource version. */
 export const modifiedMessage =
   "the object has been modified; please apply your changes to the latest version and try again";
 
@@ -96,7 +95,7 @@ export function conflict(resource: ResourceName, name: string, why: string = mod
   return new StatusError(409, "Conflict", message, about(resource, name));
 }
 
-/** A refusal for lack of rights or by a rule of the cluster. `resource` is empty for paths that are no resource. */
+/** A 403 from authorization or admission. `resource` is empty for non-resource paths. */
 export function forbiddenStatus(
   resource: ResourceName,
   name: string,
@@ -131,7 +130,7 @@ export function methodNotAllowed(): StatusError {
   );
 }
 
-/** A body of a type that is not read. `accepted` is absent where the path itself takes no other type, as with patches. */
+/** A 415. Without `accepted`, it has the generic message that Kubernetes uses for patches. */
 export function unsupportedMediaType(accepted?: readonly string[]): StatusError {
   if (accepted === undefined) return new StatusError(415, "UnsupportedMediaType", "415: Unsupported Media Type", {});
   const text = `the body of the request was in an unknown format - accepted media types include: ${accepted.join(", ")}`;
@@ -142,7 +141,7 @@ export function tooManyRequests(message: string, retryAfterSeconds: number): Sta
   return new StatusError(429, "TooManyRequests", message, { retryAfterSeconds });
 }
 
-/** A body that is larger than the server reads. */
+/** A 413. */
 export function tooLarge(limitBytes: number): StatusError {
   return new StatusError(413, "RequestEntityTooLarge", `Request entity too large: limit is ${limitBytes}`);
 }
@@ -161,7 +160,7 @@ export function internalError(message: string, cause?: unknown): StatusError {
   );
 }
 
-/** A version of the catalog that is not there yet. */
+/** The error for a resource version from the future. */
 export function tooLargeVersion(wanted: string, current: number): StatusError {
   return new StatusError(504, "Timeout", `Timeout: Too large resource version: ${wanted}, current: ${current}`, {
     causes: [{ reason: "ResourceVersionTooLarge", message: "Too large resource version" }],
@@ -169,7 +168,7 @@ export function tooLargeVersion(wanted: string, current: number): StatusError {
   });
 }
 
-/** An object that breaks rules. `kind` and `group` are those of the object, not of its resource. */
+/** A 422 with field errors. It names the kind, not the resource. */
 export function invalidObject(group: string, kind: string, name: string, errors: readonly FieldError[]): StatusError {
   const texts = [...new Set(errors.map((error) => `${error.path}: ${error.text}`))];
   const what = texts.length === 1 ? texts[0] : `[${texts.join(", ")}]`;

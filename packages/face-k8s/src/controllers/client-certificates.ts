@@ -6,11 +6,11 @@ import { ignoreGone, type Writer } from "../write/writer.ts";
 import { controllerOptions, controllerTarget } from "./system-user.ts";
 
 const name = "csrsigning";
-/** The only signer of the cluster: it makes certificates for clients of the API. */
+/** The only signer that the cluster implements. */
 export const clientSigner = "kubernetes.io/kube-apiserver-client";
 const yearSeconds = 365 * 24 * 3600;
 
-/** Whom a request asks a certificate for. Throws where it cannot be read. */
+/** The subject of a signing request. Rejects if it cannot be parsed. */
 export async function requestedUser(request: KubeObject): Promise<FaceUser> {
   const { Pkcs10CertificateRequest } = await import("../access/x509.ts");
   const pem = Buffer.from(textAt(request, "spec", "request"), "base64").toString();
@@ -25,7 +25,7 @@ function isWaiting(request: KubeObject): boolean {
   return isOurs && !isDone && conditions.includes("Approved") && !conditions.includes("Denied");
 }
 
-/** Issues the client certificates that were asked for and approved. */
+/** Signs approved requests for client certificates. */
 export function signClientCertificates(
   parts: {
     readonly requests: Informer;

@@ -9,11 +9,10 @@ import { ignoreGone, type Writer } from "../write/writer.ts";
 import { controllerOptions, controllerTarget } from "./system-user.ts";
 
 const name = "custom-resource-definitions";
-/** How long to wait for the finalizers of objects whose definition is to go. */
+/** The interval between checks for the remaining objects of a terminating definition. */
 const cleanupPauseMs = 250;
 
-/** What the controller works with. */
-export interface DefinitionParts {
+export interface DefinitionDependencies {
   readonly definitions: Informer;
   readonly store: Store;
   readonly registry: KindRegistry;
@@ -21,8 +20,8 @@ export interface DefinitionParts {
   readonly nowMs: () => number;
 }
 
-/** Serves what is defined: accepts the names of new definitions, and takes those that are deleted away with their objects. */
-export function serveDefinitions(parts: DefinitionParts, options: TaskContext): void {
+/** Establishes CustomResourceDefinitions, and deletes the objects of terminating ones. */
+export function serveDefinitions(parts: DefinitionDependencies, options: TaskContext): void {
   const { definitions, registry } = parts;
   const controller = new DefinitionController(parts);
   // One at a time per API group, so that two definitions cannot both be granted the same names.
@@ -44,15 +43,15 @@ export function serveDefinitions(parts: DefinitionParts, options: TaskContext): 
 }
 
 class DefinitionController {
-  readonly #parts: DefinitionParts;
+  readonly #dependencies: DefinitionDependencies;
 
-  constructor(parts: DefinitionParts) {
-    this.#parts = parts;
+  constructor(parts: DefinitionDependencies) {
+    this.#dependencies = parts;
   }
 
-  /** Resolves with `"waiting"` where objects still hold a definition that is to go. */
+  /** Resolves with `"waiting"` while a terminating definition still has objects. */
   async reconcile(definition: string, signal: AbortSignal): Promise<"done" | "waiting"> {
-    const found = this.#parts.definitions.get("", definition);
+    const found = this.#dependencies.definitions.get("", definition);
     if (found === undefined) return "done";
     if (found.metadata.deletionTimestamp === undefined) await this.#accept(definition, signal);
     else if ((found.metadata.finalizers ?? []).includes(cleanupFinalizer)) return this.#clean(found, signal);
@@ -60,7 +59,7 @@ class DefinitionController {
   }
 
   async #accept(definition: string, signal: AbortSignal): Promise<void> {
-    const { definitions, writer, nowMs } = this.#parts;
+    const { definitions, writer, nowMs } = this.#dependencies;
     const target = controllerTarget(name, definitions.kind, { name: definition }, signal, "status");
     const accept = (current: KubeObject): KubeObject => {
       const others = [...definitions.all()].filter((one) => one.metadata.name !== definition && isEstablished(one));
@@ -73,17 +72,17 @@ class DefinitionController {
   }
 
   async #clean(definition: KubeObject, signal: AbortSignal): Promise<"done" | "waiting"> {
-    const { definitions, store, registry, writer } = this.#parts;
+    const { definitions, store, registry, writer } = this.#dependencies;
     const [group, kind] = [textAt(definition, "spec", "group"), textAt(definition, "spec", "names", "kind")];
     // The storage version needs no conversion webhook, which may have been uninstalled already.
     const preferred = registry.stored({ group, kind });
     const own = registry.byKind(group, preferred?.custom?.storageVersion ?? "", kind) ?? preferred;
     if (own !== undefined && own.custom?.definition === definition.metadata.name) {
-      const { objects } = await store.everything(own, signal);
+      const { objects } = await store.list(own, signal);
       for (const { ref, object } of objects)
         if (object.metadata.deletionTimestamp === undefined)
           await ignoreGone(writer.delete(controllerTarget(name, own, ref, signal), { isDryRun: false }));
-      if (objects.length > 0 && (await store.everything(own, signal)).objects.length > 0) return "waiting";
+      if (objects.length > 0 && (await store.list(own, signal)).objects.length > 0) return "waiting";
     }
     const target = controllerTarget(name, definitions.kind, { name: definition.metadata.name as string }, signal);
     const release = (current: KubeObject): KubeObject => {
@@ -114,7 +113,7 @@ function takenNames(definition: KubeObject, others: readonly KubeObject[]): read
   return namesOf(mapAt(definition, "spec", "names")).filter((one) => taken.has(one));
 }
 
-/** The status of a definition whose names are free, or of one that has to wait for another. */
+/** Computes the accepted names and the conditions NamesAccepted and Established. */
 function acceptedStatus(definition: KubeObject, others: readonly KubeObject[], now: string): Json {
   const taken = takenNames(definition, others);
   const isFree = taken.length === 0;

@@ -1,6 +1,6 @@
 import type { Json, KubeObject } from "../api/object.ts";
 
-/** The group of kinds that only this kind of cluster has. */
+/** Revoada's own API group. */
 const group = "revoada.dev";
 
 interface Column {
@@ -15,7 +15,7 @@ const whole = (description: string): Json => ({ type: "integer", format: "int64"
 const fields = (properties: Json): Json => ({ type: "object", properties });
 
 /** One block of the chain. */
-const tip = fields({ height: whole("Its place in the chain."), hash: text("Its BLAKE3 hash, as hexadecimal digits.") });
+const tip = fields({ height: whole("The block's height."), hash: text("Its BLAKE3 hash, as hexadecimal digits.") });
 
 function definition(
   names: { readonly kind: string; readonly plural: string; readonly shortNames: readonly string[] },
@@ -59,10 +59,10 @@ const formation = definition(
     { name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp" },
   ],
   {
-    description: "Who is what in the cluster. Written by the cluster itself.",
+    description: "The members of the cluster and their roles. Maintained by the cluster.",
     spec: fields({ cluster: text("The id of the cluster: the hash of its first block.") }),
     status: fields({
-      generation: whole("Rises by one with each shift of a role."),
+      generation: whole("Increases by one with each transition."),
       members: whole("Nodes that belong to the cluster."),
       masters: whole("Nodes that hold control duties."),
       voters: whole("Nodes that vote."),
@@ -74,9 +74,9 @@ const formation = definition(
         items: fields({
           name: text("The name of its Node."),
           id: text("Its public key."),
-          state: text("Where it stands in its life."),
-          role: text("What it is for."),
-          replica: text("How it takes part in replication."),
+          state: text("The lifecycle state, such as active or failed."),
+          role: text("The role, such as master or worker."),
+          replica: text("The replica type: voter, learner or none."),
         }),
       },
     }),
@@ -96,14 +96,14 @@ const roleShift = definition(
     { name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp" },
   ],
   {
-    description: "One step of one node, as a block of the cluster's chain attests it. Written by the cluster itself.",
+    description: "One transition of a node, attested by a block of the chain. Maintained by the cluster.",
     spec: fields({
-      height: whole("The place of its block in the chain."),
+      height: whole("The height of its block."),
       verb: text("What happened, such as promote or evict."),
-      node: text("The name of the node, or the beginning of its id where it has gone."),
+      node: text("The node's name, or its short id if it has left."),
       nodeId: text("The public key of the node."),
-      role: text("The role that it has got."),
-      replica: text("How it takes part in replication from then on."),
+      role: text("The new role."),
+      replica: text("The new replica type."),
       reason: text("Why it was decided."),
       proposer: text("The public key of the node that proposed it."),
     }),

@@ -6,8 +6,8 @@ import { controllerOptions, controllerTarget } from "./system-user.ts";
 
 const name = "clusterrole-aggregation-controller";
 
-/** The rules of all roles that a role is the sum of, without repetitions. */
-function sumOf(role: KubeObject, all: Iterable<KubeObject>): readonly unknown[] {
+/** The deduplicated rules of the roles that an aggregated role selects. */
+function aggregatedRules(role: KubeObject, all: Iterable<KubeObject>): readonly unknown[] {
   const selectors = listAt(role, "aggregationRule", "clusterRoleSelectors") as readonly LabelSelector[];
   const parts = [...all]
     .filter(({ metadata }) => metadata.name !== role.metadata.name)
@@ -19,12 +19,12 @@ function sumOf(role: KubeObject, all: Iterable<KubeObject>): readonly unknown[] 
   return rules;
 }
 
-/** Keeps roles such as `admin` and `edit` the sum of the roles that their `aggregationRule` selects. */
+/** Keeps the rules of aggregated ClusterRoles, such as `admin` and `edit`, up to date. */
 export function aggregateRoles(roles: Informer, writer: Writer, options: TaskContext): void {
   const reconcile = async (key: string, signal: AbortSignal): Promise<void> => {
     const role = roles.get("", key);
     if (role?.["aggregationRule"] === undefined) return;
-    const rules = sumOf(role, roles.all());
+    const rules = aggregatedRules(role, roles.all());
     if (equal(rules, listAt(role, "rules"))) return;
     const target = controllerTarget(name, roles.kind, { name: key }, signal);
     await ignoreGone(writer.update(target, (current) => ({ ...current, rules }), controllerOptions(name)));

@@ -3,12 +3,11 @@ import type { WriteOptions } from "../api/options.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { WriteTarget } from "../write/writer.ts";
 
-/** Who controllers write as. */
+/** The user that a controller writes as. */
 function systemUser(controller: string): User {
   return { name: `system:controller:${controller}`, groups: ["system:masters", "system:authenticated"] };
 }
 
-/** A write of a controller. */
 export function controllerTarget(
   controller: string,
   kind: Kind,

@@ -2,10 +2,10 @@ import { createWriteStream, type WriteStream } from "node:fs";
 import type { Logger } from "@revoada/fabric";
 import type { Exchange } from "./exchange.ts";
 
-/** Bytes that may wait for the disk. What comes beyond is dropped, and counted in the log. */
+/** The write buffer's limit. Further events are dropped and counted in the log. */
 const maxWaitingBytes = 8 * 1024 * 1024;
 
-/** Writes who did what, one event of `audit.k8s.io/v1` a line. Bodies are left out: they hold secrets. */
+/** Writes one `audit.k8s.io/v1` event per line at the Metadata level, because bodies may hold secrets. */
 export class AuditLog implements AsyncDisposable {
   readonly #stream: WriteStream;
   readonly #logger: Logger;
@@ -14,12 +14,10 @@ export class AuditLog implements AsyncDisposable {
   constructor(path: string, logger: Logger) {
     this.#logger = logger;
     this.#stream = createWriteStream(path, { flags: "a", mode: 0o600 });
-    this.#stream.on("error", (error) =>
-      logger.error("the audit log cannot be written", { path, error: error.message }),
-    );
+    this.#stream.on("error", (error) => logger.error("failed to write the audit log", { path, error: error.message }));
   }
 
-  /** Notes a request that has been answered. `startedMs` and `endedMs` are wall times. */
+  /** Records a completed request. The times are wall-clock times. */
   note(exchange: Exchange, times: { readonly startedMs: number; readonly endedMs: number; readonly id: string }): void {
     const { info, request, response } = exchange;
     const reference =

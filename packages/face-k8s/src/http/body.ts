@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { badRequest, tooLarge } from "../api/status.ts";
 
-/** Reads the body of a request. Rejects with a 413 as soon as it is longer than `limitBytes`, whatever it announced. */
+/** Reads a request body. Rejects with a 413 as soon as it exceeds `limitBytes`, regardless of Content-Length. */
 export async function readBody(request: IncomingMessage, limitBytes: number, signal: AbortSignal): Promise<Buffer> {
   if (Number(request.headers["content-length"] ?? 0) > limitBytes) throw tooLarge(limitBytes);
   if (request.headers["content-encoding"] !== undefined && request.headers["content-encoding"] !== "identity")

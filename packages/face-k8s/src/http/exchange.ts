@@ -5,7 +5,7 @@ import type { Duplex } from "node:stream";
 import type { PlainValue } from "@revoada/fabric";
 import { writeYaml } from "@revoada/format";
 import { copy } from "../api/object.ts";
-import type { Answer } from "../api/accept.ts";
+import type { ResponseFormat } from "../api/accept.ts";
 import { pathSegments, requestInfo, type RequestInfo } from "../api/request-info.ts";
 import { type StatusError, statusBody } from "../api/status.ts";
 import { anonymous, type User } from "../access/user.ts";
@@ -13,18 +13,18 @@ import { anonymous, type User } from "../access/user.ts";
 /** Encodes an object as a protobuf message in Kubernetes' envelope. */
 export type ProtobufEncoder = (object: Readonly<Record<string, unknown>>) => Uint8Array | undefined;
 
-/** The connection of a request that asks to go on in another protocol, and what has come after it. */
+/** The socket of an upgrade request, and the bytes already read from it. */
 export interface UpgradeRequest {
   readonly socket: Duplex;
   readonly head: Buffer;
 }
 
-/** A path that cannot be read is about nothing. */
+/** The segments of an invalid path; they match no route. */
 const noPath: readonly string[] = [""];
 
 const maxWarningBytes = 4096;
 
-/** One request and its answer. */
+/** One HTTP request and its response. */
 export class Exchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
@@ -33,7 +33,7 @@ export class Exchange {
   readonly query: URLSearchParams;
   readonly segments: readonly string[];
   readonly info: RequestInfo;
-  /** Aborts when the client goes, the request's time is over or the server stops. */
+  /** Aborts when the client disconnects, the request times out or the server stops. */
   readonly signal: AbortSignal;
   readonly #encodeProtobuf: ProtobufEncoder;
   readonly #warnings = new Set<string>();
@@ -65,20 +65,20 @@ export class Exchange {
     this.info = requestInfo(this.method, this.segments, this.query);
   }
 
-  /** True where the client wants to leave HTTP behind. */
+  /** True for a protocol upgrade. */
   get isUpgrade(): boolean {
     return this.#upgrade !== undefined;
   }
 
-  /** Hands out the connection. From then on nothing can be answered through this exchange. */
+  /** Detaches the socket. No HTTP response can be sent afterwards. */
   takeSocket(): { readonly socket: Duplex; readonly head: Buffer } {
-    if (this.#upgrade === undefined) throw new TypeError("the request asks for no upgrade");
+    if (this.#upgrade === undefined) throw new TypeError("not an upgrade request");
     this.response.detachSocket(this.#upgrade.socket as Socket);
     this.#isTaken = true;
     return this.#upgrade;
   }
 
-  /** True once the connection has been handed out. */
+  /** True once the socket is detached. */
   get isTaken(): boolean {
     return this.#isTaken;
   }
@@ -87,7 +87,7 @@ export class Exchange {
     return this.request.method ?? "GET";
   }
 
-  /** Who asks, or who he acts as. Known once the request has been authenticated. */
+  /** The authenticated or impersonated user. */
   get user(): User {
     const user = this.#actsAs ?? this.#user;
     if (user === undefined) throw new TypeError("the request has not been authenticated");
@@ -102,7 +102,7 @@ export class Exchange {
     this.#actsAs = user;
   }
 
-  /** Both users, as the audit log names them. */
+  /** The user fields of an audit event. */
   auditUsers(): Readonly<Record<string, unknown>> {
     const shown = (user: User): object => ({ username: user.name, groups: user.groups });
     return {
@@ -120,7 +120,7 @@ export class Exchange {
     this.response.setHeader(name, value);
   }
 
-  /** Tells the client something that is not wrong enough to refuse the request; kubectl prints it. */
+  /** Adds a Warning header, which kubectl prints. */
   warn(text: string): void {
     if (this.#warningBytes >= maxWarningBytes) return;
     // Node writes headers as Latin-1 and throws on control characters; clients read UTF-8.
@@ -130,11 +130,11 @@ export class Exchange {
     this.#warnings.add(header);
   }
 
-  /** Sends an object as the client wants it. */
-  send(status: number, object: Readonly<Record<string, unknown>>, answer: Answer = { encoding: "json" }): void {
-    if (answer.encoding === "yaml")
+  /** Sends an object in the negotiated encoding. */
+  send(status: number, object: Readonly<Record<string, unknown>>, format: ResponseFormat = { encoding: "json" }): void {
+    if (format.encoding === "yaml")
       return this.sendText(status, writeYaml(copy(object) as PlainValue), "application/yaml");
-    if (answer.encoding === "protobuf") {
+    if (format.encoding === "protobuf") {
       const bytes = this.#encodeProtobuf(object);
       if (bytes !== undefined) return this.#end(status, bytes, "application/vnd.kubernetes.protobuf");
     }
@@ -147,7 +147,7 @@ export class Exchange {
     this.#end(status, text, type);
   }
 
-  /** Sends a refusal. Anything that is no {@link StatusError} has to be turned into one before. */
+  /** Sends an error as a Status. */
   refuse(error: StatusError): void {
     if (this.response.headersSent) {
       this.response.destroy();
@@ -158,13 +158,13 @@ export class Exchange {
     this.send(error.httpStatus, statusBody(error));
   }
 
-  /** Begins an answer that is written bit by bit. */
+  /** Starts a streamed response. */
   begin(status: number, type: string): void {
     this.#writeHead(status, type);
     this.response.flushHeaders();
   }
 
-  /** Resolves once the client has taken enough to be sent more. Rejects when it has gone. */
+  /** Writes with backpressure. Rejects when the client disconnects. */
   async write(text: string | Uint8Array): Promise<void> {
     this.signal.throwIfAborted();
     if (!this.response.write(text)) await once(this.response, "drain", { signal: this.signal });

@@ -4,7 +4,6 @@ import type { Duplex } from "node:stream";
 import type { Clock, ClusterAccess, Logger } from "@revoada/fabric";
 import type { ServerLimits } from "./limits.ts";
 
-/** Where a server listens and what it shows. */
 export interface ServerOptions {
   readonly host: string;
   readonly port: number;
@@ -21,7 +20,7 @@ export interface Handlers {
   readonly onUpgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 }
 
-/** Names under which programs in the cluster look for the API. */
+/** The names under which local and in-cluster clients reach the API. */
 const serviceNames = [
   "localhost",
   "127.0.0.1",
@@ -36,7 +35,7 @@ const dayMs = 86_400_000;
 const maxCertificateMs = 20 * dayMs;
 const closeMs = 2_000;
 
-/** HTTPS with the cluster's own certificate. Asks clients for a certificate, and lets in those that have none: a token will do. */
+/** The HTTPS server. Client certificates are optional, since clients may use tokens. */
 export class ApiServer implements AsyncDisposable {
   readonly #options: ServerOptions;
   readonly #server: Server;
@@ -50,10 +49,21 @@ export class ApiServer implements AsyncDisposable {
       this.#sockets.add(socket);
       socket.once("close", () => this.#sockets.delete(socket));
     });
+    // Node's default handler destroys the socket at once, which can discard its response.
+    server.on("clientError", ({ code = "" }: NodeJS.ErrnoException, socket) => {
+      if (!code.startsWith("HPE_")) socket.destroy();
+      if (!socket.writable) return;
+      const status = code === "HPE_HEADER_OVERFLOW" ? "431 Request Header Fields Too Large" : "400 Bad Request";
+      socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`);
+      socket.once(
+        "close",
+        options.clock.schedule(closeMs, () => socket.destroy()),
+      );
+    });
     server.on("tlsClientError", (error) => options.logger.debug("a TLS handshake failed", { error: error.message }));
   }
 
-  /** Listens. Rejects where the port is taken, and leaves nothing behind then. */
+  /** Starts listening. Rejects if the port is in use. */
   static async start(options: ServerOptions, handlers: Handlers): Promise<ApiServer> {
     const { limits, access } = options;
     const names = [...new Set([options.host, ...serviceNames, ...options.names])].filter(
@@ -92,7 +102,6 @@ export class ApiServer implements AsyncDisposable {
     return self;
   }
 
-  /** The port that it listens on. */
   get port(): number {
     const address = this.#server.address();
     return typeof address === "object" && address !== null ? address.port : this.#options.port;
@@ -107,7 +116,7 @@ export class ApiServer implements AsyncDisposable {
     cancel();
   }
 
-  /** Takes a new certificate every 20 days, or when two thirds of the old one's time are over; tries again each day after a failure. */
+  /** Renews the certificate after two thirds of its lifetime, at most after 20 days. Retries within a day. */
   #renewAt(expiresMs: number, authority: string, names: readonly string[]): void {
     const { access, clock, logger } = this.#options;
     const delayMs = Math.min(Math.max(((expiresMs - clock.wallMs()) * 2) / 3, 60_000), maxCertificateMs);
@@ -118,7 +127,7 @@ export class ApiServer implements AsyncDisposable {
           this.#renewAt(next.expiresMs, authority, names);
         },
         (error: unknown) => {
-          logger.warn("the certificate of the API server could not be renewed", { error });
+          logger.warn("failed to renew the serving certificate", { error });
           this.#renewAt(clock.wallMs() + dayMs, authority, names);
         },
       );

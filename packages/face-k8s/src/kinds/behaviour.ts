@@ -1,22 +1,22 @@
 import type { FieldReader } from "../api/field-selector.ts";
 import type { KubeObject } from "../api/object.ts";
 
-/** What a kind does otherwise than the rest. Everything that is absent is as for a ConfigMap. */
+/** Kind-specific write behaviour, like a registry strategy in Kubernetes. The defaults are those of a ConfigMap. */
 export interface Behaviour {
-  /** Counts the changes of what is asked for, in `metadata.generation`. */
+  /** Spec changes increment `metadata.generation`. */
   readonly hasGeneration?: boolean;
-  /** An update has to say which version it was made for. */
+  /** Updates require a resource version. */
   readonly needsVersion?: boolean;
-  /** An update makes the object where there is none. */
+  /** An update creates a missing object. */
   readonly createsOnUpdate?: boolean;
-  /** A deletion answers with the object instead of with a Status. */
+  /** A deletion returns the object instead of a Status. */
   readonly returnsDeleted?: boolean;
-  /** What has to be done before an object can go. */
+  /** Finalizers that are added on deletion. */
   readonly finalizers?: readonly string[];
-  /** Fields that can be selected by, besides the name and the namespace. */
+  /** Field selectors besides name and namespace. */
   readonly fields?: Readonly<Record<string, FieldReader>>;
-  /** Changes a new object before it is checked. The object belongs to the caller. */
+  /** Mutates a new object before validation. */
   readonly prepare?: (object: KubeObject) => void;
-  /** Changes the new state of an object before it is checked. `previous` is shared. */
+  /** Mutates an updated object before validation. Must not change `previous`. */
   readonly prepareUpdate?: (next: KubeObject, previous: KubeObject) => void;
 }

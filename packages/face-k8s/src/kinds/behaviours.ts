@@ -60,7 +60,7 @@ const pod: Behaviour = {
   },
 };
 
-/** A text beside bytes: what was given as text becomes bytes, and the text goes. */
+/** Moves `stringData` into `data`. */
 function takeStringData(object: KubeObject): void {
   const texts = object["stringData"];
   if (!isMap(texts)) return;
@@ -100,7 +100,7 @@ const allocatable = (next: KubeObject): void => {
 const counted: Behaviour = { hasGeneration: true };
 const versioned: Behaviour = { hasGeneration: true, needsVersion: true };
 const returned: Behaviour = { returnsDeleted: true };
-/** A volume or a claim waits until it is bound. */
+/** Volumes and claims start as Pending. */
 const pending: Behaviour = { ...returned, prepare: (object) => void (object["status"] = { phase: "Pending" }) };
 const made: Behaviour = { createsOnUpdate: true };
 
@@ -212,7 +212,6 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
 const custom: Behaviour = { hasGeneration: true, needsVersion: true };
 const plain: Behaviour = {};
 
-/** What a kind does otherwise than the rest. */
 export function behaviourOf(kind: Kind): Behaviour {
   return kind.custom === undefined ? (behaviours[`${kind.storageGroup}/${kind.kind}`] ?? plain) : custom;
 }

@@ -1,10 +1,10 @@
 import { type ApiResource, apiResources, type ApiSubresource } from "../schema/api-resources.ts";
 import type { Kind, Subresource } from "./kind.ts";
 
-/** Events are kept once and served by two groups. */
+/** Events are stored once and served by two groups. */
 const storageGroups: Readonly<Record<string, string>> = { "events.k8s.io": "" };
 
-/** Kinds that Kubernetes wants nobody to use any more. */
+/** Deprecation warnings. */
 const warnings: Readonly<Record<string, string>> = {
   "core.v1.ComponentStatus": "v1 ComponentStatus is deprecated in v1.19+",
   "core.v1.Endpoints": "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice",
@@ -20,7 +20,7 @@ function subresourceOf({ group, version, kind, name, verbs }: ApiSubresource, ow
   return { name, verbs, ...(isOwn ? {} : { type: { group, version, kind } }) };
 }
 
-/** What pods and nodes use at the moment. Nothing of it is kept. */
+/** The metrics kinds, which are computed on request. */
 const metricsKinds: readonly Kind[] = (["NodeMetrics", "PodMetrics"] as const).map((kind) => ({
   ...{ group: "metrics.k8s.io", version: "v1beta1", kind, type: `metrics.v1beta1.${kind}` },
   ...{ plural: kind === "NodeMetrics" ? "nodes" : "pods", singular: "", listKind: `${kind}List` },
@@ -45,5 +45,5 @@ const resourceKinds: readonly Kind[] = apiResources.map((resource) => ({
   ...warningOf(resource),
 }));
 
-/** Every kind that is built in, in the order of discovery. */
+/** All built-in kinds, in discovery order. */
 export const builtinKinds: readonly Kind[] = [...resourceKinds, ...metricsKinds];

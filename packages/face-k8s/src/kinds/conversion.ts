@@ -1,7 +1,7 @@
 import { at, copy, isMap, type Json, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { apiVersionOf, type Kind } from "./kind.ts";
 
-/** Makes another version of an object. The original is shared: it must not be changed. */
+/** Converts an object without changing the original. */
 type Convert = (object: KubeObject) => KubeObject;
 
 /** Fields of events by their names in `v1` and in `events.k8s.io/v1`. */
@@ -30,7 +30,7 @@ const annotations = {
   currentMetrics: "autoscaling.alpha.kubernetes.io/current-metrics",
 } as const;
 
-/** Version 1 of an autoscaler knows one metric only. */
+/** `autoscaling/v1` supports the CPU metric only. */
 function isCpuShare(metric: unknown): boolean {
   return textAt(metric, "type") === "Resource" && textAt(metric, "resource", "name") === "cpu";
 }
@@ -43,7 +43,7 @@ function parsed(text: string | undefined): unknown {
   }
 }
 
-/** Gives an object these annotations besides its own, without those that are undefined. */
+/** Adds annotations; an undefined value removes one. */
 function annotated(object: KubeObject, added: Readonly<Record<string, string | undefined>>): KubeObject["metadata"] {
   const { annotations: own, ...metadata } = object.metadata;
   const all = Object.entries({ ...own, ...added }).filter(([, value]) => value !== undefined);
@@ -56,8 +56,8 @@ function annotated(object: KubeObject, added: Readonly<Record<string, string | u
 const text = (value: unknown): string | undefined =>
   value === undefined || (Array.isArray(value) && value.length === 0) ? undefined : JSON.stringify(value);
 
-/** What version 1 has no fields for stands in annotations, so that nothing is lost on the way there and back. */
-function firstAutoscaler(object: KubeObject): KubeObject {
+/** Fields that v1 lacks are kept in annotations, so that a round trip is lossless. */
+function toAutoscalerV1(object: KubeObject): KubeObject {
   const { metrics, behavior, ...spec } = { ...(object["spec"] as Json | undefined) };
   const { conditions, currentMetrics, ...status } = { ...(object["status"] as Json | undefined) };
   const isShare = (metric: unknown): boolean =>
@@ -86,7 +86,7 @@ function firstAutoscaler(object: KubeObject): KubeObject {
 
 const defaultShare = 80;
 
-function secondAutoscaler(object: KubeObject): KubeObject {
+function toAutoscalerV2(object: KubeObject): KubeObject {
   const { targetCPUUtilizationPercentage, ...spec } = { ...(object["spec"] as Json | undefined) };
   const { currentCPUUtilizationPercentage: _, ...status } = { ...(object["status"] as Json | undefined) };
   const kept = (name: keyof typeof annotations): unknown => parsed(object.metadata.annotations?.[annotations[name]]);
@@ -111,7 +111,7 @@ function secondAutoscaler(object: KubeObject): KubeObject {
   };
 }
 
-/** Versions that are served and not kept: how to get from them to the one that is kept, and back. */
+/** Conversions between served versions and the storage version. */
 const conversions: Readonly<
   Record<string, { readonly stored: string; readonly toStored: Convert; readonly from: Convert }>
 > = {
@@ -122,18 +122,18 @@ const conversions: Readonly<
   },
   "autoscaling/v1 HorizontalPodAutoscaler": {
     stored: "autoscaling/v2",
-    toStored: secondAutoscaler,
-    from: firstAutoscaler,
+    toStored: toAutoscalerV2,
+    from: toAutoscalerV1,
   },
 };
 
-/** An object in the version that the catalog keeps, which controllers and other faces read. */
+/** Converts to the storage version, which controllers and other faces read. */
 export function inStoredVersion(object: KubeObject): KubeObject {
   const conversion = conversions[`${object.apiVersion ?? ""} ${object.kind ?? ""}`];
   return conversion === undefined ? object : { ...conversion.toStored(copy(object)), apiVersion: conversion.stored };
 }
 
-/** An object in the version of `kind`. Versions of custom resources differ in their name only. */
+/** Converts to the version of `kind`. For custom resources only `apiVersion` changes. */
 export function inVersion(kind: Kind, object: KubeObject): KubeObject {
   const apiVersion = apiVersionOf(kind);
   if (object.apiVersion === apiVersion) return object;

@@ -39,14 +39,14 @@ function warningOf(group: string, kind: string, version: Json): Pick<Kind, "warn
   return { warning: textAt(version, "deprecationWarning") || text };
 }
 
-/** True where a definition holds: its names are nobody else's. */
+/** True if a definition's names have been accepted. */
 export function isEstablished(definition: KubeObject): boolean {
   return listAt(definition, "status", "conditions").some(
     (condition) => textAt(condition, "type") === "Established" && textAt(condition, "status") === "True",
   );
 }
 
-/** The kinds that a definition has served: one for each of its versions. */
+/** One kind for each served version of a definition. */
 export function customKinds(definition: KubeObject): readonly Kind[] {
   const spec = definition["spec"];
   const names = mapAt(definition, "status", "acceptedNames");

@@ -1,17 +1,17 @@
 import { type KubernetesObject, withDefaults } from "@revoada/workload";
 import { at, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 
-/** Fills in what is missing, in a copy that belongs to the caller. */
+/** Sets defaults in place. */
 type Fill = (object: KubeObject) => void;
 
-/** Gives a field a value where it has none. As in Go, an empty text is none. */
+/** Sets unset fields. As in Go, an empty string is unset. */
 function fill(target: unknown, values: Json): void {
   if (!isMap(target)) return;
   for (const [key, value] of Object.entries(values))
     if (target[key] === undefined || target[key] === null || target[key] === "") target[key] = value;
 }
 
-/** The map in a field; makes one where there is none. */
+/** The map in a field, created if it is missing. */
 function part(target: Json, key: string): Json {
   if (!isMap(target[key])) target[key] = {};
   return target[key] as Json;
@@ -28,7 +28,7 @@ const binding: Fill = (object) => {
 const autoscaler: Fill = (object) => {
   const spec = part(object, "spec");
   fill(spec, { minReplicas: 1 });
-  // Version 1 has no metrics: it gets its own with its conversion.
+  // v1 has no `metrics`; the conversion adds them.
   if (object.apiVersion !== "autoscaling/v1" && listAt(spec, "metrics").length === 0)
     spec["metrics"] = [
       { type: "Resource", resource: { name: "cpu", target: { type: "Utilization", averageUtilization: 80 } } },
@@ -110,7 +110,7 @@ const replicationController: Fill = (object) => {
   fill(object.metadata, Object.keys(labels).length > 0 ? { labels: { ...labels } } : {});
 };
 
-/** The first address stands alone, too, for clients that know no lists. */
+/** Keeps the singular address field equal to the first entry of the list. */
 const addressLists: Fill = (object) => {
   const status = object["status"];
   for (const [one, list] of [
@@ -123,7 +123,7 @@ const addressLists: Fill = (object) => {
   }
 };
 
-/** By `group/Kind`; the kinds of workloads are completed by `@revoada/workload`. */
+/** Defaults by `group/Kind`. Those of workload kinds are in `@revoada/workload`. */
 const fills: Readonly<Record<string, Fill>> = {
   "/LimitRange": limitRange,
   "/PersistentVolume": (object) => {
@@ -154,7 +154,7 @@ const fills: Readonly<Record<string, Fill>> = {
   "storage.k8s.io/StorageClass": (object) => fill(object, { reclaimPolicy: "Delete", volumeBindingMode: "Immediate" }),
 };
 
-/** Completes an object as Kubernetes does. `object` must be a copy that belongs to the caller. */
+/** Applies Kubernetes' defaults. May mutate `object`. */
 export function complete(group: string, kind: string, object: KubeObject): KubeObject {
   fills[`${group}/${kind}`]?.(object);
   return withDefaults(object as unknown as KubernetesObject) as unknown as KubeObject;

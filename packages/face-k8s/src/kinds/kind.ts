@@ -8,15 +8,15 @@ export interface TypeName {
   readonly kind: string;
 }
 
-/** A part of a resource that is served under a path of its own. */
+/** A subresource, such as `status` or `log`. */
 export interface Subresource {
   readonly name: string;
-  /** What is sent and answered; the resource's own type where it is absent. */
+  /** The type of its body, if it differs from the resource's. */
   readonly type?: TypeName;
   readonly verbs: readonly string[];
 }
 
-/** A column that is read from a path within the object, as definitions of custom resources declare them. */
+/** An entry of a definition's `additionalPrinterColumns`. */
 export interface PrinterColumn {
   readonly name: string;
   readonly type: string;
@@ -33,7 +33,7 @@ export interface ScalePaths {
   readonly labelSelectorPath?: string;
 }
 
-/** One version of one kind as it is served. Most of what the server does follows from this data alone. */
+/** One served version of a kind. This data drives the generic handlers. */
 export interface Kind extends TypeName {
   /** The name of its type in the tables of `schema/`, such as `core.v1.Pod`; empty for custom resources. */
   readonly type: string;
@@ -45,11 +45,11 @@ export interface Kind extends TypeName {
   readonly categories: readonly string[];
   readonly verbs: readonly string[];
   readonly subresources: readonly Subresource[];
-  /** The group under which objects are kept, where another one serves them too. */
+  /** The group under which objects are stored. */
   readonly storageGroup: string;
-  /** What clients are told whenever they use it. */
+  /** A warning sent with every response. */
   readonly warning?: string;
-  /** What the definition of a custom resource adds; absent for kinds that are built in. */
+  /** Present for custom resources only. */
   readonly custom?: CustomKind;
 }
 
@@ -79,7 +79,7 @@ export function resourceName(kind: Kind): ResourceName {
   return { group: kind.group, resource: kind.plural };
 }
 
-/** Where an object of this kind is kept. */
+/** The catalog reference of an object. */
 export function refOf(kind: Kind, namespace: string, name: string): ResourceRef {
   return {
     ...(kind.storageGroup === "" ? {} : { group: kind.storageGroup }),

@@ -45,7 +45,7 @@ export function groupKinds(kinds: readonly Kind[]): readonly Group[] {
   }));
 }
 
-/** The kinds that are served now: those that are built in, and those of custom resource definitions. */
+/** The served kinds, built-in and custom. */
 export class KindRegistry {
   #byPath = new Map<string, Kind>();
   #byType = new Map<string, Kind>();
@@ -58,7 +58,7 @@ export class KindRegistry {
     this.setCustom([]);
   }
 
-  /** Replaces the kinds of custom resources. A kind that is built in stays as it is. */
+  /** Replaces the custom kinds. They cannot shadow built-in ones. */
   setCustom(custom: readonly Kind[]): void {
     const shadowsBuiltin = (kind: Kind): boolean =>
       builtinKinds.some(
@@ -72,14 +72,14 @@ export class KindRegistry {
       this.#groups
         .flatMap(({ versions }) => versions.flatMap(({ kinds }) => kinds))
         .filter((kind) => kind.storageGroup === kind.group && kind.verbs.includes("delete"))
-        // Of several versions the preferred one, which comes first, stays.
+        // Reversed, so that the preferred version wins.
         .toReversed()
         .map((kind) => [`${kind.group}/${kind.kind}`, kind]),
     );
     this.#generation += 1;
   }
 
-  /** Rises whenever the kinds change. */
+  /** Increases whenever the kinds change. */
   get generation(): number {
     return this.#generation;
   }
@@ -101,7 +101,6 @@ export class KindRegistry {
     return this.#byPath.get(`${group}/${version}/${plural}`);
   }
 
-  /** The kind that an object says that it has. */
   byKind(group: string, version: string, kind: string): Kind | undefined {
     return this.#byType.get(`${group}/${version}/${kind}`);
   }
@@ -112,7 +111,7 @@ export class KindRegistry {
     return this.byKind(group, version, kind);
   }
 
-  /** The kind of a stored object, in the version that is preferred; undefined where no API serves it. */
+  /** The preferred version of a stored kind; undefined if it is not served. */
   stored({ group = "", kind }: Pick<ResourceRef, "group" | "kind">): Kind | undefined {
     return this.#byStorage.get(`${group}/${kind}`);
   }

@@ -4,7 +4,7 @@ import { at, copy, isMap, type Json, type KubeObject, mapAt, scalarText } from "
 import { badRequest, invalidObject } from "../api/status.ts";
 import type { Kind } from "./kind.ts";
 
-/** Where a kind keeps the number of its replicas. */
+/** The paths of a kind's replica counts and selector. */
 function pathsOf(kind: Kind): {
   readonly spec: readonly string[];
   readonly status: readonly string[];
@@ -51,12 +51,12 @@ function setAt(object: Json, path: readonly string[], value: unknown): void {
   current[path.at(-1) as string] = value;
 }
 
-/** The object with the replicas that a Scale asks for. */
+/** Applies a Scale to a copy of its object. */
 export function scaled(kind: Kind, current: KubeObject, scale: unknown): KubeObject {
   const replicas = at(scale, "spec", "replicas") ?? 0;
   const name = current.metadata.name ?? "";
   if (typeof replicas !== "number" || !Number.isInteger(replicas))
-    throw badRequest(`Scale in version "v1" cannot be handled as a Scale: spec.replicas is no number`);
+    throw badRequest(`Scale in version "v1" cannot be handled as a Scale: spec.replicas is not an integer`);
   if (replicas < 0) {
     const fault = invalid("spec.replicas", replicas, "must be greater than or equal to 0");
     throw invalidObject("autoscaling", "Scale", name, [fault]);

@@ -1,7 +1,7 @@
-/** What identifies an item of a list: the value of its merge key, or the item itself. */
+/** The identity of a list item: its merge key's value, or the item itself. */
 export type Identify = (item: unknown) => unknown;
 
-/** The place of each item by its identity; the first one counts. */
+/** The first index of each identity. */
 function placesOf(items: readonly unknown[], identify: Identify): ReadonlyMap<unknown, number> {
   const places = new Map<unknown, number>();
   for (const [index, item] of items.entries()) {
@@ -21,8 +21,8 @@ function sortBy(
 }
 
 /**
- * Orders a merged list. Items that `wanted` names stand in its order, the others in that of the current list; both are
- * interleaved as they stood in the current list, as far as it had them.
+ * Orders a merged list: items in `wanted` follow its order, the others follow the current list's, and both are
+ * interleaved as in the current list.
  */
 export function orderElements(
   merged: readonly unknown[],

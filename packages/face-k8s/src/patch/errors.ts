@@ -1,8 +1,8 @@
 import { FabricError } from "@revoada/fabric";
 
-/** A patch that is malformed or does not fit the object, in the words of Kubernetes. */
+/** A patch is malformed or cannot be applied. */
 export class PatchInvalidError extends FabricError {
-  /** What the server answers: 400 for a malformed patch, 422 for one that does not fit, 500 where Kubernetes does so. */
+  /** 400 for a malformed patch, 422 for an inapplicable one, and 500 where Kubernetes returns that. */
   readonly httpStatus: 400 | 422 | 500;
 
   constructor(message: string, httpStatus: 400 | 422 | 500) {

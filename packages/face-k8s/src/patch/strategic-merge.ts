@@ -1,6 +1,6 @@
 /**
- * Strategic merge patches: maps are merged, and so are lists whose items have a merge key. `$patch`, `$retainKeys`,
- * `$setElementOrder/…` and `$deleteFromPrimitiveList/…` say what a plain value cannot.
+ * Strategic merge patch, with the directives `$patch`, `$retainKeys`, `$setElementOrder` and
+ * `$deleteFromPrimitiveList`.
  */
 import { apiTypes } from "../schema/api-types.ts";
 import { isMap, type Json } from "../api/object.ts";
@@ -13,7 +13,7 @@ const retainDirective = "$retainKeys";
 const orderPrefix = "$setElementOrder/";
 const deletePrefix = "$deleteFromPrimitiveList/";
 
-/** Finds the type of a field; undefined where the type does not have it. */
+/** Finds the type of a field; undefined if the type does not have it. */
 type FindField = (name: string) => Pick<FieldSchema, "type" | "mergeKey"> | undefined;
 
 function fieldsOf(type: TypeReference | undefined): FindField {
@@ -23,7 +23,7 @@ function fieldsOf(type: TypeReference | undefined): FindField {
   return (name) => fields.get(name);
 }
 
-/** A value of a patch that meets nothing in the object: without nulls, directives and the items that carry them. */
+/** Strips nulls and directives from a patch value that has no counterpart in the object. */
 function plainValue(value: unknown): unknown {
   if (Array.isArray(value)) {
     return value.filter((item) => !(isMap(item) && patchDirective in item)).map(plainValue);
@@ -79,7 +79,7 @@ function mergeMaps(
   return { merged, kept };
 }
 
-/** What a patch says of one list. */
+/** The patch and directives for one list. */
 interface ListPatch {
   readonly items: readonly unknown[] | undefined;
   readonly order: readonly unknown[] | undefined;
@@ -99,7 +99,7 @@ function mergeList(current: readonly unknown[], { items, order }: ListPatch, fie
   return orderElements(merged, wanted, kept, identify);
 }
 
-/** The fields that `$retainKeys` leaves; all without it. */
+/** Applies `$retainKeys`. */
 function retained(current: Json, patch: Json): Json {
   const keys = patch[retainDirective];
   if (keys === undefined) return { ...current };

@@ -30,7 +30,7 @@ function metricText(spec: unknown, status: unknown): string {
   return `${prefix}${percent(current["averageUtilization"], "<unknown>")}/${percent(target["averageUtilization"], "<auto>")}`;
 }
 
-/** What an autoscaler measures beside what it aims at: `cpu: 12%/80%`. */
+/** Current and target values: `cpu: 12%/80%`. */
 export function autoscalerTargets(autoscaler: unknown): string {
   const specs = listAt(autoscaler, "spec", "metrics");
   if (specs.length === 0) return "<none>";

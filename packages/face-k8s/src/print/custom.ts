@@ -23,7 +23,7 @@ function cellOf(type: string, value: unknown, nowMs: number): unknown {
   }
 }
 
-/** The columns that the definition of a custom resource declares; the age alone where it declares none. */
+/** Prints a definition's additional columns, or the age if it has none. */
 export function customPrinter({ columns }: Pick<CustomKind, "columns">): Printer {
   const own = (columns.length === 0 ? [ageColumn] : columns).map((column) => ({
     column,

@@ -29,7 +29,7 @@ export function formatSpan(spanMs: number): string {
   return `${Math.floor(spanMs / yearMs)}y`;
 }
 
-/** How long ago a time of an object is. */
+/** The age of a timestamp. */
 export function since(time: unknown, nowMs: number): string {
   const timeMs = typeof time === "string" ? Date.parse(time) : Number.NaN;
   return Number.isNaN(timeMs) ? "<unknown>" : formatSpan(nowMs - timeMs);
@@ -89,7 +89,7 @@ export function servicePorts(ports: readonly unknown[]): string {
   return orNone(texts.join(","));
 }
 
-/** The first `max` of some texts, and how many more there are. */
+/** The first `max` strings and the count of the rest. */
 export function firstOf(texts: readonly string[], max: number, separator = ","): string {
   if (texts.length <= max) return texts.join(separator);
   return `${texts.slice(0, max).join(separator)} + ${texts.length - max} more...`;
@@ -118,7 +118,7 @@ export function quotaUse(status: unknown, wanted: (resource: string) => boolean)
     .join(", ");
 }
 
-/** True where a condition of that type holds. */
+/** True if a condition of that type holds. */
 export function hasCondition(status: unknown, type: string): boolean {
   return listAt(status, "conditions").some((one) => textAt(one, "type") === type && textAt(one, "status") === "True");
 }

@@ -2,7 +2,7 @@ import { isMap } from "../api/object.ts";
 
 interface Comparison {
   readonly path: readonly Step[];
-  /** Empty if it is enough that the path leads somewhere. */
+  /** Empty for an existence test. */
   readonly operator: string;
   readonly value: unknown;
 }
@@ -14,11 +14,11 @@ type Step =
   | { readonly type: "descend" }
   | ({ readonly type: "filter" } & Comparison);
 
-/** One step: a filter, an index, a slice, everything, a quoted key, all that is below, a key. */
+/** One step: filter, index, slice, wildcard, quoted key, recursive descent or key. */
 const stepPattern =
   /\.?\[\?\((?<filter>(?:"[^"]*"|'[^']*'|[^)"'])*)\)\]|\.?\[(?<index>-?\d+)\]|\.?\[(?<from>-?\d*):(?<to>-?\d*)\]|(?<all>\.?(?:\[\*\]|\*))|\.?\[(?<quote>["'])(?<quoted>.*?)\k<quote>\]|(?<descend>\.(?=\.))|\.?(?<key>(?:\\.|[^.[\\])+)/y;
 
-/** A longer path is none: reading one takes time that grows faster than its length. */
+/** Bounds parsing, which is superlinear in the path's length. */
 const maxLength = 1_000;
 
 const comparisonPattern = /^\s*@(?<path>.*?)\s*(?:(?<operator>[=!]=|[<>]=?)\s*(?<value>.+?)\s*)?$/s;
@@ -47,13 +47,13 @@ function stepOf(parts: Readonly<Partial<Record<string, string>>>): Step | undefi
   return { type: "key", key: quoted ?? (key as string).replaceAll(/\\(.)/g, "$1") };
 }
 
-/** Reads a path such as `.spec.ports[0].port` or `.status.conditions[?(@.type=="Ready")].status`. Undefined for one that is no path. */
+/** Parses a JSONPath such as `.status.conditions[?(@.type=="Ready")].status`; undefined if it is invalid. */
 export function parseJsonPath(text: string): readonly Step[] | undefined {
   if (text.length > maxLength) return undefined;
   const path = text.replace(/^\{(.*)\}$/s, "$1").replace(/^\$/, "");
   const steps: Step[] = [];
   for (let at = 0; at < path.length;) {
-    // A filter holds a path of its own, which moves the pattern.
+    // Parsing a filter's nested path changes the pattern's `lastIndex`.
     stepPattern.lastIndex = at;
     const found = stepPattern.exec(path);
     const step = found?.groups && stepOf(found.groups);
@@ -93,7 +93,7 @@ function take(value: unknown, step: Step): readonly unknown[] {
   }
 }
 
-/** Everything that a path leads to. */
+/** All values that a path selects. */
 export function readJsonPath(value: unknown, path: readonly Step[]): readonly unknown[] {
   return path.reduce<readonly unknown[]>((values, step) => values.flatMap((one) => take(one, step)), [value]);
 }

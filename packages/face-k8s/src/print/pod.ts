@@ -1,7 +1,7 @@
 import { at, listAt, numberAt, textAt, type KubeObject } from "../api/object.ts";
 import { hasCondition, orNone, since } from "./format.ts";
 
-/** What containers say of a pod: the word for its status, how many are ready and how often they were started again. */
+/** A pod's status text, ready count and restart count. */
 interface PodSummary {
   readonly reason: string;
   readonly ready: number;
@@ -22,13 +22,13 @@ function laterRestart(last: string, container: unknown): string {
   return finished > last ? finished : last;
 }
 
-/** Init containers that run on beside the others, as sidecars do. */
+/** The names of restartable init containers. */
 function sidecarNames(pod: KubeObject): ReadonlySet<string> {
   const containers = listAt(pod, "spec", "initContainers");
   return new Set(containers.filter((one) => at(one, "restartPolicy") === "Always").map((one) => textAt(one, "name")));
 }
 
-/** While init containers run, they say what a pod is doing. Undefined once all are done. */
+/** The status text during initialization; undefined afterwards. */
 function initReason(pod: KubeObject, sidecars: ReadonlySet<string>): string | undefined {
   for (const [index, container] of listAt(pod, "status", "initContainerStatuses").entries()) {
     const terminated = at(container, "state", "terminated");

@@ -28,7 +28,6 @@ const wide = (name: string): Column => column(name, "string", 1);
 const count = (name: string): Column => column(name, "integer");
 const toggle = (name: string): Column => column(name, "boolean");
 
-/** Columns by their names; those that are no text are given whole. */
 function printer(columns: readonly (string | Column)[], cells: Cells): Printer {
   return {
     columns: columns.map((one) => (typeof one === "string" ? column(one) : one)),
@@ -623,7 +622,7 @@ const storage: Readonly<Record<string, Printer>> = {
   ]),
 };
 
-/** By `group/Kind`; the group is the one that objects are kept under. */
+/** By storage group and kind. */
 const printers: Readonly<Record<string, Printer>> = {
   ...workloads,
   ...network,
@@ -632,13 +631,12 @@ const printers: Readonly<Record<string, Printer>> = {
   ...storage,
 };
 
-/** What is shown of kinds that have no columns of their own. */
+/** The default columns. */
 const plainPrinter: Printer = {
   columns: [column("Name"), column("Created At", "date")],
   cells: (object) => [name(object), object.metadata.creationTimestamp],
 };
 
-/** The columns of a kind that is built in. */
 export function builtinPrinter(group: string, kind: string): Printer {
   return printers[`${group}/${kind}`] ?? plainPrinter;
 }

@@ -21,7 +21,7 @@ export interface Printer {
 
 export type IncludeObject = "None" | "Metadata" | "Object";
 
-/** What each row of a table carries beside its cells. Throws a 400 for a value that is unknown. */
+/** Parses `includeObject`. Throws a 400 for an unknown value. */
 export function includeObject(query: URLSearchParams): IncludeObject {
   const value = query.get("includeObject") ?? "";
   if (value === "") return "Metadata";
@@ -35,7 +35,6 @@ export function partialObject(object: KubeObject, version: string): Json {
   return { kind: "PartialObjectMetadata", apiVersion: `meta.k8s.io/${version}`, metadata: object.metadata };
 }
 
-/** One row. */
 export function tableRow(
   printer: Printer,
   object: KubeObject,

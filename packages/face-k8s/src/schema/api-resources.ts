@@ -20,7 +20,7 @@ export interface ApiSubresource extends GroupVersionKind {
   readonly type: string;
 }
 
-/** A resource with all that discovery tells of it. */
+/** A resource with its discovery information. */
 export interface ApiResource extends GroupVersionKind {
   readonly plural: string;
   readonly singular: string;
@@ -95,12 +95,12 @@ export const apiResources: readonly ApiResource[] = parseResources(resourceTable
 
 const byPath = new Map(apiResources.map((entry) => [`${entry.group}/${entry.version}/${entry.plural}`, entry]));
 
-/** The resource of a path such as `/apis/apps/v1/deployments`; undefined where no table has it. */
+/** The resource of a path such as `/apis/apps/v1/deployments`; undefined if no table has it. */
 export function findApiResource(group: string, version: string, plural: string): ApiResource | undefined {
   return byPath.get(`${group}/${version}/${plural}`);
 }
 
-/** The resource that a kind belongs to; undefined where no table has it. */
+/** The resource that a kind belongs to; undefined if no table has it. */
 export function findApiKind(group: string, version: string, kind: string): ApiResource | undefined {
   return apiResources.find((entry) => entry.kind === kind && entry.group === group && entry.version === version);
 }
@@ -112,10 +112,7 @@ const packages = new Map(
   ]),
 );
 
-/**
- * The type of a kind in the type tables, also of those that are no resources (`Scale`, `DeleteOptions`, `PodList`);
- * undefined where no table has it.
- */
+/** The table type of a kind, including non-resources such as `Scale` and `PodList`; undefined if it is unknown. */
 export function typeOfKind(apiVersion: string, kind: string): string | undefined {
   const types = packages.get(apiVersion);
   if (types === undefined) return undefined;

@@ -1,7 +1,7 @@
 /**
- * What the API server uses of the schemas and the patches.
+ * The schema and patch functions that the server uses.
  *
- * Types are named as in the tables, `apps.v1.Deployment`: see `ApiResource.type` and `typeOfKind`.
+ * Types are named as in the tables, such as `apps.v1.Deployment`.
  */
 export { type AppliedConfiguration, applyConfiguration } from "../patch/apply/apply.ts";
 export { customMergeShape } from "../patch/apply/custom-shape.ts";
@@ -25,9 +25,9 @@ export {
 export { apiTypes } from "./api-types.ts";
 export { RequestAuthorizer } from "./cel/authorizer.ts";
 export { describeFailure, ExpressionCompiler, type Expression } from "./cel/expression.ts";
-export { customResourceFaults } from "./custom/custom-resource.ts";
+export { customResourceErrors } from "./custom/custom-resource.ts";
 export type { CustomSchema } from "./custom/custom-schema.ts";
-export { definitionFaults, definitionUpdateFaults } from "./custom/definition.ts";
+export { definitionErrors, definitionUpdateErrors } from "./custom/definition.ts";
 export { completeCustomValue, shapeCustomResource } from "./custom/shape-custom.ts";
 export { BodyInvalidError } from "./errors.ts";
 export { openApiV2, openApiV3 } from "./openapi/document.ts";

@@ -10,13 +10,13 @@ import { shapeBody } from "./shape.ts";
 import { writeDuration, writeMicroseconds, writeSeconds } from "./times.ts";
 import type { FieldSchema, ScalarName, TypeReference } from "./type-table.ts";
 
-/** What each body begins with: `k8s` and a zero. */
+/** The magic prefix: `k8s` and a zero byte. */
 export const protobufMagic: Uint8Array = Uint8Array.of(0x6b, 0x38, 0x73, 0);
 
 const schemaType = "apiextensions.v1.JSONSchemaProps";
 const maxDepth = 250;
 
-/** Calls `visit` for each field of a message; a field that it does not read is passed over. */
+/** Calls `visit` for each field, and skips those that it does not read. */
 function eachField(
   bytes: Uint8Array,
   visit: (number: number, reader: ProtobufReader, wire: WireType) => boolean,
@@ -164,15 +164,12 @@ function decodeStruct(typeName: string, bytes: Uint8Array, depth: number): Json 
   return object;
 }
 
-/** True where a body begins as one in protobuf does. */
+/** True if a body has the protobuf prefix. */
 export function isProtobuf(bytes: Uint8Array): boolean {
   return protobufMagic.every((byte, index) => bytes[index] === byte);
 }
 
-/**
- * Reads an object with its apiVersion and kind, in the shape of its type. Throws {@link BodyInvalidError} for bytes that are
- * no object of a kind in the tables.
- */
+/** Decodes an object. Throws {@link BodyInvalidError} for malformed bytes or an unknown kind. */
 export function decodeProtobuf(bytes: Uint8Array): Json {
   if (!isProtobuf(bytes))
     throw new BodyInvalidError(

@@ -1,6 +1,4 @@
-/**
- * Writes objects for clients that take nothing but protobuf.
- */
+/** Encodes responses for clients that accept only protobuf. */
 import { typeOfKind } from "./api-resources.ts";
 import { apiTypes } from "./api-types.ts";
 import { isMap, type Json } from "../api/object.ts";

@@ -9,7 +9,7 @@ export type WireType = 0 | 1 | 2 | 5;
 const decoder = new TextDecoder("utf-8", { fatal: true });
 const encoder = new TextEncoder();
 
-/** Reads one message from front to back. Throws {@link BodyInvalidError} where it is cut off or malformed. */
+/** Reads a message sequentially. Throws {@link BodyInvalidError} if it is truncated or malformed. */
 export class ProtobufReader {
   readonly #bytes: Uint8Array;
   #offset = 0;
@@ -66,7 +66,7 @@ export class ProtobufReader {
     return new DataView(bytes.buffer, bytes.byteOffset, 8).getFloat64(0, true);
   }
 
-  /** Passes over a field that is not known. */
+  /** Skips an unknown field. */
   skip(wire: WireType): void {
     if (wire === 0) this.varint();
     else if (wire === 2) this.bytes();

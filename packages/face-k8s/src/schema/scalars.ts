@@ -1,13 +1,11 @@
-/**
- * The single values of the API: which JSON they take, and the form in which they are kept.
- */
+/** Parsing and normalization of scalar types. */
 import { BodyInvalidError } from "./errors.ts";
 import { isMap } from "../api/object.ts";
 import { readQuantity, writeQuantity } from "@revoada/workload";
 import { normalMicroTime, normalTime, readDuration, writeDuration } from "./times.ts";
 import type { ScalarName } from "./type-table.ts";
 
-/** Where a value stands, for messages: `DeploymentSpec.spec.replicas`. */
+/** A field's location for messages: `DeploymentSpec.spec.replicas`. */
 export type DescribePlace = () => string;
 
 type ReadScalar = (value: unknown, place: DescribePlace) => unknown;
@@ -21,7 +19,7 @@ function jsonTypeName(value: unknown): string {
   return typeof value === "boolean" ? "bool" : typeof value;
 }
 
-/** What Go's decoder says of a value of another type. */
+/** Go's error for a type mismatch. */
 export function wrongType(value: unknown, goType: string, place: DescribePlace): BodyInvalidError {
   const shown = typeof value === "number" ? `number ${value}` : jsonTypeName(value);
   const found = typeof value === "number" && goType === "string" ? "number" : shown;
@@ -43,7 +41,7 @@ function ofType(name: "string" | "boolean" | "number", goType: string): ReadScal
   };
 }
 
-/** The alphabet of base64 with its padding; line breaks are passed over, as Go does. */
+/** Padded base64. Line breaks are ignored, as in Go. */
 const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 function bytes(value: unknown, place: DescribePlace): string {
@@ -107,7 +105,7 @@ const readers: Readonly<Record<Exclude<ScalarName, `JSONSchema${string}`>, ReadS
   },
 };
 
-/** Reads a value of that type and gives it its normal form. Throws {@link BodyInvalidError} for another. */
+/** Normalizes a scalar. Throws {@link BodyInvalidError} on a type mismatch. */
 export function readScalar(
   name: Exclude<ScalarName, `JSONSchema${string}`>,
   value: unknown,

@@ -1,15 +1,13 @@
-/**
- * Gives a body the shape of its kind: what Kubernetes gets by decoding it into a Go struct and writing it again.
- */
+/** Normalizes a body as a round trip through Kubernetes' Go structs would. */
 import { apiTypes } from "./api-types.ts";
 import { BodyInvalidError } from "./errors.ts";
 import { isMap, type Json } from "../api/object.ts";
 import { readScalar, wrongType } from "./scalars.ts";
 import type { FieldSchema, ScalarName, TypeReference } from "./type-table.ts";
 
-/** An object in its shape, and what did not fit into it. */
+/** A normalized object and its unknown fields. */
 export interface ShapedBody {
-  /** A new object; values that may hold anything are shared with the body. */
+  /** A copy; untyped values are shared with the body. */
   readonly object: Json;
   /** The paths of fields that its type does not have, such as `spec.template.spec.containers[0].imag`. */
   readonly unknownFields: readonly string[];
@@ -18,7 +16,7 @@ export interface ShapedBody {
 const schemaType = "apiextensions.v1.JSONSchemaProps";
 const schemaReference: TypeReference = { kind: "struct", name: schemaType };
 const typeMeta: readonly string[] = ["apiVersion", "kind"];
-/** Bodies are not read deeper than this, whatever their type allows: schemas nest without end. */
+/** Bounds the depth of recursive types. */
 const maxDepth = 250;
 
 /** The type as Go's messages name it. */
@@ -46,7 +44,7 @@ function child(place: Place, name: string): Place {
   return { ...place, path: place.path === "" ? name : `${place.path}.${name}`, depth: place.depth + 1 };
 }
 
-/** True for what Go leaves out of JSON when a field may be omitted. */
+/** True for values that Go's `omitempty` drops. */
 function isEmpty(value: unknown): boolean {
   if (value === "" || value === 0 || value === false) return true;
   return Array.isArray(value) && value.length === 0;
@@ -74,7 +72,7 @@ class Shaper {
     return result;
   }
 
-  /** The value of a field; undefined where the field is as if it had not been given. */
+  /** A field's normalized value; undefined if it is omitted. */
   #field(field: FieldSchema, given: unknown, place: Place): unknown {
     if (given === null) return undefined;
     const value = this.#value(field.type, given, place);
@@ -103,7 +101,7 @@ class Shaper {
     if (!Array.isArray(value)) throw wrongType(value, goType(type), () => `${place.struct}.${place.path}`);
     return value.map((item: unknown, index) => {
       const at = { ...place, path: `${place.path}[${index}]`, depth: place.depth + 1 };
-      // As Go does: null stands for the empty value.
+      // As in Go, null is the zero value.
       if (item === null) return type.element.kind === "scalar" ? emptyScalar(type.element.name) : {};
       return this.#value(type.element, item, at);
     });
@@ -138,7 +136,7 @@ class Shaper {
   }
 }
 
-/** What Go has in place of a null. */
+/** Go's zero value. */
 function emptyScalar(name: ScalarName): unknown {
   if (name === "string" || name === "bytes") return "";
   if (name === "bool") return false;
@@ -147,10 +145,8 @@ function emptyScalar(name: ScalarName): unknown {
 }
 
 /**
- * Gives a body the shape of a type of the tables, such as `apps.v1.Deployment`.
- *
- * Amounts, times and durations get their normal form; fields that are null or empty go, where Kubernetes omits them. Throws
- * {@link BodyInvalidError} for a value of another type than its field has.
+ * Normalizes a body to a table type such as `apps.v1.Deployment`: canonical quantities, times and durations, and no
+ * empty optional fields. Throws {@link BodyInvalidError} on a type mismatch.
  */
 export function shapeBody(type: string, value: unknown): ShapedBody {
   if (!isMap(value)) {
@@ -163,7 +159,7 @@ export function shapeBody(type: string, value: unknown): ShapedBody {
   return { object, unknownFields: shaper.unknownFields };
 }
 
-/** The parts that the fields of a type always have, whether they are filled or not. */
+/** Adds the always-serialized fields below a value. */
 function completeValue(type: TypeReference, value: unknown): unknown {
   if (type.kind === "struct") return isMap(value) ? completeStruct(type.name, value) : value;
   if (type.kind === "scalar") return value;

@@ -1,11 +1,9 @@
-/**
- * Times and durations in the one form that Kubernetes writes.
- */
+/** Canonical times and durations. */
 
 const timePattern =
   /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(?:[.,](\d{1,9})\d*)?(?:[Zz]|([+-])(\d{2}):(\d{2}))$/;
 
-/** Reads an RFC 3339 time as seconds since 1970 and nanoseconds; undefined where the text is none. */
+/** Parses an RFC 3339 time into Unix seconds and nanoseconds; undefined if it is invalid. */
 function readTime(text: string): { readonly seconds: number; readonly nanos: number } | undefined {
   const match = timePattern.exec(text);
   if (match === null) return undefined;
@@ -20,7 +18,7 @@ function readTime(text: string): { readonly seconds: number; readonly nanos: num
   ];
   const [y, mo, d, h, mi, s] = parts;
   const date = new Date(Date.UTC(y, mo - 1, d, h, mi, s));
-  // Years below 100 mean others to Date.UTC.
+  // Date.UTC maps years below 100 to the 1900s.
   date.setUTCFullYear(y, mo - 1, d);
   const kept = date.getUTCMonth() === mo - 1 && date.getUTCDate() === d && h < 24 && mi < 60 && s < 60;
   if (!kept) return undefined;
@@ -39,13 +37,13 @@ export function writeMicroseconds(seconds: number, nanos: number): string {
   return `${new Date(seconds * 1000).toISOString().slice(0, 19)}.${micros}Z`;
 }
 
-/** A time with whole seconds in UTC; undefined where the text is no time. */
+/** Normalizes to whole seconds in UTC; undefined if invalid. */
 export function normalTime(text: string): string | undefined {
   const time = readTime(text);
   return time === undefined ? undefined : writeSeconds(time.seconds);
 }
 
-/** A time with microseconds in UTC; undefined where the text is no time. */
+/** Normalizes to microseconds in UTC; undefined if invalid. */
 export function normalMicroTime(text: string): string | undefined {
   const time = readTime(text);
   return time === undefined ? undefined : writeMicroseconds(time.seconds, time.nanos);
@@ -67,7 +65,7 @@ const durationUnits: Readonly<Record<string, bigint>> = {
   h: 3_600_000_000_000n,
 };
 
-/** Reads a duration of Go, such as `1h30m`, in nanoseconds; undefined where the text is none. */
+/** Parses a Go duration such as `1h30m` into nanoseconds; undefined if it is invalid. */
 export function readDuration(text: string): bigint | undefined {
   if (!/^[+-]?(?:0|(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+)$/.test(text)) return undefined;
   let total = 0n;

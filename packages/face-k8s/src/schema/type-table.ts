@@ -53,13 +53,13 @@ export interface FieldSchema {
   readonly listMapKeys: readonly string[];
   /** Whether a map or struct is owned and replaced as a whole. */
   readonly atomic: boolean;
-  /** Set where a strategic merge patch merges the list; empty for a list of scalars. */
+  /** Set if a strategic merge patch merges the list; empty for a list of scalars. */
   readonly mergeKey?: string;
   readonly retainKeys: boolean;
   readonly defaultValue?: unknown;
 }
 
-/** A struct: what its JSON holds, and what its message holds. */
+/** A struct's JSON and protobuf fields. */
 export interface StructSchema {
   /** With its package: `core.v1.Pod`. */
   readonly name: string;
@@ -98,7 +98,7 @@ interface Declaration {
   readonly lines: string[];
 }
 
-/** The types of all tables; each is parsed when it is first asked for. */
+/** The types of all tables, parsed on first use. */
 export class TypeTable {
   readonly #declarations = new Map<string, Declaration>();
   readonly #values = new Map<string, readonly string[]>();
@@ -109,7 +109,7 @@ export class TypeTable {
     for (const [owner, text] of Object.entries(tables)) this.#declare(owner, text);
   }
 
-  /** The struct of that name; throws where there is none, since names come from the tables. */
+  /** Throws for an unknown name. */
   struct(name: string): StructSchema {
     const known = this.#structs.get(name);
     if (known !== undefined) return known;
@@ -120,12 +120,10 @@ export class TypeTable {
     return parsed;
   }
 
-  /** Whether there is a struct of that name. */
   has(name: string): boolean {
     return this.#declarations.has(name);
   }
 
-  /** The names of all structs. */
   names(): Iterable<string> {
     return this.#declarations.keys();
   }

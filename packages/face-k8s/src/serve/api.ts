@@ -1,7 +1,7 @@
 import { type IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Clock, Logger, Metrics, Random } from "@revoada/fabric";
-import { type Authorizer, requireRight } from "../access/authorizer.ts";
+import { type Authorizer, requirePermission } from "../access/authorizer.ts";
 import type { Authenticator } from "../access/authenticator.ts";
 import { impersonated } from "../access/impersonation.ts";
 import type { RequestInfo } from "../api/request-info.ts";
@@ -13,8 +13,7 @@ import type { KindRegistry } from "../kinds/registry.ts";
 import { randomUid } from "../write/random-names.ts";
 import { checkPath, type ResourceCall } from "./resources.ts";
 
-/** What the API is made of. */
-export interface ApiParts {
+export interface ApiDependencies {
   readonly registry: KindRegistry;
   readonly authenticator: Authenticator;
   readonly authorizer: Authorizer;
@@ -27,15 +26,15 @@ export interface ApiParts {
   readonly audit: AuditLog | undefined;
   /** Proxies a request to an extension server; undefined for local APIs. */
   readonly serveRemote: (exchange: Exchange) => Promise<void> | undefined;
-  /** Answers requests for objects and their parts. */
+  /** Handles resource requests. */
   readonly serveResource: (call: ResourceCall) => Promise<void>;
-  /** Answers everything else. Resolves with false for a path that is nothing. */
+  /** Handles non-resource requests. Resolves with false for an unknown path. */
   readonly servePath: (exchange: Exchange) => Promise<boolean>;
 }
 
 const streams = new Set(["attach", "exec", "portforward", "proxy"]);
 
-/** Requests that last as long as the client wants. */
+/** True for long-running requests, which have no timeout. */
 function isLong({ info, query }: Exchange): boolean {
   if (info.type === "path") return false;
   return info.verb === "watch" || streams.has(info.subresource) || (info.subresource === "log" && query.has("follow"));
@@ -45,41 +44,41 @@ const clientClosed = new StatusError(499, "ClientClosed", "the client closed the
 const timedOut = new StatusError(504, "Timeout", "Timeout: request did not complete within the allotted timeout", {});
 const healthPath = /^\/(healthz|livez|readyz)$/;
 
-/** Takes every request: finds out who asks, whether he may, and who answers. */
+/** The handler chain: authentication, authorization, concurrency limits, routing and audit. */
 export class Api {
-  readonly #parts: ApiParts;
+  readonly #dependencies: ApiDependencies;
   readonly #writes: ConcurrencyLimit;
   readonly #reads: ConcurrencyLimit;
   readonly #longRunning: ConcurrencyLimit;
   readonly #inFlight = new Set<AbortController>();
 
-  constructor(parts: ApiParts) {
+  constructor(parts: ApiDependencies) {
     const { limits, clock } = parts;
-    this.#parts = parts;
+    this.#dependencies = parts;
     this.#writes = new ConcurrencyLimit(limits.writes, clock);
     this.#reads = new ConcurrencyLimit(limits.reads, clock);
     this.#longRunning = new ConcurrencyLimit(limits.longRunning, clock);
   }
 
-  /** Ends every request that is under way. */
+  /** Aborts all requests in flight. */
   stop(): void {
     const stopping = new StatusError(503, "ServiceUnavailable", "the server is stopping");
     for (const request of this.#inFlight) request.abort(stopping);
   }
 
-  /** Answers a request that asks to go on in another protocol. */
-  async answerUpgrade(request: IncomingMessage, upgrade: UpgradeRequest): Promise<void> {
+  /** Handles a protocol upgrade. */
+  async handleUpgrade(request: IncomingMessage, upgrade: UpgradeRequest): Promise<void> {
     // Node removes its own error listener from an upgraded socket.
     upgrade.socket.on("error", () => upgrade.socket.destroy());
     const response = new ServerResponse(request);
     response.shouldKeepAlive = false;
     response.assignSocket(upgrade.socket as Socket);
     response.once("finish", () => upgrade.socket.end());
-    await this.answer(request, response, upgrade);
+    await this.handle(request, response, upgrade);
   }
 
-  async answer(request: IncomingMessage, response: ServerResponse, upgrade?: UpgradeRequest): Promise<void> {
-    const { clock, random, limits, audit, metrics, encodeProtobuf } = this.#parts;
+  async handle(request: IncomingMessage, response: ServerResponse, upgrade?: UpgradeRequest): Promise<void> {
+    const { clock, random, limits, audit, metrics, encodeProtobuf } = this.#dependencies;
     const startedMs = clock.wallMs();
     const ended = new AbortController();
     const connection = upgrade?.socket ?? response;
@@ -108,9 +107,9 @@ export class Api {
   #refuse(exchange: Exchange, error: unknown): void {
     const status = statusOf(error);
     if (status.httpStatus === 500 && status.reason === "InternalError")
-      this.#parts.logger.error("a request failed", { method: exchange.method, path: exchange.path, error });
+      this.#dependencies.logger.error("request failed", { method: exchange.method, path: exchange.path, error });
     if (exchange.isTaken || exchange.response.writableEnded || exchange.response.destroyed) return;
-    // What is left of the body would be taken for the next request.
+    // The unread body would be parsed as the next request.
     if (!exchange.request.complete && !exchange.response.headersSent) {
       exchange.setHeader("connection", "close");
       exchange.request.resume();
@@ -130,27 +129,27 @@ export class Api {
   async #route(exchange: Exchange): Promise<void> {
     exchange.signal.throwIfAborted();
     const { info } = exchange;
-    const proxied = this.#parts.serveRemote(exchange);
+    const proxied = this.#dependencies.serveRemote(exchange);
     if (proxied !== undefined) await proxied;
     else if (info.type === "resource") await this.#resource(exchange, info);
-    else if (!(await this.#parts.servePath(exchange))) exchange.sendText(404, "404 page not found\n");
+    else if (!(await this.#dependencies.servePath(exchange))) exchange.sendText(404, "404 page not found\n");
   }
 
-  /** Rejects with a 401 or a 403 unless the user may do what he asks for. */
+  /** Authenticates and authorizes; rejects with a 401 or a 403. */
   async #authorize(exchange: Exchange): Promise<void> {
-    const { authenticator, authorizer } = this.#parts;
+    const { authenticator, authorizer } = this.#dependencies;
     exchange.authenticated(await authenticator.authenticate(exchange.request));
     const other = impersonated(exchange, authorizer);
     if (other !== undefined) exchange.impersonating(other);
     const { info, user } = exchange;
-    requireRight(authorizer, user, info);
+    requirePermission(authorizer, user, info);
     // A WebSocket upgrade is a GET, which must not let read-only users run commands.
     if (info.type === "resource" && streams.has(info.subresource) && info.subresource !== "proxy")
-      requireRight(authorizer, user, { ...info, verb: "create" });
+      requirePermission(authorizer, user, { ...info, verb: "create" });
   }
 
   async #resource(exchange: Exchange, info: Extract<RequestInfo, { readonly type: "resource" }>): Promise<void> {
-    const { registry, serveResource } = this.#parts;
+    const { registry, serveResource } = this.#dependencies;
     const kind = registry.byPlural(info.group, info.version, info.resource);
     if (kind === undefined) {
       const group = registry.group(info.group);

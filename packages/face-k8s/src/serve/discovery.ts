@@ -7,7 +7,7 @@ import type { Group, KindRegistry } from "../kinds/registry.ts";
 
 const aggregatedType = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 
-/** True where the best that the client takes is the list of everything at once. */
+/** True if the client prefers aggregated discovery. */
 function wantsAggregated(accept: string): boolean {
   for (const { type, parameters } of mediaRanges(accept)) {
     const isJson = type === "application/json";
@@ -18,7 +18,7 @@ function wantsAggregated(accept: string): boolean {
   return false;
 }
 
-/** A type that differs from its resource's group and version names its own. */
+/** A subresource's group and version, if they differ from its resource's. */
 function foreignType(kind: Kind, subresource: Subresource): { readonly group: string; readonly version: string } {
   const { type } = subresource;
   if (type === undefined || (type.group === kind.group && type.version === kind.version))
@@ -110,20 +110,20 @@ function aggregated(groups: readonly Group[]): Json {
   };
 }
 
-/** Tells clients which groups, versions and resources there are, in the old form and in the aggregated one. */
+/** Serves legacy and aggregated discovery. */
 export class Discovery {
   readonly #registry: Pick<KindRegistry, "groups" | "generation">;
   readonly #address: () => string;
   readonly #texts = new Map<string, { readonly text: string; readonly tag: string }>();
   #generation = -1;
 
-  /** `address`: host and port of this server, as clients are told. */
+  /** `address` returns the advertised host and port. */
   constructor(registry: Pick<KindRegistry, "groups" | "generation">, address: () => string) {
     this.#registry = registry;
     this.#address = address;
   }
 
-  /** Answers a request for `/api`, `/apis` or a path directly below. Returns false for a path that is none. */
+  /** Handles `/api`, `/apis` and their groups. Returns false for an unknown path. */
   serve(exchange: Exchange, segments: readonly string[]): boolean {
     const [root, group, version, ...rest] = segments;
     if (rest.length > 0 || (root !== "api" && root !== "apis")) return false;
@@ -148,10 +148,10 @@ export class Discovery {
       else exchange.sendText(200, text, aggregatedType);
       return;
     }
-    const answer = negotiate(accept);
-    if (answer.as !== undefined) throw notAcceptable();
+    const format = negotiate(accept);
+    if (format.as !== undefined) throw notAcceptable();
     const document = root === "api" ? this.#versions() : this.#groups();
-    exchange.send(200, document, answer);
+    exchange.send(200, document, format);
   }
 
   #versions(): Json {

@@ -2,15 +2,15 @@ import type { Exchange } from "../http/exchange.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Store } from "../store/store.ts";
 
-/** One thing that has to work. Resolves with nothing where it does, else with what is wrong. */
+/** A health check. `run` resolves with the failure, if any. */
 export interface HealthCheck {
   readonly name: string;
   run(signal: AbortSignal): Promise<string | undefined>;
-  /** True where a server that fails it takes no requests, but need not be started anew. */
+  /** True if the check is excluded from `/livez`. */
   readonly isForReadiness: boolean;
 }
 
-/** The server answers, and the catalog can be read and written. */
+/** Checks liveness and a linearizable read. */
 export function healthChecks(store: Store, namespaces: Kind): readonly HealthCheck[] {
   return [
     { name: "ping", isForReadiness: false, run: async () => undefined },

@@ -22,14 +22,14 @@ const expiredText = "The resourceVersion for the provided list is too old.";
 const expiredTokenText =
   "The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.";
 
-/** Where a list begins, and at which revision. */
+/** The position and revision at which a list starts. */
 interface Start {
   readonly freshness: Freshness;
   readonly revision?: Revision;
   readonly after?: CatalogObject["ref"];
 }
 
-/** Reads a version that a client gives. */
+/** Parses a resource version. Throws a 400 if it is invalid. */
 export function parseVersion(text: string): Revision {
   if (/^\d{1,15}$/.test(text)) return Number(text) as Revision;
   const why = `strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax`;
@@ -47,7 +47,7 @@ function startOf(kind: Kind, selection: Selection, options: ListOptions): Start 
   if (options.resourceVersion === "") return { freshness: "newest" };
   const revision = parseVersion(options.resourceVersion);
   if (revision === 0) return { freshness: "any" };
-  // Without a word on how to match, a page shows exactly that version and a whole list no older one.
+  // Without resourceVersionMatch, a limit implies Exact, and no limit implies NotOlderThan.
   const isExact = options.match === "Exact" || (options.match === "" && options.limit > 0);
   return isExact ? { freshness: { notBefore: revision }, revision } : { freshness: { notBefore: revision } };
 }
@@ -59,7 +59,7 @@ function expired(options: ListOptions, selection: Selection, kind: Kind): Status
   return new StatusError(410, "Expired", expiredTokenText, undefined, { continue: token });
 }
 
-/** Lists objects of a kind. They are sent while they are encoded, so that a long list takes little memory. */
+/** Serves lists, streaming them as they are encoded. */
 export class Lister {
   readonly #store: Store;
   readonly #snapshots = new Snapshots();
@@ -77,13 +77,13 @@ export class Lister {
     presentation: Presentation,
   ): Promise<void> {
     const start = startOf(kind, selection, options);
-    // A list of whatever there is comes whole.
+    // Like the watch cache of kube-apiserver, `resourceVersion=0` ignores the limit.
     const limit = start.freshness === "any" || options.limit === 0 ? Infinity : options.limit;
     const rows = new ListWriter(exchange, presentation);
     const { revision, items } = await this.#snapshot(exchange, kind, selection, start, options);
     const first = start.after === undefined ? 0 : firstAfter(items, start.after);
     const key = keyOf(kind, selection);
-    const labels = rows.isStreamed && presentation.answer.as === undefined ? selection.onlyLabels : undefined;
+    const labels = rows.isStreamed && presentation.format.as === undefined ? selection.onlyLabels : undefined;
     const select = (item: CatalogObject): Json | Buffer | undefined => {
       if (labels !== undefined) {
         const encoded = this.#cache.get(
@@ -159,7 +159,7 @@ function firstAfter(items: readonly CatalogObject[], after: CatalogObject["ref"]
   return index < 0 ? items.length : index;
 }
 
-/** Writes a list. A short one is sent at once, with its length; a long one goes out while it is read. */
+/** Writes a list response: buffered if it is short, chunked otherwise. */
 class ListWriter {
   readonly #exchange: Exchange;
   readonly #presentation: Presentation;
@@ -174,7 +174,7 @@ class ListWriter {
     this.#exchange = exchange;
     this.#presentation = presentation;
     this.#chunks = [Buffer.from(`${JSON.stringify(head).slice(0, -1)},"${items}":[`)];
-    this.isStreamed = presentation.answer.encoding === "json" && !exchange.query.has("pretty");
+    this.isStreamed = presentation.format.encoding === "json" && !exchange.query.has("pretty");
   }
 
   /** Adds an item, which may be encoded already if the list is streamed. Returns true when a chunk is ready for {@link flush}. */
@@ -209,6 +209,6 @@ class ListWriter {
       return;
     }
     const { head, items } = this.#presentation.list();
-    this.#exchange.send(200, { ...head, metadata, [items]: this.#items }, this.#presentation.answer);
+    this.#exchange.send(200, { ...head, metadata, [items]: this.#items }, this.#presentation.format);
   }
 }

@@ -8,7 +8,7 @@ import { encodeOpenApiV2, openApiV2, openApiV3 } from "../schema/index.ts";
 import { apiVersion } from "./version.ts";
 
 interface Document {
-  /** What it describes: it is written again once these change. */
+  /** The described kinds. The document is rebuilt when they change. */
   readonly kinds: readonly Kind[];
   readonly body: string | Uint8Array;
   readonly hash: string;
@@ -17,7 +17,7 @@ interface Document {
 const protobufType = "application/com.github.proto-openapi.spec.v2";
 const yearMs = 365 * 86_400_000;
 
-/** Where the document of a group version lies: `api/v1`, `apis/apps/v1`. */
+/** The path of a group version: `api/v1`, `apis/apps/v1`. */
 function pathOf(kind: Kind): string {
   return `${kind.group === "" ? "api" : "apis"}/${apiVersionOf(kind)}`;
 }
@@ -26,7 +26,7 @@ function isSame(one: readonly Kind[], other: readonly Kind[]): boolean {
   return one.length === other.length && one.every((kind, index) => kind === other[index]);
 }
 
-/** Describes the API: one document for each group version, and one of everything for old clients. */
+/** Serves OpenAPI v3 per group version, and v2 for old clients. */
 export class OpenApi {
   readonly #registry: KindRegistry;
   readonly #nowMs: () => number;
@@ -37,7 +37,7 @@ export class OpenApi {
     this.#nowMs = nowMs;
   }
 
-  /** Answers a request for a path below `/openapi`. Returns false for a document that is not there. */
+  /** Handles `/openapi`. Returns false for an unknown document. */
   serve(exchange: Exchange): boolean {
     const [, version, ...rest] = exchange.segments;
     if (version === "v2" && rest.length === 0) return this.#all(exchange);

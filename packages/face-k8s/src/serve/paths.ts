@@ -6,13 +6,12 @@ import { type HealthCheck, serveHealth } from "./health.ts";
 import { tokenIssuer } from "./service-account-tokens.ts";
 import { versionDocument } from "./version.ts";
 
-/** What answers requests that are for no object. */
-export interface PathParts {
+export interface PathDependencies {
   readonly discovery: Discovery;
   readonly checks: readonly HealthCheck[];
   readonly access: Pick<ClusterAccess, "tokenKeys">;
   readonly nodeVersion: string;
-  /** Answers `/openapi/…`; false for a document that is not there. */
+  /** Handles `/openapi`. Returns false for an unknown document. */
   readonly serveOpenApi: (exchange: Exchange) => boolean;
 }
 
@@ -30,8 +29,8 @@ const rootPaths = [
   "/version",
 ];
 
-/** Answers discovery, health, version and the keys of tokens. Resolves with false for a path that is nothing. */
-export async function servePath(exchange: Exchange, parts: PathParts): Promise<boolean> {
+/** Handles discovery, health, version and OIDC paths. Resolves with false for an unknown path. */
+export async function servePath(exchange: Exchange, parts: PathDependencies): Promise<boolean> {
   const { segments } = exchange;
   const [root] = segments;
   if (exchange.method !== "GET" && exchange.method !== "HEAD") return false;

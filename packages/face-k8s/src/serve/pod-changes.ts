@@ -12,14 +12,19 @@ import { deleteOptions, writeOptions } from "../api/options.ts";
 import { badRequest, conflict, notFound, StatusError } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
-import { type ResourceCall, type ResourceParts, targetOf } from "./resources.ts";
+import { type ResourceCall, type ResourceDependencies, targetOf } from "./resources.ts";
 
 const done = { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", code: 201 };
 
-/** Puts a pod on a node, as a scheduler does. A pod stays where it is. */
-export async function bindPod(call: ResourceCall, name: string, binding: Json, parts: ResourceParts): Promise<void> {
+/** Binds an unscheduled pod to a node. */
+export async function bindPod(
+  call: ResourceCall,
+  name: string,
+  binding: Json,
+  parts: ResourceDependencies,
+): Promise<void> {
   const { exchange } = call;
-  const answer = negotiate(exchange.header("accept"));
+  const format = negotiate(exchange.header("accept"));
   const options = writeOptions(exchange.query, "CreateOptions", {
     userAgent: exchange.header("user-agent") ?? "",
     isApply: false,
@@ -54,29 +59,33 @@ export async function bindPod(call: ResourceCall, name: string, binding: Json, p
     return next;
   };
   await parts.writer.update({ ...targetOf(call), name, subresource: "binding" }, bind, options);
-  exchange.send(201, done, answer);
+  exchange.send(201, done, format);
 }
 
 /** Deletes pods unless their disruption budgets forbid it. */
 export class Evictions {
   readonly #registry: KindRegistry;
-  readonly #parts: ResourceParts;
+  readonly #dependencies: ResourceDependencies;
 
-  constructor(registry: KindRegistry, parts: ResourceParts) {
+  constructor(registry: KindRegistry, parts: ResourceDependencies) {
     this.#registry = registry;
-    this.#parts = parts;
+    this.#dependencies = parts;
   }
 
   async serve(call: ResourceCall): Promise<void> {
     const { exchange, info, kind } = call;
-    const answer = negotiate(exchange.header("accept"));
-    const eviction = await this.#parts.reader.plain(exchange, { group: "policy", version: "v1", kind: "Eviction" });
+    const format = negotiate(exchange.header("accept"));
+    const eviction = await this.#dependencies.reader.plain(exchange, {
+      group: "policy",
+      version: "v1",
+      kind: "Eviction",
+    });
     const named = textAt(eviction, "metadata", "name");
     if (named !== "" && named !== info.name)
       throw badRequest(
         `name in URL does not match name in Eviction object: ${JSON.stringify(named)} != ${JSON.stringify(info.name)}`,
       );
-    const found = await this.#parts.store.get(kind, info.namespace, info.name, { signal: exchange.signal });
+    const found = await this.#dependencies.store.get(kind, info.namespace, info.name, { signal: exchange.signal });
     if (found === undefined) throw notFound(resourceName(kind), info.name);
     const given = isMap(eviction["deleteOptions"]) ? eviction["deleteOptions"] : {};
     const dryRun = [...exchange.query.getAll("dryRun"), ...listAt(given, "dryRun").map(String)];
@@ -87,7 +96,7 @@ export class Evictions {
       metadata: { name: info.name, namespace: info.namespace },
       deleteOptions: given,
     };
-    await this.#parts.admission.review({
+    await this.#dependencies.admission.review({
       target: targetOf(call),
       operation: "CREATE",
       object,
@@ -97,16 +106,16 @@ export class Evictions {
     const isRunning = phase !== "Succeeded" && phase !== "Failed" && phase !== "Pending";
     if (isRunning && found.object.metadata.deletionTimestamp === undefined)
       await this.#takeFromBudget(call, found.object, options.isDryRun);
-    await this.#parts.writer.delete({ ...targetOf(call), subresource: "" }, options);
-    exchange.send(201, done, answer);
+    await this.#dependencies.writer.delete({ ...targetOf(call), subresource: "" }, options);
+    exchange.send(201, done, format);
   }
 
-  /** Counts the eviction against the pod's budget, so that two at once cannot both take the last place. */
+  /** Decrements the budget with a compare, so that concurrent evictions cannot exceed it. */
   async #takeFromBudget(call: ResourceCall, pod: KubeObject, isDryRun: boolean): Promise<void> {
     const budgets = this.#registry.byKind("policy", "v1", "PodDisruptionBudget");
     if (budgets === undefined) return;
     const { signal } = call.exchange;
-    const { objects } = await this.#parts.store.everything(budgets, signal, call.info.namespace);
+    const { objects } = await this.#dependencies.store.list(budgets, signal, call.info.namespace);
     const own = objects.filter(({ object }) =>
       matchesLabels(at(object, "spec", "selector") as LabelSelector | undefined, pod.metadata.labels),
     );
@@ -125,11 +134,15 @@ export class Evictions {
       subresource: "status",
     };
     const options = { isDryRun, fieldManager: "eviction", fieldValidation: "Ignore" as const, force: false };
-    await this.#parts.writer.update(target, (current) => this.#taken(current, pod), options);
+    await this.#dependencies.writer.update(target, (current) => this.#taken(current, pod), options);
   }
 
   #taken(budget: KubeObject, pod: KubeObject): KubeObject {
-    const verdict = judgeEviction(budget as unknown as PodDisruptionBudget, pod as unknown as Pod, this.#parts.nowMs());
+    const verdict = judgeEviction(
+      budget as unknown as PodDisruptionBudget,
+      pod as unknown as Pod,
+      this.#dependencies.nowMs(),
+    );
     if (verdict.isGranted) return copy(verdict.budget as unknown as KubeObject);
     const causes = [{ reason: "DisruptionBudget", message: verdict.message }];
     const refusal = "Cannot evict pod as it would violate the pod's disruption budget.";

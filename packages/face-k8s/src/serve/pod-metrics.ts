@@ -20,7 +20,7 @@ const sumOf = (usages: readonly Usage[]): Usage => ({
   memoryBytes: usages.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
 });
 
-/** Serves `metrics.k8s.io`: what pods use at the moment, as the agents of their nodes count it. A node uses what its pods do. */
+/** Serves `metrics.k8s.io` from the agents' statistics. A node's usage is the sum of its pods'. */
 export class PodMetrics {
   readonly #store: Store;
   readonly #sampler: UsageSampler;
@@ -37,17 +37,17 @@ export class PodMetrics {
   async serve(call: ResourceCall): Promise<void> {
     const { exchange, info, kind } = call;
     if (info.verb !== "get" && info.verb !== "list") throw methodNotAllowed();
-    const answer = negotiate(exchange.header("accept"));
+    const format = negotiate(exchange.header("accept"));
     const path = { namespace: kind.isNamespaced ? info.namespace : "", name: info.isItem ? info.name : "" };
     const selection = new Selection(kind, path, listOptions(exchange.query, false));
     const usages = await this.#sampler.measure(this.#nodes.list());
     const all = usages.flatMap((usage) => this.#objects(call, usage));
     const items = (await this.#labelled(call, all)).filter((object) => selection.matches(object));
     const apiVersion = apiVersionOf(kind);
-    if (!info.isItem) return exchange.send(200, { kind: kind.listKind, apiVersion, metadata: {}, items }, answer);
+    if (!info.isItem) return exchange.send(200, { kind: kind.listKind, apiVersion, metadata: {}, items }, format);
     const [found] = items;
     if (found === undefined) throw notFound(resourceName(kind), info.name);
-    exchange.send(200, { kind: kind.kind, apiVersion, ...found }, answer);
+    exchange.send(200, { kind: kind.kind, apiVersion, ...found }, format);
   }
 
   #objects({ kind }: ResourceCall, { node, windowMs, pods }: NodeUsage): readonly KubeObject[] {
@@ -66,13 +66,13 @@ export class PodMetrics {
       }));
   }
 
-  /** Metrics have the labels of what they are about. */
+  /** Copies the labels of the pod or node, for label selectors. */
   async #labelled(
     { exchange, kind, info }: ResourceCall,
     metrics: readonly KubeObject[],
   ): Promise<readonly KubeObject[]> {
     const about = { ...kind, storageGroup: "", kind: kind.kind === "NodeMetrics" ? "Node" : "Pod" };
-    const { objects } = await this.#store.everything(about, exchange.signal, kind.isNamespaced ? info.namespace : "");
+    const { objects } = await this.#store.list(about, exchange.signal, kind.isNamespaced ? info.namespace : "");
     const keyOf = ({ metadata }: KubeObject): string => `${metadata.namespace ?? ""}/${metadata.name ?? ""}`;
     const labels = new Map(objects.map(({ object }) => [keyOf(object), object.metadata.labels]));
     return metrics.map((object) => {

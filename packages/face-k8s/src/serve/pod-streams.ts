@@ -15,7 +15,7 @@ const containerLists = ["containers", "initContainers", "ephemeralContainers"];
 
 const pods = { group: "", resource: "pods" };
 
-/** Who opens a connection, and for how long. */
+/** The user and lifetime of a connection. */
 export interface Caller {
   readonly user: User;
   readonly signal: AbortSignal;
@@ -23,7 +23,7 @@ export interface Caller {
 
 const success = { metadata: {}, status: "Success" };
 
-/** What the client is told of a program that ended otherwise than by 0. */
+/** Converts an exit frame to a Status. */
 function exitStatus(frame: Uint8Array): Readonly<Record<string, unknown>> {
   const exit = JSON.parse(Buffer.from(frame).toString()) as { code?: number; signal?: string; error?: string };
   if (exit.code === 0) return success;
@@ -39,7 +39,7 @@ function exitStatus(frame: Uint8Array): Readonly<Record<string, unknown>> {
   };
 }
 
-/** Logs, programs and ports of pods: asks the agent of the pod's node, and hands on what it says. */
+/** Serves log, exec, attach and port-forward through the agent on the pod's node. */
 export class PodStreams {
   readonly #store: Store;
   readonly #agents: AgentAccess;
@@ -102,7 +102,7 @@ export class PodStreams {
     });
   }
 
-  /** Connects ports of a pod. Clients open two streams for each connection: one for its data and one for what goes wrong. */
+  /** Clients open a data stream and an error stream for each forwarded connection. */
   async portForward(call: ResourceCall): Promise<void> {
     const pod = await this.#pod(call);
     const protocols = { webSocket: ["SPDY/3.1+portforward.k8s.io"], spdy: ["portforward.k8s.io"] };
@@ -148,7 +148,7 @@ export class PodStreams {
     }
   }
 
-  async #terminal(call: ResourceCall, pod: KubeObject, order: PodOrder): Promise<void> {
+  async #terminal(call: ResourceCall, pod: KubeObject, order: PodCall): Promise<void> {
     const { query, isUpgrade } = call.exchange;
     if (!isUpgrade) throw badRequest("Upgrade request required");
     await using program = await this.#open(call.exchange, pod, order);
@@ -172,7 +172,7 @@ export class PodStreams {
     return found.object;
   }
 
-  async #open({ user, signal }: Caller, pod: KubeObject, order: PodOrder): Promise<AgentStream> {
+  async #open({ user, signal }: Caller, pod: KubeObject, order: PodCall): Promise<AgentStream> {
     const { name = "", namespace = "", uid } = pod.metadata;
     const nodeName = textAt(pod, "spec", "nodeName");
     if (nodeName === "") throw badRequest(`pod ${name} does not have a host assigned`);
@@ -192,8 +192,8 @@ export class PodStreams {
   }
 }
 
-/** What an agent is asked, without the pod. */
-type PodOrder = AgentCall extends infer Call
+/** An agent call without its pod. */
+type PodCall = AgentCall extends infer Call
   ? Call extends { readonly pod: unknown }
     ? Omit<Call, "pod">
     : never
@@ -202,7 +202,7 @@ type PodOrder = AgentCall extends infer Call
 async function forwardInput(terminal: RemoteTerminal, program: AgentStream): Promise<void> {
   try {
     for await (const frame of terminal.receive()) await program.send(frame);
-    // The client has gone: nobody sees what the program says.
+    // The client disconnected.
     await program[Symbol.asyncDispose]();
   } catch {
     // The program has ended.
@@ -220,7 +220,7 @@ function sinceOf(query: URLSearchParams): { readonly sinceMs?: number } {
   return { sinceMs };
 }
 
-/** The container that is meant: the one that is named, or the only one, or the one that an annotation makes the default. */
+/** Picks the requested container, the annotated default, or the first one. */
 function containerOf(pod: KubeObject, wanted: string, verb: string): string {
   const names = containerLists.flatMap((list) => listAt(pod, "spec", list).map((one) => textAt(one, "name")));
   const name = pod.metadata.name ?? "";

@@ -1,4 +1,4 @@
-import type { Answer } from "../api/accept.ts";
+import type { ResponseFormat } from "../api/accept.ts";
 import { notAcceptable } from "../api/accept.ts";
 import type { Json, KubeObject } from "../api/object.ts";
 import { apiVersionOf, type Kind } from "../kinds/kind.ts";
@@ -6,20 +6,20 @@ import { customPrinter } from "../print/custom.ts";
 import { builtinPrinter } from "../print/printers.ts";
 import { type IncludeObject, includeObject, partialObject, type Printer, table, tableRow } from "../print/table.ts";
 
-/** How the objects of one answer are shown: as they are, as their metadata, or as rows of a table. */
+/** Transforms response objects: unchanged, to PartialObjectMetadata, or to a Table. */
 export class Presentation {
-  readonly answer: Answer;
+  readonly format: ResponseFormat;
   readonly #kind: Kind;
   readonly #nowMs: () => number;
   readonly #include: IncludeObject;
   readonly #printer: Printer | undefined;
 
-  /** Throws a 400 or a 406 where the query or the answer makes no sense. */
-  constructor(kind: Kind, answer: Answer, query: URLSearchParams, nowMs: () => number) {
-    this.answer = answer;
+  /** Throws a 400 for an invalid `includeObject`. */
+  constructor(kind: Kind, format: ResponseFormat, query: URLSearchParams, nowMs: () => number) {
+    this.format = format;
     this.#kind = kind;
     this.#nowMs = nowMs;
-    const isTable = answer.as === "Table";
+    const isTable = format.as === "Table";
     this.#include = isTable ? includeObject(query) : "Object";
     if (isTable)
       this.#printer =
@@ -27,37 +27,36 @@ export class Presentation {
   }
 
   get #version(): string {
-    return this.answer.asVersion ?? "v1";
+    return this.format.asVersion ?? "v1";
   }
 
-  /** One object, alone. */
   single(object: KubeObject): Json {
-    if (this.answer.as === "PartialObjectMetadataList") throw notAcceptable();
-    if (this.answer.as === "PartialObjectMetadata") return partialObject(object, this.#version);
+    if (this.format.as === "PartialObjectMetadataList") throw notAcceptable();
+    if (this.format.as === "PartialObjectMetadata") return partialObject(object, this.#version);
     if (this.#printer === undefined) return object;
     const { resourceVersion } = object.metadata;
     return table(this.#printer.columns, [this.item(object)], { resourceVersion }, this.#version);
   }
 
-  /** One object of a list. Items of kinds that are built in do not repeat their type. */
+  /** A list item. Items of built-in kinds omit `kind` and `apiVersion`. */
   item(object: KubeObject): Json {
     if (this.#printer !== undefined)
       return tableRow(this.#printer, object, { include: this.#include, version: this.#version, nowMs: this.#nowMs() });
-    if (this.answer.as !== undefined) return partialObject(object, this.#version);
+    if (this.format.as !== undefined) return partialObject(object, this.#version);
     if (this.#kind.custom !== undefined) return object;
     const { kind: _, apiVersion: __, ...rest } = object;
     return rest;
   }
 
-  /** What a list is, besides its items, and the name of the field that holds them. */
+  /** The list's envelope, and the field that holds its items. */
   list(): { readonly head: Json; readonly items: "items" | "rows" } {
-    if (this.answer.as === "PartialObjectMetadata") throw notAcceptable();
+    if (this.format.as === "PartialObjectMetadata") throw notAcceptable();
     if (this.#printer !== undefined)
       return {
         head: { kind: "Table", apiVersion: `meta.k8s.io/${this.#version}`, columnDefinitions: this.#printer.columns },
         items: "rows",
       };
-    if (this.answer.as !== undefined)
+    if (this.format.as !== undefined)
       return {
         head: { kind: "PartialObjectMetadataList", apiVersion: `meta.k8s.io/${this.#version}` },
         items: "items",
@@ -67,7 +66,7 @@ export class Presentation {
 
   /** The object of a watch event. A table names its columns in the first event only. */
   event(object: KubeObject, isFirst: boolean): Json {
-    if (this.answer.as === "PartialObjectMetadataList") throw notAcceptable();
+    if (this.format.as === "PartialObjectMetadataList") throw notAcceptable();
     if (this.#printer === undefined) return this.single(object);
     const { resourceVersion } = object.metadata;
     const columns = isFirst ? this.#printer.columns : [];

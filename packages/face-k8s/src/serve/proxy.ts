@@ -55,7 +55,7 @@ export class Endpoints {
         ? ports[0]
         : ports.find((one) => textAt(one, "name") === wanted || String(at(one, "port")) === wanted);
     const selector = mapAt(service, "spec", "selector") as Record<string, string>;
-    const { objects } = await this.#store.everything(this.#pods, caller.signal, namespace);
+    const { objects } = await this.#store.list(this.#pods, caller.signal, namespace);
     const pod = objects.find(
       ({ object }) =>
         Object.keys(selector).length > 0 &&
@@ -68,7 +68,7 @@ export class Endpoints {
   }
 }
 
-/** Hands HTTP requests on to pods, and to services by one of their pods. */
+/** Serves the `proxy` subresource of pods and Services. */
 export class Proxy {
   readonly #store: Store;
   readonly #endpoints: Endpoints;

@@ -29,15 +29,13 @@ import { Presentation } from "./presentation.ts";
 import { Selection } from "./selection.ts";
 import type { Watcher } from "./watch.ts";
 
-/** A request for a resource that is served. */
 export interface ResourceCall {
   readonly exchange: Exchange;
   readonly info: ResourceRequest;
   readonly kind: Kind;
 }
 
-/** What resources are served with. */
-export interface ResourceParts {
+export interface ResourceDependencies {
   readonly store: Store;
   readonly writer: Writer;
   readonly admission: Admission;
@@ -48,7 +46,7 @@ export interface ResourceParts {
   readonly nowMs: () => number;
 }
 
-/** Objects of a collection that are deleted side by side. */
+/** The concurrency of deletecollection. */
 const deletionsAtOnce = 32;
 
 const patchTypes = {
@@ -60,7 +58,6 @@ const patchTypes = {
 
 type PatchType = keyof typeof patchTypes;
 
-/** Who writes what, as a write needs it. */
 export function targetOf({ exchange, info, kind }: ResourceCall): WriteTarget {
   const { namespace, name, subresource } = info;
   return {
@@ -74,7 +71,7 @@ export function targetOf({ exchange, info, kind }: ResourceCall): WriteTarget {
   };
 }
 
-/** Refuses a patch that was made for another object of the same name. */
+/** Refuses a patch with another uid. */
 function checkSameObject(kind: Kind, next: Json, current: KubeObject | undefined): void {
   const uid = textAt(next, "metadata", "uid");
   const name = textAt(next, "metadata", "name");
@@ -85,15 +82,15 @@ function checkSameObject(kind: Kind, next: Json, current: KubeObject | undefined
   throw conflict(resourceName(kind), name, text);
 }
 
-/** The one way in which objects of all kinds are read and written. */
+/** The generic handlers for all kinds. */
 export class Resources {
-  readonly #parts: ResourceParts;
+  readonly #dependencies: ResourceDependencies;
 
-  constructor(parts: ResourceParts) {
-    this.#parts = parts;
+  constructor(parts: ResourceDependencies) {
+    this.#dependencies = parts;
   }
 
-  /** Answers a request for objects, or for a part of one that is read and written as the object itself. */
+  /** Handles collections, objects, and subresources whose body is the whole object. */
   async serve(call: ResourceCall): Promise<void> {
     const { exchange, info } = call;
     const { method } = exchange;
@@ -112,11 +109,11 @@ export class Resources {
   }
 
   #presentation({ exchange, kind }: ResourceCall): Presentation {
-    return new Presentation(kind, negotiate(exchange.header("accept")), exchange.query, this.#parts.nowMs);
+    return new Presentation(kind, negotiate(exchange.header("accept")), exchange.query, this.#dependencies.nowMs);
   }
 
-  #answer(call: ResourceCall, presentation: Presentation, { object, isNew }: Written): void {
-    call.exchange.send(isNew ? 201 : 200, presentation.single(object), presentation.answer);
+  #respond(call: ResourceCall, presentation: Presentation, { object, isNew }: Written): void {
+    call.exchange.send(isNew ? 201 : 200, presentation.single(object), presentation.format);
   }
 
   #writeOptions(
@@ -133,14 +130,17 @@ export class Resources {
     const version = exchange.query.get("resourceVersion") ?? "";
     const revision = parseVersion(version === "" ? "0" : version);
     const freshness: Freshness = version === "" ? "newest" : revision === 0 ? "any" : { notBefore: revision };
-    const found = await this.#parts.store.get(kind, info.namespace, info.name, { freshness, signal: exchange.signal });
+    const found = await this.#dependencies.store.get(kind, info.namespace, info.name, {
+      freshness,
+      signal: exchange.signal,
+    });
     if (found === undefined) throw notFound(resourceName(kind), info.name);
-    exchange.send(200, presentation.single(found.object), presentation.answer);
+    exchange.send(200, presentation.single(found.object), presentation.format);
   }
 
   async #list(call: ResourceCall): Promise<void> {
     const { exchange, info, kind } = call;
-    const { lister, watcher } = this.#parts;
+    const { lister, watcher } = this.#dependencies;
     const presentation = this.#presentation(call);
     const isWatch = info.verb === "watch";
     const options = listOptions(exchange.query, isWatch);
@@ -153,25 +153,25 @@ export class Resources {
   async #create(call: ResourceCall): Promise<void> {
     const presentation = this.#presentation(call);
     const options = this.#writeOptions(call, "CreateOptions");
-    const object = await this.#parts.reader.object(call.exchange, call.kind, options.fieldValidation);
-    this.#answer(call, presentation, await this.#parts.writer.create(targetOf(call), object, options));
+    const object = await this.#dependencies.reader.object(call.exchange, call.kind, options.fieldValidation);
+    this.#respond(call, presentation, await this.#dependencies.writer.create(targetOf(call), object, options));
   }
 
   async #replace(call: ResourceCall): Promise<void> {
     const presentation = this.#presentation(call);
     const options = this.#writeOptions(call, "UpdateOptions");
-    const object = await this.#parts.reader.object(call.exchange, call.kind, options.fieldValidation);
-    this.#answer(call, presentation, await this.#parts.writer.put(targetOf(call), object, options));
+    const object = await this.#dependencies.reader.object(call.exchange, call.kind, options.fieldValidation);
+    this.#respond(call, presentation, await this.#dependencies.writer.put(targetOf(call), object, options));
   }
 
   async #patch(call: ResourceCall): Promise<void> {
     const { exchange, kind } = call;
     const type = patchType(exchange, kind);
     const presentation = this.#presentation(call);
-    const bytes = await this.#parts.reader.bytes(exchange);
+    const bytes = await this.#dependencies.reader.bytes(exchange);
     const options = this.#writeOptions(call, "PatchOptions", type === "apply");
     const { value: patch, duplicates } = parseText(bytes, type === "apply" ? "either" : "json");
-    const { writer, reader } = this.#parts;
+    const { writer, reader } = this.#dependencies;
     if (type === "apply" && duplicates.length > 0 && options.fieldValidation === "Strict")
       throw badRequest(`error strict decoding YAML: duplicate field ${JSON.stringify(duplicates[0])}`);
     const written =
@@ -191,7 +191,7 @@ export class Resources {
             },
             options,
           );
-    this.#answer(call, presentation, written);
+    this.#respond(call, presentation, written);
   }
 
   #patched(kind: Kind, type: Exclude<PatchType, "apply">, current: KubeObject, patch: unknown): Json {
@@ -202,17 +202,17 @@ export class Resources {
       );
     return type === "merge"
       ? (mergePatch(current, patch) as Json)
-      : this.#parts.schemas.strategicMerge(kind, current, patch);
+      : this.#dependencies.schemas.strategicMerge(kind, current, patch);
   }
 
   async #apply(call: ResourceCall, patch: unknown, options: WriteOptions): Promise<Written> {
     const { kind, info } = call;
-    const { writer, schemas, nowMs } = this.#parts;
+    const { writer, schemas, nowMs } = this.#dependencies;
     const given = patch as Json;
     if (typeof given !== "object" || given === null || given["apiVersion"] === undefined || given["kind"] === undefined)
       throw badRequest("error decoding YAML: Object 'Kind' is missing in the patch");
     if (Array.isArray(at(given, "metadata", "managedFields"))) throw badRequest("metadata.managedFields must be nil");
-    // Not shaped: what is null belongs to the configuration too.
+    // Not normalized, because nulls are significant in a configuration.
     const configuration = { ...given, metadata: given["metadata"] ?? {} } as KubeObject;
     const time = timestamp(nowMs());
     const fieldWriter = { manager: options.fieldManager, subresource: info.subresource, time, force: options.force };
@@ -226,30 +226,30 @@ export class Resources {
 
   async #delete(call: ResourceCall): Promise<void> {
     const { exchange, kind } = call;
-    const answer = negotiate(exchange.header("accept"));
-    const options = deleteOptions(exchange.query, await this.#parts.reader.deleteOptions(exchange));
-    const { object, isGone } = await this.#parts.writer.delete(targetOf(call), options);
+    const format = negotiate(exchange.header("accept"));
+    const options = deleteOptions(exchange.query, await this.#dependencies.reader.deleteOptions(exchange));
+    const { object, isGone } = await this.#dependencies.writer.delete(targetOf(call), options);
     const { name, uid } = object.metadata;
     const details = { name, ...(kind.group === "" ? {} : { group: kind.group }), kind: kind.plural, uid };
     const status = { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", details };
     const isStatus = isGone && behaviourOf(kind).returnsDeleted !== true;
-    exchange.send(200, isStatus ? status : object, { encoding: answer.encoding });
+    exchange.send(200, isStatus ? status : object, { encoding: format.encoding });
   }
 
   async #deleteAll(call: ResourceCall): Promise<void> {
     const { exchange, info, kind } = call;
-    const { store, writer, reader } = this.#parts;
+    const { store, writer, reader } = this.#dependencies;
     const presentation = this.#presentation(call);
     const selection = new Selection(kind, { namespace: info.namespace, name: "" }, listOptions(exchange.query, false));
     const options = deleteOptions(exchange.query, await reader.deleteOptions(exchange));
-    const { revision, objects } = await store.everything(kind, exchange.signal, selection.namespace);
+    const { revision, objects } = await store.list(kind, exchange.signal, selection.namespace);
     const remove = async ({ object }: { readonly object: KubeObject }): Promise<readonly Json[]> => {
       const { name = "", namespace = "" } = object.metadata;
       try {
         const deleted = await writer.delete({ ...targetOf(call), namespace, name }, options);
         return [presentation.item(deleted.object)];
       } catch (error) {
-        // Somebody else deleted it meanwhile.
+        // Deleted concurrently.
         if (error instanceof StatusError && error.httpStatus === 404) return [];
         throw error;
       }
@@ -262,7 +262,7 @@ export class Resources {
     exchange.send(
       200,
       { ...head, metadata: { resourceVersion: String(revision) }, [field]: items },
-      presentation.answer,
+      presentation.format,
     );
   }
 }
@@ -278,7 +278,7 @@ export function patchType(exchange: Exchange, kind: Pick<Kind, "custom">): Patch
   );
 }
 
-/** Refuses paths that name what a kind does not have. */
+/** Refuses scopes, subresources and verbs that the kind does not have. */
 export function checkPath({ exchange, info, kind }: ResourceCall): void {
   const isNamespace = kind.kind === "Namespace" && kind.group === "";
   if (!kind.isNamespaced && info.namespace !== "" && !isNamespace) throw noSuchResource();

@@ -36,7 +36,7 @@ function attributesOf(spec: unknown): Attributes {
   };
 }
 
-/** Answers questions about who somebody is and what he may do. Nothing of it is kept. */
+/** Serves token, access and rules reviews. They are not stored. */
 export class Reviews {
   readonly #reader: ObjectReader;
   readonly #authorizer: Authorizer;
@@ -50,13 +50,13 @@ export class Reviews {
 
   async serve(call: ResourceCall): Promise<void> {
     const { exchange, kind } = call;
-    const answer = negotiate(exchange.header("accept"));
+    const format = negotiate(exchange.header("accept"));
     const review = await this.#reader.object(exchange, kind, "Warn");
-    const status = await this.#answer(call, review);
-    exchange.send(201, { ...review, metadata: { creationTimestamp: null, ...review.metadata }, status }, answer);
+    const status = await this.#respond(call, review);
+    exchange.send(201, { ...review, metadata: { creationTimestamp: null, ...review.metadata }, status }, format);
   }
 
-  #answer({ exchange, kind, info }: ResourceCall, review: Json): Json | Promise<Json> {
+  #respond({ exchange, kind, info }: ResourceCall, review: Json): Json | Promise<Json> {
     const spec = review["spec"];
     switch (kind.kind) {
       case "SelfSubjectReview":
@@ -114,9 +114,9 @@ function checkAttributes(spec: unknown, more: readonly FieldError[]): void {
   const text = hasResource
     ? "cannot be specified in combination with resourceAttributes"
     : "exactly one of nonResourceAttributes or resourceAttributes must be specified";
-  const faults = [...more];
+  const errors = [...more];
   if (hasResource === hasPath)
-    faults.push(
+    errors.push(
       invalid(
         hasResource ? "spec.nonResourceAttributes" : "spec.resourceAttributes",
         at(spec, hasResource ? "nonResourceAttributes" : "resourceAttributes"),
@@ -124,5 +124,5 @@ function checkAttributes(spec: unknown, more: readonly FieldError[]): void {
       ),
     );
   // Kubernetes names the group here and no kind.
-  if (faults.length > 0) throw invalidObject(authorization, "", "", faults);
+  if (errors.length > 0) throw invalidObject(authorization, "", "", errors);
 }

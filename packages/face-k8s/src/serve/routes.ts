@@ -3,7 +3,7 @@ import { bindPod, Evictions } from "./pod-changes.ts";
 import type { PodMetrics } from "./pod-metrics.ts";
 import type { PodStreams } from "./pod-streams.ts";
 import { type Endpoints, Proxy } from "./proxy.ts";
-import { type ResourceCall, type ResourceParts, Resources, targetOf } from "./resources.ts";
+import { type ResourceCall, type ResourceDependencies, Resources, targetOf } from "./resources.ts";
 import type { Reviews } from "./reviews.ts";
 import { serveScale } from "./scale.ts";
 import type { ServiceAccountTokens } from "./service-account-tokens.ts";
@@ -13,8 +13,8 @@ import { flag } from "../api/request-info.ts";
 
 type Route = (call: ResourceCall) => Promise<void>;
 
-/** Parts that are read and written as the object that they belong to. */
-const plainParts = new Set(["", "status", "finalize", "approval", "ephemeralcontainers", "resize"]);
+/** Subresources whose body is the whole object. */
+const wholeObjectSubresources = new Set(["", "status", "finalize", "approval", "ephemeralcontainers", "resize"]);
 
 const reviewGroups = new Set(["authentication.k8s.io", "authorization.k8s.io"]);
 
@@ -34,9 +34,9 @@ function connectOptions({ info, kind, exchange: { query } }: ResourceCall): Kube
   };
 }
 
-/** Leads a request to what answers it: the one generic path, or what a part of a kind needs. */
+/** Routes a resource request to the generic handlers or to a subresource's. */
 export function resourceRoutes(options: {
-  readonly parts: ResourceParts;
+  readonly parts: ResourceDependencies;
   readonly registry: KindRegistry;
   readonly reviews: Reviews;
   readonly tokens: ServiceAccountTokens;
@@ -73,7 +73,7 @@ export function resourceRoutes(options: {
     if (kind.group === "metrics.k8s.io") return metrics.serve(call);
     const own = kind.subresources.find(({ name }) => name === subresource);
     if (own !== undefined && !own.verbs.includes(info.verb)) throw methodNotAllowed();
-    if (plainParts.has(subresource)) return resources.serve(call);
+    if (wholeObjectSubresources.has(subresource)) return resources.serve(call);
     const route = routes[subresource];
     if (route === undefined) throw methodNotAllowed();
     const object = connectOptions(call);

@@ -6,14 +6,14 @@ import { methodNotAllowed, notFound } from "../api/status.ts";
 import { resourceName, type TypeName } from "../kinds/kind.ts";
 import { scaled, scaleOf } from "../kinds/scale.ts";
 import { parseText } from "../write/body.ts";
-import { patchType, type ResourceCall, type ResourceParts, targetOf } from "./resources.ts";
+import { patchType, type ResourceCall, type ResourceDependencies, targetOf } from "./resources.ts";
 
 const scaleType: TypeName = { group: "autoscaling", version: "v1", kind: "Scale" };
 
-/** Reads and changes how many replicas something has, whatever it is. */
-export async function serveScale(call: ResourceCall, parts: ResourceParts): Promise<void> {
+/** Serves the `scale` subresource. */
+export async function serveScale(call: ResourceCall, parts: ResourceDependencies): Promise<void> {
   const { exchange, info, kind } = call;
-  const answer = negotiate(exchange.header("accept"));
+  const format = negotiate(exchange.header("accept"));
   const request = { userAgent: exchange.header("user-agent") ?? "", isApply: false };
   const { store, reader, writer } = parts;
   switch (exchange.method) {
@@ -21,14 +21,14 @@ export async function serveScale(call: ResourceCall, parts: ResourceParts): Prom
     case "HEAD": {
       const found = await store.get(kind, info.namespace, info.name, { signal: exchange.signal });
       if (found === undefined) throw notFound(resourceName(kind), info.name);
-      exchange.send(200, scaleOf(kind, found.object), answer);
+      exchange.send(200, scaleOf(kind, found.object), format);
       return;
     }
     case "PUT": {
       const options = writeOptions(exchange.query, "UpdateOptions", request);
       const scale = await reader.plain(exchange, scaleType);
       const { object } = await writer.update(targetOf(call), (current) => scaled(kind, current, scale), options);
-      exchange.send(200, scaleOf(kind, object), answer);
+      exchange.send(200, scaleOf(kind, object), format);
       return;
     }
     case "PATCH": {
@@ -42,7 +42,7 @@ export async function serveScale(call: ResourceCall, parts: ResourceParts): Prom
         return scaled(kind, current, type === "json" ? jsonPatch(scale, patch) : mergePatch(scale, patch));
       };
       const { object } = await writer.update(targetOf(call), change, options);
-      exchange.send(200, scaleOf(kind, object), answer);
+      exchange.send(200, scaleOf(kind, object), format);
       return;
     }
     default:

@@ -11,18 +11,18 @@ import { parseJsonPath, readJsonPath } from "../print/json-path.ts";
 const nameReader: FieldReader = (object) => scalarText(at(object, "metadata", "name"), "");
 const namespaceReader: FieldReader = (object) => scalarText(at(object, "metadata", "namespace"), "");
 
-/** Which objects of a kind a list, a watch or a deletion is about. */
+/** The namespace, name, label and field filters of a request. */
 export class Selection {
   /** The namespace; empty for all. */
   readonly namespace: string;
-  /** The only name that matches; empty where there may be others. */
+  /** The selected name; empty for any. */
   readonly name: string;
-  /** True where the path alone selects. */
+  /** True if there are no selectors. */
   readonly isPlain: boolean;
   readonly #labels: LabelMatcher;
   readonly #fields: FieldMatcher;
 
-  /** `name`: an object that the path names. Throws a 400 for selectors that are none, or that name fields that cannot be selected by. */
+  /** Throws a 400 for invalid selectors and unsupported fields. */
   constructor(kind: Kind, path: { readonly namespace: string; readonly name: string }, options: ListOptions) {
     this.#labels = parseLabelSelector(options.labelSelector);
     this.#fields = parseFieldSelector(options.fieldSelector, (field) => readerOf(kind, field));

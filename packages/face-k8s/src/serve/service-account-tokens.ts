@@ -8,36 +8,36 @@ import { apiAudience } from "../access/authenticator.ts";
 import { serviceAccountUser } from "../access/user.ts";
 import { resourceName } from "../kinds/kind.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
-import type { ResourceCall, ResourceParts } from "./resources.ts";
+import type { ResourceCall, ResourceDependencies } from "./resources.ts";
 
-/** Who signs tokens, as they say. */
+/** The `iss` claim. */
 export const tokenIssuer = "https://kubernetes.default.svc.cluster.local";
 
 const defaultSeconds = 3600;
 const minSeconds = 600;
 const maxSeconds = 2 ** 32;
 
-/** Signs tokens for service accounts. A token goes with its account, and with the pod or the secret that it is bound to. */
+/** Serves TokenRequest. A token is revoked by deleting its account or its bound pod or Secret. */
 export class ServiceAccountTokens {
   readonly #access: Pick<ClusterAccess, "issueToken">;
   readonly #registry: KindRegistry;
-  readonly #parts: ResourceParts;
+  readonly #dependencies: ResourceDependencies;
 
-  constructor(access: Pick<ClusterAccess, "issueToken">, registry: KindRegistry, parts: ResourceParts) {
+  constructor(access: Pick<ClusterAccess, "issueToken">, registry: KindRegistry, parts: ResourceDependencies) {
     this.#access = access;
     this.#registry = registry;
-    this.#parts = parts;
+    this.#dependencies = parts;
   }
 
   async serve(call: ResourceCall): Promise<void> {
     const { exchange, info, kind } = call;
-    const answer = negotiate(exchange.header("accept"));
+    const format = negotiate(exchange.header("accept"));
     const type = { group: "authentication.k8s.io", version: "v1", kind: "TokenRequest" };
-    const request = await this.#parts.reader.plain(exchange, type);
+    const request = await this.#dependencies.reader.plain(exchange, type);
     const spec = request["spec"];
     const seconds = numberAt(spec, ["expirationSeconds"], defaultSeconds);
     checkSeconds(seconds);
-    const account = await this.#parts.store.get(kind, info.namespace, info.name, { signal: exchange.signal });
+    const account = await this.#dependencies.store.get(kind, info.namespace, info.name, { signal: exchange.signal });
     if (account === undefined) throw notFound(resourceName(kind), info.name);
     const { name = "", uid = "" } = account.object.metadata;
     const audiences = listAt(spec, "audiences").map(String);
@@ -54,7 +54,7 @@ export class ServiceAccountTokens {
     };
     const isDryRun = exchange.query.has("dryRun");
     const issued = isDryRun ? undefined : await this.#access.issueToken(claims, { ttlMs: seconds * 1000 });
-    const nowMs = this.#parts.nowMs();
+    const nowMs = this.#dependencies.nowMs();
     exchange.send(
       201,
       {
@@ -67,7 +67,7 @@ export class ServiceAccountTokens {
           expirationTimestamp: timestamp(issued?.expiresMs ?? nowMs + seconds * 1000),
         },
       },
-      answer,
+      format,
     );
   }
 
@@ -80,7 +80,7 @@ export class ServiceAccountTokens {
     const kind = type === "Pod" || type === "Secret" ? this.#registry.byKind("", "v1", type) : undefined;
     if (kind === undefined)
       throw badRequest(`cannot bind token for serviceaccount ${JSON.stringify(info.name)} to object of type ${type}`);
-    const found = await this.#parts.store.get(kind, info.namespace, name, { signal: exchange.signal });
+    const found = await this.#dependencies.store.get(kind, info.namespace, name, { signal: exchange.signal });
     if (found === undefined) throw notFound(resourceName(kind), name);
     const actual = found.object.metadata.uid ?? "";
     if (uid !== "" && uid !== actual)

@@ -1,7 +1,7 @@
 /** The version of the Kubernetes API that is served. */
 export const apiVersion = { major: "1", minor: "36", text: "v1.36.0" };
 
-/** What `/version` tells. */
+/** The response of `/version`. */
 export function versionDocument(nodeVersion: string): Readonly<Record<string, string>> {
   const platform = `${process.platform}/${process.arch === "x64" ? "amd64" : process.arch}`;
   return {

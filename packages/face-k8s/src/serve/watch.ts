@@ -27,7 +27,7 @@ interface ChangeEvents {
 }
 
 const bookmarkMs = 60_000;
-/** How long a watch lasts that says nothing about it: this long at least, and twice as long at most. */
+/** The default timeout is random, between this and twice this. */
 const minWatchMs = 30 * 60_000;
 
 const maxWatchMs = 7 * 86_400_000;
@@ -35,12 +35,12 @@ const flushLength = 65_536;
 
 const initialEnd = "k8s.io/initial-events-end";
 
-/** Sends what changes of a kind, as events, one a line. */
+/** Serves watches as newline-delimited JSON. */
 export class Watcher {
   readonly #store: Store;
   readonly #clock: Clock;
   readonly #random: Random;
-  /** The text of an event is made once for all who watch. */
+  /** Shared by all watchers, so that each event is encoded once. */
   readonly #events = new WeakMap<ObjectChange, ChangeEvents>();
 
   constructor(store: Store, clock: Clock, random: Random) {
@@ -80,7 +80,7 @@ export class Watcher {
     exchange.end();
   }
 
-  /** Sends everything that is there as added, and resolves with its revision. */
+  /** Sends the current objects as ADDED events, and resolves with their revision. */
   async #sendCurrent(
     stream: EventStream,
     kind: Kind,
@@ -123,7 +123,9 @@ export class Watcher {
     }
   }
 
-  /** What a change means to somebody who sees a part of the objects. What leaves that part is shown as it was, at the new version. */
+  /**
+   * The event for one selection. An object that stops matching is DELETED, with its old content and the new version.
+   */
   #event(kind: Kind, selection: Selection, change: ObjectChange): WatchEvent | undefined {
     if (selection.namespace !== "") {
       const ref = change.type === "put" ? change.object.ref : change.ref;
@@ -159,7 +161,7 @@ function versionOf(text: string): Revision {
   try {
     return parseVersion(text);
   } catch (error) {
-    // A watch answers this otherwise than a list.
+    // kube-apiserver returns 500 here, and 400 for a list.
     throw new StatusError(500, "", (error as Error).message);
   }
 }
@@ -168,7 +170,6 @@ function eventText(type: string, object: Json): string {
   return `{"type":"${type}","object":${JSON.stringify(object)}}\n`;
 }
 
-/** The events that one client gets. */
 class EventStream {
   readonly #exchange: Exchange;
   readonly #presentation: Presentation;
@@ -179,9 +180,9 @@ class EventStream {
     this.#presentation = presentation;
   }
 
-  /** True where objects are shown as they are, so that their text can be shared. */
+  /** True without a transformation, so that encoded events can be shared. */
   get isPlain(): boolean {
-    return this.#presentation.answer.as === undefined;
+    return this.#presentation.format.as === undefined;
   }
 
   text(type: string, object: KubeObject): string {
@@ -198,7 +199,6 @@ class EventStream {
     await this.write(eventText(type, object));
   }
 
-  /** Tells up to which version the client has seen everything. */
   async bookmark(kind: Kind, revision: Revision, annotations?: Record<string, string>): Promise<void> {
     const object: KubeObject = {
       kind: kind.kind,

@@ -4,14 +4,14 @@ import type { KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Store } from "./store.ts";
 
-/** What became of an object. `object` is absent where it has gone. */
+/** A change of an object. `object` is absent for a deletion. */
 export interface Notice {
   readonly ref: ResourceRef;
   readonly object?: KubeObject;
   readonly previous?: KubeObject;
 }
 
-/** All objects of one kind, kept in memory and up to date: for what every request has to look at, and for controllers. */
+/** An in-memory cache of one kind, updated by a watch. */
 export class Informer {
   readonly kind: Kind;
   readonly #store: Store;
@@ -30,7 +30,7 @@ export class Informer {
     );
   }
 
-  /** Resolves once everything that was there at the start is known. */
+  /** Resolves after the first list, or when the informer is stopped. */
   get ready(): Promise<void> {
     return this.#ready.promise;
   }
@@ -48,7 +48,7 @@ export class Informer {
     return this.#objects.get(`${namespace}/${name}`)?.object;
   }
 
-  /** Calls `listener` with each change, and first with what is there, until the returned function is called. */
+  /** Calls `listener` for the current objects and for each change, until the returned function is called. */
   onChange(listener: (notice: Notice) => void): () => void {
     for (const { ref, object } of this.#objects.values()) listener({ ref, object });
     this.#listeners.add(listener);
@@ -66,9 +66,9 @@ export class Informer {
     }
   }
 
-  /** Reads everything, and tells listeners what is new, other or gone since the last time. */
+  /** Lists all objects and notifies listeners of the differences. */
   async #load(signal: AbortSignal): Promise<Revision> {
-    const { revision, objects } = await this.#store.everything(this.kind, signal);
+    const { revision, objects } = await this.#store.list(this.kind, signal);
     const gone = new Set(this.#objects.keys());
     for (const { ref, object } of objects) {
       gone.delete(keyOf(ref));
@@ -82,23 +82,23 @@ export class Informer {
     const previous = this.#objects.get(keyOf(ref))?.object;
     if (previous?.metadata.resourceVersion === object.metadata.resourceVersion) return;
     this.#objects.set(keyOf(ref), { ref, object });
-    this.#tell({ ref, object, ...(previous === undefined ? {} : { previous }) });
+    this.#notify({ ref, object, ...(previous === undefined ? {} : { previous }) });
   }
 
   #remove(ref: ResourceRef): void {
     const previous = this.#objects.get(keyOf(ref))?.object;
     if (previous === undefined) return;
     this.#objects.delete(keyOf(ref));
-    this.#tell({ ref, previous });
+    this.#notify({ ref, previous });
   }
 
-  #tell(notice: Notice): void {
+  #notify(notice: Notice): void {
     this.#byNamespace = undefined;
     for (const listener of this.#listeners) {
       try {
         listener(notice);
       } catch (error) {
-        this.#logger.error("a listener failed", { object: formatResourceRef(notice.ref), error });
+        this.#logger.error("informer listener failed", { object: formatResourceRef(notice.ref), error });
       }
     }
   }

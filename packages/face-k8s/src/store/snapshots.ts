@@ -9,14 +9,14 @@ export interface Snapshot {
 const maxSnapshots = 4;
 const maxItems = 100_000;
 
-/** The catalog's order puts short names first; people expect the alphabet. */
+/** Alphabetical order. The catalog orders by name length first. */
 export function byName({ ref: one }: CatalogObject, { ref: other }: CatalogObject): number {
   const [left = "", right = ""] =
     one.namespace === other.namespace ? [one.name, other.name] : [one.namespace, other.namespace];
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
-/** The last few lists that somebody reads page by page, so that each is read and sorted once. */
+/** Caches paginated lists, so that each is read and sorted once. */
 export class Snapshots {
   readonly #kept = new Map<string, Snapshot>();
 

@@ -20,7 +20,7 @@ import { byName, type Snapshot } from "./snapshots.ts";
 import type { Converter } from "../kinds/conversion-webhook.ts";
 import { completeCustomValue } from "../schema/index.ts";
 
-/** An object with the revision that a write has to expect. */
+/** An object and its revision. */
 export interface Found {
   readonly ref: ResourceRef;
   readonly revision: Revision;
@@ -30,20 +30,20 @@ export interface Found {
 /** One object that is written, or deleted. */
 export interface StoreWrite {
   readonly ref: ResourceRef;
-  /** The revision that it must have, 0 where it must not exist. Absent where it does not matter. */
+  /** The required revision; 0 if it must not exist, absent for an unconditional write. */
   readonly expect?: Revision | 0;
   /** Absent to delete. */
   readonly object?: KubeObject;
 }
 
-/** How fresh a read has to be: the newest there is, whatever this node has, or not older than a revision. */
+/** Read consistency: linearizable, local, or not older than a revision. */
 export type Freshness = "newest" | "any" | { readonly notBefore: Revision };
 
-/** A number of objects that one read takes from the catalog. */
+/** The number of objects per catalog read. */
 const pageSize = 1000;
 const conversionBatch = 50;
 
-/** Objects that another face or `revoada apply` stored have no uid: this one is theirs for as long as they exist. */
+/** A stable uid for objects that another face stored without one. */
 function uidOf({ ref, createRevision }: CatalogObject): string {
   const hex = createHash("sha256")
     .update(`${formatResourceRef(ref)} ${createRevision}`)
@@ -58,7 +58,7 @@ function uidOf({ ref, createRevision }: CatalogObject): string {
   ].join("-");
 }
 
-/** Reads and writes objects of the shared catalog as the API shows them. */
+/** Reads and writes catalog objects in their API representation. */
 export class Store {
   readonly #objects: ObjectCatalog;
   readonly #converter: Converter;
@@ -75,7 +75,7 @@ export class Store {
     return this.#objects.revision();
   }
 
-  /** A stored object as the API shows it. Its parts are shared with the catalog: copy before you change one. */
+  /** The API representation of a stored object. Nested values are shared: copy before changing them. */
   present(kind: Kind, stored: CatalogObject, revision: Revision = stored.revision): KubeObject {
     const { custom } = kind;
     if (custom === undefined) return inVersion(kind, this.#withMetadata(kind, stored, revision));
@@ -134,7 +134,7 @@ export class Store {
     };
   }
 
-  /** An object as the catalog has it. A name that nothing can have finds nothing. */
+  /** Reads a catalog object. An invalid name is not found. */
   async stored(
     kind: Kind,
     namespace: string,
@@ -168,7 +168,7 @@ export class Store {
       : { ref: found.ref, revision: found.revision, object: this.present(kind, found) };
   }
 
-  /** The objects of one namespace, or of all, at one revision: the newest unless told. */
+  /** Lists one namespace, or all, at one revision. */
   async snapshot(
     kind: Kind,
     namespace: string,
@@ -201,8 +201,8 @@ export class Store {
     return { revision: page.revision, items: items.sort(byName) };
   }
 
-  /** Every object of a kind, or of one namespace, as the API shows them. */
-  async everything(
+  /** Lists objects in their API representation. */
+  async list(
     kind: Kind,
     signal: AbortSignal,
     namespace = "",
@@ -211,7 +211,7 @@ export class Store {
     return { revision, objects: items.map((item) => ({ ref: item.ref, object: this.present(kind, item) })) };
   }
 
-  /** What changed of a kind after a revision: see {@link KindFeed}. */
+  /** Watches a kind; see {@link KindFeed}. */
   follow(kind: Kind, after: Revision, signal: AbortSignal): AsyncIterable<FeedBatch> {
     const key = `${kind.storageGroup}/${kind.kind}`;
     let feed = this.#feeds.get(key);
@@ -243,9 +243,7 @@ export class Store {
     return (await this.#objects.list({ group: "", kind: "Binding" }, { limit: 1, ...(signal && { signal }) })).revision;
   }
 
-  /**
-   * Writes several objects at once, or one. Resolves with undefined, and writes nothing, where one has another revision than it should.
-   */
+  /** Writes atomically. Resolves with undefined if an expected revision does not match. */
   async write(writes: readonly StoreWrite[], signal?: AbortSignal): Promise<Revision | undefined> {
     const { succeeded, revision } = await this.#objects.write(
       {
@@ -271,14 +269,14 @@ export class Store {
   }
 }
 
-/** What of an object is stored: its version is the catalog's revision. */
+/** The stored form: the storage version, without `resourceVersion`. */
 export function storedValue(object: KubeObject): ObjectValue {
   const { metadata: given, ...rest } = inStoredVersion(object);
   const { resourceVersion: _, ...metadata } = given;
   return { ...rest, metadata } as unknown as ObjectValue;
 }
 
-/** True where a read or a watch failed because its revision was compacted. */
+/** True if a read or a watch failed because its revision was compacted. */
 export function isCompacted(error: unknown): boolean {
   return isFabricError(error, "CATALOG_COMPACTED") || isFabricError(error, "K8S_WATCH_BEHIND");
 }

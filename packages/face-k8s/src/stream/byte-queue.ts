@@ -1,4 +1,4 @@
-/** Bytes that wait for one reader. A writer waits while there are more than `limitBytes`. */
+/** A single-reader byte queue that blocks writers above `limitBytes`. */
 export class ByteQueue {
   readonly #limitBytes: number;
   readonly #chunks: Uint8Array[] = [];
@@ -10,7 +10,7 @@ export class ByteQueue {
     this.#limitBytes = limitBytes;
   }
 
-  /** Resolves once more may be written. What comes after the end is dropped. */
+  /** Writes with backpressure. Data after `end` is dropped. */
   async push(bytes: Uint8Array): Promise<void> {
     if (this.#isEnded || bytes.length === 0) return;
     this.#chunks.push(bytes);
@@ -19,7 +19,7 @@ export class ByteQueue {
     while (this.#length > this.#limitBytes && !this.#isEnded) await this.#changed.promise;
   }
 
-  /** Nothing more will come; what is there can still be read. */
+  /** Ends the queue; buffered data can still be read. */
   end(): void {
     this.#isEnded = true;
     this.#notify();

@@ -4,17 +4,17 @@ import { SpdyConnection, type SpdyStream } from "./spdy-connection.ts";
 import { upgrade } from "./upgrade.ts";
 import { messagesOf, sendMessage, type Wire } from "./wire.ts";
 
-/** What a client sends to a program: input, or the size of its window as JSON. An empty input ends it. */
+/** Standard input, or a terminal size as JSON. Empty input means EOF. */
 export interface ClientFrame {
   readonly channel: "stdin" | "resize";
   readonly bytes: Uint8Array;
 }
 
-/** The client's side of a program that runs elsewhere. */
+/** The client's streams of an exec or attach. */
 export interface RemoteTerminal {
   receive(): AsyncIterable<ClientFrame>;
   output(channel: "stdout" | "stderr", bytes: Uint8Array): Promise<void>;
-  /** Says how it ended, as a `Status`, and hangs up. */
+  /** Sends the exit Status and closes the connection. */
   end(status: Readonly<Record<string, unknown>>): Promise<void>;
 }
 
@@ -44,7 +44,7 @@ function webSocketTerminal(socket: WebSocket): RemoteTerminal {
   };
 }
 
-/** Clients say `Width` and `Height`, agents hear `width` and `height`. */
+/** Clients send `Width` and `Height`; agents expect lower case. */
 function resizeOf(bytes: Uint8Array): Uint8Array {
   try {
     const { Width, Height } = JSON.parse(Buffer.from(bytes).toString()) as Readonly<Record<string, unknown>>;
@@ -54,7 +54,7 @@ function resizeOf(bytes: Uint8Array): Uint8Array {
   }
 }
 
-/** The streams that the client opens: one for errors, and one for each direction that it asked for. */
+/** Over SPDY, the client opens an error stream and one stream per requested channel. */
 class SpdyTerminal implements RemoteTerminal {
   readonly #streams = new Map<string, SpdyStream>();
   readonly #wire: Wire;
@@ -71,7 +71,7 @@ class SpdyTerminal implements RemoteTerminal {
     void this.#closed.then(() => this.#complete.resolve());
   }
 
-  /** Resolves once the client has opened everything that it asked for, or has gone. */
+  /** Resolves when all streams are open or the client disconnects. */
   get ready(): Promise<void> {
     return this.#complete.promise;
   }
@@ -99,7 +99,7 @@ class SpdyTerminal implements RemoteTerminal {
   }
 }
 
-/** Takes the client over for `exec` or `attach`. `streams`: what it asked for, such as `stdin`. */
+/** Upgrades the connection for exec or attach. `streams` are the requested channels. */
 export async function openTerminal(exchange: Exchange, streams: readonly string[]): Promise<RemoteTerminal> {
   const upgraded = await upgrade(exchange, { webSocket: webSocketProtocols, spdy: spdyProtocols });
   if (upgraded.type === "websocket") return webSocketTerminal(upgraded.socket);

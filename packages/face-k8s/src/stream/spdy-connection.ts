@@ -5,10 +5,9 @@ import type { Wire } from "./wire.ts";
 /** One stream of a connection, opened by the client. */
 export interface SpdyStream {
   readonly headers: SpdyHeaders;
-  /** What the client sends. */
   read(): AsyncIterable<Uint8Array>;
   write(bytes: Uint8Array): Promise<void>;
-  /** Sends nothing more. */
+  /** Half-closes the stream. */
   end(): Promise<void>;
 }
 
@@ -64,9 +63,7 @@ function word(value: number): Buffer {
   return bytes;
 }
 
-/**
- * The server's side of SPDY/3.1, as far as Kubernetes' clients use it: they open all streams, and neither side limits what the other sends.
- */
+/** The subset of a SPDY/3.1 server that Kubernetes clients use: client-initiated streams, no flow control. */
 export class SpdyConnection {
   readonly #wire: Wire;
   readonly #onStream: (stream: SpdyStream) => void;

@@ -14,7 +14,7 @@ function lengthPrefixed(text: string): Buffer {
   return Buffer.concat([length, bytes]);
 }
 
-/** What both sides know of headers before the first one is sent. */
+/** The preset zlib dictionary. */
 export const spdyDictionary: Buffer = Buffer.concat([
   ...dictionaryWords.split(" ").map((word) => lengthPrefixed(word.replace("_", " "))),
   Buffer.from(dictionaryTail, "latin1"),
@@ -44,7 +44,7 @@ function parseHeaders(block: Buffer): SpdyHeaders {
   return headers;
 }
 
-/** Reads and writes the headers of one connection: each direction is one compressed stream from its beginning to its end. */
+/** The header codec of one connection. Each direction is one continuous zlib stream. */
 export class SpdyHeaderCodec implements Disposable {
   readonly #inflate: Inflate = createInflate({ dictionary: spdyDictionary });
   readonly #deflate: Deflate = createDeflate({ dictionary: spdyDictionary });

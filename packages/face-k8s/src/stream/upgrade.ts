@@ -6,7 +6,7 @@ import { socketWire, type Wire } from "./wire.ts";
 
 const maxMessageBytes = 4 * 1024 * 1024;
 
-/** How a client wants to go on. */
+/** An upgraded connection. */
 export type Upgrade =
   | { readonly type: "websocket"; readonly protocol: string; readonly socket: WebSocket }
   | { readonly type: "spdy"; readonly protocol: string; readonly wire: Wire };
@@ -15,7 +15,7 @@ function listed(header: string | undefined): readonly string[] {
   return (header ?? "").split(",").map((one) => one.trim());
 }
 
-/** Takes the WebSocket. The library knows no protocol with a slash in its name, so the header is read and written here. */
+/** Negotiates the subprotocol by hand, because `ws` refuses names with a slash. */
 function acceptWebSocket(exchange: Exchange, protocol: string): Promise<WebSocket> {
   const { request } = exchange;
   const server = new WebSocketServer({ noServer: true, maxPayload: maxMessageBytes, perMessageDeflate: false });
@@ -28,8 +28,8 @@ function acceptWebSocket(exchange: Exchange, protocol: string): Promise<WebSocke
 }
 
 /**
- * Leaves HTTP behind, in the first of `protocols` that the client knows. `spdy`: those that it may speak over bare SPDY, as clients before 1.30 do.
- * Throws a 400 for a client that wants neither.
+ * Upgrades to WebSocket, or to SPDY for clients before 1.30, with the first supported subprotocol. Throws a 400
+ * otherwise.
  */
 export async function upgrade(
   exchange: Exchange,

@@ -3,9 +3,9 @@ import { type PodUsage, sleep } from "@revoada/workload";
 import { apiServerUser } from "../access/user.ts";
 
 const sampleTimeoutMs = 5_000;
-/** CPU time is counted over at least so long. */
+/** The shortest window for a CPU rate. */
 const minWindowMs = 1_000;
-/** A sample that is older says nothing about now. */
+/** Older samples are discarded. */
 const maxWindowMs = 120_000;
 
 interface Sample {
@@ -14,12 +14,12 @@ interface Sample {
 }
 
 export interface Usage {
-  /** Thousand-millionths of one CPU. */
+  /** In nanocores. */
   readonly cpu: number;
   readonly memoryBytes: number;
 }
 
-/** What the pods of one node used between two samples. */
+/** The usage of one node's pods between two samples. */
 export interface NodeUsage {
   readonly node: ClusterNode;
   readonly windowMs: number;
@@ -40,7 +40,7 @@ function usageBetween(node: ClusterNode, before: Sample, now: Sample): NodeUsage
     pod,
     containers: pod.containers.map(({ name, cpuNanoseconds = 0, memoryBytes = 0 }) => {
       const spent = cpuNanoseconds - (known.get(`${pod.uid}/${name}`) ?? 0);
-      // A container that was started anew counts from 0.
+      // The counter resets when a container restarts.
       const nanoseconds = spent < 0 ? cpuNanoseconds : spent;
       return { name, cpu: (nanoseconds * 1000) / windowMs, memoryBytes };
     }),

@@ -5,12 +5,12 @@ import type { WebSocket } from "ws";
 /** A two-way stream of bytes to a client. */
 export interface Wire {
   read(): AsyncIterable<Uint8Array>;
-  /** Resolves once more may be written. Rejects when the client has gone. */
+  /** Writes with backpressure. Rejects when the client disconnects. */
   write(bytes: Uint8Array): Promise<void>;
   close(): void;
 }
 
-/** The bytes of a connection that has been upgraded. `head`: what came with the request. */
+/** Wraps an upgraded socket. `head` holds the bytes already read. */
 export function socketWire(socket: Duplex, head: Uint8Array): Wire {
   return {
     async *read() {
@@ -18,7 +18,7 @@ export function socketWire(socket: Duplex, head: Uint8Array): Wire {
       try {
         for await (const chunk of socket) yield chunk as Uint8Array;
       } catch {
-        // The client has gone: that is the end.
+        // A disconnect ends the stream.
       }
     },
     async write(bytes) {
@@ -29,7 +29,7 @@ export function socketWire(socket: Duplex, head: Uint8Array): Wire {
   };
 }
 
-/** The messages of a WebSocket, as they came: each is one chunk. The client is not read from while one waits. */
+/** Yields WebSocket messages with backpressure. */
 export async function* messagesOf(socket: WebSocket): AsyncGenerator<Uint8Array, void, undefined> {
   const waiting: Uint8Array[] = [];
   const state = { isOpen: socket.readyState === socket.OPEN, changed: Promise.withResolvers<void>() };
@@ -65,7 +65,7 @@ export function sendMessage(socket: WebSocket, bytes: Uint8Array): Promise<void>
   });
 }
 
-/** The bytes that go through a WebSocket, whatever its messages are. */
+/** A byte stream over a WebSocket. */
 export function webSocketWire(socket: WebSocket): Wire {
   return {
     read: () => messagesOf(socket),

@@ -2,11 +2,11 @@ import { compareQuantities } from "../schema/index.ts";
 import { forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type KubeObject, listAt, mapAt, textAt, scalarText } from "../api/object.ts";
 import { checkLabelName, checkPathSegment } from "../api/names.ts";
-import { type Faults, invalidEach, validAmount } from "./faults.ts";
-import { containerResourceFaults } from "./resources.ts";
+import { type FieldErrors, invalidEach, validAmount } from "./checks.ts";
+import { containerResourceErrors } from "./resources.ts";
 
-/** A reference to something that has replicas, or that is measured: only the latter may leave out its version. */
-function referenceFaults(path: string, reference: unknown, isMeasured: boolean): Faults {
+/** Validates an object reference. A scale target requires an API version. */
+function referenceErrors(path: string, reference: unknown, isMeasured: boolean): FieldErrors {
   const version = textAt(reference, "apiVersion");
   return [
     ...["kind", "name"].flatMap((field) => {
@@ -21,74 +21,74 @@ function referenceFaults(path: string, reference: unknown, isMeasured: boolean):
   ];
 }
 
-function targetFaults(path: string, target: unknown): Faults {
+function targetErrors(path: string, target: unknown): FieldErrors {
   const type = textAt(target, "type");
-  const faults: FieldError[] = type === "" ? [required(`${path}.type`, "must specify a metric target type")] : [];
+  const errors: FieldError[] = type === "" ? [required(`${path}.type`, "must specify a metric target type")] : [];
   if (!["Utilization", "Value", "AverageValue"].includes(type))
-    faults.push(invalid(`${path}.type`, type, "must be either Utilization, Value, or AverageValue"));
+    errors.push(invalid(`${path}.type`, type, "must be either Utilization, Value, or AverageValue"));
   for (const field of ["value", "averageValue"]) {
     const amount = at(target, field);
     if (amount !== undefined && compareQuantities(scalarText(amount), "0") <= 0)
-      faults.push(invalid(`${path}.${field}`, amount, "must be positive"));
+      errors.push(invalid(`${path}.${field}`, amount, "must be positive"));
   }
   const utilization = at(target, "averageUtilization");
   if (typeof utilization === "number" && utilization < 1)
-    faults.push(invalid(`${path}.averageUtilization`, utilization, "must be greater than 0"));
-  return faults;
+    errors.push(invalid(`${path}.averageUtilization`, utilization, "must be greater than 0"));
+  return errors;
 }
 
-function metricNameFaults(path: string, source: unknown): Faults {
+function metricNameErrors(path: string, source: unknown): FieldErrors {
   const name = textAt(source, "metric", "name");
   return name === ""
     ? [required(`${path}.metric.name`, "must specify a metric name")]
     : invalidEach(`${path}.metric.name`, name, checkPathSegment(name));
 }
 
-/** Checks a metric by the resources that pods use. */
-function usageFaults(path: string, source: unknown, isContainer: boolean): Faults {
+/** Validates a resource metric. */
+function usageErrors(path: string, source: unknown, isContainer: boolean): FieldErrors {
   const [name, container, target] = [textAt(source, "name"), textAt(source, "container"), at(source, "target")];
   const [utilization, amount] = [at(target, "averageUtilization"), at(target, "averageValue")];
-  const faults: FieldError[] = name === "" ? [required(`${path}.name`, "must specify a resource name")] : [];
-  if (isContainer && name !== "") faults.push(...containerResourceFaults(`${path}.name`, name));
-  if (isContainer && container === "") faults.push(required(`${path}.container`, "must specify a container"));
-  if (container !== "") faults.push(...invalidEach(`${path}.container`, container, checkLabelName(container)));
-  faults.push(...targetFaults(`${path}.target`, target));
+  const errors: FieldError[] = name === "" ? [required(`${path}.name`, "must specify a resource name")] : [];
+  if (isContainer && name !== "") errors.push(...containerResourceErrors(`${path}.name`, name));
+  if (isContainer && container === "") errors.push(required(`${path}.container`, "must specify a container"));
+  if (container !== "") errors.push(...invalidEach(`${path}.container`, container, checkLabelName(container)));
+  errors.push(...targetErrors(`${path}.target`, target));
   if (utilization === undefined && amount === undefined) {
     const text = "must set either a target raw value or a target utilization";
-    faults.push(required(`${path}.target.averageUtilization`, text));
+    errors.push(required(`${path}.target.averageUtilization`, text));
   }
   if (utilization !== undefined && amount !== undefined) {
     const text = "may not set both a target raw value and a target utilization";
-    faults.push(forbidden(`${path}.target.averageValue`, text));
+    errors.push(forbidden(`${path}.target.averageValue`, text));
   }
-  return faults;
+  return errors;
 }
 
-function sourceFaults(path: string, field: string, source: unknown): Faults {
+function sourceErrors(path: string, field: string, source: unknown): FieldErrors {
   if (field === "resource" || field === "containerResource")
-    return usageFaults(path, source, field === "containerResource");
+    return usageErrors(path, source, field === "containerResource");
   const [value, average] = [at(source, "target", "value"), at(source, "target", "averageValue")];
-  const faults: FieldError[] =
-    field === "object" ? [...referenceFaults(`${path}.describedObject`, at(source, "describedObject"), true)] : [];
-  faults.push(...metricNameFaults(path, source), ...targetFaults(`${path}.target`, at(source, "target")));
+  const errors: FieldError[] =
+    field === "object" ? [...referenceErrors(`${path}.describedObject`, at(source, "describedObject"), true)] : [];
+  errors.push(...metricNameErrors(path, source), ...targetErrors(`${path}.target`, at(source, "target")));
   const own = `${path}.target.averageValue`;
   if (field === "pods" && average === undefined)
-    faults.push(required(own, "must specify a positive target averageValue"));
+    errors.push(required(own, "must specify a positive target averageValue"));
   if (field === "object" && value === undefined && average === undefined)
-    faults.push(required(own, "must set either a target value or averageValue"));
+    errors.push(required(own, "must set either a target value or averageValue"));
   if (field === "external" && value === undefined && average === undefined)
-    faults.push(required(own, "must set either a target value for metric or a per-pod target"));
+    errors.push(required(own, "must set either a target value for metric or a per-pod target"));
   if (field === "external" && value !== undefined && average !== undefined) {
     const text = "may not set both a target value for metric and a per-pod target";
-    faults.push(forbidden(`${path}.target.value`, text));
+    errors.push(forbidden(`${path}.target.value`, text));
   }
-  return faults;
+  return errors;
 }
 
 const metricTypes = ["ContainerResource", "External", "Object", "Pods", "Resource"];
 const metricFields = ["object", "external", "pods", "resource", "containerResource"];
 
-function metricFaults(path: string, metric: unknown): Faults {
+function metricErrors(path: string, metric: unknown): FieldErrors {
   const type = textAt(metric, "type");
   const expected = `${type.charAt(0).toLowerCase()}${type.slice(1)}`;
   const given = metricFields.filter((field) => isMap(at(metric, field)));
@@ -97,7 +97,7 @@ function metricFaults(path: string, metric: unknown): Faults {
   return [
     ...(type === "" ? [required(`${path}.type`, "must specify a metric source type")] : []),
     ...(isKnown ? [] : [unsupported(`${path}.type`, type, metricTypes)]),
-    ...(first === undefined ? [] : sourceFaults(`${path}.${first}`, first, at(metric, first))),
+    ...(first === undefined ? [] : sourceErrors(`${path}.${first}`, first, at(metric, first))),
     ...(isKnown && !given.includes(expected)
       ? [required(`${path}.${expected}`, "must populate information for the given metric source")]
       : []),
@@ -109,44 +109,44 @@ function metricFaults(path: string, metric: unknown): Faults {
   ];
 }
 
-function rulesFaults(path: string, rules: unknown): Faults {
+function rulesErrors(path: string, rules: unknown): FieldErrors {
   if (!isMap(rules)) return [];
   const [seconds, select] = [rules["stabilizationWindowSeconds"], rules["selectPolicy"]];
   const policies = listAt(rules, "policies");
   const own = `${path}.stabilizationWindowSeconds`;
-  const faults: FieldError[] = [];
+  const errors: FieldError[] = [];
   if (typeof seconds === "number" && seconds < 0)
-    faults.push(invalid(own, seconds, "must be greater than or equal to zero"));
+    errors.push(invalid(own, seconds, "must be greater than or equal to zero"));
   if (typeof seconds === "number" && seconds > 3600)
-    faults.push(invalid(own, seconds, "must be less than or equal to 3600"));
+    errors.push(invalid(own, seconds, "must be less than or equal to 3600"));
   if (select !== undefined && !["Max", "Min", "Disabled"].includes(select as string))
-    faults.push(unsupported(`${path}.selectPolicy`, select, ["Disabled", "Max", "Min"]));
-  if (policies.length === 0) faults.push(required(`${path}.policies`, "must specify at least one Policy"));
+    errors.push(unsupported(`${path}.selectPolicy`, select, ["Disabled", "Max", "Min"]));
+  if (policies.length === 0) errors.push(required(`${path}.policies`, "must specify at least one Policy"));
   for (const [index, policy] of policies.entries()) {
     const place = `${path}.policies[${index}]`;
     const type = textAt(policy, "type");
     const [value, period] = [Number(at(policy, "value") ?? 0), Number(at(policy, "periodSeconds") ?? 0)];
-    if (type !== "Pods" && type !== "Percent") faults.push(unsupported(`${place}.type`, type, ["Percent", "Pods"]));
-    if (value <= 0) faults.push(invalid(`${place}.value`, value, "must be greater than zero"));
-    if (period <= 0) faults.push(invalid(`${place}.periodSeconds`, period, "must be greater than zero"));
-    if (period > 1800) faults.push(invalid(`${place}.periodSeconds`, period, "must be less than or equal to 1800"));
+    if (type !== "Pods" && type !== "Percent") errors.push(unsupported(`${place}.type`, type, ["Percent", "Pods"]));
+    if (value <= 0) errors.push(invalid(`${place}.value`, value, "must be greater than zero"));
+    if (period <= 0) errors.push(invalid(`${place}.periodSeconds`, period, "must be greater than zero"));
+    if (period > 1800) errors.push(invalid(`${place}.periodSeconds`, period, "must be less than or equal to 1800"));
   }
-  return [...faults, ...validAmount(`${path}.tolerance`, rules["tolerance"])];
+  return [...errors, ...validAmount(`${path}.tolerance`, rules["tolerance"])];
 }
 
-export function autoscalerFaults(autoscaler: KubeObject): Faults {
+export function autoscalerErrors(autoscaler: KubeObject): FieldErrors {
   const spec = mapAt(autoscaler, "spec");
   const [min, max] = [Number(spec["minReplicas"] ?? 1), Number(spec["maxReplicas"] ?? 0)];
-  const faults: FieldError[] = [];
-  if (min < 1) faults.push(invalid("spec.minReplicas", min, "must be greater than or equal to 1"));
-  if (max === 0) faults.push(required("spec.maxReplicas", "must be set and greater than 0"));
-  if (max < 0) faults.push(invalid("spec.maxReplicas", max, "must be greater than or equal to 1"));
-  if (max < min) faults.push(invalid("spec.maxReplicas", max, "must be greater than or equal to `minReplicas`"));
+  const errors: FieldError[] = [];
+  if (min < 1) errors.push(invalid("spec.minReplicas", min, "must be greater than or equal to 1"));
+  if (max === 0) errors.push(required("spec.maxReplicas", "must be set and greater than 0"));
+  if (max < 0) errors.push(invalid("spec.maxReplicas", max, "must be greater than or equal to 1"));
+  if (max < min) errors.push(invalid("spec.maxReplicas", max, "must be greater than or equal to `minReplicas`"));
   return [
-    ...faults,
-    ...referenceFaults("spec.scaleTargetRef", spec["scaleTargetRef"], false),
-    ...listAt(spec, "metrics").flatMap((metric, index) => metricFaults(`spec.metrics[${index}]`, metric)),
-    ...rulesFaults("spec.behavior.scaleUp", at(spec, "behavior", "scaleUp")),
-    ...rulesFaults("spec.behavior.scaleDown", at(spec, "behavior", "scaleDown")),
+    ...errors,
+    ...referenceErrors("spec.scaleTargetRef", spec["scaleTargetRef"], false),
+    ...listAt(spec, "metrics").flatMap((metric, index) => metricErrors(`spec.metrics[${index}]`, metric)),
+    ...rulesErrors("spec.behavior.scaleUp", at(spec, "behavior", "scaleUp")),
+    ...rulesErrors("spec.behavior.scaleDown", at(spec, "behavior", "scaleDown")),
   ];
 }

@@ -13,22 +13,22 @@ import {
   scalarText,
 } from "../api/object.ts";
 import { checkSubdomainName } from "../api/names.ts";
-import { type Faults, invalidEach, oneOf, validAmount, validSelector } from "./faults.ts";
+import { type FieldErrors, invalidEach, oneOf, validAmount, validSelector } from "./checks.ts";
 
 const accessModes = ["ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"];
 const volumeModes = ["Block", "Filesystem"];
 
-function modeFaults(path: string, modes: readonly unknown[]): Faults {
-  const faults: FieldError[] = modes.flatMap((mode) =>
+function modeErrors(path: string, modes: readonly unknown[]): FieldErrors {
+  const errors: FieldError[] = modes.flatMap((mode) =>
     accessModes.includes(mode as string) ? [] : [unsupported(path, mode, accessModes)],
   );
   const isShared = modes.some((mode) => mode !== "ReadWriteOncePod" && accessModes.includes(mode as string));
   if (modes.includes("ReadWriteOncePod") && isShared)
-    faults.push(forbidden(path, "may not use ReadWriteOncePod with other access modes"));
-  return faults;
+    errors.push(forbidden(path, "may not use ReadWriteOncePod with other access modes"));
+  return errors;
 }
 
-function sourceFaults(path: string, source: unknown): Faults {
+function sourceErrors(path: string, source: unknown): FieldErrors {
   if (!isMap(source)) return [];
   const [group, kind] = [textAt(source, "apiGroup"), textAt(source, "kind")];
   return [
@@ -41,8 +41,8 @@ function sourceFaults(path: string, source: unknown): Faults {
   ];
 }
 
-/** Checks what is asked of storage, by a claim or by the template of one. */
-export function claimSpecFaults(path: string, spec: unknown): Faults {
+/** Validates the spec of a claim or claim template. */
+export function claimSpecErrors(path: string, spec: unknown): FieldErrors {
   const modes = listAt(spec, "accessModes");
   const storage = at(spec, "resources", "requests", "storage");
   const storagePath = `${path}.resources[storage]`;
@@ -50,7 +50,7 @@ export function claimSpecFaults(path: string, spec: unknown): Faults {
   return [
     ...(modes.length === 0 ? [required(`${path}.accessModes`, "at least 1 access mode is required")] : []),
     ...validSelector(`${path}.selector`, at(spec, "selector")),
-    ...modeFaults(`${path}.accessModes`, modes),
+    ...modeErrors(`${path}.accessModes`, modes),
     ...(storage === undefined
       ? [required(storagePath)]
       : compareQuantities(scalarText(storage), "0") <= 0
@@ -60,17 +60,17 @@ export function claimSpecFaults(path: string, spec: unknown): Faults {
       ? []
       : invalidEach(`${path}.storageClassName`, storageClass, checkSubdomainName(storageClass))),
     ...oneOf(`${path}.volumeMode`, at(spec, "volumeMode"), volumeModes, true),
-    ...sourceFaults(`${path}.dataSource`, at(spec, "dataSource")),
-    ...sourceFaults(`${path}.dataSourceRef`, at(spec, "dataSourceRef")),
+    ...sourceErrors(`${path}.dataSource`, at(spec, "dataSource")),
+    ...sourceErrors(`${path}.dataSourceRef`, at(spec, "dataSourceRef")),
   ];
 }
 
-export function claimFaults(claim: KubeObject): Faults {
-  return claimSpecFaults("spec", claim["spec"]);
+export function claimErrors(claim: KubeObject): FieldErrors {
+  return claimSpecErrors("spec", claim["spec"]);
 }
 
-/** What a claim asked for stays, but for its size while it is bound, and the volume that it gets. */
-export function claimUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
+/** A claim's spec is immutable, except for its size while bound and for setting its volume. */
+export function claimUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   const sizeOf = (object: KubeObject): string =>
     scalarText(at(object, "spec", "resources", "requests", "storage"), "0");
   const isBound = textAt(next, "status", "phase") === "Bound";
@@ -82,53 +82,53 @@ export function claimUpdateFaults(next: KubeObject, previous: KubeObject): Fault
     const requests = at(now, "resources", "requests");
     if (isMap(requests)) requests["storage"] = sizeOf(previous);
   }
-  const faults: FieldError[] = [];
+  const errors: FieldError[] = [];
   const text =
     "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims";
-  if (!equal(now, before)) faults.push(forbidden("spec", text));
+  if (!equal(now, before)) errors.push(forbidden("spec", text));
   const capacity = scalarText(at(previous, "status", "capacity", "storage"), "0");
   const isSmaller = compareQuantities(sizeOf(next), sizeOf(previous)) < 0;
   if (isSmaller && compareQuantities(sizeOf(next), capacity) <= 0)
-    faults.push(forbidden("spec.resources.requests.storage", "field can not be less than status.capacity"));
-  return faults;
+    errors.push(forbidden("spec.resources.requests.storage", "field can not be less than status.capacity"));
+  return errors;
 }
 
-/** What a volume has besides the place where its data lies. */
+/** The PersistentVolume fields that are not volume sources. */
 const plainFields = ["capacity", "accessModes", "claimRef", "mountOptions", "nodeAffinity"];
 
 function volumeSources(spec: Json): readonly string[] {
   return Object.keys(spec).filter((key) => isMap(spec[key]) && !plainFields.includes(key));
 }
 
-export function volumeFaults(volume: KubeObject): Faults {
+export function volumeErrors(volume: KubeObject): FieldErrors {
   const spec = mapAt(volume, "spec");
   const [sources, modes] = [volumeSources(spec), listAt(spec, "accessModes")];
   const capacity = mapAt(spec, "capacity");
-  const faults: FieldError[] = modes.length === 0 ? [required("spec.accessModes")] : [];
-  faults.push(...modeFaults("spec.accessModes", modes));
-  if (Object.keys(capacity).length === 0) faults.push(required("spec.capacity"));
+  const errors: FieldError[] = modes.length === 0 ? [required("spec.accessModes")] : [];
+  errors.push(...modeErrors("spec.accessModes", modes));
+  if (Object.keys(capacity).length === 0) errors.push(required("spec.capacity"));
   if (capacity["storage"] === undefined || Object.keys(capacity).length > 1)
-    faults.push(unsupported("spec.capacity", spec["capacity"], ["storage"]));
-  faults.push(...validAmount("spec.capacity[storage]", capacity["storage"]));
-  faults.push(
+    errors.push(unsupported("spec.capacity", spec["capacity"], ["storage"]));
+  errors.push(...validAmount("spec.capacity[storage]", capacity["storage"]));
+  errors.push(
     ...oneOf("spec.persistentVolumeReclaimPolicy", spec["persistentVolumeReclaimPolicy"], [
       "Delete",
       "Recycle",
       "Retain",
     ]),
   );
-  if (sources.length === 0) faults.push(required("spec", "must specify a volume type"));
+  if (sources.length === 0) errors.push(required("spec", "must specify a volume type"));
   if (sources.includes("local") && !isMap(spec["nodeAffinity"]))
-    faults.push(required("spec.nodeAffinity", "Local volume requires node affinity"));
+    errors.push(required("spec.nodeAffinity", "Local volume requires node affinity"));
   return [
-    ...faults,
+    ...errors,
     ...sources.slice(1).map((source) => forbidden(`spec.${source}`, "may not specify more than 1 volume type")),
     ...oneOf("spec.volumeMode", spec["volumeMode"], volumeModes, true),
   ];
 }
 
-/** Where the data of a volume lies stays. */
-export function volumeUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
+/** A volume's source is immutable. */
+export function volumeUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   const sourceOf = (object: KubeObject): Json => {
     const spec = mapAt(object, "spec");
     return Object.fromEntries(volumeSources(spec).map((key) => [key, spec[key]]));

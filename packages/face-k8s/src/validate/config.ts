@@ -1,12 +1,12 @@
 import { forbidden, invalid, required, tooLong, type FieldError } from "../api/field-error.ts";
 import { at, equal, isMap, type KubeObject, mapAt, textAt } from "../api/object.ts";
 import { checkConfigKey } from "../api/names.ts";
-import { type Faults, invalidEach, unchanged } from "./faults.ts";
+import { type FieldErrors, invalidEach, unchanged } from "./checks.ts";
 
-/** The most that a ConfigMap or a Secret holds. */
+/** The size limit of a ConfigMap or Secret. */
 const maxDataBytes = 1024 * 1024;
 
-function keyFaults(path: string, data: Readonly<Record<string, unknown>>): Faults {
+function keyErrors(path: string, data: Readonly<Record<string, unknown>>): FieldErrors {
   return Object.keys(data).flatMap((key) => invalidEach(`${path}[${key}]`, key, checkConfigKey(key)));
 }
 
@@ -14,31 +14,31 @@ function base64Bytes(values: readonly unknown[]): number {
   return values.reduce<number>((sum, value) => sum + Buffer.byteLength(String(value), "base64"), 0);
 }
 
-export function configMapFaults(configMap: KubeObject): Faults {
+export function configMapErrors(configMap: KubeObject): FieldErrors {
   const [data, binary] = [mapAt(configMap, "data"), mapAt(configMap, "binaryData")];
   const both = Object.keys(data).filter((key) => Object.hasOwn(binary, key));
   const bytes = Object.values(data).reduce<number>((sum, value) => sum + Buffer.byteLength(String(value)), 0);
   return [
-    ...keyFaults("data", data),
+    ...keyErrors("data", data),
     ...both.map((key) => invalid(`data[${key}]`, key, "duplicate of key present in binaryData")),
-    ...keyFaults("binaryData", binary),
+    ...keyErrors("binaryData", binary),
     ...(bytes + base64Bytes(Object.values(binary)) > maxDataBytes ? [tooLong("[]", maxDataBytes)] : []),
   ];
 }
 
-/** What may not change in an object that was declared immutable. */
-function frozenFaults(next: KubeObject, previous: KubeObject, fields: readonly string[]): Faults {
+/** Refuses changes of an object with `immutable: true`. */
+function frozenErrors(next: KubeObject, previous: KubeObject, fields: readonly string[]): FieldErrors {
   if (previous["immutable"] !== true) return [];
   const text = "field is immutable when `immutable` is set";
-  const faults = fields.filter((field) => !equal(next[field], previous[field])).map((field) => forbidden(field, text));
-  return next["immutable"] === true ? faults : [forbidden("immutable", text), ...faults];
+  const errors = fields.filter((field) => !equal(next[field], previous[field])).map((field) => forbidden(field, text));
+  return next["immutable"] === true ? errors : [forbidden("immutable", text), ...errors];
 }
 
-export function configMapUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
-  return frozenFaults(next, previous, ["data", "binaryData"]);
+export function configMapUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
+  return frozenErrors(next, previous, ["data", "binaryData"]);
 }
 
-/** Keys that a secret of a type cannot do without. */
+/** The required keys by Secret type. */
 const secretKeys: Readonly<Record<string, readonly string[]>> = {
   "kubernetes.io/tls": ["tls.crt", "tls.key"],
   "kubernetes.io/ssh-auth": ["ssh-privatekey"],
@@ -46,7 +46,7 @@ const secretKeys: Readonly<Record<string, readonly string[]>> = {
   "kubernetes.io/dockercfg": [".dockercfg"],
 };
 
-function dockerFaults(key: string, value: string): Faults {
+function dockerErrors(key: string, value: string): FieldErrors {
   try {
     JSON.parse(Buffer.from(value, "base64").toString());
     return [];
@@ -55,53 +55,53 @@ function dockerFaults(key: string, value: string): Faults {
   }
 }
 
-export function secretFaults(secret: KubeObject): Faults {
+export function secretErrors(secret: KubeObject): FieldErrors {
   const data = mapAt(secret, "data");
   const type = textAt(secret, "type");
-  const faults: FieldError[] = [...keyFaults("data", data)];
-  if (base64Bytes(Object.values(data)) > maxDataBytes) faults.push(tooLong("data", maxDataBytes));
+  const errors: FieldError[] = [...keyErrors("data", data)];
+  if (base64Bytes(Object.values(data)) > maxDataBytes) errors.push(tooLong("data", maxDataBytes));
   for (const key of secretKeys[type] ?? []) {
-    if (data[key] === undefined) faults.push(required(`data[${key}]`));
-    else if (type.startsWith("kubernetes.io/docker")) faults.push(...dockerFaults(key, textAt(data, key)));
+    if (data[key] === undefined) errors.push(required(`data[${key}]`));
+    else if (type.startsWith("kubernetes.io/docker")) errors.push(...dockerErrors(key, textAt(data, key)));
   }
   if (type === "kubernetes.io/basic-auth" && data["username"] === undefined && data["password"] === undefined)
-    faults.push(required("data[username]"), required("data[password]"));
+    errors.push(required("data[username]"), required("data[password]"));
   const account = "kubernetes.io/service-account.name";
   if (type === "kubernetes.io/service-account-token" && (secret.metadata.annotations?.[account] ?? "") === "")
-    faults.push(required(`metadata.annotations[${account}]`));
-  return faults;
+    errors.push(required(`metadata.annotations[${account}]`));
+  return errors;
 }
 
-export function secretUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
-  return [...unchanged("type", next["type"], previous["type"]), ...frozenFaults(next, previous, ["data"])];
+export function secretUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
+  return [...unchanged("type", next["type"], previous["type"]), ...frozenErrors(next, previous, ["data"])];
 }
 
-export function priorityClassFaults(priority: KubeObject): Faults {
+export function priorityClassErrors(priority: KubeObject): FieldErrors {
   const value = Number(at(priority, "value") ?? 0);
   const isSystem = (priority.metadata.name ?? "").startsWith("system-");
   if (isSystem || value <= 1_000_000_000) return [];
   return [forbidden("value", "maximum allowed value of a user defined priority is 1000000000")];
 }
 
-export function priorityClassUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
+export function priorityClassUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   return ["value", "preemptionPolicy"].flatMap((field) =>
     equal(next[field], previous[field]) ? [] : [forbidden(field, `may not be changed in an update.`)],
   );
 }
 
-/** Fields of a class that others rely on. */
-export function storageClassUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
+/** Refuses changes of immutable fields. */
+export function storageClassUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   const text = "updates to ";
-  const faults: FieldError[] = [];
+  const errors: FieldError[] = [];
   for (const field of ["parameters", "provisioner", "reclaimPolicy"])
     if (!equal(next[field] ?? {}, previous[field] ?? {}))
-      faults.push(forbidden(field, `${text}${field} are forbidden.`));
-  return [...faults, ...unchanged("volumeBindingMode", next["volumeBindingMode"], previous["volumeBindingMode"])];
+      errors.push(forbidden(field, `${text}${field} are forbidden.`));
+  return [...errors, ...unchanged("volumeBindingMode", next["volumeBindingMode"], previous["volumeBindingMode"])];
 }
 
-export function storageClassFaults(storageClass: KubeObject): Faults {
-  const faults: FieldError[] = textAt(storageClass, "provisioner") === "" ? [required("provisioner")] : [];
+export function storageClassErrors(storageClass: KubeObject): FieldErrors {
+  const errors: FieldError[] = textAt(storageClass, "provisioner") === "" ? [required("provisioner")] : [];
   return isMap(at(storageClass, "parameters")) || at(storageClass, "parameters") === undefined
-    ? faults
-    : [...faults, required("parameters")];
+    ? errors
+    : [...errors, required("parameters")];
 }

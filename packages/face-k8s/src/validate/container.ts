@@ -1,71 +1,71 @@
 import { duplicate, forbidden, invalid, notFoundField, required, type FieldError } from "../api/field-error.ts";
 import { at, isMap, listAt, textAt } from "../api/object.ts";
 import { checkLabelName } from "../api/names.ts";
-import { type Faults, invalidEach, oneOf } from "./faults.ts";
+import { type FieldErrors, invalidEach, oneOf } from "./checks.ts";
 import { validInnerPath, withoutSteps } from "./files.ts";
-import { lifecycleFaults, noLifecycleFaults } from "./handlers.ts";
-import { containerPortFaults, hostPortFaults } from "./ports.ts";
-import { resizeFaults, resourceFaults } from "./resources.ts";
-import { containerSecurityFaults } from "./security.ts";
-import { variableFaults, variableSourceFaults } from "./variables.ts";
+import { lifecycleErrors, noLifecycleErrors } from "./handlers.ts";
+import { containerPortErrors, hostPortErrors } from "./ports.ts";
+import { resizeErrors, resourceErrors } from "./resources.ts";
+import { containerSecurityErrors } from "./security.ts";
+import { variableErrors, variableSourceErrors } from "./variables.ts";
 
-/** What the containers of one pod are checked against. */
-export interface PodParts {
+/** The pod-level context for validating containers. */
+export interface PodContext {
   readonly volumes: ReadonlyMap<string, unknown>;
-  /** The names of devices that the pod claims. */
+  /** The names of the pod's resource claims. */
   readonly claims: readonly string[];
   readonly graceSeconds: number;
   readonly restartPolicy: string;
-  /** Whether the users of its containers are those of the node. */
+  /** The pod's `hostUsers`. */
   readonly sharesUsers: boolean;
   readonly isTemplate: boolean;
 }
 
-function propagationFaults(path: string, mount: unknown, container: unknown): Faults {
+function propagationErrors(path: string, mount: unknown, container: unknown): FieldErrors {
   const propagation = at(mount, "mountPropagation");
   const isPrivileged = at(container, "securityContext", "privileged") === true;
-  const faults: FieldError[] = [
+  const errors: FieldError[] = [
     ...oneOf(`${path}.mountPropagation`, propagation, ["Bidirectional", "HostToContainer", "None"], true),
   ];
   if (propagation === "Bidirectional" && !isPrivileged) {
     const text = "Bidirectional mount propagation is available only to privileged containers";
-    faults.push(forbidden(`${path}.mountPropagation`, text));
+    errors.push(forbidden(`${path}.mountPropagation`, text));
   }
   const recursive = textAt(mount, "recursiveReadOnly");
   const own = `${path}.recursiveReadOnly`;
-  faults.push(...oneOf(own, recursive, ["Disabled", "Enabled", "IfPossible"], true));
-  if (recursive !== "Enabled" && recursive !== "IfPossible") return faults;
-  if (at(mount, "readOnly") !== true) faults.push(forbidden(own, "may only be specified when readOnly is true"));
+  errors.push(...oneOf(own, recursive, ["Disabled", "Enabled", "IfPossible"], true));
+  if (recursive !== "Enabled" && recursive !== "IfPossible") return errors;
+  if (at(mount, "readOnly") !== true) errors.push(forbidden(own, "may only be specified when readOnly is true"));
   if (propagation !== undefined && propagation !== "None")
-    faults.push(forbidden(own, "may only be specified when mountPropagation is None or not specified"));
-  return faults;
+    errors.push(forbidden(own, "may only be specified when mountPropagation is None or not specified"));
+  return errors;
 }
 
-function mountFaults(path: string, container: unknown, volumes: ReadonlyMap<string, unknown>): Faults {
+function mountErrors(path: string, container: unknown, volumes: ReadonlyMap<string, unknown>): FieldErrors {
   const devices = listAt(container, "volumeDevices");
   const places = new Set<string>();
   return listAt(container, "volumeMounts").flatMap((mount, index) => {
     const own = `${path}[${index}]`;
     const [name, place] = [textAt(mount, "name"), textAt(mount, "mountPath")];
     const [inner, pattern] = [textAt(mount, "subPath"), textAt(mount, "subPathExpr")];
-    const faults: FieldError[] = name === "" ? [required(`${own}.name`)] : [];
-    if (!volumes.has(name)) faults.push(notFoundField(`${own}.name`, name));
-    if (place === "") faults.push(required(`${own}.mountPath`));
-    if (places.has(place)) faults.push(invalid(`${own}.mountPath`, place, "must be unique"));
+    const errors: FieldError[] = name === "" ? [required(`${own}.name`)] : [];
+    if (!volumes.has(name)) errors.push(notFoundField(`${own}.name`, name));
+    if (place === "") errors.push(required(`${own}.mountPath`));
+    if (places.has(place)) errors.push(invalid(`${own}.mountPath`, place, "must be unique"));
     places.add(place);
     if (devices.some((device) => textAt(device, "name") === name))
-      faults.push(invalid(`${own}.name`, name, "must not already exist in volumeDevices"));
+      errors.push(invalid(`${own}.name`, name, "must not already exist in volumeDevices"));
     if (devices.some((device) => textAt(device, "devicePath") === place))
-      faults.push(invalid(`${own}.mountPath`, place, "must not already exist as a path in volumeDevices"));
-    // Kubernetes leaves out which of the mounts it is.
-    faults.push(...validInnerPath(`${path}.subPath`, inner), ...validInnerPath(`${path}.subPathExpr`, pattern));
+      errors.push(invalid(`${own}.mountPath`, place, "must not already exist as a path in volumeDevices"));
+    // Kubernetes omits the mount's index here.
+    errors.push(...validInnerPath(`${path}.subPath`, inner), ...validInnerPath(`${path}.subPathExpr`, pattern));
     if (inner !== "" && pattern !== "")
-      faults.push(invalid(`${own}.subPathExpr`, pattern, "subPathExpr and subPath are mutually exclusive"));
-    return [...faults, ...propagationFaults(path, mount, container)];
+      errors.push(invalid(`${own}.subPathExpr`, pattern, "subPathExpr and subPath are mutually exclusive"));
+    return [...errors, ...propagationErrors(path, mount, container)];
   });
 }
 
-function deviceFaults(path: string, container: unknown, volumes: ReadonlyMap<string, unknown>): Faults {
+function deviceErrors(path: string, container: unknown, volumes: ReadonlyMap<string, unknown>): FieldErrors {
   const mounts = listAt(container, "volumeMounts");
   const [names, places] = [new Set<string>(), new Set<string>()];
   return listAt(container, "volumeDevices").flatMap((device, index) => {
@@ -73,109 +73,109 @@ function deviceFaults(path: string, container: unknown, volumes: ReadonlyMap<str
     const [name, place] = [textAt(device, "name"), textAt(device, "devicePath")];
     const volume = volumes.get(name);
     const isClaim = isMap(at(volume, "persistentVolumeClaim")) || isMap(at(volume, "ephemeral"));
-    const faults: FieldError[] = name === "" ? [required(`${own}.name`)] : [];
-    if (names.has(name)) faults.push(invalid(`${own}.name`, name, "must be unique"));
-    if (volume === undefined) faults.push(notFoundField(`${own}.name`, name));
+    const errors: FieldError[] = name === "" ? [required(`${own}.name`)] : [];
+    if (names.has(name)) errors.push(invalid(`${own}.name`, name, "must be unique"));
+    if (volume === undefined) errors.push(notFoundField(`${own}.name`, name));
     else if (!isClaim) {
       const text = "can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode";
-      faults.push(invalid(`${own}.name`, name, text));
+      errors.push(invalid(`${own}.name`, name, text));
     }
-    if (place === "") faults.push(required(`${own}.devicePath`));
-    if (places.has(place)) faults.push(invalid(`${own}.devicePath`, place, "must be unique"));
+    if (place === "") errors.push(required(`${own}.devicePath`));
+    if (places.has(place)) errors.push(invalid(`${own}.devicePath`, place, "must be unique"));
     if (withoutSteps("", place).length > 0)
-      faults.push(invalid(`${own}.devicePath`, place, "can not contain backsteps ('..')"));
+      errors.push(invalid(`${own}.devicePath`, place, "can not contain backsteps ('..')"));
     if (mounts.some((mount) => textAt(mount, "name") === name))
-      faults.push(invalid(`${own}.name`, name, "must not already exist in volumeMounts"));
+      errors.push(invalid(`${own}.name`, name, "must not already exist in volumeMounts"));
     names.add(name);
     places.add(place);
-    return faults;
+    return errors;
   });
 }
 
-/** Checks what every container has. */
-function commonFaults(path: string, container: unknown, parts: PodParts): Faults {
+/** Validates the fields common to all container types. */
+function commonErrors(path: string, container: unknown, parts: PodContext): FieldErrors {
   const [name, image] = [textAt(container, "name"), textAt(container, "image")];
-  const faults: FieldError[] =
+  const errors: FieldError[] =
     name === "" ? [required(`${path}.name`)] : [...invalidEach(`${path}.name`, name, checkLabelName(name))];
   // A container with a command and no image runs as a process of its node.
-  if (image === "" && listAt(container, "command").length === 0) faults.push(required(`${path}.image`));
+  if (image === "" && listAt(container, "command").length === 0) errors.push(required(`${path}.image`));
   if (!parts.isTemplate && image.trim() !== image)
-    faults.push(invalid(`${path}.image`, image, "must not have leading or trailing whitespace"));
+    errors.push(invalid(`${path}.image`, image, "must not have leading or trailing whitespace"));
   return [
-    ...faults,
+    ...errors,
     ...oneOf(`${path}.terminationMessagePolicy`, at(container, "terminationMessagePolicy"), [
       "File",
       "FallbackToLogsOnError",
     ]),
-    ...containerPortFaults(`${path}.ports`, listAt(container, "ports")),
-    ...variableFaults(`${path}.env`, listAt(container, "env")),
-    ...variableSourceFaults(`${path}.envFrom`, listAt(container, "envFrom")),
-    ...mountFaults(`${path}.volumeMounts`, container, parts.volumes),
-    ...deviceFaults(`${path}.volumeDevices`, container, parts.volumes),
+    ...containerPortErrors(`${path}.ports`, listAt(container, "ports")),
+    ...variableErrors(`${path}.env`, listAt(container, "env")),
+    ...variableSourceErrors(`${path}.envFrom`, listAt(container, "envFrom")),
+    ...mountErrors(`${path}.volumeMounts`, container, parts.volumes),
+    ...deviceErrors(`${path}.volumeDevices`, container, parts.volumes),
     ...oneOf(`${path}.imagePullPolicy`, at(container, "imagePullPolicy"), ["Always", "IfNotPresent", "Never"]),
-    ...resourceFaults(`${path}.resources`, at(container, "resources"), parts.claims),
-    ...resizeFaults(`${path}.resizePolicy`, listAt(container, "resizePolicy"), parts.restartPolicy),
-    ...containerSecurityFaults(`${path}.securityContext`, at(container, "securityContext"), parts.sharesUsers),
+    ...resourceErrors(`${path}.resources`, at(container, "resources"), parts.claims),
+    ...resizeErrors(`${path}.resizePolicy`, listAt(container, "resizePolicy"), parts.restartPolicy),
+    ...containerSecurityErrors(`${path}.securityContext`, at(container, "securityContext"), parts.sharesUsers),
   ];
 }
 
-/** Adds a name to those that are taken; a fault where it is one of them. */
-function takeName(path: string, container: unknown, taken: Set<string>): Faults {
+/** Records a name, and reports a duplicate. */
+function takeName(path: string, container: unknown, taken: Set<string>): FieldErrors {
   const name = textAt(container, "name");
   const isTaken = taken.has(name);
   if (name !== "") taken.add(name);
   return isTaken ? [duplicate(`${path}.name`, name)] : [];
 }
 
-/** Checks the containers that run side by side. Their names are added to `taken`. */
-export function containerFaults(
+/** Validates regular containers and adds their names to `taken`. */
+export function containerErrors(
   path: string,
   containers: readonly unknown[],
-  parts: PodParts,
+  parts: PodContext,
   taken: Set<string>,
-): Faults {
+): FieldErrors {
   if (containers.length === 0) return [required(path)];
-  const faults = containers.flatMap((container, index) => {
+  const errors = containers.flatMap((container, index) => {
     const own = `${path}[${index}]`;
     return [
-      ...commonFaults(own, container, parts),
+      ...commonErrors(own, container, parts),
       ...takeName(own, container, taken),
-      ...lifecycleFaults(own, container, parts.graceSeconds),
+      ...lifecycleErrors(own, container, parts.graceSeconds),
       ...oneOf(`${own}.restartPolicy`, at(container, "restartPolicy"), ["Always", "Never", "OnFailure"], true),
     ];
   });
-  return [...faults, ...hostPortFaults(path, containers)];
+  return [...errors, ...hostPortErrors(path, containers)];
 }
 
-/** Checks the containers that run before the others, or beside them for as long as they run. */
-export function initContainerFaults(
+/** Validates init containers and sidecars. */
+export function initContainerErrors(
   path: string,
   containers: readonly unknown[],
-  parts: PodParts,
+  parts: PodContext,
   taken: Set<string>,
-): Faults {
+): FieldErrors {
   return containers.flatMap((container, index) => {
     const own = `${path}[${index}]`;
     const isSidecar = at(container, "restartPolicy") === "Always";
     return [
-      ...commonFaults(own, container, parts),
+      ...commonErrors(own, container, parts),
       ...oneOf(`${own}.restartPolicy`, at(container, "restartPolicy"), ["Always", "Never", "OnFailure"], true),
       ...takeName(own, container, taken),
-      ...hostPortFaults(path, [container]),
-      ...(isSidecar ? lifecycleFaults(own, container, parts.graceSeconds) : noLifecycleFaults(own, container)),
+      ...hostPortErrors(path, [container]),
+      ...(isSidecar ? lifecycleErrors(own, container, parts.graceSeconds) : noLifecycleErrors(own, container)),
     ];
   });
 }
 
 const notForDebugging = ["lifecycle", "livenessProbe", "ports", "readinessProbe", "resources", "startupProbe"];
 
-/** Checks the containers that are added to a running pod to look into it. */
-export function debugContainerFaults(
+/** Validates ephemeral containers. */
+export function ephemeralContainerErrors(
   path: string,
   containers: readonly unknown[],
-  parts: PodParts,
+  parts: PodContext,
   taken: Set<string>,
-): Faults {
+): FieldErrors {
   const targets = new Set(taken);
   const text = "cannot be set for an Ephemeral Container";
   return containers.flatMap((container, index) => {
@@ -186,7 +186,7 @@ export function debugContainerFaults(
       return typeof value === "object" && value !== null && Object.keys(value).length > 0;
     };
     return [
-      ...commonFaults(own, container, parts),
+      ...commonErrors(own, container, parts),
       ...takeName(own, container, taken),
       ...(target !== "" && !targets.has(target) ? [notFoundField(`${own}.targetContainerName`, target)] : []),
       ...notForDebugging.filter(isSet).map((field) => forbidden(`${own}.${field}`, text)),

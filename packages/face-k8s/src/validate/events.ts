@@ -1,34 +1,34 @@
 import { invalid, required, type FieldError } from "../api/field-error.ts";
 import { type KubeObject, textAt } from "../api/object.ts";
 import { checkQualifiedName } from "../api/names.ts";
-import { type Faults, invalidEach } from "./faults.ts";
+import { type FieldErrors, invalidEach } from "./checks.ts";
 
-/** Texts of events that say when they happened to the microsecond, with their greatest length. */
+/** The length limits for events with `eventTime`. */
 const texts: readonly (readonly [string, number])[] = [
   ["reportingInstance", 128],
   ["action", 128],
   ["reason", 128],
 ];
 
-/** An event lies where what it tells of lies. */
-export function eventFaults(event: KubeObject): Faults {
+/** An event must be in the namespace of its object. */
+export function eventErrors(event: KubeObject): FieldErrors {
   const { namespace = "" } = event.metadata;
   const about = textAt(event, "involvedObject", "namespace");
   const isPrecise = textAt(event, "eventTime") !== "";
   const homes = isPrecise ? ["default", "kube-system"] : ["default"];
   const isHome = about === "" ? homes.includes(namespace) : isPrecise || about === namespace;
-  const faults: FieldError[] = isHome
+  const errors: FieldError[] = isHome
     ? []
     : [invalid("involvedObject.namespace", about, "does not match event.namespace")];
-  if (!isPrecise) return faults;
+  if (!isPrecise) return errors;
   const reporter = textAt(event, "reportingComponent");
-  if (reporter === "") faults.push(required("reportingController"));
-  faults.push(...invalidEach("reportingController", reporter, checkQualifiedName(reporter)));
+  if (reporter === "") errors.push(required("reportingController"));
+  errors.push(...invalidEach("reportingController", reporter, checkQualifiedName(reporter)));
   for (const [field, max] of texts) {
     const text = textAt(event, field);
-    if (text === "") faults.push(required(field));
-    if (text.length > max) faults.push(invalid(field, "", `can have at most ${max} characters`));
+    if (text === "") errors.push(required(field));
+    if (text.length > max) errors.push(invalid(field, "", `can have at most ${max} characters`));
   }
-  if (textAt(event, "message").length > 1024) faults.push(invalid("message", "", "can have at most 1024 characters"));
-  return faults;
+  if (textAt(event, "message").length > 1024) errors.push(invalid("message", "", "can have at most 1024 characters"));
+  return errors;
 }

@@ -2,9 +2,9 @@ import { compareQuantities } from "../schema/index.ts";
 import { invalid, required, unsupported } from "../api/field-error.ts";
 import { at, isMap, textAt, scalarText } from "../api/object.ts";
 import { checkQualifiedName } from "../api/names.ts";
-import { type Faults, invalidEach } from "./faults.ts";
+import { type FieldErrors, invalidEach } from "./checks.ts";
 
-/** Fields of a pod that its containers can see in variables. */
+/** Downward API fields for environment variables. */
 export const variableFields: readonly string[] = [
   "metadata.name",
   "metadata.namespace",
@@ -17,7 +17,7 @@ export const variableFields: readonly string[] = [
   "status.podIPs",
 ];
 
-/** Fields of a pod that its containers can see in files. */
+/** Downward API fields for volumes. */
 export const fileFields: readonly string[] = [
   "metadata.annotations",
   "metadata.labels",
@@ -31,7 +31,7 @@ const resourceFields = ["limits", "requests"].flatMap((part) => resources.map((n
 const sizes = ["1", "1k", "1M", "1G", "1T", "1P", "1E", "1Ki", "1Mi", "1Gi", "1Ti", "1Pi", "1Ei"];
 
 /** A reference to a field of the pod. */
-export function fieldReferenceFaults(path: string, reference: unknown, fields: readonly string[]): Faults {
+export function fieldReferenceErrors(path: string, reference: unknown, fields: readonly string[]): FieldErrors {
   const place = textAt(reference, "fieldPath");
   if (place === "") return [required(`${path}.fieldPath`)];
   const [, map, key = ""] = /^(metadata\.(?:labels|annotations))\['(.*)'\]$/.exec(place) ?? [];
@@ -44,7 +44,7 @@ export function fieldReferenceFaults(path: string, reference: unknown, fields: r
     : [invalid(`${path}.fieldPath`, place, `error converting fieldPath: field label not supported: ${place}`)];
 }
 
-function divisorFaults(path: string, resource: string, divisor: string): Faults {
+function divisorErrors(path: string, resource: string, divisor: string): FieldErrors {
   if (divisor === "" || compareQuantities(divisor, "0") === 0) return [];
   const name = resource.slice(resource.indexOf(".") + 1);
   if (name === "cpu")
@@ -59,12 +59,12 @@ function divisorFaults(path: string, resource: string, divisor: string): Faults 
   ];
 }
 
-/** A reference to what a container asks for or may use. */
-export function resourceReferenceFaults(path: string, reference: unknown, isFile: boolean): Faults {
+/** Validates a `resourceFieldRef`. */
+export function resourceReferenceErrors(path: string, reference: unknown, isFile: boolean): FieldErrors {
   if (!isMap(reference)) return [];
   const resource = textAt(reference, "resource");
   const isKnown = resourceFields.includes(resource) || /^(limits|requests)\.hugepages-/.test(resource);
-  const faults =
+  const errors =
     isFile && textAt(reference, "containerName") === ""
       ? [required(`${path}.containerName`)]
       : resource === ""
@@ -72,5 +72,5 @@ export function resourceReferenceFaults(path: string, reference: unknown, isFile
         : isKnown
           ? []
           : [unsupported(`${path}.resource`, resource, resourceFields)];
-  return [...faults, ...divisorFaults(`${path}.divisor`, resource, scalarText(at(reference, "divisor"), ""))];
+  return [...errors, ...divisorErrors(`${path}.divisor`, resource, scalarText(at(reference, "divisor"), ""))];
 }

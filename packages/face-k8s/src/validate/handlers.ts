@@ -1,12 +1,12 @@
 import { forbidden, invalid, required, type FieldError } from "../api/field-error.ts";
 import { at, isMap, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkHeaderName } from "../api/names.ts";
-import { type Faults, invalidEach, notNegative, oneOf, positive, validPort } from "./faults.ts";
+import { type FieldErrors, invalidEach, notNegative, oneOf, positive, validPort } from "./checks.ts";
 import { validTargetPort } from "./ports.ts";
 
 const types = ["exec", "httpGet", "tcpSocket", "grpc", "sleep"];
 
-function actionFaults(path: string, type: string, action: unknown, graceSeconds: number): Faults {
+function actionErrors(path: string, type: string, action: unknown, graceSeconds: number): FieldErrors {
   switch (type) {
     case "exec":
       return listAt(action, "command").length === 0 ? [required(`${path}.command`)] : [];
@@ -33,48 +33,48 @@ function actionFaults(path: string, type: string, action: unknown, graceSeconds:
   }
 }
 
-function handlerFaults(path: string, handler: unknown, graceSeconds: number): Faults {
+function handlerErrors(path: string, handler: unknown, graceSeconds: number): FieldErrors {
   const [type, ...others] = types.filter((one) => isMap(at(handler, one)));
   if (type === undefined) return [required(path, "must specify a handler type")];
   return [
-    ...actionFaults(`${path}.${type}`, type, mapAt(handler, type), graceSeconds),
+    ...actionErrors(`${path}.${type}`, type, mapAt(handler, type), graceSeconds),
     ...others.map((other) => forbidden(`${path}.${other}`, "may not specify more than 1 handler type")),
   ];
 }
 
 const counts = ["initialDelaySeconds", "timeoutSeconds", "periodSeconds", "successThreshold", "failureThreshold"];
 
-function probeFaults(path: string, probe: unknown, graceSeconds: number): Faults {
+function probeErrors(path: string, probe: unknown, graceSeconds: number): FieldErrors {
   if (!isMap(probe)) return [];
   const grace = probe["terminationGracePeriodSeconds"];
   const successes = probe["successThreshold"] ?? 1;
   const isReadiness = path.endsWith("readinessProbe");
-  const faults: FieldError[] = [
-    ...handlerFaults(path, probe, graceSeconds),
+  const errors: FieldError[] = [
+    ...handlerErrors(path, probe, graceSeconds),
     ...counts.flatMap((field) => notNegative(`${path}.${field}`, probe[field])),
     ...positive(`${path}.terminationGracePeriodSeconds`, grace),
   ];
   if (isReadiness && grace !== undefined)
-    faults.push(invalid(`${path}.terminationGracePeriodSeconds`, grace, "must not be set for readinessProbes"));
-  if (!isReadiness && successes !== 1) faults.push(invalid(`${path}.successThreshold`, successes, "must be 1"));
-  return faults;
+    errors.push(invalid(`${path}.terminationGracePeriodSeconds`, grace, "must not be set for readinessProbes"));
+  if (!isReadiness && successes !== 1) errors.push(invalid(`${path}.successThreshold`, successes, "must be 1"));
+  return errors;
 }
 
-/** Checks what is done when a container starts and stops, and how it is seen to be alive. */
-export function lifecycleFaults(path: string, container: unknown, graceSeconds: number): Faults {
+/** Validates lifecycle hooks and probes. */
+export function lifecycleErrors(path: string, container: unknown, graceSeconds: number): FieldErrors {
   const lifecycle = mapAt(container, "lifecycle");
   return [
     ...["postStart", "preStop"].flatMap((event) =>
-      isMap(lifecycle[event]) ? handlerFaults(`${path}.lifecycle.${event}`, lifecycle[event], graceSeconds) : [],
+      isMap(lifecycle[event]) ? handlerErrors(`${path}.lifecycle.${event}`, lifecycle[event], graceSeconds) : [],
     ),
     ...["livenessProbe", "readinessProbe", "startupProbe"].flatMap((probe) =>
-      probeFaults(`${path}.${probe}`, at(container, probe), graceSeconds),
+      probeErrors(`${path}.${probe}`, at(container, probe), graceSeconds),
     ),
   ];
 }
 
-/** Containers that end before the others start have no life to watch. */
-export function noLifecycleFaults(path: string, container: unknown): Faults {
+/** Plain init containers may have neither hooks nor probes. */
+export function noLifecycleErrors(path: string, container: unknown): FieldErrors {
   const text = "may not be set for init containers without restartPolicy=Always";
   return ["lifecycle", "livenessProbe", "readinessProbe", "startupProbe"].flatMap((field) =>
     isMap(at(container, field)) ? [forbidden(`${path}.${field}`, text)] : [],

@@ -1,8 +1,8 @@
 import { duplicate, invalid, required, tooMany, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, copy, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkQualifiedName } from "../api/names.ts";
-import { type Faults, invalidEach, notNegative, oneOf, unchanged } from "./faults.ts";
-import { templateFaults } from "./pod.ts";
+import { type FieldErrors, invalidEach, notNegative, oneOf, unchanged } from "./checks.ts";
+import { templateErrors } from "./pod.ts";
 import { scheduleText } from "./schedules.ts";
 
 const counts = [
@@ -19,45 +19,45 @@ function valid(values: readonly string[]): string {
   return `valid values: [${values.map((value) => JSON.stringify(value)).join(" ")}]`;
 }
 
-function choice(path: string, value: string, values: readonly string[]): Faults {
+function choice(path: string, value: string, values: readonly string[]): FieldErrors {
   if (value === "") return [required(path, valid(values))];
   return values.includes(value) ? [] : [unsupported(path, value, values)];
 }
 
-function exitCodeFaults(path: string, pattern: unknown, containers: readonly string[]): Faults {
+function exitCodeErrors(path: string, pattern: unknown, containers: readonly string[]): FieldErrors {
   const [operator, name] = [textAt(pattern, "operator"), at(pattern, "containerName")];
   const values = listAt(pattern, "values") as readonly number[];
-  const faults: FieldError[] = [...choice(`${path}.operator`, operator, ["In", "NotIn"])];
+  const errors: FieldError[] = [...choice(`${path}.operator`, operator, ["In", "NotIn"])];
   if (typeof name === "string" && !containers.includes(name)) {
     const text = "must be one of the container or initContainer names in the pod template";
-    faults.push(invalid(`${path}.containerName`, name, text));
+    errors.push(invalid(`${path}.containerName`, name, text));
   }
-  if (values.length === 0) faults.push(invalid(`${path}.values`, values, "at least one value is required"));
-  if (values.length > 255) faults.push(tooMany(`${path}.values`, values.length, 255));
+  if (values.length === 0) errors.push(invalid(`${path}.values`, values, "at least one value is required"));
+  if (values.length > 255) errors.push(tooMany(`${path}.values`, values.length, 255));
   for (const [index, value] of values.entries()) {
     const own = `${path}.values[${index}]`;
-    if (operator === "In" && value === 0) faults.push(invalid(own, value, "must not be 0 for the In operator"));
-    if (values.indexOf(value) < index) faults.push(duplicate(own, value));
+    if (operator === "In" && value === 0) errors.push(invalid(own, value, "must not be 0 for the In operator"));
+    if (values.indexOf(value) < index) errors.push(duplicate(own, value));
   }
   const isOrdered = values.every((value, index) => index === 0 || (values[index - 1] as number) <= value);
-  return isOrdered ? faults : [...faults, invalid(`${path}.values`, values, "must be ordered")];
+  return isOrdered ? errors : [...errors, invalid(`${path}.values`, values, "must be ordered")];
 }
 
-/** Checks what is done when pods fail. */
-function failureFaults(path: string, spec: unknown): Faults {
+/** Validates the handling of pod failures. */
+function failureErrors(path: string, spec: unknown): FieldErrors {
   const rules = listAt(spec, "podFailurePolicy", "rules");
   const podSpec = at(spec, "template", "spec");
   const containers = [...listAt(podSpec, "containers"), ...listAt(podSpec, "initContainers")].map((one) =>
     textAt(one, "name"),
   );
-  const faults = rules.flatMap((rule, index) => {
+  const errors = rules.flatMap((rule, index) => {
     const own = `${path}.rules[${index}]`;
     const action = textAt(rule, "action");
     const [codes, conditions] = [at(rule, "onExitCodes"), listAt(rule, "onPodConditions")];
     const found: FieldError[] = [...choice(`${own}.action`, action, ["Count", "FailIndex", "FailJob", "Ignore"])];
     if (action === "FailIndex" && at(spec, "backoffLimitPerIndex") === undefined)
       found.push(invalid(`${own}.action`, action, "requires the backoffLimitPerIndex to be set"));
-    if (isMap(codes)) found.push(...exitCodeFaults(`${own}.onExitCodes`, codes, containers));
+    if (isMap(codes)) found.push(...exitCodeErrors(`${own}.onExitCodes`, codes, containers));
     for (const [place, condition] of conditions.entries()) {
       const type = textAt(condition, "type");
       const where = `${own}.onPodConditions[${place}]`;
@@ -74,58 +74,58 @@ function failureFaults(path: string, spec: unknown): Faults {
       found.push({ path: own, fault: "invalid", text: `Invalid value: ${text}` });
     return found;
   });
-  return rules.length > 20 ? [tooMany(`${path}.rules`, rules.length, 20), ...faults] : faults;
+  return rules.length > 20 ? [tooMany(`${path}.rules`, rules.length, 20), ...errors] : errors;
 }
 
-function modeFaults(path: string, spec: unknown): Faults {
+function modeErrors(path: string, spec: unknown): FieldErrors {
   const mode = at(spec, "completionMode");
-  const faults: FieldError[] = [...oneOf(`${path}.completionMode`, mode, ["NonIndexed", "Indexed"], true)];
+  const errors: FieldError[] = [...oneOf(`${path}.completionMode`, mode, ["NonIndexed", "Indexed"], true)];
   const isIndexed = mode === "Indexed";
   const [completions, failed] = [at(spec, "completions"), at(spec, "maxFailedIndexes")];
   if (isIndexed && completions === undefined)
-    faults.push(required(`${path}.completions`, "when completion mode is Indexed"));
+    errors.push(required(`${path}.completions`, "when completion mode is Indexed"));
   const parallelism = at(spec, "parallelism");
   if (isIndexed && typeof parallelism === "number" && parallelism > 100_000) {
     const text = "must be less than or equal to 100000 when completion mode is Indexed";
-    faults.push(invalid(`${path}.parallelism`, parallelism, text));
+    errors.push(invalid(`${path}.parallelism`, parallelism, text));
   }
   if (isIndexed && typeof failed === "number" && typeof completions === "number" && failed > completions)
-    faults.push(invalid(`${path}.maxFailedIndexes`, failed, "must be less than or equal to completions"));
-  if (isIndexed) return faults;
+    errors.push(invalid(`${path}.maxFailedIndexes`, failed, "must be less than or equal to completions"));
+  if (isIndexed) return errors;
   for (const field of ["backoffLimitPerIndex", "maxFailedIndexes"])
     if (at(spec, field) !== undefined)
-      faults.push(invalid(`${path}.${field}`, at(spec, field), "requires indexed completion mode"));
+      errors.push(invalid(`${path}.${field}`, at(spec, field), "requires indexed completion mode"));
   if (isMap(at(spec, "successPolicy")))
-    faults.push(invalid(`${path}.successPolicy`, at(spec, "successPolicy"), "requires indexed completion mode"));
-  return faults;
+    errors.push(invalid(`${path}.successPolicy`, at(spec, "successPolicy"), "requires indexed completion mode"));
+  return errors;
 }
 
-function jobSpecFaults(path: string, spec: unknown): Faults {
+function jobSpecErrors(path: string, spec: unknown): FieldErrors {
   const hasPolicy = isMap(at(spec, "podFailurePolicy"));
   const policy = textAt(spec, "template", "spec", "restartPolicy");
   const where = `${path}.template.spec.restartPolicy`;
   const replacement = hasPolicy ? ["Failed"] : ["Failed", "TerminatingOrFailed"];
-  const faults: FieldError[] = [
+  const errors: FieldError[] = [
     ...counts.flatMap((field) => notNegative(`${path}.${field}`, at(spec, field))),
-    ...modeFaults(path, spec),
-    ...(hasPolicy ? failureFaults(`${path}.podFailurePolicy`, spec) : []),
+    ...modeErrors(path, spec),
+    ...(hasPolicy ? failureErrors(`${path}.podFailurePolicy`, spec) : []),
     ...oneOf(`${path}.podReplacementPolicy`, at(spec, "podReplacementPolicy"), replacement, true),
-    ...templateFaults(`${path}.template`, at(spec, "template")),
+    ...templateErrors(`${path}.template`, at(spec, "template")),
   ];
-  // The policy of a pod is not that of a job: leaving it out gives `Always`, which no job can have.
-  if (policy === "Always" || policy === "") faults.push(required(where, 'valid values: "OnFailure", "Never"'));
+  // The default restart policy, `Always`, is invalid for Jobs.
+  if (policy === "Always" || policy === "") errors.push(required(where, 'valid values: "OnFailure", "Never"'));
   else if (policy !== "OnFailure" && policy !== "Never")
-    faults.push(unsupported(where, policy, ["OnFailure", "Never"]));
+    errors.push(unsupported(where, policy, ["OnFailure", "Never"]));
   else if (hasPolicy && policy !== "Never")
-    faults.push(invalid(where, policy, 'only "Never" is supported when podFailurePolicy is specified'));
-  return faults;
+    errors.push(invalid(where, policy, 'only "Never" is supported when podFailurePolicy is specified'));
+  return errors;
 }
 
-export function jobFaults(job: KubeObject): Faults {
-  return jobSpecFaults("spec", job["spec"]);
+export function jobErrors(job: KubeObject): FieldErrors {
+  return jobSpecErrors("spec", job["spec"]);
 }
 
-/** What decides where the pods of a job run may change until it starts. */
+/** Removes the scheduling fields, which are mutable until the Job starts. */
 function withoutPlacement(template: unknown): Json {
   const rest = copy(mapAt(template));
   const spec = mapAt(rest, "spec");
@@ -136,7 +136,7 @@ function withoutPlacement(template: unknown): Json {
   return rest;
 }
 
-export function jobUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
+export function jobUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   const [now, before] = [next["spec"], previous["spec"]];
   const isWaiting = at(before, "suspend") === true && textAt(previous, "status", "startTime") === "";
   const part = (spec: unknown): unknown => (isWaiting ? withoutPlacement(at(spec, "template")) : at(spec, "template"));
@@ -155,7 +155,7 @@ export function jobUpdateFaults(next: KubeObject, previous: KubeObject): Faults 
   ];
 }
 
-function timeZoneFaults(zone: unknown): Faults {
+function timeZoneErrors(zone: unknown): FieldErrors {
   const path = "spec.timeZone";
   if (typeof zone !== "string") return [];
   if (zone === "") return [invalid(path, zone, "timeZone must be nil or non-empty string")];
@@ -171,7 +171,7 @@ function timeZoneFaults(zone: unknown): Faults {
   }
 }
 
-function scheduleFaults(schedule: string): Faults {
+function scheduleErrors(schedule: string): FieldErrors {
   const path = "spec.schedule";
   if (schedule === "") return [required(path)];
   const text = scheduleText(schedule);
@@ -182,18 +182,18 @@ function scheduleFaults(schedule: string): Faults {
   ];
 }
 
-export function cronJobFaults(cronJob: KubeObject): Faults {
+export function cronJobErrors(cronJob: KubeObject): FieldErrors {
   const spec = cronJob["spec"];
   const name = cronJob.metadata.name ?? "";
   const template = at(spec, "jobTemplate", "spec");
   const path = "spec.jobTemplate.spec";
   const selector = at(template, "selector");
   return [
-    ...scheduleFaults(textAt(spec, "schedule")),
+    ...scheduleErrors(textAt(spec, "schedule")),
     ...notNegative("spec.startingDeadlineSeconds", at(spec, "startingDeadlineSeconds")),
-    ...timeZoneFaults(at(spec, "timeZone")),
+    ...timeZoneErrors(at(spec, "timeZone")),
     ...oneOf("spec.concurrencyPolicy", at(spec, "concurrencyPolicy"), ["Allow", "Forbid", "Replace"]),
-    ...jobSpecFaults(path, template),
+    ...jobSpecErrors(path, template),
     ...(selector === undefined ? [] : [invalid(`${path}.selector`, selector, "`selector` will be auto-generated")]),
     ...(at(template, "manualSelector") === true ? [unsupported(`${path}.manualSelector`, true, ["nil", "false"])] : []),
     ...notNegative("spec.successfulJobsHistoryLimit", at(spec, "successfulJobsHistoryLimit")),

@@ -3,7 +3,7 @@ import { duplicate, forbidden, invalid, required, type FieldError } from "../api
 import { at, isMap, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkQualifiedName } from "../api/names.ts";
 import {
-  type Faults,
+  type FieldErrors,
   internalForm,
   invalidEach,
   notNegative,
@@ -11,10 +11,10 @@ import {
   positive,
   validIntOrPercent,
   validSelector,
-} from "./faults.ts";
-import { amountFaults, containerResourceFaults, quotaResourceFaults, resourceTypeFaults } from "./resources.ts";
+} from "./checks.ts";
+import { amountErrors, containerResourceErrors, quotaResourceErrors, resourceTypeErrors } from "./resources.ts";
 
-export function disruptionBudgetFaults(budget: KubeObject): Faults {
+export function disruptionBudgetErrors(budget: KubeObject): FieldErrors {
   const spec = budget["spec"];
   const [available, unavailable] = [at(spec, "minAvailable"), at(spec, "maxUnavailable")];
   const shown = internalForm(spec, ["MinAvailable", "Selector", "MaxUnavailable", "UnhealthyPodEvictionPolicy"]);
@@ -33,7 +33,7 @@ export function disruptionBudgetFaults(budget: KubeObject): Faults {
   ];
 }
 
-export function leaseFaults(lease: KubeObject): Faults {
+export function leaseErrors(lease: KubeObject): FieldErrors {
   const spec = lease["spec"];
   return [
     ...positive("spec.leaseDurationSeconds", at(spec, "leaseDurationSeconds")),
@@ -55,13 +55,13 @@ const opposites = [
 ] as const;
 const podResources = /^(pods|(requests\.|limits\.)?(cpu|memory))$/;
 
-/** True where a quota of some pods can limit that resource. */
+/** True if a quota scope supports the resource. */
 function canLimit(scope: string, resource: string): boolean {
   if (scope === "BestEffort") return resource === "pods";
   return resource.includes("/") || podResources.test(resource);
 }
 
-function scopeFaults(spec: unknown): Faults {
+function scopeErrors(spec: unknown): FieldErrors {
   const given = listAt(spec, "scopes") as readonly string[];
   const resources = Object.keys(mapAt(spec, "hard"));
   const refuse = (why: string): FieldError => invalid("spec.scopes", given, why);
@@ -79,54 +79,54 @@ function scopeFaults(spec: unknown): Faults {
 const onlyExists =
   "must be 'Exists' when scope is any of ResourceQuotaScopeTerminating, ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort or ResourceQuotaScopeCrossNamespacePodAffinity";
 
-function scopeSelectorFaults(spec: unknown): Faults {
+function scopeSelectorErrors(spec: unknown): FieldErrors {
   const path = "spec.scopeSelector.matchExpressions";
   return listAt(spec, "scopeSelector", "matchExpressions").flatMap((expression) => {
     const [scope, operator] = [textAt(expression, "scopeName"), textAt(expression, "operator")];
     const values = listAt(expression, "values");
-    const faults: FieldError[] = [];
-    if (!scopes.includes(scope)) faults.push(invalid(`${path}.scopeName`, scope, "unsupported scope"));
+    const errors: FieldError[] = [];
+    if (!scopes.includes(scope)) errors.push(invalid(`${path}.scopeName`, scope, "unsupported scope"));
     else if (scope !== "PriorityClass" && operator !== "Exists")
-      faults.push(invalid(`${path}.operator`, operator, onlyExists));
+      errors.push(invalid(`${path}.operator`, operator, onlyExists));
     if (operator === "In" || operator === "NotIn") {
       const text = "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector";
-      if (values.length === 0) faults.push(required(`${path}.values`, text));
+      if (values.length === 0) errors.push(required(`${path}.values`, text));
     } else if (operator !== "Exists" && operator !== "DoesNotExist")
-      faults.push(invalid(`${path}.operator`, operator, "not a valid selector operator"));
+      errors.push(invalid(`${path}.operator`, operator, "not a valid selector operator"));
     else if (values.length > 0) {
       const text = "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector";
-      faults.push(invalid(`${path}.values`, values, text));
+      errors.push(invalid(`${path}.values`, values, text));
     }
-    return faults;
+    return errors;
   });
 }
 
-export function quotaFaults(quota: KubeObject): Faults {
+export function quotaErrors(quota: KubeObject): FieldErrors {
   const spec = quota["spec"];
   return [
     ...Object.entries(mapAt(spec, "hard")).flatMap(([name, amount]) => [
-      ...quotaResourceFaults(`spec.hard[${name}]`, name),
-      ...amountFaults(`spec.hard[${name}]`, name, amount),
+      ...quotaResourceErrors(`spec.hard[${name}]`, name),
+      ...amountErrors(`spec.hard[${name}]`, name, amount),
     ]),
-    ...scopeFaults(spec),
-    ...scopeSelectorFaults(spec),
+    ...scopeErrors(spec),
+    ...scopeSelectorErrors(spec),
   ];
 }
 
-export function quotaUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
+export function quotaUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   const scopesOf = (object: KubeObject): ReadonlySet<unknown> => new Set(listAt(object, "spec", "scopes"));
   if (scopesOf(next).symmetricDifference(scopesOf(previous)).size === 0) return [];
   return [invalid("spec.scopes", listAt(next, "spec", "scopes"), "field is immutable")];
 }
 
-/** The amounts that a limit sets for one resource, each absent where it sets none. */
+/** The bounds and defaults of one resource. */
 type Amounts = Readonly<
   Record<"min" | "max" | "default" | "defaultRequest" | "maxLimitRequestRatio", string | undefined>
 >;
 
 const parts = ["max", "min", "default", "defaultRequest", "maxLimitRequestRatio"] as const;
 
-/** Pairs of amounts of which the first may not be more than the second, the part that is at fault, and what messages say. */
+/** Required orderings: the smaller field, the larger one, the field to blame, and the message. */
 const orders = [
   ["min", "max", "min", "min", "min value", "max value"],
   ["min", "defaultRequest", "defaultRequest", "defaultRequest", "min value", "default request value"],
@@ -136,7 +136,7 @@ const orders = [
   ["default", "max", "default", "max", "default value", "max value"],
 ] as const;
 
-function orderFaults(path: string, name: string, amounts: Amounts): Faults {
+function orderErrors(path: string, name: string, amounts: Amounts): FieldErrors {
   return orders.flatMap(([less, more, field, shown, lessText, moreText]) => {
     const [one, other] = [amounts[less], amounts[more]];
     if (one === undefined || other === undefined || compareQuantities(one, other) <= 0) return [];
@@ -146,45 +146,45 @@ function orderFaults(path: string, name: string, amounts: Amounts): Faults {
   });
 }
 
-function ratioFaults(path: string, name: string, { maxLimitRequestRatio: ratio, min, max }: Amounts): Faults {
+function ratioErrors(path: string, name: string, { maxLimitRequestRatio: ratio, min, max }: Amounts): FieldErrors {
   if (ratio === undefined) return [];
   const own = `${path}.maxLimitRequestRatio[${name}]`;
   const number = (text: string): number => Number(readQuantity(text)?.nano ?? 0n) / 1e9;
-  const faults: FieldError[] = number(ratio) < 1 ? [invalid(own, ratio, `ratio ${ratio} is less than 1`)] : [];
-  if (min === undefined || max === undefined) return faults;
+  const errors: FieldError[] = number(ratio) < 1 ? [invalid(own, ratio, `ratio ${ratio} is less than 1`)] : [];
+  if (min === undefined || max === undefined) return errors;
   const most = number(max) / number(min);
   return number(ratio) > most
-    ? [...faults, invalid(own, ratio, `ratio ${ratio} is greater than max/min = ${most.toFixed(6)}`)]
-    : faults;
+    ? [...errors, invalid(own, ratio, `ratio ${ratio} is greater than max/min = ${most.toFixed(6)}`)]
+    : errors;
 }
 
-function limitFaults(path: string, limit: unknown): Faults {
+function limitErrors(path: string, limit: unknown): FieldErrors {
   const type = textAt(limit, "type");
-  const faults: FieldError[] = [];
+  const errors: FieldError[] = [];
   const isPod = type === "Pod";
   for (const part of isPod ? (["default", "defaultRequest"] as const) : [])
     if (Object.keys(mapAt(limit, part)).length > 0)
-      faults.push(forbidden(`${path}.${part}`, "may not be specified when `type` is 'Pod'"));
+      errors.push(forbidden(`${path}.${part}`, "may not be specified when `type` is 'Pod'"));
   const used = isPod ? parts.filter((part) => !part.startsWith("default")) : parts;
-  const check = isPod || type === "Container" ? containerResourceFaults : resourceTypeFaults;
+  const check = isPod || type === "Container" ? containerResourceErrors : resourceTypeErrors;
   for (const part of used)
-    for (const name of Object.keys(mapAt(limit, part))) faults.push(...check(`${path}.${part}[${name}]`, name));
+    for (const name of Object.keys(mapAt(limit, part))) errors.push(...check(`${path}.${part}[${name}]`, name));
   const hasStorage = ["min", "max"].some((part) => at(limit, part, "storage") !== undefined);
   if (type === "PersistentVolumeClaim" && !hasStorage) {
     const text = "either minimum or maximum storage value is required, but neither was provided";
-    faults.push(required(`${path}.limits`, text));
+    errors.push(required(`${path}.limits`, text));
   }
   const names = new Set(used.flatMap((part) => Object.keys(mapAt(limit, part))));
   for (const name of names) {
     const amounts = Object.fromEntries(
       used.map((part) => [part, isMap(at(limit, part)) ? (at(limit, part, name) as string | undefined) : undefined]),
     ) as Amounts;
-    faults.push(...orderFaults(path, name, amounts), ...ratioFaults(path, name, amounts));
+    errors.push(...orderErrors(path, name, amounts), ...ratioErrors(path, name, amounts));
   }
-  return faults;
+  return errors;
 }
 
-export function limitRangeFaults(range: KubeObject): Faults {
+export function limitRangeErrors(range: KubeObject): FieldErrors {
   const types = new Set<string>();
   return listAt(range, "spec", "limits").flatMap((limit, index) => {
     const path = `spec.limits[${index}]`;
@@ -199,7 +199,7 @@ export function limitRangeFaults(range: KubeObject): Faults {
         ? [invalid(`${path}.type`, type, "must be a standard limit type or fully qualified")]
         : []),
       ...(isTwice ? [duplicate(`${path}.type`, type)] : []),
-      ...limitFaults(path, limit),
+      ...limitErrors(path, limit),
     ];
   });
 }

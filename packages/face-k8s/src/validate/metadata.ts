@@ -1,28 +1,28 @@
 import { forbidden, invalid, required, tooLong, type FieldError } from "../api/field-error.ts";
 import { equal, isMap, type KubeObject, type ObjectMeta, type OwnerReference } from "../api/object.ts";
 import { checkQualifiedName, type NameCheck } from "../api/names.ts";
-import { type Faults, invalidEach, unchanged, validLabels } from "./faults.ts";
+import { type FieldErrors, invalidEach, unchanged, validLabels } from "./checks.ts";
 
 const maxAnnotationBytes = 256 * 1024;
 const standardFinalizers = new Set(["kubernetes", "orphan", "foregroundDeletion"]);
 
-/** Checks the keys of annotations, and how much they hold together. */
-export function annotationFaults(path: string, annotations: unknown): Faults {
+/** Validates annotation keys and their total size. */
+export function annotationErrors(path: string, annotations: unknown): FieldErrors {
   const entries = Object.entries(isMap(annotations) ? annotations : {});
   const bytes = entries.reduce(
     (sum, [key, value]) => sum + Buffer.byteLength(key) + Buffer.byteLength(String(value)),
     0,
   );
   return [
-    // Upper case is taken where a label would refuse it in the prefix.
+    // Unlike label keys, annotation keys may have an upper-case prefix.
     ...entries.flatMap(([key]) => invalidEach(path, key, checkQualifiedName(key.toLowerCase()))),
     ...(bytes > maxAnnotationBytes ? [tooLong(path, maxAnnotationBytes)] : []),
   ];
 }
 
-function ownerFaults(owners: readonly OwnerReference[] = []): Faults {
+function ownerErrors(owners: readonly OwnerReference[] = []): FieldErrors {
   const path = "metadata.ownerReferences";
-  const faults: FieldError[] = owners.flatMap((owner) => {
+  const errors: FieldError[] = owners.flatMap((owner) => {
     const missing = (["apiVersion", "kind", "name", "uid"] as const).filter((field) => (owner[field] ?? "") === "");
     return missing.map((field) =>
       field === "apiVersion"
@@ -32,18 +32,18 @@ function ownerFaults(owners: readonly OwnerReference[] = []): Faults {
   });
   for (const owner of owners)
     if (owner.apiVersion === "v1" && owner.kind === "Event")
-      faults.push(invalid(path, owner, "/v1, Kind=Event is disallowed from being an owner"));
+      errors.push(invalid(path, owner, "/v1, Kind=Event is disallowed from being an owner"));
   const [first, second] = owners.filter(({ controller }) => controller === true);
   if (first !== undefined && second !== undefined) {
     const names = `${first.kind}/${first.name} and ${second.kind}/${second.name}`;
     const text = `Only one reference can have Controller set to true. Found "true" in references for ${names}`;
-    faults.push(invalid(path, owners, text));
+    errors.push(invalid(path, owners, text));
   }
-  return faults;
+  return errors;
 }
 
-function finalizerFaults(finalizers: readonly string[] = [], isCustom: boolean): Faults {
-  const faults = finalizers.flatMap((finalizer, index): Faults => {
+function finalizerErrors(finalizers: readonly string[] = [], isCustom: boolean): FieldErrors {
+  const errors = finalizers.flatMap((finalizer, index): FieldErrors => {
     const text = "name is neither a standard finalizer name nor is it fully qualified";
     const path = `metadata.finalizers${isCustom ? "" : `[${index}]`}`;
     const isKnown = finalizer.includes("/") || standardFinalizers.has(finalizer) || isCustom;
@@ -51,17 +51,17 @@ function finalizerFaults(finalizers: readonly string[] = [], isCustom: boolean):
   });
   if (finalizers.includes("orphan") && finalizers.includes("foregroundDeletion"))
     return [
-      ...faults,
+      ...errors,
       invalid("metadata.finalizers", finalizers, "finalizer orphan and foregroundDeletion cannot be both set"),
     ];
-  return faults;
+  return errors;
 }
 
-/** Checks what every object has, when it is created. */
-export function metadataFaults(
+/** Validates metadata on creation. */
+export function metadataErrors(
   metadata: ObjectMeta,
   options: { readonly checkName: NameCheck; readonly isCustom: boolean },
-): Faults {
+): FieldErrors {
   const { name = "", generateName = "" } = metadata;
   return [
     ...(generateName === ""
@@ -70,36 +70,36 @@ export function metadataFaults(
     ...(name === ""
       ? [required("metadata.name", "name or generateName is required")]
       : invalidEach("metadata.name", name, options.checkName(name))),
-    ...sharedFaults(metadata, options.isCustom),
+    ...sharedErrors(metadata, options.isCustom),
   ];
 }
 
-function sharedFaults(metadata: ObjectMeta, isCustom: boolean): Faults {
+function sharedErrors(metadata: ObjectMeta, isCustom: boolean): FieldErrors {
   return [
     ...validLabels("metadata.labels", metadata.labels),
-    ...annotationFaults("metadata.annotations", metadata.annotations),
-    ...ownerFaults(metadata.ownerReferences),
-    ...finalizerFaults(metadata.finalizers, isCustom),
+    ...annotationErrors("metadata.annotations", metadata.annotations),
+    ...ownerErrors(metadata.ownerReferences),
+    ...finalizerErrors(metadata.finalizers, isCustom),
   ];
 }
 
-/** Checks what every object has, when it is changed. */
-export function metadataUpdateFaults(next: KubeObject, previous: KubeObject, isCustom: boolean): Faults {
+/** Validates metadata on update. */
+export function metadataUpdateErrors(next: KubeObject, previous: KubeObject, isCustom: boolean): FieldErrors {
   const now = next.metadata;
   const before = previous.metadata;
-  const faults: FieldError[] = [];
+  const errors: FieldError[] = [];
   if (before.deletionTimestamp !== undefined) {
     const added = (now.finalizers ?? []).filter((one) => !(before.finalizers ?? []).includes(one)).toSorted();
     if (added.length > 0) {
       const names = added.map((one) => JSON.stringify(one)).join(", ");
       const text = `no new finalizers can be added if the object is being deleted, found new finalizers []string{${names}}`;
-      faults.push(forbidden("metadata.finalizers", text));
+      errors.push(forbidden("metadata.finalizers", text));
     }
   }
   for (const field of ["name", "namespace", "uid"] as const)
-    faults.push(...unchanged(`metadata.${field}`, now[field], before[field]));
+    errors.push(...unchanged(`metadata.${field}`, now[field], before[field]));
   const isSame = (["labels", "annotations", "ownerReferences", "finalizers"] as const).every((field) =>
     equal(now[field], before[field]),
   );
-  return isSame ? faults : [...faults, ...sharedFaults(now, isCustom)];
+  return isSame ? errors : [...errors, ...sharedErrors(now, isCustom)];
 }

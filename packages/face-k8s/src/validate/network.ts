@@ -2,29 +2,29 @@ import { isIP, BlockList } from "node:net";
 import { duplicate, forbidden, invalid, required, tooLong, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkPathSegment, checkSubdomainName, checkWildcardName } from "../api/names.ts";
-import { type Faults, invalidEach, oneOf, unchanged, validNetwork, validPort, validSelector } from "./faults.ts";
+import { type FieldErrors, invalidEach, oneOf, unchanged, validNetwork, validPort, validSelector } from "./checks.ts";
 import { portNameTexts, protocols, validTargetPort } from "./ports.ts";
 
-function backendFaults(path: string, backend: unknown): Faults {
+function backendErrors(path: string, backend: unknown): FieldErrors {
   const [service, resource] = [at(backend, "service"), at(backend, "resource")];
   if (isMap(service) && isMap(resource)) return [invalid(path, "", "cannot set both resource and service backends")];
-  if (isMap(resource)) return referenceFaults(`${path}.resource`, resource);
+  if (isMap(resource)) return referenceErrors(`${path}.resource`, resource);
   if (!isMap(service)) return [invalid(path, "", "resource or service backend is required")];
   const name = textAt(service, "name");
   const [portName, number] = [textAt(service, "port", "name"), at(service, "port", "number") ?? 0];
-  const faults: FieldError[] =
+  const errors: FieldError[] =
     name === ""
       ? [required(`${path}.service.name`)]
       : [...invalidEach(`${path}.service.name`, name, checkLabelName(name))];
-  if (portName !== "" && number !== 0) faults.push(invalid(path, "", "cannot set both port name & port number"));
-  else if (portName !== "") faults.push(...invalidEach(`${path}.service.port.name`, portName, portNameTexts(portName)));
-  else if (number !== 0) faults.push(...validPort(`${path}.service.port.number`, number));
-  else faults.push(required(path, "port name or number is required"));
-  return faults;
+  if (portName !== "" && number !== 0) errors.push(invalid(path, "", "cannot set both port name & port number"));
+  else if (portName !== "") errors.push(...invalidEach(`${path}.service.port.name`, portName, portNameTexts(portName)));
+  else if (number !== 0) errors.push(...validPort(`${path}.service.port.number`, number));
+  else errors.push(required(path, "port name or number is required"));
+  return errors;
 }
 
 /** A reference to an object of any kind. */
-function referenceFaults(path: string, reference: unknown): Faults {
+function referenceErrors(path: string, reference: unknown): FieldErrors {
   const group = textAt(reference, "apiGroup");
   return [
     ...(group === "" ? [] : invalidEach(`${path}.apiGroup`, group, checkSubdomainName(group))),
@@ -37,42 +37,42 @@ function referenceFaults(path: string, reference: unknown): Faults {
   ];
 }
 
-function pathFaults(path: string, rule: unknown): Faults {
+function pathErrors(path: string, rule: unknown): FieldErrors {
   const [place, type] = [textAt(rule, "path"), textAt(rule, "pathType")];
   if (type === "") return [required(`${path}.pathType`, "pathType must be specified")];
-  const faults: FieldError[] = [];
+  const errors: FieldError[] = [];
   const isFree = type === "ImplementationSpecific";
   if (!isFree && type !== "Exact" && type !== "Prefix")
-    faults.push(unsupported(`${path}.pathType`, type, ["Exact", "ImplementationSpecific", "Prefix"]));
+    errors.push(unsupported(`${path}.pathType`, type, ["Exact", "ImplementationSpecific", "Prefix"]));
   else if (!place.startsWith("/") && !(isFree && place === ""))
-    faults.push(invalid(`${path}.path`, place, "must be an absolute path"));
+    errors.push(invalid(`${path}.path`, place, "must be an absolute path"));
   if (type === "Exact" || type === "Prefix") {
     for (const part of ["//", "/./", "/../", "%2f", "%2F"])
-      if (place.includes(part)) faults.push(invalid(`${path}.path`, place, `must not contain '${part}'`));
+      if (place.includes(part)) errors.push(invalid(`${path}.path`, place, `must not contain '${part}'`));
     for (const end of ["/..", "/."])
-      if (place.endsWith(end)) faults.push(invalid(`${path}.path`, place, `cannot end with '${end}'`));
+      if (place.endsWith(end)) errors.push(invalid(`${path}.path`, place, `cannot end with '${end}'`));
   }
-  return [...faults, ...backendFaults(`${path}.backend`, at(rule, "backend"))];
+  return [...errors, ...backendErrors(`${path}.backend`, at(rule, "backend"))];
 }
 
-function hostFaults(path: string, host: string): Faults {
+function hostErrors(path: string, host: string): FieldErrors {
   return [
     ...(isIP(host) > 0 ? [invalid(path, host, "must be a DNS name, not an IP address")] : []),
     ...invalidEach(path, host, host.includes("*") ? checkWildcardName(host) : checkSubdomainName(host)),
   ];
 }
 
-function ruleFaults(path: string, rule: unknown): Faults {
+function ruleErrors(path: string, rule: unknown): FieldErrors {
   const [host, http] = [textAt(rule, "host"), at(rule, "http")];
   const paths = listAt(http, "paths");
   return [
-    ...(host === "" ? [] : hostFaults(`${path}.host`, host)),
+    ...(host === "" ? [] : hostErrors(`${path}.host`, host)),
     ...(isMap(http) && paths.length === 0 ? [required(`${path}.http.paths`)] : []),
-    ...paths.flatMap((one, index) => pathFaults(`${path}.http.paths[${index}]`, one)),
+    ...paths.flatMap((one, index) => pathErrors(`${path}.http.paths[${index}]`, one)),
   ];
 }
 
-function certificateFaults(path: string, entry: unknown): Faults {
+function certificateErrors(path: string, entry: unknown): FieldErrors {
   const name = textAt(entry, "secretName");
   return [
     ...listAt(entry, "hosts").flatMap((given, index) => {
@@ -86,7 +86,7 @@ function certificateFaults(path: string, entry: unknown): Faults {
 
 const classAnnotation = "kubernetes.io/ingress.class";
 
-export function ingressFaults(ingress: KubeObject): Faults {
+export function ingressErrors(ingress: KubeObject): FieldErrors {
   const spec = ingress["spec"];
   const [rules, backend] = [listAt(spec, "rules"), at(spec, "defaultBackend")];
   const name = textAt(spec, "ingressClassName");
@@ -95,9 +95,9 @@ export function ingressFaults(ingress: KubeObject): Faults {
     ...(rules.length === 0 && backend === undefined
       ? [invalid("spec", at(spec, "rules"), "either `defaultBackend` or `rules` must be specified")]
       : []),
-    ...(backend === undefined ? [] : backendFaults("spec.defaultBackend", backend)),
-    ...rules.flatMap((rule, index) => ruleFaults(`spec.rules[${index}]`, rule)),
-    ...listAt(spec, "tls").flatMap((entry, index) => certificateFaults(`spec.tls[${index}]`, entry)),
+    ...(backend === undefined ? [] : backendErrors("spec.defaultBackend", backend)),
+    ...rules.flatMap((rule, index) => ruleErrors(`spec.rules[${index}]`, rule)),
+    ...listAt(spec, "tls").flatMap((entry, index) => certificateErrors(`spec.tls[${index}]`, entry)),
     ...(name === "" ? [] : invalidEach("spec.ingressClassName", name, checkSubdomainName(name))),
     ...(annotated !== undefined && name !== "" && annotated !== name
       ? [invalid(`annotations.${classAnnotation}`, annotated, "must match `ingressClassName` when both are specified")]
@@ -110,36 +110,36 @@ export function ingressWarnings(ingress: KubeObject): readonly string[] {
   return [`annotation "${classAnnotation}" is deprecated, please use 'spec.ingressClassName' instead`];
 }
 
-export function ingressClassFaults(ingressClass: KubeObject): Faults {
+export function ingressClassErrors(ingressClass: KubeObject): FieldErrors {
   const [controller, parameters] = [textAt(ingressClass, "spec", "controller"), at(ingressClass, "spec", "parameters")];
   const [host = "", ...rest] = controller.split("/");
   const path = "spec.controller";
-  const faults: FieldError[] = [];
-  if (controller === "") faults.push(required(path));
+  const errors: FieldError[] = [];
+  if (controller === "") errors.push(required(path));
   else if (host === "" || rest.join("/") === "")
-    faults.push(invalid(path, controller, 'must be a domain-prefixed path (such as "acme.io/foo")'));
-  else faults.push(...invalidEach(path, host, checkSubdomainName(host)));
-  if (controller.length > 250) faults.push(tooLong(path, 250));
-  if (!isMap(parameters)) return faults;
+    errors.push(invalid(path, controller, 'must be a domain-prefixed path (such as "acme.io/foo")'));
+  else errors.push(...invalidEach(path, host, checkSubdomainName(host)));
+  if (controller.length > 250) errors.push(tooLong(path, 250));
+  if (!isMap(parameters)) return errors;
   const [scope, namespace] = [textAt(parameters, "scope"), textAt(parameters, "namespace")];
   const own = "spec.parameters";
-  faults.push(...referenceFaults(own, parameters), ...oneOf(`${own}.scope`, scope, ["Cluster", "Namespace"]));
+  errors.push(...referenceErrors(own, parameters), ...oneOf(`${own}.scope`, scope, ["Cluster", "Namespace"]));
   if (scope === "Namespace" && namespace === "")
-    faults.push(required(`${own}.namespace`, "`parameters.scope` is set to 'Namespace'"));
+    errors.push(required(`${own}.namespace`, "`parameters.scope` is set to 'Namespace'"));
   if (scope === "Cluster" && namespace !== "")
-    faults.push(forbidden(`${own}.namespace`, "`parameters.scope` is set to 'Cluster'"));
-  return faults;
+    errors.push(forbidden(`${own}.namespace`, "`parameters.scope` is set to 'Cluster'"));
+  return errors;
 }
 
-export function ingressClassUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
+export function ingressClassUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   return unchanged("spec.controller", at(next, "spec", "controller"), at(previous, "spec", "controller"));
 }
 
-function policyPortFaults(path: string, port: unknown): Faults {
+function policyPortErrors(path: string, port: unknown): FieldErrors {
   const [number, end] = [at(port, "port"), at(port, "endPort")];
-  const faults: FieldError[] = [...oneOf(`${path}.protocol`, at(port, "protocol"), ["TCP", "UDP", "SCTP"], true)];
-  if (number !== undefined) faults.push(...validTargetPort(`${path}.port`, number));
-  if (typeof end !== "number") return faults;
+  const errors: FieldError[] = [...oneOf(`${path}.protocol`, at(port, "protocol"), ["TCP", "UDP", "SCTP"], true)];
+  if (number !== undefined) errors.push(...validTargetPort(`${path}.port`, number));
+  if (typeof end !== "number") return errors;
   const why =
     number === undefined
       ? "may not be specified when `port` is not specified"
@@ -148,11 +148,11 @@ function policyPortFaults(path: string, port: unknown): Faults {
         : end < Number(number)
           ? "must be greater than or equal to `port`"
           : undefined;
-  if (why !== undefined) faults.push(invalid(`${path}.endPort`, end, why));
-  return typeof number === "number" ? [...faults, ...validPort(`${path}.endPort`, end)] : faults;
+  if (why !== undefined) errors.push(invalid(`${path}.endPort`, end, why));
+  return typeof number === "number" ? [...errors, ...validPort(`${path}.endPort`, end)] : errors;
 }
 
-/** True where the second network lies within the first and is smaller. */
+/** True if the second network lies within the first and is smaller. */
 function isWithin(network: string, part: string): boolean {
   const [[address = "", prefix = ""], [inner = "", innerPrefix = ""]] = [network.split("/"), part.split("/")];
   const family = isIP(address);
@@ -162,11 +162,11 @@ function isWithin(network: string, part: string): boolean {
   return members.check(inner, family === 4 ? "ipv4" : "ipv6");
 }
 
-function blockFaults(path: string, block: unknown): Faults {
+function blockErrors(path: string, block: unknown): FieldErrors {
   const network = textAt(block, "cidr");
   if (network === "") return [required(`${path}.cidr`)];
-  const faults = validNetwork(`${path}.cidr`, network);
-  if (faults.length > 0) return faults;
+  const errors = validNetwork(`${path}.cidr`, network);
+  if (errors.length > 0) return errors;
   return listAt(block, "except").flatMap((part, index) => {
     const own = `${path}.except[${index}]`;
     const found = validNetwork(own, part);
@@ -175,12 +175,12 @@ function blockFaults(path: string, block: unknown): Faults {
   });
 }
 
-function peerFaults(path: string, peer: unknown): Faults {
+function peerErrors(path: string, peer: unknown): FieldErrors {
   const given = ["podSelector", "namespaceSelector", "ipBlock"].filter((field) => isMap(at(peer, field)));
   return [
     ...validSelector(`${path}.podSelector`, at(peer, "podSelector")),
     ...validSelector(`${path}.namespaceSelector`, at(peer, "namespaceSelector")),
-    ...(given.includes("ipBlock") ? blockFaults(`${path}.ipBlock`, at(peer, "ipBlock")) : []),
+    ...(given.includes("ipBlock") ? blockErrors(`${path}.ipBlock`, at(peer, "ipBlock")) : []),
     ...(given.length === 0 ? [required(path, "must specify a peer")] : []),
     ...(given.length > 1 && given.includes("ipBlock")
       ? [forbidden(path, "may not specify both ipBlock and another peer")]
@@ -188,15 +188,15 @@ function peerFaults(path: string, peer: unknown): Faults {
   ];
 }
 
-export function networkPolicyFaults(policy: KubeObject): Faults {
+export function networkPolicyErrors(policy: KubeObject): FieldErrors {
   const spec = policy["spec"];
   const types = listAt(spec, "policyTypes");
-  const rules = (direction: string, peers: string): Faults =>
+  const rules = (direction: string, peers: string): FieldErrors =>
     listAt(spec, direction).flatMap((rule, index) => {
       const path = `spec.${direction}[${index}]`;
       return [
-        ...listAt(rule, "ports").flatMap((port, place) => policyPortFaults(`${path}.ports[${place}]`, port)),
-        ...listAt(rule, peers).flatMap((peer, place) => peerFaults(`${path}.${peers}[${place}]`, peer)),
+        ...listAt(rule, "ports").flatMap((port, place) => policyPortErrors(`${path}.ports[${place}]`, port)),
+        ...listAt(rule, peers).flatMap((peer, place) => peerErrors(`${path}.${peers}[${place}]`, peer)),
       ];
     });
   return [
@@ -209,7 +209,7 @@ export function networkPolicyFaults(policy: KubeObject): Faults {
   ];
 }
 
-export function endpointSliceFaults(slice: KubeObject): Faults {
+export function endpointSliceErrors(slice: KubeObject): FieldErrors {
   const names = new Set<string>();
   const ports = listAt(slice, "ports").flatMap((port, index) => {
     const [path, name] = [`ports[${index}]`, textAt(port, "name")];
@@ -229,6 +229,6 @@ export function endpointSliceFaults(slice: KubeObject): Faults {
   return [...oneOf("addressType", at(slice, "addressType"), ["FQDN", "IPv4", "IPv6"]), ...endpoints, ...ports];
 }
 
-export function endpointSliceUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
+export function endpointSliceUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   return unchanged("addressType", next["addressType"], previous["addressType"]);
 }

@@ -1,28 +1,28 @@
 import { forbidden, type FieldError } from "../api/field-error.ts";
 import { at, equal, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
-import { type Faults, validNetwork } from "./faults.ts";
-import { amountFaults } from "./resources.ts";
-import { taintFaults } from "./scheduling.ts";
+import { type FieldErrors, validNetwork } from "./checks.ts";
+import { amountErrors } from "./resources.ts";
+import { taintErrors } from "./scheduling.ts";
 
-export function nodeFaults(node: KubeObject): Faults {
+export function nodeErrors(node: KubeObject): FieldErrors {
   return [
-    ...taintFaults("metadata.taints", listAt(node, "spec", "taints")),
+    ...taintErrors("metadata.taints", listAt(node, "spec", "taints")),
     ...["capacity", "allocatable"].flatMap((part) =>
       Object.entries(mapAt(node, "status", part)).flatMap(([name, amount]) =>
-        amountFaults(`status.${part}.${name}`, name, amount),
+        amountErrors(`status.${part}.${name}`, name, amount),
       ),
     ),
     ...listAt(node, "spec", "podCIDRs").flatMap((network, index) => validNetwork(`spec.podCIDRs[${index}]`, network)),
   ];
 }
 
-/** What a node was given once stays with it. */
-export function nodeUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
+/** Refuses changes of fields that are immutable once set. */
+export function nodeUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   const [networks, provider] = [listAt(previous, "spec", "podCIDRs"), textAt(previous, "spec", "providerID")];
-  const faults: FieldError[] = [];
+  const errors: FieldError[] = [];
   if (networks.length > 0 && !equal(networks, at(next, "spec", "podCIDRs")))
-    faults.push(forbidden("spec.podCIDRs", 'node updates may not change podCIDR except from "" to valid'));
+    errors.push(forbidden("spec.podCIDRs", 'node updates may not change podCIDR except from "" to valid'));
   if (provider !== "" && provider !== textAt(next, "spec", "providerID"))
-    faults.push(forbidden("spec.providerID", 'node updates may not change providerID except from "" to valid'));
-  return faults;
+    errors.push(forbidden("spec.providerID", 'node updates may not change providerID except from "" to valid'));
+  return errors;
 }

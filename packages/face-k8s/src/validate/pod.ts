@@ -1,18 +1,18 @@
 import { duplicate, forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkQualifiedName, checkSubdomainName, type NameCheck } from "../api/names.ts";
-import { containerFaults, debugContainerFaults, initContainerFaults, type PodParts } from "./container.ts";
-import { type Faults, invalidEach, oneOf, validAddress, validLabels } from "./faults.ts";
-import { annotationFaults } from "./metadata.ts";
-import { hostNetworkFaults } from "./ports.ts";
-import { amountFaults, containerResourceFaults } from "./resources.ts";
-import { affinityFaults, spreadFaults, tolerationFaults } from "./scheduling.ts";
-import { podSecurityFaults } from "./security.ts";
+import { containerErrors, ephemeralContainerErrors, initContainerErrors, type PodContext } from "./container.ts";
+import { type FieldErrors, invalidEach, oneOf, validAddress, validLabels } from "./checks.ts";
+import { annotationErrors } from "./metadata.ts";
+import { hostNetworkErrors } from "./ports.ts";
+import { amountErrors, containerResourceErrors } from "./resources.ts";
+import { affinityErrors, spreadErrors, tolerationErrors } from "./scheduling.ts";
+import { podSecurityErrors } from "./security.ts";
 import { checkVolumes } from "./volumes.ts";
 
 const dnsPolicies = ["ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"];
 
-function dnsFaults(path: string, spec: unknown): Faults {
+function dnsErrors(path: string, spec: unknown): FieldErrors {
   const own = `${path}.dnsConfig`;
   const config = at(spec, "dnsConfig");
   const [servers, searches] = [listAt(config, "nameservers"), listAt(config, "searches")];
@@ -37,7 +37,7 @@ function dnsFaults(path: string, spec: unknown): Faults {
   ];
 }
 
-function gateFaults(path: string, spec: unknown): Faults {
+function gateErrors(path: string, spec: unknown): FieldErrors {
   const seen = new Set<string>();
   return [
     ...listAt(spec, "readinessGates").flatMap((gate, index) => {
@@ -53,16 +53,16 @@ function gateFaults(path: string, spec: unknown): Faults {
   ];
 }
 
-function claimFaults(path: string, claims: readonly unknown[]): Faults {
+function claimErrors(path: string, claims: readonly unknown[]): FieldErrors {
   const seen = new Set<string>();
   return claims.flatMap((claim, index) => {
     const [own, name] = [`${path}[${index}]`, textAt(claim, "name")];
     const sources = ["resourceClaimName", "resourceClaimTemplateName"];
     const given = sources.filter((source) => textAt(claim, source) !== "");
-    const faults: FieldError[] = [];
-    if (name === "") faults.push(required(`${own}.name`));
-    else if (seen.has(name)) faults.push(duplicate(`${own}.name`, name));
-    else faults.push(...invalidEach(`${own}.name`, name, checkLabelName(name)));
+    const errors: FieldError[] = [];
+    if (name === "") errors.push(required(`${own}.name`));
+    else if (seen.has(name)) errors.push(duplicate(`${own}.name`, name));
+    else errors.push(...invalidEach(`${own}.name`, name, checkLabelName(name)));
     seen.add(name);
     const shown = {
       Name: name,
@@ -74,16 +74,16 @@ function claimFaults(path: string, claims: readonly unknown[]): Faults {
       ),
     };
     if (given.length > 1)
-      faults.push(
+      errors.push(
         invalid(own, shown, "at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified"),
       );
     if (given.length === 0)
-      faults.push(invalid(own, shown, "must specify one of: `resourceClaimName`, `resourceClaimTemplateName`"));
-    return faults;
+      errors.push(invalid(own, shown, "must specify one of: `resourceClaimName`, `resourceClaimTemplateName`"));
+    return errors;
   });
 }
 
-/** Fields of a pod that name something else. */
+/** Pod fields that hold names. */
 const names: readonly (readonly [string, NameCheck])[] = [
   ["serviceAccountName", checkSubdomainName],
   ["nodeName", checkSubdomainName],
@@ -93,7 +93,7 @@ const names: readonly (readonly [string, NameCheck])[] = [
   ["runtimeClassName", checkSubdomainName],
 ];
 
-function aliasFaults(path: string, aliases: readonly unknown[]): Faults {
+function aliasErrors(path: string, aliases: readonly unknown[]): FieldErrors {
   return aliases.flatMap((alias, index) => [
     ...validAddress(`${path}[${index}].ip`, textAt(alias, "ip")),
     ...listAt(alias, "hostnames").flatMap((name, place) =>
@@ -102,7 +102,7 @@ function aliasFaults(path: string, aliases: readonly unknown[]): Faults {
   ]);
 }
 
-function otherFaults(path: string, spec: unknown): Faults {
+function otherErrors(path: string, spec: unknown): FieldErrors {
   const deadline = at(spec, "activeDeadlineSeconds");
   const isValid = typeof deadline !== "number" || (deadline >= 1 && deadline <= 2_147_483_647);
   const system = at(spec, "os");
@@ -115,29 +115,29 @@ function otherFaults(path: string, spec: unknown): Faults {
     ...(isValid
       ? []
       : [invalid(`${path}.activeDeadlineSeconds`, deadline, "must be between 1 and 2147483647, inclusive")]),
-    ...tolerationFaults(`${path}.tolerations`, listAt(spec, "tolerations")),
-    ...aliasFaults(`${path}.hostAliases`, listAt(spec, "hostAliases")),
+    ...tolerationErrors(`${path}.tolerations`, listAt(spec, "tolerations")),
+    ...aliasErrors(`${path}.hostAliases`, listAt(spec, "hostAliases")),
     ...oneOf(`${path}.preemptionPolicy`, at(spec, "preemptionPolicy"), ["PreemptLowerPriority", "Never"], true),
     ...Object.entries(isMap(overhead) ? overhead : {}).flatMap(([name, amount]) => [
-      ...containerResourceFaults(`${path}.overhead.limits[${name}]`, name),
-      ...amountFaults(`${path}.overhead.limits[${name}]`, name, amount),
+      ...containerResourceErrors(`${path}.overhead.limits[${name}]`, name),
+      ...amountErrors(`${path}.overhead.limits[${name}]`, name, amount),
     ]),
     ...(isMap(system) && textAt(system, "name") === "" ? [required(`${path}.os.name`, "cannot be empty")] : []),
     ...oneOf(`${path}.os`, at(system, "name"), ["linux", "windows"], true),
   ];
 }
 
-/** Where a pod's spec stands. `podName` is absent for a template. */
+/** The location of a pod spec. `podName` is absent for a template. */
 interface PodPlace {
   readonly path: string;
   readonly podName?: string;
 }
 
-/** Checks what pods and templates have in common. */
-function podSpecFaults({ path, podName }: PodPlace, spec: unknown): Faults {
-  const { byName, faults } = checkVolumes(`${path}.volumes`, listAt(spec, "volumes"), podName ?? "");
+/** Validates the spec of a pod or template. */
+function podSpecErrors({ path, podName }: PodPlace, spec: unknown): FieldErrors {
+  const { byName, errors } = checkVolumes(`${path}.volumes`, listAt(spec, "volumes"), podName ?? "");
   const devices = listAt(spec, "resourceClaims");
-  const parts: PodParts = {
+  const parts: PodContext = {
     volumes: byName,
     claims: devices.map((claim) => textAt(claim, "name")).filter((name) => name !== ""),
     graceSeconds: Number(at(spec, "terminationGracePeriodSeconds") ?? 30),
@@ -148,51 +148,51 @@ function podSpecFaults({ path, podName }: PodPlace, spec: unknown): Faults {
   const taken = new Set<string>();
   const containers = listAt(spec, "containers");
   return [
-    ...faults,
-    ...claimFaults(`${path}.resourceClaims`, devices),
-    ...containerFaults(`${path}.containers`, containers, parts, taken),
-    ...initContainerFaults(`${path}.initContainers`, listAt(spec, "initContainers"), parts, taken),
-    ...debugContainerFaults(`${path}.ephemeralContainers`, listAt(spec, "ephemeralContainers"), parts, taken),
-    ...(at(spec, "hostNetwork") === true ? hostNetworkFaults(`${path}.containers`, containers, parts.isTemplate) : []),
+    ...errors,
+    ...claimErrors(`${path}.resourceClaims`, devices),
+    ...containerErrors(`${path}.containers`, containers, parts, taken),
+    ...initContainerErrors(`${path}.initContainers`, listAt(spec, "initContainers"), parts, taken),
+    ...ephemeralContainerErrors(`${path}.ephemeralContainers`, listAt(spec, "ephemeralContainers"), parts, taken),
+    ...(at(spec, "hostNetwork") === true ? hostNetworkErrors(`${path}.containers`, containers, parts.isTemplate) : []),
     ...oneOf(`${path}.restartPolicy`, at(spec, "restartPolicy"), ["Always", "OnFailure", "Never"]),
     ...oneOf(`${path}.dnsPolicy`, at(spec, "dnsPolicy"), dnsPolicies),
     ...validLabels(`${path}.nodeSelector`, at(spec, "nodeSelector")),
-    ...podSecurityFaults(path, spec),
-    ...affinityFaults(`${path}.affinity`, at(spec, "affinity")),
-    ...dnsFaults(path, spec),
-    ...gateFaults(path, spec),
-    ...spreadFaults(`${path}.topologySpreadConstraints`, listAt(spec, "topologySpreadConstraints")),
-    ...otherFaults(path, spec),
+    ...podSecurityErrors(path, spec),
+    ...affinityErrors(`${path}.affinity`, at(spec, "affinity")),
+    ...dnsErrors(path, spec),
+    ...gateErrors(path, spec),
+    ...spreadErrors(`${path}.topologySpreadConstraints`, listAt(spec, "topologySpreadConstraints")),
+    ...otherErrors(path, spec),
   ];
 }
 
-/** Checks a new pod. */
-export function podFaults(pod: KubeObject): Faults {
+/** Validates a new pod. */
+export function podErrors(pod: KubeObject): FieldErrors {
   const spec = pod["spec"];
-  const faults: FieldError[] = [...podSpecFaults({ path: "spec", podName: pod.metadata.name ?? "" }, spec)];
+  const errors: FieldError[] = [...podSpecErrors({ path: "spec", podName: pod.metadata.name ?? "" }, spec)];
   if (textAt(spec, "nodeName") !== "" && listAt(spec, "schedulingGates").length > 0)
-    faults.push(forbidden("spec.nodeName", "cannot be set until all schedulingGates have been cleared"));
-  return faults;
+    errors.push(forbidden("spec.nodeName", "cannot be set until all schedulingGates have been cleared"));
+  return errors;
 }
 
-/** Checks the template that pods are made from. */
-export function templateFaults(path: string, template: unknown): Faults {
-  const faults: FieldError[] = [
+/** Validates a pod template. */
+export function templateErrors(path: string, template: unknown): FieldErrors {
+  const errors: FieldError[] = [
     ...validLabels(`${path}.labels`, at(template, "metadata", "labels")),
-    ...annotationFaults(`${path}.annotations`, at(template, "metadata", "annotations")),
-    ...podSpecFaults({ path: `${path}.spec` }, at(template, "spec")),
+    ...annotationErrors(`${path}.annotations`, at(template, "metadata", "annotations")),
+    ...podSpecErrors({ path: `${path}.spec` }, at(template, "spec")),
   ];
   if (listAt(template, "spec", "ephemeralContainers").length > 0)
-    faults.push(forbidden(`${path}.spec.ephemeralContainers`, "ephemeral containers not allowed in pod template"));
-  return faults;
+    errors.push(forbidden(`${path}.spec.ephemeralContainers`, "ephemeral containers not allowed in pod template"));
+  return errors;
 }
 
-/** A template of something that keeps its pods running. `owner` is what messages call it. */
-export function lastingTemplateFaults(path: string, template: unknown, owner: string): Faults {
+/** Validates the template of a long-running workload. `owner` names its kind in messages. */
+export function lastingTemplateErrors(path: string, template: unknown, owner: string): FieldErrors {
   const policy = textAt(template, "spec", "restartPolicy");
   const field = `${path}.spec.activeDeadlineSeconds`;
   return [
-    ...templateFaults(path, template),
+    ...templateErrors(path, template),
     ...(policy === "Always" || policy === "" ? [] : [unsupported(`${path}.spec.restartPolicy`, policy, ["Always"])]),
     ...(at(template, "spec", "activeDeadlineSeconds") === undefined
       ? []

@@ -1,10 +1,10 @@
 import { duplicate, invalid, required, type FieldError } from "../api/field-error.ts";
 import { at, listAt, textAt, scalarText } from "../api/object.ts";
-import { type Faults, invalidEach, oneOf, validAddress, validPort } from "./faults.ts";
+import { type FieldErrors, invalidEach, oneOf, validAddress, validPort } from "./checks.ts";
 
 export const protocols: readonly string[] = ["SCTP", "TCP", "UDP"];
 
-/** What is wrong with the name of a port (RFC 6335 §5.1). */
+/** Validates a port name (RFC 6335 §5.1). */
 export function portNameTexts(name: string): readonly string[] {
   const texts: string[] = [];
   if (name.length > 15) texts.push("must be no more than 15 characters");
@@ -16,34 +16,34 @@ export function portNameTexts(name: string): readonly string[] {
 }
 
 /** A container's port by its number or name. */
-export function validTargetPort(path: string, port: unknown): Faults {
+export function validTargetPort(path: string, port: unknown): FieldErrors {
   return typeof port === "string" ? invalidEach(path, port, portNameTexts(port)) : validPort(path, port);
 }
 
-/** Checks the ports of a container. */
-export function containerPortFaults(path: string, ports: readonly unknown[]): Faults {
+/** Validates the ports of a container. */
+export function containerPortErrors(path: string, ports: readonly unknown[]): FieldErrors {
   const names = new Set<string>();
   return ports.flatMap((port, index) => {
     const own = `${path}[${index}]`;
-    const faults: FieldError[] = [];
+    const errors: FieldError[] = [];
     const name = textAt(port, "name");
     if (name !== "") {
       const texts = portNameTexts(name);
-      faults.push(...invalidEach(`${own}.name`, name, texts));
-      if (texts.length === 0 && names.has(name)) faults.push(duplicate(`${own}.name`, name));
+      errors.push(...invalidEach(`${own}.name`, name, texts));
+      if (texts.length === 0 && names.has(name)) errors.push(duplicate(`${own}.name`, name));
       names.add(name);
     }
     const [number, hostPort, address] = [at(port, "containerPort"), at(port, "hostPort"), textAt(port, "hostIP")];
-    if (number === undefined || number === 0) faults.push(required(`${own}.containerPort`));
-    else faults.push(...validPort(`${own}.containerPort`, number));
-    if (hostPort !== undefined && hostPort !== 0) faults.push(...validPort(`${own}.hostPort`, hostPort));
-    if (address !== "") faults.push(...validAddress(`${own}.hostIP`, address));
-    return [...faults, ...oneOf(`${own}.protocol`, at(port, "protocol"), protocols)];
+    if (number === undefined || number === 0) errors.push(required(`${own}.containerPort`));
+    else errors.push(...validPort(`${own}.containerPort`, number));
+    if (hostPort !== undefined && hostPort !== 0) errors.push(...validPort(`${own}.hostPort`, hostPort));
+    if (address !== "") errors.push(...validAddress(`${own}.hostIP`, address));
+    return [...errors, ...oneOf(`${own}.protocol`, at(port, "protocol"), protocols)];
   });
 }
 
-/** Ports of the node that two containers of one pod would have at once. */
-export function hostPortFaults(path: string, containers: readonly unknown[]): Faults {
+/** Finds duplicate host ports within a pod. */
+export function hostPortErrors(path: string, containers: readonly unknown[]): FieldErrors {
   const taken = new Set<string>();
   return containers.flatMap((container, place) =>
     listAt(container, "ports").flatMap((port, index) => {
@@ -57,8 +57,8 @@ export function hostPortFaults(path: string, containers: readonly unknown[]): Fa
   );
 }
 
-/** On the node's own network a container has no port but the node's. `isTemplate`: a port that is left out is filled in later. */
-export function hostNetworkFaults(path: string, containers: readonly unknown[], isTemplate: boolean): Faults {
+/** With `hostNetwork`, `hostPort` must equal `containerPort`. A template may omit it. */
+export function hostNetworkErrors(path: string, containers: readonly unknown[], isTemplate: boolean): FieldErrors {
   return containers.flatMap((container, place) =>
     listAt(container, "ports").flatMap((port, index) => {
       const [number, hostPort] = [at(port, "containerPort") ?? 0, at(port, "hostPort") ?? 0];

@@ -1,151 +1,149 @@
-/**
- * The rules of each kind, in Kubernetes' words.
- */
+/** The table of validators by kind. */
 import { checkLabelName, checkPathSegment, checkSubdomainName, type NameCheck } from "../api/names.ts";
 import { equal, type KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
-import { definitionFaults, definitionUpdateFaults } from "../schema/index.ts";
+import { definitionErrors, definitionUpdateErrors } from "../schema/index.ts";
 import {
-  apiServiceFaults,
-  mutatingPolicyFaults,
-  policyBindingFaults,
-  policyFaults,
-  webhookConfigurationFaults,
+  apiServiceErrors,
+  mutatingPolicyErrors,
+  policyBindingErrors,
+  policyErrors,
+  webhookConfigurationErrors,
 } from "./admission.ts";
-import { autoscalerFaults } from "./autoscaler.ts";
-import { claimFaults, claimUpdateFaults, volumeFaults, volumeUpdateFaults } from "./claims.ts";
+import { autoscalerErrors } from "./autoscaler.ts";
+import { claimErrors, claimUpdateErrors, volumeErrors, volumeUpdateErrors } from "./claims.ts";
 import {
-  configMapFaults,
-  configMapUpdateFaults,
-  priorityClassFaults,
-  priorityClassUpdateFaults,
-  secretFaults,
-  secretUpdateFaults,
-  storageClassFaults,
-  storageClassUpdateFaults,
+  configMapErrors,
+  configMapUpdateErrors,
+  priorityClassErrors,
+  priorityClassUpdateErrors,
+  secretErrors,
+  secretUpdateErrors,
+  storageClassErrors,
+  storageClassUpdateErrors,
 } from "./config.ts";
-import { eventFaults } from "./events.ts";
-import type { Faults } from "./faults.ts";
-import { cronJobFaults, jobFaults, jobUpdateFaults } from "./jobs.ts";
-import { disruptionBudgetFaults, leaseFaults, limitRangeFaults, quotaFaults, quotaUpdateFaults } from "./limits.ts";
+import { eventErrors } from "./events.ts";
+import type { FieldErrors } from "./checks.ts";
+import { cronJobErrors, jobErrors, jobUpdateErrors } from "./jobs.ts";
+import { disruptionBudgetErrors, leaseErrors, limitRangeErrors, quotaErrors, quotaUpdateErrors } from "./limits.ts";
 import {
-  endpointSliceFaults,
-  endpointSliceUpdateFaults,
-  ingressClassFaults,
-  ingressClassUpdateFaults,
-  ingressFaults,
+  endpointSliceErrors,
+  endpointSliceUpdateErrors,
+  ingressClassErrors,
+  ingressClassUpdateErrors,
+  ingressErrors,
   ingressWarnings,
-  networkPolicyFaults,
+  networkPolicyErrors,
 } from "./network.ts";
-import { metadataFaults, metadataUpdateFaults } from "./metadata.ts";
-import { nodeFaults, nodeUpdateFaults } from "./node.ts";
-import { debugUpdateFaults, resizeUpdateFaults } from "./pod-parts.ts";
-import { podFaults, templateFaults } from "./pod.ts";
-import { podUpdateFaults } from "./pod-update.ts";
+import { metadataErrors, metadataUpdateErrors } from "./metadata.ts";
+import { nodeErrors, nodeUpdateErrors } from "./node.ts";
+import { ephemeralUpdateErrors, resizeUpdateErrors } from "./pod-subresources.ts";
+import { podErrors, templateErrors } from "./pod.ts";
+import { podUpdateErrors } from "./pod-update.ts";
 import {
-  bindingFaults,
-  bindingUpdateFaults,
-  roleFaults,
-  signingRequestFaults,
-  signingRequestUpdateFaults,
+  bindingErrors,
+  bindingUpdateErrors,
+  roleErrors,
+  signingRequestErrors,
+  signingRequestUpdateErrors,
 } from "./rbac.ts";
-import { serviceFaults, serviceUpdateFaults } from "./service.ts";
+import { serviceErrors, serviceUpdateErrors } from "./service.ts";
 import { cronJobWarnings, podWarnings, serviceWarnings, templateWarnings } from "./warnings.ts";
 import {
-  daemonSetFaults,
-  deploymentFaults,
-  replicaSetFaults,
-  replicationControllerFaults,
-  selectorUpdateFaults,
-  statefulSetFaults,
-  statefulSetUpdateFaults,
+  daemonSetErrors,
+  deploymentErrors,
+  replicaSetErrors,
+  replicationControllerErrors,
+  selectorUpdateErrors,
+  statefulSetErrors,
+  statefulSetUpdateErrors,
 } from "./workloads.ts";
 
-/** Compares the next state of an object with the one before. */
-type CheckChange = (next: KubeObject, previous: KubeObject) => Faults;
+/** Validates an update. */
+type CheckChange = (next: KubeObject, previous: KubeObject) => FieldErrors;
 
-/** What objects of one kind are checked for, besides what all have in common. */
+/** The validators of one kind, in addition to metadata validation. */
 interface Rules {
   /** A DNS subdomain unless set. */
   readonly checkName?: NameCheck;
-  readonly faults?: (object: KubeObject) => Faults;
-  readonly updateFaults?: CheckChange;
-  /** Checks of changes that come through a part of the object. */
-  readonly partFaults?: Readonly<Record<string, CheckChange>>;
-  /** What the author should know of a good object. */
+  readonly errors?: (object: KubeObject) => FieldErrors;
+  readonly updateErrors?: CheckChange;
+  /** Update validators by subresource. */
+  readonly subresourceErrors?: Readonly<Record<string, CheckChange>>;
+  /** Warnings for a valid object. */
   readonly warnings?: (object: KubeObject) => readonly string[];
 }
 
-const role: Rules = { checkName: checkPathSegment, faults: roleFaults };
+const role: Rules = { checkName: checkPathSegment, errors: roleErrors };
 const roleBinding: Rules = {
   checkName: checkPathSegment,
-  faults: bindingFaults,
-  updateFaults: bindingUpdateFaults,
+  errors: bindingErrors,
+  updateErrors: bindingUpdateErrors,
 };
 
 const core: Readonly<Record<string, Rules>> = {
-  ConfigMap: { faults: configMapFaults, updateFaults: configMapUpdateFaults },
-  Event: { checkName: checkPathSegment, faults: eventFaults },
-  LimitRange: { faults: limitRangeFaults },
+  ConfigMap: { errors: configMapErrors, updateErrors: configMapUpdateErrors },
+  Event: { checkName: checkPathSegment, errors: eventErrors },
+  LimitRange: { errors: limitRangeErrors },
   Namespace: { checkName: checkLabelName },
-  Node: { faults: nodeFaults, updateFaults: nodeUpdateFaults },
-  PersistentVolume: { faults: volumeFaults, updateFaults: volumeUpdateFaults },
-  PersistentVolumeClaim: { faults: claimFaults, updateFaults: claimUpdateFaults },
+  Node: { errors: nodeErrors, updateErrors: nodeUpdateErrors },
+  PersistentVolume: { errors: volumeErrors, updateErrors: volumeUpdateErrors },
+  PersistentVolumeClaim: { errors: claimErrors, updateErrors: claimUpdateErrors },
   Pod: {
-    faults: podFaults,
-    updateFaults: podUpdateFaults,
-    partFaults: { ephemeralcontainers: debugUpdateFaults, resize: resizeUpdateFaults },
+    errors: podErrors,
+    updateErrors: podUpdateErrors,
+    subresourceErrors: { ephemeralcontainers: ephemeralUpdateErrors, resize: resizeUpdateErrors },
     warnings: podWarnings,
   },
-  PodTemplate: { faults: (object) => templateFaults("template", object["template"]) },
-  ReplicationController: { faults: replicationControllerFaults, warnings: templateWarnings },
-  ResourceQuota: { faults: quotaFaults, updateFaults: quotaUpdateFaults },
-  Secret: { faults: secretFaults, updateFaults: secretUpdateFaults },
+  PodTemplate: { errors: (object) => templateErrors("template", object["template"]) },
+  ReplicationController: { errors: replicationControllerErrors, warnings: templateWarnings },
+  ResourceQuota: { errors: quotaErrors, updateErrors: quotaUpdateErrors },
+  Secret: { errors: secretErrors, updateErrors: secretUpdateErrors },
   Service: {
     checkName: checkLabelName,
-    faults: serviceFaults,
-    updateFaults: serviceUpdateFaults,
+    errors: serviceErrors,
+    updateErrors: serviceUpdateErrors,
     warnings: serviceWarnings,
   },
 };
 
 const others: Readonly<Record<string, Rules>> = {
-  "apiregistration.k8s.io/APIService": { faults: apiServiceFaults },
-  "admissionregistration.k8s.io/MutatingAdmissionPolicy": { faults: mutatingPolicyFaults },
-  "admissionregistration.k8s.io/MutatingWebhookConfiguration": { faults: webhookConfigurationFaults },
-  "admissionregistration.k8s.io/ValidatingAdmissionPolicy": { faults: policyFaults },
-  "admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding": { faults: policyBindingFaults },
-  "admissionregistration.k8s.io/ValidatingWebhookConfiguration": { faults: webhookConfigurationFaults },
-  "apiextensions.k8s.io/CustomResourceDefinition": { faults: definitionFaults, updateFaults: definitionUpdateFaults },
-  "apps/DaemonSet": { faults: daemonSetFaults, updateFaults: selectorUpdateFaults, warnings: templateWarnings },
-  "apps/Deployment": { faults: deploymentFaults, updateFaults: selectorUpdateFaults, warnings: templateWarnings },
-  "apps/ReplicaSet": { faults: replicaSetFaults, updateFaults: selectorUpdateFaults, warnings: templateWarnings },
+  "apiregistration.k8s.io/APIService": { errors: apiServiceErrors },
+  "admissionregistration.k8s.io/MutatingAdmissionPolicy": { errors: mutatingPolicyErrors },
+  "admissionregistration.k8s.io/MutatingWebhookConfiguration": { errors: webhookConfigurationErrors },
+  "admissionregistration.k8s.io/ValidatingAdmissionPolicy": { errors: policyErrors },
+  "admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding": { errors: policyBindingErrors },
+  "admissionregistration.k8s.io/ValidatingWebhookConfiguration": { errors: webhookConfigurationErrors },
+  "apiextensions.k8s.io/CustomResourceDefinition": { errors: definitionErrors, updateErrors: definitionUpdateErrors },
+  "apps/DaemonSet": { errors: daemonSetErrors, updateErrors: selectorUpdateErrors, warnings: templateWarnings },
+  "apps/Deployment": { errors: deploymentErrors, updateErrors: selectorUpdateErrors, warnings: templateWarnings },
+  "apps/ReplicaSet": { errors: replicaSetErrors, updateErrors: selectorUpdateErrors, warnings: templateWarnings },
   "apps/StatefulSet": {
     checkName: checkLabelName,
-    faults: statefulSetFaults,
-    updateFaults: statefulSetUpdateFaults,
+    errors: statefulSetErrors,
+    updateErrors: statefulSetUpdateErrors,
     warnings: templateWarnings,
   },
-  "autoscaling/HorizontalPodAutoscaler": { faults: autoscalerFaults },
-  "batch/CronJob": { faults: cronJobFaults, warnings: cronJobWarnings },
-  "batch/Job": { faults: jobFaults, updateFaults: jobUpdateFaults, warnings: templateWarnings },
+  "autoscaling/HorizontalPodAutoscaler": { errors: autoscalerErrors },
+  "batch/CronJob": { errors: cronJobErrors, warnings: cronJobWarnings },
+  "batch/Job": { errors: jobErrors, updateErrors: jobUpdateErrors, warnings: templateWarnings },
   "certificates.k8s.io/CertificateSigningRequest": {
     checkName: checkPathSegment,
-    faults: signingRequestFaults,
-    updateFaults: signingRequestUpdateFaults,
+    errors: signingRequestErrors,
+    updateErrors: signingRequestUpdateErrors,
   },
-  "coordination.k8s.io/Lease": { faults: leaseFaults },
-  "discovery.k8s.io/EndpointSlice": { faults: endpointSliceFaults, updateFaults: endpointSliceUpdateFaults },
-  "networking.k8s.io/Ingress": { faults: ingressFaults, warnings: ingressWarnings },
-  "networking.k8s.io/IngressClass": { faults: ingressClassFaults, updateFaults: ingressClassUpdateFaults },
-  "networking.k8s.io/NetworkPolicy": { faults: networkPolicyFaults },
-  "policy/PodDisruptionBudget": { checkName: checkPathSegment, faults: disruptionBudgetFaults },
+  "coordination.k8s.io/Lease": { errors: leaseErrors },
+  "discovery.k8s.io/EndpointSlice": { errors: endpointSliceErrors, updateErrors: endpointSliceUpdateErrors },
+  "networking.k8s.io/Ingress": { errors: ingressErrors, warnings: ingressWarnings },
+  "networking.k8s.io/IngressClass": { errors: ingressClassErrors, updateErrors: ingressClassUpdateErrors },
+  "networking.k8s.io/NetworkPolicy": { errors: networkPolicyErrors },
+  "policy/PodDisruptionBudget": { checkName: checkPathSegment, errors: disruptionBudgetErrors },
   "rbac.authorization.k8s.io/ClusterRole": role,
   "rbac.authorization.k8s.io/ClusterRoleBinding": roleBinding,
   "rbac.authorization.k8s.io/Role": role,
   "rbac.authorization.k8s.io/RoleBinding": roleBinding,
-  "scheduling.k8s.io/PriorityClass": { faults: priorityClassFaults, updateFaults: priorityClassUpdateFaults },
-  "storage.k8s.io/StorageClass": { faults: storageClassFaults, updateFaults: storageClassUpdateFaults },
+  "scheduling.k8s.io/PriorityClass": { errors: priorityClassErrors, updateErrors: priorityClassUpdateErrors },
+  "storage.k8s.io/StorageClass": { errors: storageClassErrors, updateErrors: storageClassUpdateErrors },
 };
 
 const none: Rules = {};
@@ -156,32 +154,32 @@ function rulesOf({ custom, storageGroup, kind }: Kind): Rules {
   return (storageGroup === "" ? core[kind] : others[`${storageGroup}/${kind}`]) ?? none;
 }
 
-/** What is wrong with a new object. */
-export function objectFaults(kind: Kind, object: KubeObject): Faults {
-  const { checkName = checkSubdomainName, faults } = rulesOf(kind);
+/** Validates a new object. */
+export function objectErrors(kind: Kind, object: KubeObject): FieldErrors {
+  const { checkName = checkSubdomainName, errors } = rulesOf(kind);
   return [
-    ...metadataFaults(object.metadata, { checkName, isCustom: kind.custom !== undefined }),
-    ...(faults?.(object) ?? []),
+    ...metadataErrors(object.metadata, { checkName, isCustom: kind.custom !== undefined }),
+    ...(errors?.(object) ?? []),
   ];
 }
 
-/** True where two states differ in more than what is known and noted of the object. */
+/** True if more than metadata and status changed. */
 function hasOtherContent(next: KubeObject, previous: KubeObject): boolean {
   const { metadata, status } = previous;
   return !equal({ ...next, metadata, status }, previous);
 }
 
-/** What is wrong with a change. `part` is the part of the object that it came through, empty for the object itself. */
-export function changeFaults(kind: Kind, part: string, next: KubeObject, previous: KubeObject): Faults {
-  const { faults, updateFaults, partFaults } = rulesOf(kind);
-  const own = metadataUpdateFaults(next, previous, kind.custom !== undefined);
-  if (part !== "") return [...own, ...(partFaults?.[part]?.(next, previous) ?? [])];
-  // An object that was good once can be labelled and released whatever the rules have become.
+/** Validates an update. `part` is the subresource, or empty. */
+export function changeErrors(kind: Kind, part: string, next: KubeObject, previous: KubeObject): FieldErrors {
+  const { errors, updateErrors, subresourceErrors } = rulesOf(kind);
+  const own = metadataUpdateErrors(next, previous, kind.custom !== undefined);
+  if (part !== "") return [...own, ...(subresourceErrors?.[part]?.(next, previous) ?? [])];
+  // Labels and finalizers stay editable on objects that no longer pass validation.
   if (!hasOtherContent(next, previous)) return own;
-  return [...own, ...(updateFaults?.(next, previous) ?? []), ...(faults?.(next) ?? [])];
+  return [...own, ...(updateErrors?.(next, previous) ?? []), ...(errors?.(next) ?? [])];
 }
 
-/** What the author of a good object should know. */
+/** The warnings for a valid object. */
 export function warningsOf(kind: Kind, object: KubeObject): readonly string[] {
   if (withoutEffect.test(kind.type)) return [`${kind.kind} objects are stored but have no effect on this cluster`];
   return rulesOf(kind).warnings?.(object) ?? [];

@@ -1,4 +1,4 @@
-/** Reads schedules in the format of cron, to tell what is wrong with them in the words of the parser that Kubernetes has. */
+/** Validates cron schedules with the messages of Kubernetes' parser. */
 
 interface Range {
   readonly min: number;
@@ -46,7 +46,7 @@ function partText(part: string, range: Range): string | undefined {
 
 const descriptors = ["@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly"];
 
-/** What is wrong with a schedule; undefined for a good one. */
+/** The parse error of a schedule; undefined if it is valid. */
 export function scheduleText(schedule: string): string | undefined {
   const own = schedule.replace(/^(TZ|CRON_TZ)=\S+\s+/, "").trim();
   if (own.startsWith("@")) {

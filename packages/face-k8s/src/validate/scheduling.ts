@@ -1,11 +1,11 @@
 import { duplicate, forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkLabelValue, checkQualifiedName, checkSubdomainName } from "../api/names.ts";
-import { type Faults, invalidEach, oneOf, validSelector } from "./faults.ts";
+import { type FieldErrors, invalidEach, oneOf, validSelector } from "./checks.ts";
 
 const taintEffects = ["NoSchedule", "PreferNoSchedule", "NoExecute"];
 
-export function tolerationFaults(path: string, tolerations: readonly unknown[]): Faults {
+export function tolerationErrors(path: string, tolerations: readonly unknown[]): FieldErrors {
   return tolerations.flatMap((toleration, index) => {
     const own = `${path}[${index}]`;
     const [key, operator, value] = [
@@ -14,30 +14,30 @@ export function tolerationFaults(path: string, tolerations: readonly unknown[]):
       textAt(toleration, "value"),
     ];
     const effect = textAt(toleration, "effect");
-    const faults: FieldError[] = key === "" ? [] : [...invalidEach(`${own}.key`, key, checkQualifiedName(key))];
+    const errors: FieldError[] = key === "" ? [] : [...invalidEach(`${own}.key`, key, checkQualifiedName(key))];
     if (key === "" && operator !== "Exists") {
       const text = 'operator must be Exists when `key` is empty, which means "match all values and all keys"';
-      faults.push(invalid(`${own}.operator`, operator, text));
+      errors.push(invalid(`${own}.operator`, operator, text));
     }
     if (at(toleration, "tolerationSeconds") !== undefined && effect !== "NoExecute")
-      faults.push(invalid(`${own}.effect`, effect, "effect must be 'NoExecute' when `tolerationSeconds` is set"));
+      errors.push(invalid(`${own}.effect`, effect, "effect must be 'NoExecute' when `tolerationSeconds` is set"));
     if (operator === "" || operator === "Equal") {
       const texts = checkLabelValue(value);
-      if (texts.length > 0) faults.push(invalid(`${own}.operator`, value, texts.join(";")));
-    } else if (operator !== "Exists") faults.push(unsupported(`${own}.operator`, operator, ["Equal", "Exists"]));
+      if (texts.length > 0) errors.push(invalid(`${own}.operator`, value, texts.join(";")));
+    } else if (operator !== "Exists") errors.push(unsupported(`${own}.operator`, operator, ["Equal", "Exists"]));
     else if (value !== "")
-      faults.push(invalid(`${own}.operator`, value, "value must be empty when `operator` is 'Exists'"));
-    return [...faults, ...oneOf(`${own}.effect`, effect, taintEffects, true)];
+      errors.push(invalid(`${own}.operator`, value, "value must be empty when `operator` is 'Exists'"));
+    return [...errors, ...oneOf(`${own}.effect`, effect, taintEffects, true)];
   });
 }
 
-export function taintFaults(path: string, taints: readonly unknown[]): Faults {
+export function taintErrors(path: string, taints: readonly unknown[]): FieldErrors {
   const seen = new Set<string>();
   return taints.flatMap((taint, index) => {
     const own = `${path}[${index}]`;
     const [key, value, effect] = [textAt(taint, "key"), textAt(taint, "value"), textAt(taint, "effect")];
     const texts = checkLabelValue(value);
-    const faults: FieldError[] = [
+    const errors: FieldError[] = [
       ...invalidEach(`${own}.key`, key, checkQualifiedName(key)),
       ...(texts.length > 0 ? [invalid(`${own}.value`, value, texts.join(";"))] : []),
       ...oneOf(`${own}.effect`, effect, taintEffects),
@@ -45,36 +45,36 @@ export function taintFaults(path: string, taints: readonly unknown[]): Faults {
     const name = `${effect} ${key}`;
     if (seen.has(name)) {
       const { text } = duplicate(own, { Key: key, Value: value, Effect: effect, TimeAdded: null });
-      faults.push({ path: own, fault: "duplicate", text: `${text}: taints must be unique by key and effect pair` });
+      errors.push({ path: own, fault: "duplicate", text: `${text}: taints must be unique by key and effect pair` });
     }
     seen.add(name);
-    return faults;
+    return errors;
   });
 }
 
-function expressionFaults(path: string, expression: unknown, checksValues: boolean): Faults {
+function expressionErrors(path: string, expression: unknown, checksValues: boolean): FieldErrors {
   const [key, operator] = [textAt(expression, "key"), textAt(expression, "operator")];
   const values = listAt(expression, "values");
-  const faults: FieldError[] = [];
+  const errors: FieldError[] = [];
   const own = `${path}.values`;
   if (operator === "In" || operator === "NotIn") {
-    if (values.length === 0) faults.push(required(own, "must be specified when `operator` is 'In' or 'NotIn'"));
+    if (values.length === 0) errors.push(required(own, "must be specified when `operator` is 'In' or 'NotIn'"));
   } else if (operator === "Exists" || operator === "DoesNotExist") {
     if (values.length > 0)
-      faults.push(forbidden(own, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"));
+      errors.push(forbidden(own, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"));
   } else if (operator === "Gt" || operator === "Lt") {
     if (values.length !== 1)
-      faults.push(required(own, "must be specified single value when `operator` is 'Lt' or 'Gt'"));
-  } else faults.push(invalid(`${path}.operator`, operator, "not a valid selector operator"));
-  faults.push(...invalidEach(`${path}.key`, key, checkQualifiedName(key)));
-  if (!checksValues) return faults;
+      errors.push(required(own, "must be specified single value when `operator` is 'Lt' or 'Gt'"));
+  } else errors.push(invalid(`${path}.operator`, operator, "not a valid selector operator"));
+  errors.push(...invalidEach(`${path}.key`, key, checkQualifiedName(key)));
+  if (!checksValues) return errors;
   return [
-    ...faults,
+    ...errors,
     ...values.flatMap((value, index) => invalidEach(`${own}[${index}]`, value, checkLabelValue(String(value)))),
   ];
 }
 
-function fieldFaults(path: string, expression: unknown): Faults {
+function fieldErrors(path: string, expression: unknown): FieldErrors {
   const [key, operator] = [textAt(expression, "key"), textAt(expression, "operator")];
   const values = listAt(expression, "values");
   const text = "must be only one value when `operator` is 'In' or 'NotIn' for node field selector";
@@ -93,16 +93,16 @@ function fieldFaults(path: string, expression: unknown): Faults {
   ];
 }
 
-function termFaults(path: string, term: unknown, checksValues: boolean): Faults {
+function termErrors(path: string, term: unknown, checksValues: boolean): FieldErrors {
   return [
     ...listAt(term, "matchExpressions").flatMap((one, index) =>
-      expressionFaults(`${path}.matchExpressions[${index}]`, one, checksValues),
+      expressionErrors(`${path}.matchExpressions[${index}]`, one, checksValues),
     ),
-    ...listAt(term, "matchFields").flatMap((one, index) => fieldFaults(`${path}.matchFields[${index}]`, one)),
+    ...listAt(term, "matchFields").flatMap((one, index) => fieldErrors(`${path}.matchFields[${index}]`, one)),
   ];
 }
 
-function podTermFaults(path: string, term: unknown): Faults {
+function podTermErrors(path: string, term: unknown): FieldErrors {
   const key = textAt(term, "topologyKey");
   return [
     ...validSelector(`${path}.labelSelector`, at(term, "labelSelector")),
@@ -118,57 +118,57 @@ function podTermFaults(path: string, term: unknown): Faults {
 const requiredTerms = "requiredDuringSchedulingIgnoredDuringExecution";
 const preferredTerms = "preferredDuringSchedulingIgnoredDuringExecution";
 
-function weightFaults(path: string, term: unknown): Faults {
+function weightErrors(path: string, term: unknown): FieldErrors {
   const weight = Number(at(term, "weight") ?? 0);
   return weight >= 1 && weight <= 100 ? [] : [invalid(`${path}.weight`, weight, "must be in the range 1-100")];
 }
 
-/** Checks near which nodes and pods a pod wants to be, and from which it wants to stay away. */
-export function affinityFaults(path: string, affinity: unknown): Faults {
+/** Validates node and pod affinity. */
+export function affinityErrors(path: string, affinity: unknown): FieldErrors {
   const node = mapAt(affinity, "nodeAffinity");
-  const faults: FieldError[] = [];
+  const errors: FieldError[] = [];
   const terms = `${path}.nodeAffinity.${requiredTerms}.nodeSelectorTerms`;
   if (isMap(node[requiredTerms])) {
     const given = listAt(node, requiredTerms, "nodeSelectorTerms");
-    if (given.length === 0) faults.push(required(terms, "must have at least one node selector term"));
-    faults.push(...given.flatMap((term, index) => termFaults(`${terms}[${index}]`, term, true)));
+    if (given.length === 0) errors.push(required(terms, "must have at least one node selector term"));
+    errors.push(...given.flatMap((term, index) => termErrors(`${terms}[${index}]`, term, true)));
   }
   for (const [index, term] of listAt(node, preferredTerms).entries()) {
     const own = `${path}.nodeAffinity.${preferredTerms}[${index}]`;
-    faults.push(...weightFaults(own, term), ...termFaults(`${own}.preference`, at(term, "preference"), false));
+    errors.push(...weightErrors(own, term), ...termErrors(`${own}.preference`, at(term, "preference"), false));
   }
   for (const kind of ["podAffinity", "podAntiAffinity"]) {
     for (const [index, term] of listAt(affinity, kind, requiredTerms).entries())
-      faults.push(...podTermFaults(`${path}.${kind}.${requiredTerms}[${index}]`, term));
+      errors.push(...podTermErrors(`${path}.${kind}.${requiredTerms}[${index}]`, term));
     for (const [index, term] of listAt(affinity, kind, preferredTerms).entries()) {
       const own = `${path}.${kind}.${preferredTerms}[${index}]`;
-      faults.push(...weightFaults(own, term), ...podTermFaults(`${own}.podAffinityTerm`, at(term, "podAffinityTerm")));
+      errors.push(...weightErrors(own, term), ...podTermErrors(`${own}.podAffinityTerm`, at(term, "podAffinityTerm")));
     }
   }
-  return faults;
+  return errors;
 }
 
-/** Checks how evenly pods are spread. */
-export function spreadFaults(path: string, constraints: readonly unknown[]): Faults {
+/** Validates topology spread constraints. */
+export function spreadErrors(path: string, constraints: readonly unknown[]): FieldErrors {
   const keyOf = (one: unknown): string => `{${textAt(one, "topologyKey")}, ${textAt(one, "whenUnsatisfiable")}}`;
   return constraints.flatMap((constraint, index) => {
     const own = `${path}[${index}]`;
     const [skew, domains] = [Number(at(constraint, "maxSkew") ?? 0), at(constraint, "minDomains")];
     const action = textAt(constraint, "whenUnsatisfiable");
-    const faults: FieldError[] = skew <= 0 ? [invalid(`${own}.maxSkew`, skew, "must be greater than zero")] : [];
-    if (textAt(constraint, "topologyKey") === "") faults.push(required(`${own}.topologyKey`, "can not be empty"));
+    const errors: FieldError[] = skew <= 0 ? [invalid(`${own}.maxSkew`, skew, "must be greater than zero")] : [];
+    if (textAt(constraint, "topologyKey") === "") errors.push(required(`${own}.topologyKey`, "can not be empty"));
     if (action !== "DoNotSchedule" && action !== "ScheduleAnyway")
-      faults.push(unsupported(`${own}.whenUnsatisfiable`, action, ["DoNotSchedule", "ScheduleAnyway"]));
+      errors.push(unsupported(`${own}.whenUnsatisfiable`, action, ["DoNotSchedule", "ScheduleAnyway"]));
     if (constraints.slice(index + 1).some((other) => keyOf(other) === keyOf(constraint)))
-      faults.push(duplicate(`${own}.{topologyKey, whenUnsatisfiable}`, keyOf(constraint)));
+      errors.push(duplicate(`${own}.{topologyKey, whenUnsatisfiable}`, keyOf(constraint)));
     if (typeof domains === "number" && domains <= 0)
-      faults.push(invalid(`${own}.minDomains`, domains, "must be greater than zero"));
+      errors.push(invalid(`${own}.minDomains`, domains, "must be greater than zero"));
     if (domains !== undefined && action !== "DoNotSchedule") {
       const text = `can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ${action}`;
-      faults.push(invalid(`${own}.minDomains`, domains, text));
+      errors.push(invalid(`${own}.minDomains`, domains, text));
     }
     for (const policy of ["nodeAffinityPolicy", "nodeTaintsPolicy"])
-      faults.push(...oneOf(`${own}.${policy}`, at(constraint, policy), ["Honor", "Ignore"], true));
-    return [...faults, ...validSelector(`${own}.labelSelector`, at(constraint, "labelSelector"))];
+      errors.push(...oneOf(`${own}.${policy}`, at(constraint, policy), ["Honor", "Ignore"], true));
+    return [...errors, ...validSelector(`${own}.labelSelector`, at(constraint, "labelSelector"))];
   });
 }

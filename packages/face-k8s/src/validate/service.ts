@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 import { duplicate, forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type KubeObject, listAt, textAt, scalarText } from "../api/object.ts";
 import { checkLabelName, checkQualifiedName, checkSubdomainName } from "../api/names.ts";
-import { type Faults, invalidEach, oneOf, validAddress, validLabels, validNetwork, validPort } from "./faults.ts";
+import { type FieldErrors, invalidEach, oneOf, validAddress, validLabels, validNetwork, validPort } from "./checks.ts";
 import { protocols, validTargetPort } from "./ports.ts";
 
 const types = ["ClusterIP", "ExternalName", "LoadBalancer", "NodePort"];
@@ -11,21 +11,21 @@ function isHeadless(service: KubeObject): boolean {
   return textAt(service, "spec", "clusterIP") === "None";
 }
 
-function portFaults(ports: readonly unknown[]): Faults {
+function portErrors(ports: readonly unknown[]): FieldErrors {
   const names = new Set<string>();
   return ports.flatMap((port, index) => {
     const path = `spec.ports[${index}]`;
     const [name, application] = [textAt(port, "name"), textAt(port, "appProtocol")];
-    const faults: FieldError[] = [];
-    if (name === "" && ports.length > 1) faults.push(required(`${path}.name`));
+    const errors: FieldError[] = [];
+    if (name === "" && ports.length > 1) errors.push(required(`${path}.name`));
     if (name !== "") {
-      faults.push(...invalidEach(`${path}.name`, name, checkLabelName(name)));
-      if (names.has(name)) faults.push(duplicate(`${path}.name`, name));
+      errors.push(...invalidEach(`${path}.name`, name, checkLabelName(name)));
+      if (names.has(name)) errors.push(duplicate(`${path}.name`, name));
       names.add(name);
     }
     const number = at(port, "port") ?? 0;
     return [
-      ...faults,
+      ...errors,
       ...validPort(`${path}.port`, number),
       ...oneOf(`${path}.protocol`, at(port, "protocol"), protocols),
       ...validTargetPort(`${path}.targetPort`, at(port, "targetPort") ?? number),
@@ -34,26 +34,26 @@ function portFaults(ports: readonly unknown[]): Faults {
   });
 }
 
-/** Ports that stand twice, as clients see them and as nodes have them. */
-function repeatedPortFaults(ports: readonly unknown[]): Faults {
+/** Finds duplicate ports and node ports. */
+function repeatedPortErrors(ports: readonly unknown[]): FieldErrors {
   const [seen, nodePorts] = [new Set<string>(), new Set<string>()];
   return ports.flatMap((port, index) => {
     const path = `spec.ports[${index}]`;
     const [protocol, number, nodePort] = [textAt(port, "protocol"), at(port, "port") ?? 0, at(port, "nodePort") ?? 0];
-    const faults: FieldError[] = [];
+    const errors: FieldError[] = [];
     if (nodePort !== 0 && nodePorts.has(`${protocol} ${scalarText(nodePort)}`))
-      faults.push(duplicate(`${path}.nodePort`, nodePort));
+      errors.push(duplicate(`${path}.nodePort`, nodePort));
     if (seen.has(`${protocol} ${scalarText(number)}`))
-      faults.push(
+      errors.push(
         duplicate(path, { Name: "", Protocol: protocol, AppProtocol: null, Port: number, TargetPort: 0, NodePort: 0 }),
       );
     nodePorts.add(`${protocol} ${scalarText(nodePort)}`);
     seen.add(`${protocol} ${scalarText(number)}`);
-    return faults;
+    return errors;
   });
 }
 
-function externalNameFaults(spec: unknown): Faults {
+function externalNameErrors(spec: unknown): FieldErrors {
   const target = textAt(spec, "externalName").replace(/\.$/, "");
   const address = textAt(spec, "clusterIP");
   return [
@@ -69,18 +69,18 @@ function externalNameFaults(spec: unknown): Faults {
   ];
 }
 
-function affinityFaults(spec: unknown): Faults {
+function affinityErrors(spec: unknown): FieldErrors {
   const config = at(spec, "sessionAffinityConfig");
   const seconds = at(config, "clientIP", "timeoutSeconds");
   const affinity = at(spec, "sessionAffinity");
-  const faults: FieldError[] = [...oneOf("spec.sessionAffinity", affinity, ["ClientIP", "None"])];
+  const errors: FieldError[] = [...oneOf("spec.sessionAffinity", affinity, ["ClientIP", "None"])];
   if (affinity === "None" && isMap(config))
-    faults.push(forbidden("spec.sessionAffinityConfig", "must not be set when session affinity is None"));
+    errors.push(forbidden("spec.sessionAffinityConfig", "must not be set when session affinity is None"));
   if (affinity === "ClientIP" && typeof seconds === "number" && (seconds <= 0 || seconds > 86_400)) {
     const path = "spec.sessionAffinityConfig.clientIP.timeoutSeconds";
-    faults.push(invalid(path, seconds, "must be greater than 0 and less than 86400"));
+    errors.push(invalid(path, seconds, "must be greater than 0 and less than 86400"));
   }
-  return faults;
+  return errors;
 }
 
 const specialRanges: readonly (readonly [RegExp, string])[] = [
@@ -89,8 +89,8 @@ const specialRanges: readonly (readonly [RegExp, string])[] = [
   [/^(224\.0\.0\.|ff02:)/i, "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)"],
 ];
 
-/** Addresses that clients find a service under. */
-function addressFaults(service: KubeObject): Faults {
+/** Validates a Service's IP addresses. */
+function addressErrors(service: KubeObject): FieldErrors {
   const spec = service["spec"];
   const own = listAt(spec, "clusterIPs").length > 0 ? listAt(spec, "clusterIPs") : [textAt(spec, "clusterIP")];
   return [
@@ -118,52 +118,52 @@ function addressFaults(service: KubeObject): Faults {
   ];
 }
 
-/** What only some types of services have. */
-function typeFaults(service: KubeObject): Faults {
+/** Validates fields that depend on the Service type. */
+function typeErrors(service: KubeObject): FieldErrors {
   const spec = service["spec"];
   const type = textAt(spec, "type");
   const isBalanced = type === "LoadBalancer";
   const isExternal = isBalanced || type === "NodePort" || listAt(spec, "externalIPs").length > 0;
   const [external, health] = [textAt(spec, "externalTrafficPolicy"), at(spec, "healthCheckNodePort") ?? 0];
   const only = "may only be used when `type` is 'LoadBalancer'";
-  const faults: FieldError[] = [...oneOf("spec.type", type, types)];
+  const errors: FieldError[] = [...oneOf("spec.type", type, types)];
   if (type === "ClusterIP")
     for (const [index, port] of listAt(spec, "ports").entries())
       if ((at(port, "nodePort") ?? 0) !== 0)
-        faults.push(forbidden(`spec.ports[${index}].nodePort`, "may not be used when `type` is 'ClusterIP'"));
+        errors.push(forbidden(`spec.ports[${index}].nodePort`, "may not be used when `type` is 'ClusterIP'"));
   const ranges = listAt(spec, "loadBalancerSourceRanges");
-  if (ranges.length > 0 && !isBalanced) faults.push(forbidden("spec.LoadBalancerSourceRanges", only));
+  if (ranges.length > 0 && !isBalanced) errors.push(forbidden("spec.LoadBalancerSourceRanges", only));
   for (const [index, range] of ranges.entries())
-    faults.push(...validNetwork(`spec.LoadBalancerSourceRanges[${index}]`, String(range).trim()));
+    errors.push(...validNetwork(`spec.LoadBalancerSourceRanges[${index}]`, String(range).trim()));
   for (const field of ["allocateLoadBalancerNodePorts", "loadBalancerClass"])
-    if (at(spec, field) !== undefined && !isBalanced) faults.push(forbidden(`spec.${field}`, only));
+    if (at(spec, field) !== undefined && !isBalanced) errors.push(forbidden(`spec.${field}`, only));
   if (!isExternal && external !== "")
-    faults.push(invalid("spec.externalTrafficPolicy", external, "may only be set for externally-accessible services"));
-  if (isExternal) faults.push(...oneOf("spec.externalTrafficPolicy", external, ["Cluster", "Local"], true));
+    errors.push(invalid("spec.externalTrafficPolicy", external, "may only be set for externally-accessible services"));
+  if (isExternal) errors.push(...oneOf("spec.externalTrafficPolicy", external, ["Cluster", "Local"], true));
   if (health !== 0 && !(isBalanced && external === "Local")) {
     const text = "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'";
-    faults.push(invalid("spec.healthCheckNodePort", health, text));
+    errors.push(invalid("spec.healthCheckNodePort", health, text));
   }
-  return faults;
+  return errors;
 }
 
-export function serviceFaults(service: KubeObject): Faults {
+export function serviceErrors(service: KubeObject): FieldErrors {
   const spec = service["spec"];
   const type = textAt(spec, "type");
   const ports = listAt(spec, "ports");
-  const faults: FieldError[] = [];
-  if (ports.length === 0 && type !== "ExternalName" && !isHeadless(service)) faults.push(required("spec.ports"));
+  const errors: FieldError[] = [];
+  if (ports.length === 0 && type !== "ExternalName" && !isHeadless(service)) errors.push(required("spec.ports"));
   if ((type === "LoadBalancer" || type === "NodePort") && isHeadless(service))
-    faults.push(invalid("spec.clusterIPs[0]", "None", `may not be set to 'None' for ${type} services`));
+    errors.push(invalid("spec.clusterIPs[0]", "None", `may not be set to 'None' for ${type} services`));
   return [
-    ...faults,
-    ...(type === "ExternalName" ? externalNameFaults(spec) : []),
-    ...portFaults(ports),
+    ...errors,
+    ...(type === "ExternalName" ? externalNameErrors(spec) : []),
+    ...portErrors(ports),
     ...validLabels("spec.selector", at(spec, "selector")),
-    ...affinityFaults(spec),
-    ...(type === "ExternalName" ? [] : addressFaults(service)),
-    ...typeFaults(service),
-    ...repeatedPortFaults(ports),
+    ...affinityErrors(spec),
+    ...(type === "ExternalName" ? [] : addressErrors(service)),
+    ...typeErrors(service),
+    ...repeatedPortErrors(ports),
     ...oneOf("spec.internalTrafficPolicy", at(spec, "internalTrafficPolicy"), ["Cluster", "Local"], true),
     ...oneOf(
       "spec.trafficDistribution",
@@ -174,20 +174,20 @@ export function serviceFaults(service: KubeObject): Faults {
   ];
 }
 
-/** The address of a service stays as long as its type needs one. */
-export function serviceUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
+/** The cluster IP is immutable while the type needs one. */
+export function serviceUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   const [now, before] = [next["spec"], previous["spec"]];
-  const faults: FieldError[] = [];
+  const errors: FieldError[] = [];
   if (textAt(now, "type") !== "ExternalName" && textAt(before, "type") !== "ExternalName") {
     const [address, old] = [textAt(now, "clusterIP"), textAt(before, "clusterIP")];
     if (old !== "" && address === "")
-      faults.push(invalid("spec.clusterIPs[0]", at(now, "clusterIPs"), "primary clusterIP can not be unset"));
+      errors.push(invalid("spec.clusterIPs[0]", at(now, "clusterIPs"), "primary clusterIP can not be unset"));
     else if (old !== "" && address !== old)
-      faults.push(invalid("spec.clusterIPs[0]", [address], "may not change once set"));
+      errors.push(invalid("spec.clusterIPs[0]", [address], "may not change once set"));
   }
   const [balancer, oldBalancer] = [at(now, "loadBalancerClass"), at(before, "loadBalancerClass")];
   const isBalanced = textAt(now, "type") === "LoadBalancer" && textAt(before, "type") === "LoadBalancer";
   if (isBalanced && balancer !== oldBalancer)
-    faults.push(invalid("spec.loadBalancerClass", balancer, "may not change once set"));
-  return faults;
+    errors.push(invalid("spec.loadBalancerClass", balancer, "may not change once set"));
+  return errors;
 }

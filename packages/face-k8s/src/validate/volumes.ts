@@ -1,12 +1,12 @@
 import { duplicate, forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type Json, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkSubdomainName } from "../api/names.ts";
-import { claimSpecFaults } from "./claims.ts";
-import { type Faults, invalidEach, validAmount, validSelector } from "./faults.ts";
-import { fieldReferenceFaults, fileFields, resourceReferenceFaults } from "./field-references.ts";
-import { keyFileFaults, validFilePath, validInnerPath, validMode, withoutSteps } from "./files.ts";
+import { claimSpecErrors } from "./claims.ts";
+import { type FieldErrors, invalidEach, validAmount, validSelector } from "./checks.ts";
+import { fieldReferenceErrors, fileFields, resourceReferenceErrors } from "./field-references.ts";
+import { keyFileErrors, validFilePath, validInnerPath, validMode, withoutSteps } from "./files.ts";
 
-type CheckSource = (path: string, source: Json) => Faults;
+type CheckSource = (path: string, source: Json) => FieldErrors;
 
 const hostPathTypes = [
   "",
@@ -19,25 +19,25 @@ const hostPathTypes = [
   "Socket",
 ];
 
-/** Texts that a source cannot do without. */
+/** Required string fields of a volume source. */
 const needs =
   (...fields: readonly string[]): CheckSource =>
   (path, source) =>
     fields.flatMap((field) => (textAt(source, field) === "" ? [required(`${path}.${field}`)] : []));
 
-function podFileFaults(path: string, source: unknown): Faults {
+function podFileErrors(path: string, source: unknown): FieldErrors {
   return listAt(source, "items").flatMap((file) => {
     const place = textAt(file, "path");
     const [field, resource] = [at(file, "fieldRef"), at(file, "resourceFieldRef")];
-    const faults: FieldError[] = place === "" ? [required(`${path}.path`)] : [];
-    faults.push(...validFilePath(`${path}.path`, place));
-    if (isMap(field)) faults.push(...fieldReferenceFaults(`${path}.fieldRef`, field, fileFields));
+    const errors: FieldError[] = place === "" ? [required(`${path}.path`)] : [];
+    errors.push(...validFilePath(`${path}.path`, place));
+    if (isMap(field)) errors.push(...fieldReferenceErrors(`${path}.fieldRef`, field, fileFields));
     if (isMap(field) && isMap(resource))
-      faults.push(invalid(path, "resource", "fieldRef and resourceFieldRef can not be specified simultaneously"));
-    else faults.push(...resourceReferenceFaults(`${path}.resourceFieldRef`, resource, true));
+      errors.push(invalid(path, "resource", "fieldRef and resourceFieldRef can not be specified simultaneously"));
+    else errors.push(...resourceReferenceErrors(`${path}.resourceFieldRef`, resource, true));
     if (!isMap(field) && !isMap(resource))
-      faults.push(required(path, "one of fieldRef and resourceFieldRef is required"));
-    return [...faults, ...validMode(`${path}.mode`, at(file, "mode"))];
+      errors.push(required(path, "one of fieldRef and resourceFieldRef is required"));
+    return [...errors, ...validMode(`${path}.mode`, at(file, "mode"))];
   });
 }
 
@@ -51,34 +51,34 @@ const hostPath: CheckSource = (path, source) => {
   ];
 };
 
-/** The sources of a projected volume: what each has to have, and where it puts its files. */
-function projectionFaults(path: string, volume: Json): Faults {
+/** Validates the sources and paths of a projected volume. */
+function projectionErrors(path: string, volume: Json): FieldErrors {
   const places = new Set<string>();
-  const once = (place: string, shown: string): Faults => {
+  const once = (place: string, shown: string): FieldErrors => {
     const isTaken = place !== "" && places.has(place);
     places.add(place);
     return isTaken ? [invalid(path, shown, "conflicting duplicate paths")] : [];
   };
   return listAt(volume, "sources").flatMap((source, index) => {
     const own = `${path}.sources[${index}]`;
-    const faults: FieldError[] = [];
+    const errors: FieldError[] = [];
     for (const type of ["secret", "configMap"]) {
       const part = at(source, type);
       if (!isMap(part)) continue;
-      faults.push(...needs("name")(`${own}.${type}`, part), ...keyFileFaults(`${own}.${type}`, part));
-      for (const item of listAt(part, "items")) faults.push(...once(textAt(item, "path"), textAt(part, "name")));
+      errors.push(...needs("name")(`${own}.${type}`, part), ...keyFileErrors(`${own}.${type}`, part));
+      for (const item of listAt(part, "items")) errors.push(...once(textAt(item, "path"), textAt(part, "name")));
     }
     const pod = at(source, "downwardAPI");
-    if (isMap(pod)) faults.push(...podFileFaults(`${own}.downwardAPI`, pod));
-    for (const item of listAt(pod, "items")) faults.push(...once(textAt(item, "path"), textAt(item, "path")));
-    faults.push(...tokenFaults(path, `${own}.serviceAccountToken`, at(source, "serviceAccountToken")));
+    if (isMap(pod)) errors.push(...podFileErrors(`${own}.downwardAPI`, pod));
+    for (const item of listAt(pod, "items")) errors.push(...once(textAt(item, "path"), textAt(item, "path")));
+    errors.push(...tokenErrors(path, `${own}.serviceAccountToken`, at(source, "serviceAccountToken")));
     if (Object.values(mapAt(source)).filter(isMap).length > 1)
-      faults.push(forbidden(own, "may not specify more than 1 volume type per source"));
-    return faults;
+      errors.push(forbidden(own, "may not specify more than 1 volume type per source"));
+    return errors;
   });
 }
 
-function tokenFaults(volume: string, path: string, token: unknown): Faults {
+function tokenErrors(volume: string, path: string, token: unknown): FieldErrors {
   if (!isMap(token)) return [];
   const seconds = at(token, "expirationSeconds");
   const place = textAt(token, "path");
@@ -94,10 +94,10 @@ function tokenFaults(volume: string, path: string, token: unknown): Faults {
 const ephemeral: CheckSource = (path, source) => {
   const template = at(source, "volumeClaimTemplate");
   if (!isMap(template)) return [required(`${path}.volumeClaimTemplate`)];
-  return claimSpecFaults(`${path}.volumeClaimTemplate.spec`, template["spec"]);
+  return claimSpecErrors(`${path}.volumeClaimTemplate.spec`, template["spec"]);
 };
 
-/** The sources of volumes, in the order in which the first of several is taken. */
+/** Volume sources, in Kubernetes' order of precedence. */
 const sources: Readonly<Record<string, CheckSource>> = {
   emptyDir: (path, source) =>
     validAmount("", source["sizeLimit"]).map(() =>
@@ -113,12 +113,12 @@ const sources: Readonly<Record<string, CheckSource>> = {
   secret: (path, source) => [
     ...needs("secretName")(path, source),
     ...validMode(`${path}.defaultMode`, source["defaultMode"]),
-    ...keyFileFaults(path, source),
+    ...keyFileErrors(path, source),
   ],
   nfs: (path, source) => {
     const place = textAt(source, "path");
-    const faults = needs("server", "path")(path, source);
-    return place.startsWith("/") ? faults : [...faults, invalid(`${path}.path`, place, "must be an absolute path")];
+    const errors = needs("server", "path")(path, source);
+    return place.startsWith("/") ? errors : [...errors, invalid(`${path}.path`, place, "must be an absolute path")];
   },
   iscsi: needs("targetPortal", "iqn"),
   glusterfs: needs("endpoints", "path"),
@@ -130,14 +130,14 @@ const sources: Readonly<Record<string, CheckSource>> = {
   quobyte: needs("registry", "volume"),
   downwardAPI: (path, source) => [
     ...validMode(`${path}.defaultMode`, source["defaultMode"]),
-    ...podFileFaults(path, source),
+    ...podFileErrors(path, source),
   ],
   fc: () => [],
   flexVolume: needs("driver"),
   configMap: (path, source) => [
     ...needs("name")(path, source),
     ...validMode(`${path}.defaultMode`, source["defaultMode"]),
-    ...keyFileFaults(path, source),
+    ...keyFileErrors(path, source),
   ],
   azureFile: needs("secretName", "shareName"),
   vsphereVolume: needs("volumePath"),
@@ -147,7 +147,7 @@ const sources: Readonly<Record<string, CheckSource>> = {
   storageos: () => [],
   projected: (path, source) => [
     ...validMode(`${path}.defaultMode`, source["defaultMode"]),
-    ...projectionFaults(path, source),
+    ...projectionErrors(path, source),
     ...listAt(source, "sources").flatMap((one, index) =>
       validSelector(
         `${path}.sources[${index}].clusterTrustBundle.labelSelector`,
@@ -161,7 +161,7 @@ const sources: Readonly<Record<string, CheckSource>> = {
   image: () => [],
 };
 
-function sourceFaults(path: string, volume: unknown): Faults {
+function sourceErrors(path: string, volume: unknown): FieldErrors {
   const given = Object.keys(sources).filter((type) => isMap(at(volume, type)));
   const [first] = given;
   if (first === undefined) return [required(path, "must specify a volume type")];
@@ -171,19 +171,19 @@ function sourceFaults(path: string, volume: unknown): Faults {
   ];
 }
 
-/** Volumes by their names; those with faults cannot be mounted. */
+/** Volumes by name. Invalid ones cannot be mounted. */
 export interface CheckedVolumes {
   readonly byName: ReadonlyMap<string, unknown>;
-  readonly faults: Faults;
+  readonly errors: FieldErrors;
 }
 
-/** Checks the volumes of a pod. `podName` is empty for a template. */
+/** Validates the volumes of a pod. `podName` is empty for a template. */
 export function checkVolumes(path: string, volumes: readonly unknown[], podName: string): CheckedVolumes {
   const byName = new Map<string, unknown>();
-  const faults = volumes.flatMap((volume, index) => {
+  const errors = volumes.flatMap((volume, index) => {
     const own = `${path}[${index}]`;
     const name = textAt(volume, "name");
-    const found: FieldError[] = [...sourceFaults(own, volume)];
+    const found: FieldError[] = [...sourceErrors(own, volume)];
     if (isMap(at(volume, "ephemeral")) && podName !== "" && name !== "") {
       const claim = `${podName}-${name}`;
       const texts = checkSubdomainName(claim).map((text) => `PVC name ${JSON.stringify(claim)}: ${text}`);
@@ -194,5 +194,5 @@ export function checkVolumes(path: string, volumes: readonly unknown[], podName:
     if (found.length === 0) byName.set(name, volume);
     return found;
   });
-  return { byName, faults };
+  return { byName, errors };
 }

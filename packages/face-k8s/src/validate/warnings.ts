@@ -1,4 +1,4 @@
-/** What authors should know of pods and templates that are good and yet do not what they seem to. */
+/** Warnings about deprecated or ineffective fields. */
 import { readQuantity } from "../schema/index.ts";
 import { at, isMap, type KubeObject, listAt, mapAt, textAt, scalarText } from "../api/object.ts";
 
@@ -22,7 +22,7 @@ const volumes: Readonly<Record<string, string>> = {
   rbd: "deprecated in v1.28, non-functional in v1.31+",
 };
 
-/** A variable that stands twice and does not build on what it had before. */
+/** Warns of a variable that hides an earlier one without referring to it. */
 function variableWarnings(path: string, container: unknown): readonly string[] {
   const names = new Set<string>();
   return listAt(container, "env").flatMap((variable, index) => {
@@ -35,7 +35,7 @@ function variableWarnings(path: string, container: unknown): readonly string[] {
   });
 }
 
-/** Bytes cannot be divided. */
+/** Warns of fractional byte quantities. */
 function byteWarnings(path: string, amounts: unknown): readonly string[] {
   return ["memory", "ephemeral-storage"].flatMap((name) => {
     const amount = textAt(amounts, name);
@@ -114,7 +114,7 @@ export function podWarnings(pod: KubeObject): readonly string[] {
   return specWarnings("spec", pod["spec"]);
 }
 
-/** Warnings of the template of anything that makes pods. */
+/** Warnings for a workload's pod template. */
 export function templateWarnings(object: KubeObject): readonly string[] {
   return specWarnings("spec.template.spec", at(object, "spec", "template", "spec"));
 }
@@ -124,7 +124,7 @@ export function cronJobWarnings(cronJob: KubeObject): readonly string[] {
   return specWarnings(path, at(cronJob, ...path.split(".")));
 }
 
-/** Fields of a service that are not read for its type. */
+/** Warns of fields that the Service's type ignores. */
 export function serviceWarnings(service: KubeObject): readonly string[] {
   const spec = mapAt(service, "spec");
   const isHeadless = spec["type"] === "ClusterIP" && spec["clusterIP"] === "None";

@@ -2,9 +2,9 @@ import { matchesLabels } from "@revoada/workload";
 import { forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkLabelName } from "../api/names.ts";
-import { claimSpecFaults } from "./claims.ts";
+import { claimSpecErrors } from "./claims.ts";
 import {
-  type Faults,
+  type FieldErrors,
   internalForm,
   invalidEach,
   isEmptySelector,
@@ -14,17 +14,17 @@ import {
   unchanged,
   validIntOrPercent,
   validSelector,
-} from "./faults.ts";
-import { lastingTemplateFaults } from "./pod.ts";
+} from "./checks.ts";
+import { lastingTemplateErrors } from "./pod.ts";
 
-/** A template whose pods are not those that are selected would be followed by more and more of them. */
-function matchFaults(path: string, selector: unknown, template: unknown): Faults {
+/** The selector must match the template, or the controller would create pods without end. */
+function matchErrors(path: string, selector: unknown, template: unknown): FieldErrors {
   const labels = at(template, "metadata", "labels");
   const isMatched = isMap(selector) && matchesLabels(selector, (labels ?? {}) as Record<string, string>);
   return isMatched ? [] : [invalid(`${path}.metadata.labels`, labels, "`selector` does not match template `labels`")];
 }
 
-function selectorFaults(selector: unknown, owner: string): Faults {
+function selectorErrors(selector: unknown, owner: string): FieldErrors {
   if (!isMap(selector)) return [required("spec.selector")];
   const empty = isEmptySelector(selector)
     ? [invalid("spec.selector", selector, `empty selector is invalid for ${owner}`)]
@@ -32,20 +32,20 @@ function selectorFaults(selector: unknown, owner: string): Faults {
   return [...validSelector("spec.selector", selector), ...empty];
 }
 
-/** The selector, and the template that has to fit it. */
-function podsFaults(spec: unknown, owner: string, kind: string): Faults {
+/** Validates selector and template. */
+function podsErrors(spec: unknown, owner: string, kind: string): FieldErrors {
   const [selector, template] = [at(spec, "selector"), at(spec, "template")];
   return [
-    ...selectorFaults(selector, owner),
-    ...matchFaults("spec.template", selector, template),
-    ...lastingTemplateFaults("spec.template", template, kind),
+    ...selectorErrors(selector, owner),
+    ...matchErrors("spec.template", selector, template),
+    ...lastingTemplateErrors("spec.template", template, kind),
   ];
 }
 
 const strategyForm = (strategy: unknown, fields: readonly string[]): unknown =>
   internalForm(strategy, ["Type", "RollingUpdate"], { RollingUpdate: fields });
 
-function strategyFaults(strategy: unknown): Faults {
+function strategyErrors(strategy: unknown): FieldErrors {
   const path = "spec.strategy";
   const rolling = at(strategy, "rollingUpdate");
   const [surge, unavailable] = [at(rolling, "maxSurge"), at(rolling, "maxUnavailable")];
@@ -67,14 +67,14 @@ function strategyFaults(strategy: unknown): Faults {
   }
 }
 
-export function deploymentFaults(deployment: KubeObject): Faults {
+export function deploymentErrors(deployment: KubeObject): FieldErrors {
   const spec = deployment["spec"];
   const [ready, deadline] = [at(spec, "minReadySeconds") ?? 0, at(spec, "progressDeadlineSeconds")];
   const isTooShort = typeof deadline === "number" && deadline <= Number(ready);
   return [
     ...notNegative("spec.replicas", at(spec, "replicas")),
-    ...podsFaults(spec, "deployment", "ReplicaSet"),
-    ...strategyFaults(at(spec, "strategy")),
+    ...podsErrors(spec, "deployment", "ReplicaSet"),
+    ...strategyErrors(at(spec, "strategy")),
     ...notNegative("spec.minReadySeconds", ready),
     ...notNegative("spec.revisionHistoryLimit", at(spec, "revisionHistoryLimit")),
     ...notNegative("spec.progressDeadlineSeconds", deadline),
@@ -82,16 +82,16 @@ export function deploymentFaults(deployment: KubeObject): Faults {
   ];
 }
 
-export function replicaSetFaults(replicaSet: KubeObject): Faults {
+export function replicaSetErrors(replicaSet: KubeObject): FieldErrors {
   const spec = replicaSet["spec"];
   return [
     ...notNegative("spec.replicas", at(spec, "replicas")),
     ...notNegative("spec.minReadySeconds", at(spec, "minReadySeconds")),
-    ...podsFaults(spec, "deployment", "ReplicaSet"),
+    ...podsErrors(spec, "deployment", "ReplicaSet"),
   ];
 }
 
-export function replicationControllerFaults(controller: KubeObject): Faults {
+export function replicationControllerErrors(controller: KubeObject): FieldErrors {
   const spec = controller["spec"];
   const selector = mapAt(spec, "selector");
   const template = at(spec, "template");
@@ -100,14 +100,14 @@ export function replicationControllerFaults(controller: KubeObject): Faults {
     ...notNegative("spec.minReadySeconds", at(spec, "minReadySeconds")),
     ...(isEmpty ? [required("spec.selector")] : []),
     ...notNegative("spec.replicas", at(spec, "replicas")),
-    ...(isEmpty ? [] : matchFaults("spec.template", { matchLabels: selector }, template)),
+    ...(isEmpty ? [] : matchErrors("spec.template", { matchLabels: selector }, template)),
     ...(isMap(template)
-      ? lastingTemplateFaults("spec.template", template, "ReplicationController")
+      ? lastingTemplateErrors("spec.template", template, "ReplicationController")
       : [required("spec.template")]),
   ];
 }
 
-function daemonStrategyFaults(strategy: unknown): Faults {
+function daemonStrategyErrors(strategy: unknown): FieldErrors {
   const path = "spec.updateStrategy";
   const rolling = at(strategy, "rollingUpdate");
   const type = textAt(strategy, "type");
@@ -116,29 +116,29 @@ function daemonStrategyFaults(strategy: unknown): Faults {
     return [unsupported(path, strategyForm(strategy, ["MaxUnavailable", "MaxSurge"]), ["RollingUpdate", "OnDelete"])];
   if (!isMap(rolling)) return [required(`${path}.rollingUpdate`)];
   const [surge, unavailable] = [rolling["maxSurge"], rolling["maxUnavailable"]];
-  const faults: FieldError[] = [
+  const errors: FieldError[] = [
     ...validIntOrPercent(`${path}.rollingUpdate.maxUnavailable`, unavailable, true),
     ...validIntOrPercent(`${path}.rollingUpdate.maxSurge`, surge, true),
   ];
   const [hasSurge, hasUnavailable] = [numberOf(surge) !== 0, numberOf(unavailable) !== 0];
   if (hasSurge && hasUnavailable)
-    faults.push(invalid(`${path}.rollingUpdate.maxSurge`, surge, "may not be set when maxUnavailable is non-zero"));
+    errors.push(invalid(`${path}.rollingUpdate.maxSurge`, surge, "may not be set when maxUnavailable is non-zero"));
   if (!hasSurge && !hasUnavailable)
-    faults.push(required(`${path}.rollingUpdate.maxUnavailable`, "cannot be 0 when maxSurge is 0"));
-  return faults;
+    errors.push(required(`${path}.rollingUpdate.maxUnavailable`, "cannot be 0 when maxSurge is 0"));
+  return errors;
 }
 
-export function daemonSetFaults(daemonSet: KubeObject): Faults {
+export function daemonSetErrors(daemonSet: KubeObject): FieldErrors {
   const spec = daemonSet["spec"];
   return [
-    ...podsFaults(spec, "daemonset", "DaemonSet"),
+    ...podsErrors(spec, "daemonset", "DaemonSet"),
     ...notNegative("spec.minReadySeconds", at(spec, "minReadySeconds")),
-    ...daemonStrategyFaults(at(spec, "updateStrategy")),
+    ...daemonStrategyErrors(at(spec, "updateStrategy")),
     ...notNegative("spec.revisionHistoryLimit", at(spec, "revisionHistoryLimit")),
   ];
 }
 
-function setStrategyFaults(strategy: unknown): Faults {
+function setStrategyErrors(strategy: unknown): FieldErrors {
   const path = "spec.updateStrategy";
   const rolling = at(strategy, "rollingUpdate");
   const form = ["Partition", "MaxUnavailable"];
@@ -164,7 +164,7 @@ function setStrategyFaults(strategy: unknown): Faults {
   }
 }
 
-/** A template as its pods will have it: with the volumes of their claims, and the names that the set gives them. */
+/** A StatefulSet's template with the claim volumes and names that its pods get. */
 function completedTemplate(spec: unknown): unknown {
   const template = mapAt(spec, "template");
   const podSpec = mapAt(template, "spec");
@@ -176,7 +176,7 @@ function completedTemplate(spec: unknown): unknown {
   return { ...template, spec: { ...podSpec, volumes, hostname: undefined, subdomain: undefined } };
 }
 
-export function statefulSetFaults(statefulSet: KubeObject): Faults {
+export function statefulSetErrors(statefulSet: KubeObject): FieldErrors {
   const spec = statefulSet["spec"];
   const [management, service] = [textAt(spec, "podManagementPolicy"), textAt(spec, "serviceName")];
   const isKnown = management === "OrderedReady" || management === "Parallel";
@@ -186,23 +186,23 @@ export function statefulSetFaults(statefulSet: KubeObject): Faults {
     ...(management === "" || isKnown
       ? []
       : [invalid("spec.podManagementPolicy", management, "must be 'OrderedReady' or 'Parallel'")]),
-    ...setStrategyFaults(at(spec, "updateStrategy")),
+    ...setStrategyErrors(at(spec, "updateStrategy")),
     ...["whenDeleted", "whenScaled"].flatMap((field) =>
       oneOf(`spec.persistentVolumeClaimRetentionPolicy.${field}`, at(retention, field), ["Retain", "Delete"], true),
     ),
     ...listAt(spec, "volumeClaimTemplates").flatMap((claim, index) =>
-      claimSpecFaults(`spec.volumeClaimTemplates[${index}].spec`, at(claim, "spec")),
+      claimSpecErrors(`spec.volumeClaimTemplates[${index}].spec`, at(claim, "spec")),
     ),
     ...notNegative("spec.replicas", at(spec, "replicas")),
     ...notNegative("spec.minReadySeconds", at(spec, "minReadySeconds")),
     ...notNegative("spec.ordinals.start", at(spec, "ordinals", "start")),
     ...(service === "" ? [] : invalidEach("spec.serviceName", service, checkLabelName(service))),
-    ...podsFaults({ ...mapAt(spec), template: completedTemplate(spec) }, "statefulset", "StatefulSet"),
+    ...podsErrors({ ...mapAt(spec), template: completedTemplate(spec) }, "statefulset", "StatefulSet"),
   ];
 }
 
-/** The selector of what keeps pods running says which pods are its own: it stays. */
-export function selectorUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
+/** A workload's selector is immutable. */
+export function selectorUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   return unchanged("spec.selector", at(next, "spec", "selector"), at(previous, "spec", "selector"));
 }
 
@@ -216,7 +216,7 @@ const changeableOfSets = [
   "minReadySeconds",
 ];
 
-export function statefulSetUpdateFaults(next: KubeObject, previous: KubeObject): Faults {
+export function statefulSetUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   const rest = (object: KubeObject): object =>
     Object.fromEntries(Object.entries(mapAt(object, "spec")).filter(([key]) => !changeableOfSets.includes(key)));
   const names =

@@ -4,13 +4,13 @@ import { duplicateFields } from "../api/duplicate-fields.ts";
 import { isMap, type Json, jsonValue } from "../api/object.ts";
 import { badRequest, messageOf, unsupportedMediaType } from "../api/status.ts";
 
-/** Levels of maps and lists that a body may have. The deepest definitions of custom resources that people publish have fewer than 100. */
+/** The nesting limit of JSON bodies. */
 const maxDepth = 200;
 
-/** What a body says, before it is checked against a schema. */
+/** A parsed body, before schema checks. */
 export interface RawBody {
   readonly value: unknown;
-  /** Paths of fields that stand twice. */
+  /** The paths of duplicate fields. */
   readonly duplicates: readonly string[];
 }
 
@@ -45,7 +45,7 @@ function parseYaml(bytes: Buffer): RawBody {
   }
 }
 
-/** Reads JSON or YAML; JSON is YAML, so `"either"` takes both. Throws a 400 that says what is wrong. */
+/** Parses JSON or YAML. Throws a 400 for invalid syntax. */
 export function parseText(bytes: Buffer, format: "json" | "yaml" | "either"): RawBody {
   const text = bytes.toString("utf8").replace(/^\ufeff/, "");
   const isJson = format === "json" || (format === "either" && /^\s*\{\s*"/.test(text));
@@ -67,7 +67,6 @@ export function bodyFormat(contentType: string | undefined): "json" | "yaml" | "
   }
 }
 
-/** A body that has to be a map. */
 export function mapOf(value: unknown): Json {
   if (isMap(value)) return value;
   throw badRequest(

@@ -8,7 +8,7 @@ const orphan = "orphan";
 const foreground = "foregroundDeletion";
 const defaultGraceSeconds = 30;
 
-/** How long a pod has to end. One that no node has, or that has ended, goes at once. */
+/** A pod's grace period; 0 if it is unscheduled or finished. */
 function graceSeconds(kind: Kind, object: KubeObject, options: DeleteOptions): number {
   if (kind.group !== "" || kind.kind !== "Pod") return 0;
   const phase = textAt(object, "status", "phase");
@@ -18,7 +18,7 @@ function graceSeconds(kind: Kind, object: KubeObject, options: DeleteOptions): n
   return Math.max(0, wanted);
 }
 
-/** The finalizers that a deletion needs: what depends on an object is let go, or goes first. */
+/** The finalizers after applying the propagation policy. */
 function finalizersFor(kind: Kind, object: KubeObject, { propagationPolicy }: DeleteOptions): readonly string[] {
   const own = object.metadata.deletionTimestamp === undefined ? (behaviourOf(kind).finalizers ?? []) : [];
   const finalizers = [...new Set([...(object.metadata.finalizers ?? []), ...own])];
@@ -29,8 +29,8 @@ function finalizersFor(kind: Kind, object: KubeObject, { propagationPolicy }: De
 }
 
 /**
- * What a deletion makes of an object: `"gone"` where nothing holds it, `"unchanged"` where it is being deleted just so already, or the object with the time
- * by which it has to be gone.
+ * Returns `"gone"` if the object can be removed now, `"unchanged"` if it is already terminating, or else a copy with
+ * `deletionTimestamp`.
  */
 export function startDeletion(
   kind: Kind,
@@ -41,7 +41,7 @@ export function startDeletion(
   const finalizers = finalizersFor(kind, object, options);
   const { deletionTimestamp, deletionGracePeriodSeconds } = object.metadata;
   let grace = graceSeconds(kind, object, options);
-  // A second deletion can shorten the time and not lengthen it.
+  // A repeated deletion can only shorten the grace period.
   if (deletionTimestamp !== undefined) grace = Math.min(grace, deletionGracePeriodSeconds ?? 0);
   const holdsContent = isNamespace(kind) && listAt(object, "spec", "finalizers").length > 0;
   if (finalizers.length === 0 && grace === 0 && !holdsContent) return "gone";
@@ -68,7 +68,7 @@ function isNamespace(kind: Kind): boolean {
   return kind.group === "" && kind.kind === "Namespace";
 }
 
-/** True where an object was deleted and nothing holds it any more. A namespace is held by what is in it, too. */
+/** True if a terminating object has no finalizers left, including a namespace's `spec.finalizers`. */
 export function isReleased(kind: Kind, next: KubeObject, previous: KubeObject): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = previous.metadata;
   if (deletionTimestamp === undefined || deletionGracePeriodSeconds > 0) return false;

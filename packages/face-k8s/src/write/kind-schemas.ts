@@ -3,7 +3,7 @@ import type { KubeObject } from "../api/object.ts";
 import { complete } from "../kinds/defaults.ts";
 import type { Kind } from "../kinds/kind.ts";
 
-/** Who writes, when, and to which part. */
+/** The manager, time and subresource of a write. */
 export interface FieldWriter {
   readonly manager: string;
   readonly subresource: string;
@@ -11,18 +11,17 @@ export interface FieldWriter {
   readonly time: string;
 }
 
-/** An object that has the shape of its kind. */
+/** A pruned and normalized object. */
 export interface ShapedObject {
   readonly object: KubeObject;
-  /** Fields that the kind does not have, by their paths. They are not in `object`. */
+  /** The paths of pruned fields. */
   readonly unknown: readonly string[];
 }
 
-/** What the schemas of all kinds, of custom ones too, know of objects. No method changes what it is given. */
+/** Schema operations for built-in and custom kinds. None mutates its arguments. */
 export interface KindSchemas {
-  /** Gives an object the shape of its kind. Throws a 400 for a value of another type than its field has. */
+  /** Prunes and normalizes an object. Throws a 400 on a type mismatch. */
   shape(kind: Kind, value: unknown): ShapedObject;
-  /** Applies a strategic merge patch. */
   strategicMerge(kind: Kind, current: KubeObject, patch: unknown): KubeObject;
   /** Applies a configuration, as server-side apply does. Throws a 409 that names each conflict. */
   apply(
@@ -31,21 +30,21 @@ export interface KindSchemas {
     configuration: KubeObject,
     writer: FieldWriter & { readonly force: boolean },
   ): KubeObject;
-  /** Notes in `metadata.managedFields` who changed what since `previous`. */
+  /** Records the changes since `previous` in `metadata.managedFields`. */
   track(kind: Kind, previous: KubeObject | undefined, next: KubeObject, writer: FieldWriter): KubeObject;
-  /** True where two states differ in nothing but the times of `metadata.managedFields`. */
+  /** True if two states differ in nothing but the times of `metadata.managedFields`. */
   sameButTimes(one: KubeObject, other: KubeObject): boolean;
-  /** What the schema of a custom resource says against an object. */
-  faults(kind: Kind, next: KubeObject, previous: KubeObject | undefined): readonly FieldError[];
+  /** Validates a custom resource against its schema. */
+  errors(kind: Kind, next: KubeObject, previous: KubeObject | undefined): readonly FieldError[];
   /** Fills in the defaults of a custom resource's schema. */
   complete(kind: Kind, object: KubeObject): KubeObject;
-  /** An object as it is kept: without empty fields, and with those that are always there. */
+  /** Returns a copy with the fields that Kubernetes always serializes. */
   normalize(kind: Kind, object: KubeObject): KubeObject;
   decodeProtobuf(bytes: Uint8Array): KubeObject;
   encodeProtobuf(object: Readonly<Record<string, unknown>>): Uint8Array | undefined;
 }
 
-/** An object with everything that its author left out. */
+/** Applies defaults. */
 export function completed(schemas: KindSchemas, kind: Kind, object: KubeObject): KubeObject {
   if (kind.custom !== undefined) return schemas.complete(kind, object);
   return complete(kind.storageGroup, kind.kind, schemas.normalize(kind, object));

@@ -1,6 +1,7 @@
 import type { Random } from "@revoada/fabric";
+import { uuidOf } from "@revoada/workload";
 
-/** Without vowels and without what looks alike, so that no words come out. */
+/** No vowels or look-alike characters, so that names spell no words. */
 const letters = "bcdfghjklmnpqrstvwxz2456789";
 const suffixLength = 5;
 const maxBaseLength = 58;
@@ -14,9 +15,5 @@ export function randomName(base: string, random: Random): string {
 
 /** A random UUID (RFC 9562, version 4). */
 export function randomUid(random: Random): string {
-  const bytes = random.bytes(16);
-  bytes[6] = ((bytes[6] as number) & 0x0f) | 0x40;
-  bytes[8] = ((bytes[8] as number) & 0x3f) | 0x80;
-  const hex = Buffer.from(bytes).toString("hex");
-  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
+  return uuidOf(random.bytes(16));
 }

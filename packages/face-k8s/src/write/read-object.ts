@@ -8,7 +8,6 @@ import { apiVersionOf, type Kind, type TypeName } from "../kinds/kind.ts";
 import { bodyFormat, mapOf, parseText, type RawBody } from "./body.ts";
 import type { KindSchemas } from "./kind-schemas.ts";
 
-/** Reads what clients send. */
 export class ObjectReader {
   readonly #schemas: KindSchemas;
   readonly #limitBytes: number;
@@ -23,7 +22,7 @@ export class ObjectReader {
     return readBody(exchange.request, this.#limitBytes, exchange.signal);
   }
 
-  /** A map in any of the formats that are read. */
+  /** Parses a JSON, YAML or protobuf body. */
   async #raw(exchange: Exchange): Promise<RawBody> {
     const format = bodyFormat(exchange.header("content-type"));
     const bytes = await this.bytes(exchange);
@@ -32,7 +31,7 @@ export class ObjectReader {
       : parseText(bytes, format);
   }
 
-  /** An object of a kind. What the kind does not have is refused, mentioned or passed over, as the client wants it. */
+  /** Reads an object, and treats unknown fields as `validation` says. */
   async object(exchange: Exchange, kind: Kind, validation: FieldValidation): Promise<KubeObject> {
     const { value, duplicates } = await this.#raw(exchange);
     const given = mapOf(value);
@@ -40,14 +39,14 @@ export class ObjectReader {
     return this.shaped(exchange, kind, given, { validation, duplicates });
   }
 
-  /** A body of another type than the resource has, such as a Scale. Its fields are not checked here. */
+  /** Reads a subresource body, such as a Scale, without checking its fields. */
   async plain(exchange: Exchange, type: TypeName): Promise<Json> {
     const given = mapOf((await this.#raw(exchange)).value);
     checkTypeName(type, given);
     return given;
   }
 
-  /** The options in the body of a deletion; undefined where there is none. */
+  /** The options in the body of a deletion; undefined if there is none. */
   async deleteOptions(exchange: Exchange): Promise<unknown> {
     const bytes = await this.bytes(exchange);
     if (bytes.length === 0) return undefined;
@@ -59,7 +58,7 @@ export class ObjectReader {
     return value;
   }
 
-  /** Gives a map the shape of its kind, and tells the client of fields that are unknown or stand twice. */
+  /** Normalizes an object, and reports unknown and duplicate fields. */
   shaped(
     exchange: Exchange,
     kind: Kind,
@@ -92,7 +91,7 @@ export class ObjectReader {
   }
 }
 
-/** Refuses an object that says it is of another kind. What it does not say, the path says. */
+/** Refuses a `kind` or `apiVersion` that contradicts the URL. */
 function checkType(kind: Kind, given: Json): void {
   const own = textAt(given, "kind");
   const version = textAt(given, "apiVersion");
@@ -120,7 +119,7 @@ function checkTypeName(type: TypeName, given: Json): void {
   const expected = apiVersionOf(type);
   if (given["metadata"] !== undefined && !isMap(given["metadata"]))
     throw badRequest(
-      `${type.kind} in version ${JSON.stringify(type.version)} cannot be handled as a ${type.kind}: metadata is no map`,
+      `${type.kind} in version ${JSON.stringify(type.version)} cannot be handled as a ${type.kind}: metadata is not an object`,
     );
   if (version !== "" && version !== expected)
     throw badRequest(

@@ -9,7 +9,7 @@ import {
   completeCustomValue,
   completeShape,
   customMergeShape,
-  customResourceFaults,
+  customResourceErrors,
   decodeProtobuf,
   encodeProtobuf,
   type FieldManager,
@@ -30,7 +30,7 @@ function withoutTimes({ metadata, ...rest }: KubeObject): object {
   return { ...rest, metadata: { ...metadata, managedFields, resourceVersion: undefined } };
 }
 
-/** Tells the client what is wrong with what it sent. `about` goes before the message. */
+/** Converts schema and patch errors to a Status. `about` prefixes the message. */
 function orRefuse<Result>(work: () => Result, about = ""): Result {
   try {
     return work();
@@ -57,7 +57,7 @@ function managerOf(kind: Kind, { manager, subresource, time }: FieldWriter): Fie
   return { name: manager, apiVersion: apiVersionOf(kind), subresource, time };
 }
 
-/** The schemas of all kinds: those that are built in have them in tables, custom ones in their definitions. */
+/** Schema operations backed by the type tables and by CustomResourceDefinitions. */
 export const tableSchemas: KindSchemas = {
   shape(kind, value) {
     const about = `${kind.kind} in version ${JSON.stringify(kind.version)} cannot be handled as a ${kind.kind}: `;
@@ -97,8 +97,8 @@ export const tableSchemas: KindSchemas = {
     return withMetadata(tracked);
   },
   sameButTimes: (one, other) => equal(withoutTimes(one), withoutTimes(other)),
-  faults: (kind, next, previous) =>
-    kind.custom === undefined ? [] : customResourceFaults(kind.custom.schema, next, previous),
+  errors: (kind, next, previous) =>
+    kind.custom === undefined ? [] : customResourceErrors(kind.custom.schema, next, previous),
   complete: (kind, object) =>
     kind.custom === undefined ? object : withMetadata(completeCustomValue(kind.custom.schema, object) as Json),
   normalize: (kind, object) =>

@@ -4,50 +4,49 @@ import { invalid } from "../api/field-error.ts";
 import { copy, equal, type KubeObject } from "../api/object.ts";
 import type { DeleteOptions, WriteOptions } from "../api/options.ts";
 import { alreadyExists, badRequest, conflict, invalidObject, notFound, StatusError } from "../api/status.ts";
-import { type Authorizer, requireRight } from "../access/authorizer.ts";
+import { type Authorizer, requirePermission } from "../access/authorizer.ts";
 import type { User } from "../access/user.ts";
 import type { Admission } from "../admission/admission.ts";
 import type { Quotas } from "../admission/quotas.ts";
 import { behaviourOf } from "../kinds/behaviours.ts";
 import { hasSubresource, type Kind, refOf, resourceName } from "../kinds/kind.ts";
 import type { Found, Store, StoreWrite } from "../store/store.ts";
-import { changeFaults, objectFaults, warningsOf } from "../validate/rules.ts";
+import { changeErrors, objectErrors, warningsOf } from "../validate/rules.ts";
 import { KeyedLock } from "./keyed-lock.ts";
 import { completed, type KindSchemas } from "./kind-schemas.ts";
 import { randomName, randomUid } from "./random-names.ts";
-import { onlyPart } from "./parts.ts";
+import { restrictToSubresource } from "./subresources.ts";
 import { isReleased, startDeletion } from "./deletion.ts";
 
-/** Where a write goes and who sends it. */
+/** The target and user of a write. */
 export interface WriteTarget {
   readonly kind: Kind;
   readonly namespace: string;
   readonly name: string;
-  /** The part that is written; empty for the object itself. */
+  /** Empty for the object itself. */
   readonly subresource: string;
   readonly user: User;
   readonly signal: AbortSignal;
   readonly warn: (text: string) => void;
 }
 
-/** What became of a write. */
 export interface Written {
   readonly object: KubeObject;
   readonly isNew: boolean;
 }
 
-/** Makes the next state of an object from the current one. The current one is shared: it must not be changed. */
+/** Computes the updated object. Must not mutate `current`. */
 export type Change = (current: KubeObject) => KubeObject | Promise<KubeObject>;
 
-/** `isApply`: who manages which field has been noted already. */
+/** With `isApply`, the managed fields are already up to date. */
 type TrackedOptions = WriteOptions & { readonly isApply?: boolean };
 
 const maxAttempts = 64;
 const maxNameAttempts = 8;
 
 /**
- * Creates, changes and deletes objects of every kind: completes them, checks them, keeps account of who manages which field, and writes with a compare, so
- * that no write is lost. A write that changes nothing keeps the version.
+ * The write path of all kinds: defaulting, field tracking, admission, validation and a compare-and-swap. A write that
+ * changes nothing keeps the resource version.
  */
 export class Writer {
   readonly #store: Store;
@@ -77,7 +76,7 @@ export class Writer {
     this.#random = parts.random;
   }
 
-  /** Creates an object. Rejects with a 409 where one of that name is there. */
+  /** Creates an object. Rejects with a 409 if it exists. */
   create(target: WriteTarget, given: KubeObject, options: WriteOptions): Promise<Written> {
     return this.#create(target, given, options);
   }
@@ -98,25 +97,25 @@ export class Writer {
       if (written !== undefined) return written;
       if (generated && base !== "" && attempt < maxNameAttempts) continue;
       const existing = await this.#store.get(kind, target.namespace, name, { signal: target.signal });
-      // Something that has to be written with it was taken: the next attempt takes another.
+      // A companion write conflicted, such as a cluster IP or a quota.
       if (existing === undefined && attempt < maxAttempts) continue;
-      const isGoing = existing?.object.metadata.deletionTimestamp !== undefined;
-      throw alreadyExists(resourceName(kind), name, isGoing ? "object is being deleted: " : "");
+      const isTerminating = existing?.object.metadata.deletionTimestamp !== undefined;
+      throw alreadyExists(resourceName(kind), name, isTerminating ? "object is being deleted: " : "");
     }
   }
 
-  /** Changes an object. Rejects with a 404 where there is none. */
+  /** Updates an object. Rejects with a 404 if it does not exist. */
   update(target: WriteTarget, change: Change, options: WriteOptions): Promise<Written> {
     return this.#change(target, change, options);
   }
 
-  /** Puts an object in the place of another. A few kinds are created this way, too. */
+  /** Replaces an object, or creates it if its kind allows that. */
   put(target: WriteTarget, object: KubeObject, options: WriteOptions): Promise<Written> {
     const isNew = behaviourOf(target.kind).createsOnUpdate === true && !object.metadata.resourceVersion;
     return this.#change(target, () => object, options, isNew ? () => object : undefined);
   }
 
-  /** Applies a configuration to an object, or to none. `apply` keeps account of who manages which field. */
+  /** Creates or updates an object by server-side apply. */
   apply(
     target: WriteTarget,
     apply: (current: KubeObject | undefined) => KubeObject,
@@ -156,7 +155,7 @@ export class Writer {
     const found = await this.#store.get(kind, namespace, name, { signal });
     if (found === undefined) {
       if (create === undefined || target.subresource !== "") throw notFound(resourceName(kind), name);
-      requireRight(this.#authorizer, target.user, {
+      requirePermission(this.#authorizer, target.user, {
         type: "resource",
         verb: "create",
         group: kind.group,
@@ -190,7 +189,7 @@ export class Writer {
     );
   }
 
-  /** Deletes an object, or marks it where something has to be done first. */
+  /** Deletes an object, or marks it as terminating. */
   async delete(
     target: WriteTarget,
     options: DeleteOptions,
@@ -241,8 +240,8 @@ export class Writer {
       delete next["status"];
     behaviour.prepare?.(next);
     if (behaviour.hasGeneration === true) next.metadata.generation = 1;
-    const faults = [...objectFaults(kind, next), ...this.#schemas.faults(kind, next, undefined)];
-    if (faults.length > 0) throw invalidObject(kind.group, kind.kind, next.metadata.name ?? "", faults);
+    const errors = [...objectErrors(kind, next), ...this.#schemas.errors(kind, next, undefined)];
+    if (errors.length > 0) throw invalidObject(kind.group, kind.kind, next.metadata.name ?? "", errors);
     for (const text of warningsOf(kind, next)) target.warn(text);
     await this.#admission.validate(target, next, undefined, options);
     return this.#schemas.normalize(kind, next);
@@ -287,20 +286,20 @@ export class Writer {
     const { kind, subresource } = target;
     const behaviour = behaviourOf(kind);
     const previous = found.object;
-    let next = completed(this.#schemas, kind, onlyPart(kind, subresource, given, previous));
+    let next = completed(this.#schemas, kind, restrictToSubresource(kind, subresource, given, previous));
     keepSystemFields(next, previous);
     next = this.#track(target, previous, next, options);
     next = await this.#admission.mutate(target, next, previous, options);
     if (subresource === "") behaviour.prepareUpdate?.(next, previous);
     if (behaviour.hasGeneration === true) next.metadata.generation = generationOf(kind, next, previous);
-    const faults = [...changeFaults(kind, subresource, next, previous), ...this.#schemas.faults(kind, next, previous)];
-    if (faults.length > 0) throw invalidObject(kind.group, kind.kind, target.name, faults);
+    const errors = [...changeErrors(kind, subresource, next, previous), ...this.#schemas.errors(kind, next, previous)];
+    if (errors.length > 0) throw invalidObject(kind.group, kind.kind, target.name, errors);
     if (subresource === "") for (const text of warningsOf(kind, next)) target.warn(text);
     await this.#admission.validate(target, next, previous, options);
     return this.#schemas.normalize(kind, next);
   }
 
-  /** Writes the next state; resolves with undefined where somebody else was faster. */
+  /** Resolves with undefined on a revision conflict. */
   async #replace(
     target: WriteTarget,
     next: KubeObject,
@@ -318,14 +317,14 @@ export class Writer {
     return { object: withVersion(next, isFinished ? found.revision : revision), isNew: false };
   }
 
-  /** Writes an object, and what has to be written or to go with it. */
+  /** Commits an object together with its companions and quota charges. */
   async #commit(target: WriteTarget, write: StoreWrite, previous?: KubeObject): Promise<Revision | undefined> {
     const { kind, signal } = target;
     const stored =
       kind.custom && write.object
         ? { ...write, object: await this.#store.convert(kind, write.object, kind.custom.storageVersion) }
         : write;
-    const companions = this.#admission.alongside(target, write.object, previous).map(({ ref, object }): StoreWrite => {
+    const companions = this.#admission.companions(target, write.object, previous).map(({ ref, object }): StoreWrite => {
       if (object === undefined) return { ref };
       const metadata = { ...object.metadata, ...this.#newIdentity() };
       return { ref, expect: 0, object: { ...object, metadata } };
@@ -339,7 +338,7 @@ export class Writer {
     return { uid: randomUid(this.#random), creationTimestamp: timestamp(this.#clock.wallMs()) };
   }
 
-  /** Notes who changed what, unless an apply has done so. */
+  /** Updates the managed fields, unless an apply has done so. */
   #track(target: WriteTarget, previous: KubeObject | undefined, next: KubeObject, options: TrackedOptions): KubeObject {
     if (options.isApply === true) return next;
     return this.#schemas.track(target.kind, previous, next, {
@@ -350,7 +349,7 @@ export class Writer {
   }
 }
 
-/** For writes of controllers: somebody else was faster, and that is as good. */
+/** Ignores NotFound and Conflict. The concurrent change triggers the controller again. */
 export async function ignoreGone(write: Promise<unknown>): Promise<void> {
   try {
     await write;
@@ -370,7 +369,7 @@ function checkNamespace({ kind, namespace }: WriteTarget, object: KubeObject): v
     throw badRequest("the namespace of the provided object does not match the namespace sent on the request");
 }
 
-/** What the server alone decides. */
+/** Restores the metadata that only the server sets. */
 function keepSystemFields(next: KubeObject, previous: KubeObject): void {
   const { uid, creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds, generation, namespace } =
     previous.metadata;
@@ -388,7 +387,7 @@ function keepSystemFields(next: KubeObject, previous: KubeObject): void {
     if (previous.metadata[field] === undefined) delete next.metadata[field];
 }
 
-/** Everything but metadata and status is what somebody asked for: a change of it is a new generation. */
+/** Any change outside of metadata and the status subresource increments the generation. */
 function generationOf(kind: Kind, next: KubeObject, previous: KubeObject): number {
   const ignored = hasSubresource(kind, "status") ? { metadata: undefined, status: undefined } : { metadata: undefined };
   const asked = (object: KubeObject): object => ({ ...object, ...ignored });

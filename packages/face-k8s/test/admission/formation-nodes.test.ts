@@ -33,7 +33,7 @@ test("cordoning, uncordoning and deleting a node goes through the formation", as
   expect(await ordersFor({ operation: "DELETE", previous: open })).toEqual(["remove n1"]);
 });
 
-test("other changes, dry runs and nodes that are no members order nothing", async () => {
+test("other changes, dry runs and non-member nodes leave the formation alone", async () => {
   const closed = node({ unschedulable: true });
   expect(await ordersFor({ previous: closed, object: closed })).toEqual([]);
   expect(await ordersFor({ previous: node({}), object: closed, isDryRun: true })).toEqual([]);

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { builtinMergeShape } from "../../src/patch/apply/merge-shape.ts";
 import { customMergeShape } from "../../src/patch/apply/custom-shape.ts";
 import { fieldsOf } from "../../src/patch/apply/compare.ts";
-import { customResourceFaults } from "../../src/schema/custom/custom-resource.ts";
+import { customResourceErrors } from "../../src/schema/custom/custom-resource.ts";
 import type { CustomSchema } from "../../src/schema/custom/custom-schema.ts";
 import { completeCustomValue, shapeCustomResource } from "../../src/schema/custom/shape-custom.ts";
 
@@ -12,9 +12,9 @@ const field = (schema: CustomSchema): CustomSchema => ({
   properties: { spec: { type: "object", properties: { a: schema } } },
 });
 
-function faults(schema: CustomSchema, spec: object, previous?: object): string[] {
+function errors(schema: CustomSchema, spec: object, previous?: object): string[] {
   const next = { apiVersion: "example.com/v1", kind: "Boat", metadata: { name: "b" }, spec };
-  const found = customResourceFaults(schema, next, previous === undefined ? undefined : { ...next, spec: previous });
+  const found = customResourceErrors(schema, next, previous === undefined ? undefined : { ...next, spec: previous });
   return found.map(({ path, text }) => `${path}: ${text}`);
 }
 
@@ -66,27 +66,27 @@ describe("a value that breaks its schema is named in Kubernetes' words", () => {
       '<nil>: Invalid value: "": "spec.a" must validate at least one schema (anyOf)',
     ],
   ])("%j", (schema, value, message) => {
-    expect(faults(field(schema), { a: value })[0]).toBe(message);
+    expect(errors(field(schema), { a: value })[0]).toBe(message);
   });
 
-  test("items that stand twice are found in lists that are maps and in sets", () => {
+  test("duplicates in map lists and sets are refused", () => {
     const map: CustomSchema = {
       type: "array",
       "x-kubernetes-list-type": "map",
       "x-kubernetes-list-map-keys": ["k"],
       items: { type: "object", properties: { k: { type: "string" }, v: { type: "string" } } },
     };
-    expect(faults(field(map), { a: [{ k: "x", v: "1" }, { k: "y" }, { k: "x", v: "2" }] })).toEqual([
+    expect(errors(field(map), { a: [{ k: "x", v: "1" }, { k: "y" }, { k: "x", v: "2" }] })).toEqual([
       'spec.a[2]: Duplicate value: {"k":"x"}',
     ]);
     const set: CustomSchema = { type: "array", "x-kubernetes-list-type": "set", items: { type: "string" } };
-    expect(faults(field(set), { a: ["x", "x"] })).toEqual(['spec.a[1]: Duplicate value: "x"']);
+    expect(errors(field(set), { a: ["x", "x"] })).toEqual(['spec.a[1]: Duplicate value: "x"']);
   });
 
-  test("a value that did not change is not judged by a stricter schema", () => {
+  test("an unchanged value passes a stricter schema", () => {
     const schema = field({ type: "integer", maximum: 1 });
-    expect(faults(schema, { a: 5 }, { a: 5 })).toEqual([]);
-    expect(faults(schema, { a: 6 }, { a: 5 })).toHaveLength(1);
+    expect(errors(schema, { a: 5 }, { a: 5 })).toEqual([]);
+    expect(errors(schema, { a: 6 }, { a: 5 })).toHaveLength(1);
   });
 });
 
@@ -95,38 +95,38 @@ describe("rules in CEL", () => {
     field({ ...schema, "x-kubernetes-validations": [rule] } as CustomSchema);
 
   test("name the value and the message", () => {
-    expect(faults(withRule({ rule: "self % 2 == 0", message: "must be even" }), { a: 3 })).toEqual([
+    expect(errors(withRule({ rule: "self % 2 == 0", message: "must be even" }), { a: 3 })).toEqual([
       "spec.a: Invalid value: 3: must be even",
     ]);
-    expect(faults(withRule({ rule: "self % 2 == 0" }), { a: 3 })).toEqual([
+    expect(errors(withRule({ rule: "self % 2 == 0" }), { a: 3 })).toEqual([
       "spec.a: Invalid value: 3: failed rule: self % 2 == 0",
     ]);
   });
 
-  test("may compose their message, and may forbid", () => {
+  test("support messageExpression and the reason Forbidden", () => {
     const rule = { rule: "self < 3", messageExpression: '"got " + string(self)', reason: "FieldValueForbidden" };
-    expect(faults(withRule(rule), { a: 3 })).toEqual(["spec.a: Forbidden: got 3"]);
+    expect(errors(withRule(rule), { a: 3 })).toEqual(["spec.a: Forbidden: got 3"]);
   });
 
-  test("do not show objects", () => {
+  test("omit object values from messages", () => {
     const schema: CustomSchema = { type: "object", properties: { b: { type: "integer" } } };
-    expect(faults(withRule({ rule: "self.b > 0", message: "b is needed" }, schema), { a: { b: 0 } })).toEqual([
+    expect(errors(withRule({ rule: "self.b > 0", message: "b is needed" }, schema), { a: { b: 0 } })).toEqual([
       "spec.a: Invalid value: b is needed",
     ]);
   });
 
-  test("about a change are judged when there is one", () => {
+  test("with oldSelf run only on updates", () => {
     const schema = withRule({ rule: "self == oldSelf", message: "is fixed" });
-    expect(faults(schema, { a: 1 })).toEqual([]);
-    expect(faults(schema, { a: 2 }, { a: 1 })).toEqual(["spec.a: Invalid value: 2: is fixed"]);
+    expect(errors(schema, { a: 1 })).toEqual([]);
+    expect(errors(schema, { a: 2 }, { a: 1 })).toEqual(["spec.a: Invalid value: 2: is fixed"]);
   });
 
-  test("wait until the types are right", () => {
+  test("are skipped after type errors", () => {
     const schema: CustomSchema = {
       type: "object",
       properties: { spec: { type: "object", required: ["a"], "x-kubernetes-validations": [{ rule: "self.a > 0" }] } },
     };
-    expect(faults(schema, {})).toEqual([
+    expect(errors(schema, {})).toEqual([
       "spec.a: Required value",
       "<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation",
     ]);
@@ -141,34 +141,34 @@ describe("rules in CEL", () => {
     ["'%s!'.format([self]) == 'a!'", "a", "b"],
     ["self.split(',').map(x, int(x)).sum() == 6", "1,2,3", "1,2"],
     ["sets.contains(['a', 'b'], [self])", "a", "c"],
-  ])("know %s", (rule, good, bad) => {
+  ])("support %s", (rule, good, bad) => {
     const schema = withRule({ rule }, { type: "string" });
-    expect(faults(schema, { a: good })).toEqual([]);
-    expect(faults(schema, { a: bad })).toHaveLength(1);
+    expect(errors(schema, { a: good })).toEqual([]);
+    expect(errors(schema, { a: bad })).toHaveLength(1);
   });
 
-  test("reach fields whose names the language cannot say", () => {
+  test("read fields with escaped names", () => {
     const schema: CustomSchema = {
       type: "object",
       properties: { "max-size": { type: "integer" }, in: { type: "integer" } },
     };
     expect(
-      faults(withRule({ rule: "self.max__dash__size > self.__in__" }, schema), { a: { "max-size": 2, in: 1 } }),
+      errors(withRule({ rule: "self.max__dash__size > self.__in__" }, schema), { a: { "max-size": 2, in: 1 } }),
     ).toEqual([]);
   });
 
-  test("end where a loop within a loop would take too long", () => {
+  test("fail when nested loops exceed the cost limit", () => {
     const schema = withRule(
       { rule: "self.all(x, self.exists(y, y == x))" },
       { type: "array", items: { type: "integer" } },
     );
-    const [fault] = faults(schema, { a: Array.from({ length: 5_000 }, (_, index) => index) });
+    const [fault] = errors(schema, { a: Array.from({ length: 5_000 }, (_, index) => index) });
     expect(fault).toContain("running out of cost budget");
   });
 
-  test("meet patterns in linear time", () => {
+  test("match patterns in linear time", () => {
     const schema = field({ type: "string", pattern: "^(a+)+$" });
-    expect(faults(schema, { a: `${"a".repeat(5_000)}!` })).toHaveLength(1);
+    expect(errors(schema, { a: `${"a".repeat(5_000)}!` })).toHaveLength(1);
   });
 });
 
@@ -194,7 +194,7 @@ describe("the shape of a custom resource", () => {
     spec,
   });
 
-  test("leaves out what the schema does not name, and says what", () => {
+  test("prunes and reports unknown fields", () => {
     const value = {
       ...boat({ sise: 1, parts: [{ a: "1", b: "2" }], free: { any: { thing: 1 } }, labels: { x: "y" } }),
       more: 1,
@@ -205,13 +205,13 @@ describe("the shape of a custom resource", () => {
     });
   });
 
-  test("is completed by defaults, also in items of lists", () => {
+  test("gets defaults, also in list items", () => {
     expect(completeCustomValue(schema, boat({ size: null, parts: [{}] }))).toEqual(
       boat({ size: 1, parts: [{ a: "x" }] }),
     );
   });
 
-  test("decides who owns what", () => {
+  test("determines field ownership", () => {
     const shape = customMergeShape({
       type: "object",
       properties: {

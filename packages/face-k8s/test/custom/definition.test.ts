@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 
-import { definitionFaults, definitionUpdateFaults } from "../../src/schema/custom/definition.ts";
+import { definitionErrors, definitionUpdateErrors } from "../../src/schema/custom/definition.ts";
 
 const schema = (spec: object): object => ({ openAPIV3Schema: { type: "object", properties: { spec } } });
 
@@ -18,7 +18,7 @@ function definition(changes: object = {}, version: object = {}): Record<string, 
 }
 
 const texts = (value: Record<string, unknown>): string[] =>
-  definitionFaults(value).map(({ path, text }) => `${path}: ${text}`);
+  definitionErrors(value).map(({ path, text }) => `${path}: ${text}`);
 
 test("a definition with a structural schema is accepted", () => {
   expect(texts(definition())).toEqual([]);
@@ -90,7 +90,7 @@ describe("a definition is refused", () => {
     expect(texts(definition({}, { schema: schema(spec) })).join("\n")).toContain(message);
   });
 
-  test("in a group of Kubernetes without the word of its reviewers", () => {
+  test("in a Kubernetes group without the approval annotation", () => {
     const value = { ...definition({ group: "x.k8s.io" }), metadata: { name: "boats.x.k8s.io" } };
     expect(texts(value)[0]).toContain("metadata.annotations[api-approved.kubernetes.io]: Required value");
   });
@@ -98,8 +98,8 @@ describe("a definition is refused", () => {
 
 test("names and scope are fixed once objects are served", () => {
   const status = { conditions: [{ type: "Established", status: "True" }] };
-  const faults = definitionUpdateFaults(definition({ scope: "Cluster" }), { ...definition(), status });
-  expect(faults).toEqual([
+  const errors = definitionUpdateErrors(definition({ scope: "Cluster" }), { ...definition(), status });
+  expect(errors).toEqual([
     { path: "spec.scope", fault: "invalid", text: 'Invalid value: "Cluster": field is immutable' },
   ]);
 });

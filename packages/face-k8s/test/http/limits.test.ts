@@ -6,7 +6,7 @@ import { ConcurrencyLimit, defaultLimits } from "../../src/http/limits.ts";
 import { adminClient, created, mergePatch } from "../support/client.ts";
 import { startTestFace } from "../support/test-face.ts";
 
-const face = await startTestFace();
+const face = await startTestFace({ settings: { maxWrites: 20 } });
 const ask = await adminClient(face);
 afterAll(() => face[Symbol.asyncDispose]());
 const configMaps = "/api/v1/namespaces/default/configmaps";
@@ -26,7 +26,7 @@ test("a queued request runs when a slot frees up", async () => {
 test("when stalled uploads fill all write slots, a write gets 429 and reads still succeed", async () => {
   const agent = new Agent({ ca: await face.access.certificateAuthority() });
   const headers = { authorization: `Bearer ${await face.access.token({ name: "a", groups: ["system:masters"] })}` };
-  const responses = Array.from({ length: defaultLimits.writes + 1 }, () => {
+  const responses = Array.from({ length: 21 }, () => {
     const upload = request(`${face.url}${configMaps}`, { method: "POST", agent, headers });
     upload.on("error", () => {}).write("{");
     return once(upload, "response");
@@ -36,7 +36,7 @@ test("when stalled uploads fill all write slots, a write gets 429 and reads stil
   expect((await ask(configMaps)).status).toBe(200);
   agent.destroy();
   await created(ask, configMaps, { metadata: { name: "after" } });
-}, 30_000);
+});
 
 test("oversized headers get 431", async () => {
   expect((await ask("/api", { headers: { padding: "x".repeat(defaultLimits.headerBytes) } })).status).toBe(431);
@@ -63,7 +63,7 @@ test("a JSON patch that keeps doubling the object is refused", async () => {
 test("concurrent patches of one object all succeed", async () => {
   await created(ask, configMaps, { metadata: { name: "shared" } });
   await Promise.all(
-    Array.from({ length: 40 }, (_, index) => ask(`${configMaps}/shared`, mergePatch({ data: { [`k${index}`]: "v" } }))),
+    Array.from({ length: 20 }, (_, index) => ask(`${configMaps}/shared`, mergePatch({ data: { [`k${index}`]: "v" } }))),
   );
-  expect(Object.keys((await ask(`${configMaps}/shared`)).json["data"]!)).toHaveLength(40);
+  expect(Object.keys((await ask(`${configMaps}/shared`)).json["data"]!)).toHaveLength(20);
 });

@@ -24,7 +24,7 @@ describe("the document of a group version", () => {
   const model = (name: string, ...path: string[]): unknown =>
     at(document, "components", "schemas", `io.k8s.api.${name}`, ...path);
 
-  test("has the operations of a kind, with what kubectl looks for in them", () => {
+  test("has the operations and parameters that kubectl needs", () => {
     const patch = at(document, "paths", item, "patch");
     expect(names(at(patch, "parameters"))).toEqual(["dryRun", "fieldManager", "fieldValidation", "force"]);
     expect(Object.keys(at(patch, "requestBody", "content") as object)).toContain(
@@ -99,7 +99,7 @@ test("a custom kind is described by its own schema", () => {
   expect(JSON.stringify(at(v2, "definitions", "com.example.v1.Boat"))).not.toContain("nullable");
 });
 
-test("descriptions belong to types and fields that there are", () => {
+test("every description names an existing type or field", () => {
   const unknown = descriptionTable
     .trim()
     .split("\n")

@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => face[Symbol.asyncDispose]());
 
-test("the address of a document holds its hash, and what lies there may be kept for good", async () => {
+test("a document requested by its hash is cacheable as immutable", async () => {
   const index = await ask("/openapi/v3");
   const address = textAt(index.json, "paths", "apis/apps/v1", "serverRelativeURL");
   const document = await ask(address);
@@ -24,13 +24,13 @@ test("the address of a document holds its hash, and what lies there may be kept 
   expect([outdated.status, outdated.headers.location]).toEqual([301, address]);
 });
 
-test("a client that has the document is not sent it again", async () => {
+test("a matching ETag gets 304", async () => {
   const { headers } = await ask("/openapi/v3/api/v1");
   const again = await ask("/openapi/v3/api/v1", { headers: { "if-none-match": headers.etag ?? "" } });
   expect([again.status, again.body.length]).toEqual([304, 0]);
 });
 
-test("a group version that nobody serves has no document", async () => {
+test("an unknown group version has no document", async () => {
   expect((await ask("/openapi/v3/apis/example.com/v1")).status).toBe(404);
 });
 
@@ -46,7 +46,7 @@ function messages(bytes: Uint8Array, [number, ...rest]: readonly number[]): read
   return found;
 }
 
-test("old clients get everything as one message", async () => {
+test("OpenAPI v2 is served as protobuf", async () => {
   const accept = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
   const { headers, body } = await ask("/openapi/v2", { headers: { accept } });
   expect(headers["content-type"]).toBe("application/com.github.proto-openapi.spec.v2.v1.0+protobuf");

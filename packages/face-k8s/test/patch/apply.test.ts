@@ -61,7 +61,7 @@ const shop = (image: string, replicas?: number): Json => ({
 });
 
 describe("a configuration that is applied", () => {
-  test("makes its manager the owner of what it mentions, and of no more", () => {
+  test("makes its manager own exactly the applied fields", () => {
     expect(entries(apply("ci", undefined, shop("web:1", 2)))).toEqual([
       {
         manager: "ci",
@@ -89,7 +89,7 @@ describe("a configuration that is applied", () => {
     expect(ownedBy(object, "ci")).toEqual({ "f:data": {} });
   });
 
-  test("shares a field with whoever applies the same value", () => {
+  test("shares a field between managers that apply the same value", () => {
     const object = apply("two", apply("one", undefined, settings({ a: "1" })), settings({ a: "1" }));
     expect([ownedBy(object, "one"), ownedBy(object, "two")]).toEqual([
       { "f:data": { "f:a": {} } },
@@ -97,7 +97,7 @@ describe("a configuration that is applied", () => {
     ]);
   });
 
-  test("removes what its manager no longer mentions and nobody else owns", () => {
+  test("removes omitted fields that no other manager owns", () => {
     const first = apply("one", undefined, settings({ a: "1", b: "1", c: "1" }));
     const shared = apply("two", first, settings({ b: "1" }));
     const next = apply("one", shared, settings({ a: "1" }));
@@ -123,13 +123,13 @@ describe("a configuration that is applied", () => {
     expect(apply("one", first, shop("web:1"), { manager })).toEqual(first);
   });
 
-  test("may not have a field that its kind does not have", () => {
+  test("with an unknown field is refused", () => {
     expect(() => apply("ci", undefined, { ...settings({}), extra: 1 })).toThrow(
       "failed to create typed patch object (/settings; v1, Kind=ConfigMap): .extra: field not declared in schema",
     );
   });
 
-  test("may not have an item twice", () => {
+  test("with a duplicate list item is refused", () => {
     const twice = shop("a") as { spec: { template: { spec: { containers: Json[] } } } };
     twice.spec.template.spec.containers.push({ name: "web", image: "b" });
     expect(() => apply("ci", undefined, twice)).toThrow('duplicate entries for key [name="web"]');
@@ -158,7 +158,7 @@ describe("conflicts", () => {
     );
   });
 
-  test("with somebody who updated the object name the version", () => {
+  test("with an Update manager name its API version", () => {
     const created = update("web-ui", undefined, settings({ a: "1" }));
     expect(() => apply("ci", created, settings({ a: "2" }))).toThrow(
       'Apply failed with 1 conflict: conflict with "web-ui" using v1: .data.a',
@@ -181,7 +181,7 @@ describe("conflicts", () => {
 });
 
 describe("a write by create, update or patch", () => {
-  test("makes its manager the owner of what is new or changed", () => {
+  test("makes its manager own new and changed fields", () => {
     const created = update("one", undefined, settings({ a: "1", b: "1" }));
     expect(ownedBy(created, "one")).toEqual({ "f:data": { ".": {}, "f:a": {}, "f:b": {} } });
     const changed = update("two", created, { ...created, data: { a: "2", b: "1" } });
@@ -189,7 +189,7 @@ describe("a write by create, update or patch", () => {
     expect(ownedBy(changed, "two")).toEqual({ "f:data": { "f:a": {} } });
   });
 
-  test("owns no parts that are always there", () => {
+  test("does not own empty fields that are always serialized", () => {
     const { "f:spec": spec } = ownedBy(update("one", undefined, shop("web:1", 1)), "one") as Json;
     expect(spec).toEqual({
       "f:replicas": {},
@@ -212,7 +212,7 @@ describe("a write by create, update or patch", () => {
     });
   });
 
-  test("that sends one empty entry ends the account, until somebody applies", () => {
+  test("with one empty entry stops tracking until the next apply", () => {
     const created = update("one", undefined, settings({ a: "1" }));
     const reset = update("one", created, { ...created, metadata: { name: "settings", managedFields: [{}] } });
     expect(entries(reset)).toEqual([]);
@@ -221,7 +221,7 @@ describe("a write by create, update or patch", () => {
     expect(entries(applied).map(({ manager }) => manager)).toEqual(["ci", "before-first-apply"]);
   });
 
-  test("keeps ten managers apart and puts the oldest together", () => {
+  test("merges the oldest managers beyond ten", () => {
     let object = update("m0", undefined, settings({ k0: "x" }));
     for (let index = 1; index <= 12; index += 1) {
       object = update(`m${index}`, object, { ...object, data: { ...(object["data"] as Json), [`k${index}`]: "x" } });

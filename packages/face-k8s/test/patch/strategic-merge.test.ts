@@ -69,7 +69,7 @@ describe("other values", () => {
     });
   });
 
-  test("null removes, and a null that meets nothing is dropped", () => {
+  test("null removes a field and is dropped if there is none", () => {
     expect(pod({ nodeName: "n" }, { nodeName: null, hostname: null, securityContext: { runAsUser: null } })).toEqual({
       securityContext: {},
     });
@@ -90,7 +90,7 @@ describe("other values", () => {
     expect(() => merge({ $retainKeys: ["type"], rollingUpdate: {} })).toThrow("invalid patch format of retainKeys");
   });
 
-  test("lists of texts are united, and shortened by $deleteFromPrimitiveList", () => {
+  test("string lists are merged, and shortened by $deleteFromPrimitiveList", () => {
     const merge = (metadata: object): unknown =>
       strategicMergePatch("core.v1.ConfigMap", { metadata: { finalizers: ["x/a", "x/b"] } }, { metadata });
     expect(merge({ finalizers: ["x/c", "x/a"] })).toEqual({ metadata: { finalizers: ["x/c", "x/a", "x/b"] } });

@@ -28,10 +28,10 @@ const cases: readonly (readonly [string, readonly unknown[]])[] = [
   ["{$..at}", [3, 7]],
 ];
 
-test.each(cases)("%s leads to %j", (text, found) => {
+test.each(cases)("%s selects %j", (text, found) => {
   expect(readJsonPath(object, parseJsonPath(text) ?? [])).toEqual(found);
 });
 
-test.each([".a[", ".a[?(@.b==1)", ".a[b]", `.${"a".repeat(1000)}`])("%s is no path", (text) => {
+test.each([".a[", ".a[?(@.b==1)", ".a[b]", `.${"a".repeat(1000)}`])("%s is invalid", (text) => {
   expect(parseJsonPath(text)).toBeUndefined();
 });

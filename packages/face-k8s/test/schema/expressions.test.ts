@@ -45,7 +45,7 @@ describe("expressions know Kubernetes' functions", () => {
   });
 });
 
-test("two loops may not write one key", () => {
+test("a comprehension that yields a duplicate key fails", () => {
   const text = "self.map.transformMapEntry(key, value, {'x': value}) == {}";
   expect(() => compiler.compile(text).evaluate({ self })).toThrow("insert failed: key x already exists");
 });

@@ -15,7 +15,7 @@ function body(apiVersion: string, kind: string, object: readonly number[]): Uint
 }
 
 describe("decodeProtobuf", () => {
-  test("reads the fields by their numbers and passes over those that it does not know", () => {
+  test("decodes fields by number and skips unknown ones", () => {
     // metadata {name "a"}, data {"k": "v"}, and field 15 with the number 7.
     const object = [0x0a, 3, 0x0a, 1, 0x61, 0x12, 6, 0x0a, 1, 0x6b, 0x12, 1, 0x76, 0x78, 7];
     expect(decodeProtobuf(body("v1", "ConfigMap", object))).toEqual({
@@ -102,7 +102,7 @@ describe("an object survives protobuf", () => {
     expect(decodeProtobuf(encodeProtobuf(object) as Uint8Array)).toEqual(object);
   });
 
-  test("with its schemas, where it is a definition", () => {
+  test("including the schemas of a CustomResourceDefinition", () => {
     const back = decodeProtobuf(encodeProtobuf(definition) as Uint8Array);
     expect(back["spec"]).toEqual(definition.spec);
   });

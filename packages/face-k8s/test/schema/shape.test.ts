@@ -15,7 +15,7 @@ const inContainer = (container: object): unknown => {
 };
 
 describe("fields that a type does not have", () => {
-  test("are named by their paths and left out", () => {
+  test("are pruned and reported by path", () => {
     const { object, unknownFields } = shapeBody("apps.v1.Deployment", deployment({ imag: "x", ports: [{ port: 1 }] }));
     expect(unknownFields).toEqual([
       "spec.template.spec.containers[0].imag",
@@ -24,7 +24,7 @@ describe("fields that a type does not have", () => {
     expect(JSON.stringify(object)).not.toContain('imag"');
   });
 
-  test("are not looked for in values that may hold anything", () => {
+  test("are kept in untyped values", () => {
     const { unknownFields } = shapeBody("apps.v1.ControllerRevision", { data: { any: [{ thing: 1 }] }, revision: 1 });
     expect(unknownFields).toEqual([]);
   });
@@ -53,15 +53,15 @@ describe("values of another type than their field has are refused in the words o
     expect(() => shapeBody("apps.v1.Deployment", body)).toThrow(message);
   });
 
-  test("a list is no object", () => {
+  test("a list is refused as an object", () => {
     expect(() => shapeBody("core.v1.Pod", [])).toThrow("json: cannot unmarshal array into Go value of type v1.Pod");
   });
 
-  test("text that is not base64 is no data of a secret", () => {
+  test("invalid base64 is refused as Secret data", () => {
     expect(() => shapeBody("core.v1.Secret", { data: { a: "a*b=" } })).toThrow("illegal base64 data at input byte 1");
   });
 
-  test("a word is no amount", () => {
+  test("a word is refused as a quantity", () => {
     expect(() => inContainer({ resources: { limits: { cpu: "lots" } } })).toThrow(
       "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
     );
@@ -80,7 +80,7 @@ describe("values get the form in which they are kept", () => {
     ["1e3", "1e3"],
     ["0", "0"],
     ["-3000", "-3k"],
-  ])("the amount %j is kept as %j", (given, kept) => {
+  ])("the quantity %j is normalized to %j", (given, kept) => {
     expect(inContainer({ name: "c", resources: { limits: { cpu: given } } })).toEqual({
       name: "c",
       resources: { limits: { cpu: kept } },
@@ -95,7 +95,7 @@ describe("values get the form in which they are kept", () => {
     expect(object).toMatchObject({ firstTimestamp: "2026-03-01T00:00:00Z", eventTime: "2026-03-01T00:00:00.500000Z" });
   });
 
-  test("null and what Kubernetes omits when it is empty are gone", () => {
+  test("nulls and empty optional fields are dropped", () => {
     const { object } = shapeBody("core.v1.Pod", {
       metadata: { name: "p", labels: {}, annotations: null, generation: 0 },
       spec: { containers: [], hostNetwork: false, terminationGracePeriodSeconds: 0, nodeName: "" },
@@ -104,7 +104,7 @@ describe("values get the form in which they are kept", () => {
   });
 });
 
-test("parts that are always written are added when they are missing", () => {
+test("missing always-serialized fields are added", () => {
   const complete = completeShape("apps.v1.Deployment", {
     metadata: { name: "d" },
     spec: { selector: {}, template: { spec: { containers: [{ name: "c" }] } } },

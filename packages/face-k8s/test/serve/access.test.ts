@@ -41,13 +41,13 @@ async function bind(user: string, role: string, kind: "ClusterRole" | "Role" = "
   await create(`${rbac}/namespaces/default/rolebindings`, { metadata, roleRef, subjects });
 }
 
-test("a client certificate says who somebody is and which groups he belongs to", async () => {
+test("a client certificate authenticates its user and groups", async () => {
   const credentials = await face.access.client({ name: "carol", groups: ["writers"] });
   const answer = await clientWith(face, credentials)(whoAmI, { method: "POST", body: {} });
   expect(userOf(answer)).toEqual({ username: "carol", groups: ["writers", "system:authenticated"] });
 });
 
-test("a role is the sum of the roles that it selects, also of those that come later", async () => {
+test("an aggregated role includes roles that are created later", async () => {
   await bind("erin", "edit");
   const erin = await clientOf(face, { name: "erin", groups: [] });
   const gadgets = `/apis/authorization.k8s.io/v1/selfsubjectaccessreviews`;
@@ -62,7 +62,7 @@ test("a role is the sum of the roles that it selects, also of those that come la
   expect(await mayRead()).toBe(true);
 });
 
-test("nobody gives rights that he does not have, by a role or by a binding", async () => {
+test("granting permissions that the user lacks is refused", async () => {
   const own = [
     { verbs: ["create", "update"], apiGroups: ["rbac.authorization.k8s.io"], resources: ["roles", "rolebindings"] },
     { verbs: ["get"], apiGroups: [""], resources: ["pods"] },
@@ -92,7 +92,7 @@ test("nobody gives rights that he does not have, by a role or by a binding", asy
   expect(binding.status).toBe(403);
 });
 
-test("who may escalate roles and bind them gives any rights", async () => {
+test("the verbs escalate and bind allow granting any permission", async () => {
   const rules = [
     { verbs: ["create", "escalate"], apiGroups: ["rbac.authorization.k8s.io"], resources: ["roles"] },
     { verbs: ["create"], apiGroups: ["rbac.authorization.k8s.io"], resources: ["rolebindings"] },
@@ -111,7 +111,7 @@ test("who may escalate roles and bind them gives any rights", async () => {
   expect([await bindTo("view"), await bindTo("edit")]).toEqual([201, 403]);
 });
 
-test("a token of a service account is good until the account goes", async () => {
+test("deleting a service account revokes its tokens", async () => {
   await create(`${inDefault}/serviceaccounts`, { metadata: { name: "robot" } });
   const request = { spec: { expirationSeconds: 3600 } };
   const issued = await create(`${inDefault}/serviceaccounts/robot/token`, request);
@@ -124,7 +124,7 @@ test("a token of a service account is good until the account goes", async () => 
   expect((await robot(whoAmI, { method: "POST", body: {} })).status).toBe(401);
 });
 
-test("acting as another user takes the right to, for the user and for each group", async () => {
+test("impersonation requires permission for the user and each group", async () => {
   const rules = [{ verbs: ["impersonate"], apiGroups: [""], resources: ["users"], resourceNames: ["carol"] }];
   await create(`${rbac}/clusterroles`, { metadata: { name: "as-carol" }, rules });
   const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "as-carol" };
@@ -137,7 +137,7 @@ test("acting as another user takes the right to, for the user and for each group
   expect((await as({ "impersonate-user": "carol", "impersonate-group": "system:masters" })).status).toBe(403);
 });
 
-test("rights hold for a path however it is written", async () => {
+test("alternative spellings of a path do not bypass authorization", async () => {
   await bind("gina", "view");
   const gina = await clientOf(face, { name: "gina", groups: [] });
   const statusOf = async (path: string, method = "GET"): Promise<number> => (await gina(path, { method })).status;

@@ -60,7 +60,7 @@ async function withWebhook(type: "mutating" | "validating", name: string, more: 
 
 const labelled = (name: string, app = name): object => ({ metadata: { name, labels: { app } }, data: { a: "1" } });
 
-test("a webhook changes objects that it selects, and gets its own fields checked", async () => {
+test("a mutating webhook patches selected objects, and unknown fields are pruned", async () => {
   await using _ = await withWebhook("mutating", "change");
   const patch = [
     { op: "add", path: "/data/b", value: "2" },
@@ -81,7 +81,7 @@ test("a webhook changes objects that it selects, and gets its own fields checked
   expect(asked).toHaveLength(1);
 });
 
-test("a webhook that denies a request is quoted, with its code and its warnings", async () => {
+test("a webhook's denial carries its message, code and warnings", async () => {
   await using _ = await withWebhook("validating", "deny");
   respond = () => ({ allowed: false, warnings: ["careful"], status: { code: 403, message: "not on a Monday" } });
   const denied = await create(configMaps, labelled("deny"));
@@ -92,7 +92,7 @@ test("a webhook that denies a request is quoted, with its code and its warnings"
   expect((await ask(`${configMaps}/deny`)).status).toBe(404);
 });
 
-test("a webhook that does not answer refuses the request, unless it may be ignored", async () => {
+test("an unreachable webhook fails the request unless its failure policy is Ignore", async () => {
   const clientConfig = { service: { namespace: "default", name: "nowhere", path: "/" } };
   {
     await using _ = await withWebhook("validating", "broken", { clientConfig });
@@ -109,7 +109,7 @@ test("a webhook that has side effects is refused", async () => {
   await expect(made).rejects.toThrow('webhooks[0].sideEffects: Unsupported value: \\"Some\\"');
 });
 
-test("a policy is in force where a binding says so, with its variables and parameters", async () => {
+test("a bound policy is evaluated with its variables and parameters", async () => {
   await create(configMaps, { metadata: { name: "limits" }, data: { most: "3" } });
   const policy = {
     metadata: { name: "few-replicas" },
@@ -151,7 +151,7 @@ test("a policy is in force where a binding says so, with its variables and param
   ]);
 });
 
-test("a policy may ask what the author may do, and warns of all before it refuses", async () => {
+test("a policy can use the authorizer, and warnings accompany a denial", async () => {
   const validations = [
     { expression: "authorizer.requestResource.check('delete').allowed()", message: "may not delete" },
     { expression: "authorizer.serviceAccount('default', 'none').group('').resource('pods').check('get').allowed()" },

@@ -33,7 +33,7 @@ async function take(path: string, count: number): Promise<readonly WatchEvent[]>
 
 const shown = ({ type, object }: WatchEvent): string => `${type} ${object.metadata.name ?? ""}`;
 
-test("a watch begins with what is there, and says where that ends", async () => {
+test("a watch with initial events ends them with a bookmark", async () => {
   for (const name of ["one", "two"]) await create(configMaps, { metadata: { name, labels: { seen: "yes" } } });
   const query = "watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true";
   const events = await take(`${configMaps}?${query}&labelSelector=seen`, 3);
@@ -45,14 +45,14 @@ test("a watch begins with what is there, and says where that ends", async () => 
   expect(Number(events[2]?.object.metadata.resourceVersion)).toBeGreaterThan(0);
 });
 
-test("a watch from a version that was compacted says that it has expired", async () => {
+test("a watch from a compacted version gets 410 Expired", async () => {
   const { json } = await create(configMaps, { metadata: { name: "newest" } });
   face.catalog.compact(Number(textAt(json, "metadata", "resourceVersion")) as Revision);
   const [event] = await take("/api/v1/secrets?watch=1&resourceVersion=1", 1);
   expect(event).toMatchObject({ type: "ERROR", object: { kind: "Status", code: 410, reason: "Expired" } });
 });
 
-test("pages show one version, and go on at the newest one when that was compacted", async () => {
+test("pages share one version, and an expired token offers a continuation", async () => {
   const path = `${inDefault}/secrets`;
   for (const name of ["a", "b", "c", "d"]) await create(path, { metadata: { name } });
   const names = ({ json }: Answer): readonly string[] =>
@@ -74,7 +74,7 @@ test("pages show one version, and go on at the newest one when that was compacte
   expect(names(await ask(`${path}?limit=5${next(expired)}`))).toEqual(["d", "e"]);
 });
 
-test("a budget takes one eviction at a time", async () => {
+test("a disruption budget of one grants one eviction", async () => {
   const labels = { app: "guarded" };
   const spec = { containers: [{ name: "main", image: "web:1" }], nodeName: "node-1" };
   for (const name of ["p1", "p2"]) {
@@ -109,14 +109,14 @@ test("a budget takes one eviction at a time", async () => {
   });
 });
 
-test("a few kinds are made by an update, by those who may create them", async () => {
+test("create-on-update requires the create permission", async () => {
   const leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
   const lease = { metadata: { name: "leader" }, spec: { holderIdentity: "me" } };
   expect((await ask(`${leases}/leader`, { method: "PUT", body: lease })).status).toBe(201);
   expect((await ask(`${configMaps}/none`, { method: "PUT", body: { metadata: { name: "none" } } })).status).toBe(404);
 });
 
-test("applying takes the right to create where there is no object yet", async () => {
+test("applying a new object requires the create permission", async () => {
   const rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/default";
   const rules = [{ verbs: ["get", "patch", "update"], apiGroups: [""], resources: ["configmaps"] }];
   await create(`${rbac}/roles`, { metadata: { name: "patcher" }, rules });
@@ -161,12 +161,12 @@ test("an approved request becomes a client certificate", async () => {
   expect(refused.status).toBe(403);
 });
 
-test("a server that can read the catalog is ready, check by check", async () => {
+test("readyz reports each check", async () => {
   expect((await ask("/readyz?verbose")).body.toString()).toBe("[+]ping ok\n[+]catalog ok\nreadyz check passed\n");
   expect((await ask("/livez/catalog")).status).toBe(404);
 });
 
-test("a body that is too long or too deep is refused, and the server goes on", async () => {
+test("an oversized or deeply nested body is refused, and the server keeps serving", async () => {
   const long = { metadata: { name: "long" }, data: { a: "x".repeat(4 * 1024 * 1024) } };
   const refused = await ask(configMaps, { method: "POST", body: long });
   expect([refused.status, refused.json["reason"]]).toEqual([413, "RequestEntityTooLarge"]);
@@ -178,7 +178,7 @@ test("a body that is too long or too deep is refused, and the server goes on", a
   expect((await ask(`${configMaps}?limit=1`)).status).toBe(200);
 });
 
-test("a definition goes after its objects, and nothing is made of its kind meanwhile", async () => {
+test("a terminating definition refuses new objects and waits for existing ones", async () => {
   const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
   const name = "gizmos.example.com";
   const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
@@ -197,6 +197,7 @@ test("a definition goes after its objects, and nothing is made of its kind meanw
   const refused = await ask(gizmos, { method: "POST", body: gizmo({ name: "late" }) });
   expect([refused.status, refused.json["reason"]]).toEqual([405, "MethodNotAllowed"]);
   const events = watch(face, `${definitions}?watch=1&fieldSelector=metadata.name%3D${name}`);
+  await events.next();
   await ask(`${gizmos}/held`, {
     method: "PATCH",
     headers: { "content-type": "application/merge-patch+json" },
@@ -206,7 +207,7 @@ test("a definition goes after its objects, and nothing is made of its kind meanw
   expect((await ask(gizmos)).status).toBe(404);
 });
 
-test("a claim is pending until it is bound, whatever its author says", async () => {
+test("a new claim is Pending regardless of the submitted status", async () => {
   const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
   const body = { metadata: { name: "data" }, spec, status: { phase: "Bound" } };
   const { json } = await create(`${inDefault}/persistentvolumeclaims`, body);

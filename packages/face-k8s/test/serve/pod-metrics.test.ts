@@ -4,7 +4,7 @@ import { adminClient } from "../support/client.ts";
 import { testAgent } from "../support/test-agent.ts";
 import { startTestFace } from "../support/test-face.ts";
 
-test("pods and nodes show what they use, counted between two questions to their agents", async () => {
+test("pod and node metrics are computed from two agent samples", async () => {
   await using face = await startTestFace({ agents: testAgent });
   const ask = await adminClient(face);
   const group = "/apis/metrics.k8s.io/v1beta1";

@@ -14,7 +14,7 @@ afterAll(() => face[Symbol.asyncDispose]());
 const events = "namespaces/default/events";
 const autoscalers = "namespaces/default/horizontalpodautoscalers";
 
-test("an event of the new group is kept and shown as one of the core group", async () => {
+test("an events.k8s.io Event is stored as a core Event", async () => {
   const regarding = { kind: "Pod", name: "p", namespace: "default" };
   const event = { metadata: { name: "e" }, regarding, note: "text", reason: "R", type: "Normal", deprecatedCount: 2 };
   const created = await ask(`/apis/events.k8s.io/v1/${events}`, { method: "POST", body: event });
@@ -28,7 +28,7 @@ test("an event of the new group is kept and shown as one of the core group", asy
   expect(found.json).toMatchObject({ items: [{ note: "text" }] });
 });
 
-test("an autoscaler loses nothing on its way through version 1", async () => {
+test("an autoscaler survives a round trip through v1", async () => {
   const memory = {
     type: "Resource",
     resource: { name: "memory", target: { type: "Utilization", averageUtilization: 70 } },
@@ -46,7 +46,7 @@ test("an autoscaler loses nothing on its way through version 1", async () => {
   expect(second.json["metadata"]).not.toHaveProperty("annotations");
 });
 
-test("an autoscaler of version 1 without a target aims at 80 % of the CPU", async () => {
+test("a v1 autoscaler defaults to 80% CPU", async () => {
   const spec = { scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "web" }, maxReplicas: 5 };
   await ask(`/apis/autoscaling/v1/${autoscalers}`, { method: "POST", body: { metadata: { name: "plain" }, spec } });
   const second = await ask(`/apis/autoscaling/v2/${autoscalers}/plain`);

@@ -11,20 +11,19 @@ export interface Answer {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
-  /** The body as an object; empty where there is none. */
+  /** The parsed body; empty if it is not JSON. */
   readonly json: Json;
 }
 
 export interface Call {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Sent as JSON, a text as it is. */
+  /** A string is sent as it is, anything else as JSON. */
   readonly body?: unknown;
 }
 
 export type Client = (path: string, call?: Call) => Promise<Answer>;
 
-/** How a client shows who it is. */
 export interface Credentials {
   readonly token?: string;
   readonly cert?: string;
@@ -63,7 +62,6 @@ async function send(
   return promise;
 }
 
-/** Asks a face with these credentials, or with none. */
 export function clientWith(face: TestFace, credentials: Credentials = {}): Client {
   return async (path, call = {}) => {
     const response = await send(face, credentials, path, call);
@@ -78,7 +76,6 @@ export async function clientOf(face: TestFace, user: FaceUser): Promise<Client> 
 
 const administrator: FaceUser = { name: "admin", groups: ["system:masters"] };
 
-/** Asks a face as an administrator. */
 export function adminClient(face: TestFace): Promise<Client> {
   return clientOf(face, administrator);
 }

@@ -29,7 +29,7 @@ async function newKeys(): Promise<{ readonly keys: webcrypto.CryptoKeyPair; read
   return { keys, pem: pem.toString() };
 }
 
-/** A certificate authority and a key for tokens that nobody else knows and that end with the test. */
+/** A throwaway certificate authority and token key. */
 export class TestAccess implements ClusterAccess {
   readonly #authority: X509Certificate;
   readonly #keys: webcrypto.CryptoKeyPair;

@@ -8,14 +8,14 @@ async function* logsOf(call: AgentCall & { readonly verb: "logs" }): AsyncGenera
   for (const line of lines) yield { channel: "stdout", bytes: text(`${line}\n`) };
 }
 
-/** `cat` repeats its input, `exit N` ends by N, everything else says its arguments. */
+/** `cat` echoes its input, `exit N` exits with N, and other commands print their arguments. */
 async function* programOf(command: readonly string[], input: ByteQueue): AsyncGenerator<AgentFrame> {
   if (command[0] === "cat") for await (const bytes of input.read()) yield { channel: "stdout", bytes };
   else if (command[0] !== "exit") yield { channel: "stdout", bytes: text(`${command.join(" ")}\n`) };
   yield { channel: "exit", bytes: text(JSON.stringify({ code: command[0] === "exit" ? Number(command[1]) : 0 })) };
 }
 
-/** Answers in upper case whatever comes to a port. */
+/** Echoes in upper case. */
 async function* portOf(input: ByteQueue): AsyncGenerator<AgentFrame> {
   for await (const bytes of input.read())
     yield { channel: "stdout", bytes: text(new TextDecoder().decode(bytes).toUpperCase()) };
@@ -23,7 +23,7 @@ async function* portOf(input: ByteQueue): AsyncGenerator<AgentFrame> {
 
 let usedNanoseconds = 0;
 
-/** One pod, which has used half a second more each time that it is asked about. */
+/** One pod whose CPU time grows by half a second per sample. */
 async function* usageOf(): AsyncGenerator<AgentFrame> {
   usedNanoseconds += 5e8;
   const containers = [{ name: "main", cpuNanoseconds: usedNanoseconds, memoryBytes: 2 ** 20 }];
@@ -49,7 +49,7 @@ function framesOf(call: AgentCall, input: ByteQueue): AsyncIterable<AgentFrame> 
   }
 }
 
-/** An agent whose pods run nothing: what they say depends on what they are asked. */
+/** An agent with canned responses. */
 export const testAgent: AgentAccess = {
   async open(_node, call): Promise<AgentStream> {
     const input = new ByteQueue();

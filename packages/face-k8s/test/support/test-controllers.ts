@@ -11,7 +11,7 @@ import { jsonObjectCodec, type MemoryCatalog } from "@revoada/fabric/memory";
 import { foundWorkloads, workloadDuty, workloadKeys } from "@revoada/workload";
 import { start } from "../../src/controller.ts";
 
-/** Runs the cluster's controllers over a catalog in memory, as one master does beside the face. No node takes pods. */
+/** Runs the controllers over an in-memory catalog. No node runs pods. */
 export async function startControllers(catalog: MemoryCatalog, context: ServedFaceContext): Promise<AsyncDisposable> {
   const { nodes } = context;
   await start(context);

@@ -114,7 +114,7 @@ test.each(cases)("a %s %s", (kind, _, content, texts) => {
   expect(faultsOf(kind, content)).toEqual(texts);
 });
 
-test("a claim that is bound grows, and keeps the rest", () => {
+test("a bound claim may grow and is otherwise immutable", () => {
   const bound = (size: string, spec = {}): object => {
     const claim = storage(size) as { readonly spec: object };
     return { spec: { ...claim.spec, ...spec }, status: { phase: "Bound", capacity: { storage: "2Gi" } } };

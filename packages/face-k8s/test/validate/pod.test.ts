@@ -142,13 +142,13 @@ test.each(containers)("a container with %s", (_, part, texts) => {
 });
 
 describe("a pod that runs", () => {
-  test("can be given another image and no other command", () => {
+  test("may change its image but not its command", () => {
     expect(faultsOfChange("Pod", pod({}), withContainer({ image: "j" }))).toEqual([]);
     const [text = ""] = faultsOfChange("Pod", pod({}), withContainer({ command: ["x"] }));
     expect(text).toMatch(/^spec: Forbidden: pod updates may not change fields other than/);
   });
 
-  test("tolerates more and not less", () => {
+  test("may add tolerations but not remove them", () => {
     const toleration = { key: "a", operator: "Exists", effect: "NoExecute" };
     const tolerant = pod({ tolerations: [toleration] });
     expect(faultsOfChange("Pod", tolerant, pod({ tolerations: [{ ...toleration, tolerationSeconds: 5 }] }))).toEqual(
@@ -159,7 +159,7 @@ describe("a pod that runs", () => {
     ]);
   });
 
-  test("keeps the containers that look into it", () => {
+  test("cannot remove ephemeral containers", () => {
     const looked = pod({ ephemeralContainers: [{ name: "d", image: "i" }] });
     expect(faultsOfChange("Pod", pod({}), looked, "ephemeralcontainers")).toEqual([]);
     expect(faultsOfChange("Pod", looked, pod({}), "ephemeralcontainers")).toEqual([
@@ -168,7 +168,7 @@ describe("a pod that runs", () => {
   });
 });
 
-test("authors are told of variables that hide others", () => {
+test("a shadowed environment variable causes a warning", () => {
   const env = [
     { name: "A", value: "1" },
     { name: "A", value: "2" },

@@ -79,12 +79,12 @@ test.each(cases)("a %s %s", (kind, _, content, texts) => {
   expect(faultsOf(kind, content)).toEqual(texts);
 });
 
-test("a set keeps the claims that it was made with", () => {
+test("a StatefulSet's claim templates are immutable", () => {
   const [text = ""] = faultsOfChange("StatefulSet", selecting(), selecting({ volumeClaimTemplates: claims }));
   expect(text).toMatch(/^spec: Forbidden: updates to statefulset spec for fields other than 'replicas', /);
 });
 
-test("a job's template is fixed unless the job waits", () => {
+test("a Job's template is immutable unless the Job is suspended", () => {
   const moved = { template: template({ restartPolicy: "Never", nodeSelector: { a: "b" } }) };
   expect(faultsOfChange("Job", job(), job(moved))[0]).toMatch(/^spec.template: Invalid value: .*: field is immutable$/);
   expect(faultsOfChange("Job", job({ suspend: true }), job({ suspend: true, ...moved }))).toEqual([]);

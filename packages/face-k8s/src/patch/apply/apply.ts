@@ -1,6 +1,4 @@
-/**
- * Server-side apply: a manager sends all that it cares for, and owns it.
- */
+/** Server-side apply. */
 import { isMap, type Json, equal } from "../../api/object.ts";
 import { compareStates, fieldsOf } from "./compare.ts";
 import { ApplyConflictError, type Conflict } from "./conflicts.ts";
@@ -20,27 +18,27 @@ import {
 
 /** A configuration that a manager applies. */
 export interface AppliedConfiguration {
-  /** How the fields of this kind are owned. */
+  /** The merge schema of the kind. */
   readonly shape: MergeShape;
-  /** The object now; undefined where there is none yet. */
+  /** The current object, if it exists. */
   readonly live: Json | undefined;
-  /** As it was sent: what it mentions is owned, even where it is null. */
+  /** The configuration as sent. The manager owns every field in it, including nulls. */
   readonly configuration: Json;
-  /** The same with its values in normal form, see `shapeConfiguration`. */
+  /** The configuration with normalized values; see `shapeConfiguration`. */
   readonly values: Json;
   readonly manager: FieldManager;
-  /** Takes fields that others own. */
+  /** Takes ownership of conflicting fields. */
   readonly force: boolean;
-  /** What this request cannot change, such as the status. */
+  /** Fields that this request cannot change, such as the status. */
   readonly ignored: FieldSet;
 }
 
-/** Manages what was there before anybody applied. */
+/** The manager of fields that existed before the first apply. */
 const beforeApply = "before-first-apply";
 const kubectl = "kubectl";
 const lastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 
-/** Also the fields above those of a set, as far as their type names them. */
+/** Adds the parents of a set's fields, if the schema declares them. */
 function withNamedParents(fields: FieldSet, shape: MergeShape): FieldSet {
   const parents = new FieldSet();
   addNamedParents(fields, shape, [], parents);
@@ -58,7 +56,7 @@ function addNamedParents(fields: FieldSet, shape: MergeShape, path: readonly str
   }
 }
 
-/** Removes what the manager applied before and does not apply now, unless somebody else owns it too. */
+/** Removes fields that the manager no longer applies, unless another manager owns them. */
 function prune(merged: Json, last: FieldSet | undefined, owners: Owners, shape: MergeShape): Json {
   if (last === undefined || last.isEmpty) return merged;
   let owned = new FieldSet();
@@ -78,7 +76,7 @@ function annotationsOf(object: Json): Json {
   return isMap(annotations) ? annotations : {};
 }
 
-/** What client-side apply last set and nobody changed since: kubectl may take it over. */
+/** Fields unchanged since the last client-side apply, which kubectl may take over without a conflict. */
 function takenFromClient({ live, shape, manager }: AppliedConfiguration): FieldSet {
   const text = live === undefined ? undefined : annotationsOf(live)[lastApplied];
   if (live === undefined || manager.name !== kubectl || typeof text !== "string") return new FieldSet();
@@ -100,7 +98,7 @@ function checkConflicts(conflicts: readonly Conflict[], applied: AppliedConfigur
   if (left.length > 0) throw new ApplyConflictError(left);
 }
 
-/** Keeps the annotation of client-side apply up to date, so that one can go back to it. */
+/** Updates the last-applied annotation, so that client-side apply keeps working. */
 function withLastApplied(object: Json, { configuration, manager }: AppliedConfiguration): Json {
   const annotations = annotationsOf(object);
   if (manager.name !== kubectl || typeof annotations[lastApplied] !== "string") return object;
@@ -128,9 +126,8 @@ function ownersBefore(applied: AppliedConfiguration, before: Json): Owners {
 }
 
 /**
- * Merges a configuration into an object and keeps account of it in `metadata.managedFields`. Fields that the manager applied
- * before and left out now go, unless others own them. Throws {@link ApplyConflictError} where it would change fields of
- * others, unless it is forced. Changes none of its arguments.
+ * Merges a configuration into a copy of an object and updates `metadata.managedFields`. Throws {@link
+ * ApplyConflictError} if it would change other managers' fields without `force`.
  */
 export function applyConfiguration(applied: AppliedConfiguration): Json {
   const { shape, live, configuration, values, manager, ignored } = applied;
@@ -147,7 +144,7 @@ export function applyConfiguration(applied: AppliedConfiguration): Json {
   checkConflicts(conflictsOf(owners, comparison.added.union(comparison.modified), identity), applied);
   disown(owners, comparison, identity);
   const fields = withoutSystemFields(mentioned);
-  // What changes nothing keeps its time; a new manager has none yet.
+  // A no-op keeps the manager's timestamp.
   const time = equal(before, next) ? last?.time : manager.time;
   if (fields.isEmpty) owners.delete(identity);
   else owners.set(identity, { ...owner, fields, time });

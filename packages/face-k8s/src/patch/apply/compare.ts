@@ -3,23 +3,23 @@ import { FieldSet, type PathElement } from "./field-set.ts";
 import { type MergeShape, shapeFor } from "./merge-shape.ts";
 import { fieldElement, itemElement } from "./path-element.ts";
 
-/** What differs between two states of an object. */
+/** The differences between two versions of an object. */
 export interface Comparison {
   readonly added: FieldSet;
   readonly modified: FieldSet;
   readonly removed: FieldSet;
 }
 
-/** True for a map or a list without content, and for null. */
-function isHollow(value: unknown): boolean {
+/** True for null and for empty maps and lists. */
+function isEmptyValue(value: unknown): boolean {
   if (value === null || value === undefined) return true;
   if (Array.isArray(value)) return value.length === 0;
   return typeof value === "object" && Object.keys(value).length === 0;
 }
 
-/** Fields that are always there may be absent, null or empty, all of which is the same. */
+/** For fields that are always serialized, absent, null and empty are equal. */
 function isSame(before: unknown, after: unknown): boolean {
-  const isEmpty = (value: unknown): boolean => value === "" || value === 0 || value === false || isHollow(value);
+  const isEmpty = (value: unknown): boolean => value === "" || value === 0 || value === false || isEmptyValue(value);
   if (before === null || after === null) return isEmpty(before) && isEmpty(after);
   return equal(before, after);
 }
@@ -32,7 +32,7 @@ class Comparer {
 
   compare(before: unknown, after: unknown, shape: MergeShape): void {
     const form = shapeFor(shape, after ?? before);
-    const isWhole = form.kind === "leaf" || (isHollow(before) && isHollow(after));
+    const isWhole = form.kind === "leaf" || (isEmptyValue(before) && isEmptyValue(after));
     if (!isWhole && form.kind === "map") this.#maps(before, after, form);
     if (!isWhole && form.kind === "list") this.#lists(before, after, form);
     if (before === undefined) this.added.add(this.#path);
@@ -41,7 +41,7 @@ class Comparer {
   }
 
   #step(element: PathElement, before: unknown, after: unknown, shape: MergeShape): void {
-    // Most of an object is usually as it was, and often the very same value.
+    // Fast path: unchanged subtrees are often the same reference.
     if (before === after) return;
     this.#path.push(element);
     this.compare(before, after, shape);
@@ -53,7 +53,7 @@ class Comparer {
     for (const key of new Set([...Object.keys(left), ...Object.keys(right)])) {
       const field = shape.named(key);
       const valueIn = (owner: unknown, map: Json): unknown =>
-        map[key] ?? (owner !== undefined && field?.isAlwaysThere === true ? null : map[key]);
+        map[key] ?? (owner !== undefined && field?.isAlwaysSerialized === true ? null : map[key]);
       this.#step(fieldElement(key), valueIn(before, left), valueIn(after, right), field?.shape ?? shape.element);
     }
   }
@@ -62,7 +62,7 @@ class Comparer {
     const [left, right] = [byElement(before, shape), byElement(after, shape)];
     for (const element of new Set([...left.keys(), ...right.keys()])) {
       const [ours = [], theirs = []] = [left.get(element), right.get(element)];
-      // Items that stand twice are owned together, as one.
+      // Duplicate items are owned as one.
       if (ours.length <= 1 && theirs.length <= 1) this.#step(element, ours[0], theirs[0], shape.element);
       else if (!equal(ours, theirs)) {
         const set = ours.length < 2 ? this.added : theirs.length < 2 ? this.removed : this.modified;

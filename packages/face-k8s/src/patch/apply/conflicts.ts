@@ -3,13 +3,13 @@ import type { PathElement } from "./field-set.ts";
 import type { Ownership } from "./managers.ts";
 import { showPath } from "./path-element.ts";
 
-/** A field that somebody else owns and that a configuration would change. */
+/** A field that an apply would change and another manager owns. */
 export interface Conflict {
   readonly owner: Ownership;
   readonly path: readonly PathElement[];
 }
 
-/** One cause as the Status of a refused apply names it. */
+/** A conflict as a Status cause. */
 export interface ConflictCause {
   readonly reason: "FieldManagerConflict";
   readonly message: string;
@@ -35,7 +35,7 @@ function messageOf(conflicts: readonly Conflict[]): string {
   return `Apply failed with ${conflicts.length} conflicts: ${parts.join("\n")}`;
 }
 
-/** A configuration that would change fields of other managers. The server answers 409. */
+/** An apply conflicts with other managers; sent as a 409. */
 export class ApplyConflictError extends FabricError {
   readonly causes: readonly ConflictCause[];
 

@@ -26,7 +26,7 @@ function mapShape(schema: CustomSchema): MergeShape {
     kind: "map",
     named: (name) =>
       Object.hasOwn(properties, name)
-        ? { shape: shapeOf(properties[name] as CustomSchema), isAlwaysThere: false }
+        ? { shape: shapeOf(properties[name] as CustomSchema), isAlwaysSerialized: false }
         : undefined,
     element: further === undefined ? freeShape : shapeOf(further),
   };
@@ -47,11 +47,11 @@ function makeShape(schema: CustomSchema): MergeShape {
   return schema.type === undefined ? freeShape : leafShape;
 }
 
-/** How the fields of a custom resource are owned, by its schema. */
+/** Derives the merge schema of a custom resource. */
 export function customMergeShape(schema: CustomSchema): MergeShape {
   const own = mapShape({ ...schema, type: "object" });
-  const metadata: NamedField = { shape: builtinMergeShape("meta.v1.ObjectMeta"), isAlwaysThere: false };
-  const text: NamedField = { shape: leafShape, isAlwaysThere: false };
+  const metadata: NamedField = { shape: builtinMergeShape("meta.v1.ObjectMeta"), isAlwaysSerialized: false };
+  const text: NamedField = { shape: leafShape, isAlwaysSerialized: false };
   return {
     kind: "map",
     named: (name) => {

@@ -34,7 +34,7 @@ export class FieldSet {
     return set;
   }
 
-  /** Adds the field at the end of the path, and none on the way. The empty path is the object itself, which nobody owns. */
+  /** Adds the field at the end of a path, but not its parents. Ignores the empty path. */
   add(path: readonly PathElement[], start = 0): void {
     const element = path[start];
     if (element === undefined) return;
@@ -56,7 +56,7 @@ export class FieldSet {
     return this.#members.has(element);
   }
 
-  /** What is in the set below a field. */
+  /** The subset below a field. */
   below(element: PathElement): FieldSet | undefined {
     return this.#children.get(element);
   }
@@ -86,7 +86,7 @@ export class FieldSet {
     return result;
   }
 
-  /** Without the fields of another set. What stands below one of them stays. */
+  /** Removes the fields of another set, but not their descendants. */
   difference(other: FieldSet): FieldSet {
     const result = new FieldSet();
     for (const element of this.#members) if (!other.#members.has(element)) result.#members.add(element);
@@ -97,7 +97,7 @@ export class FieldSet {
     return result;
   }
 
-  /** Without the fields of another set and all that stands below them. */
+  /** Removes the fields of another set and their descendants. */
   differenceBelow(other: FieldSet): FieldSet {
     const result = new FieldSet();
     for (const element of this.#members) if (!other.#members.has(element)) result.#members.add(element);
@@ -125,7 +125,7 @@ export class FieldSet {
     return result;
   }
 
-  /** All paths, those that end here before those that go on. */
+  /** All paths: members first, then descendants. */
   *paths(prefix: readonly PathElement[] = []): Generator<readonly PathElement[]> {
     for (const element of [...this.#members].toSorted(order)) yield [...prefix, element];
     for (const element of [...this.#children.keys()].toSorted(order)) {

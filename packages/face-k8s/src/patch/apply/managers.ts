@@ -1,7 +1,7 @@
 import { isMap, type Json } from "../../api/object.ts";
 import { FieldSet } from "./field-set.ts";
 
-/** Who writes, when, and to which part of the object. */
+/** The manager, time and subresource of a write. */
 export interface FieldManager {
   readonly name: string;
   /** The version in which the fields are named: `apps/v1`. */
@@ -15,7 +15,7 @@ export interface FieldManager {
 /** How a manager came to own its fields. */
 export type Operation = "Apply" | "Update";
 
-/** What one manager owns: an entry of `metadata.managedFields`. */
+/** An entry of `metadata.managedFields`. */
 export interface Ownership {
   readonly manager: string;
   readonly operation: Operation;
@@ -28,17 +28,17 @@ export interface Ownership {
 /** Owners by their identity. */
 export type Owners = Map<string, Ownership>;
 
-/** Most managers whose updates are kept apart; the oldest ones are put together. */
+/** The limit on Update entries; older ones are merged. */
 const maxUpdaters = 10;
 const oldUpdater = "ancient-changes";
 
-/** Entries of one manager are told apart by this; one that applies keeps its entry when it changes to another version. */
+/** The key of an entry. An Apply entry is independent of the API version. */
 export function identityOf(owner: Pick<Ownership, "manager" | "operation" | "apiVersion" | "subresource">): string {
   const version = owner.operation === "Apply" ? "" : owner.apiVersion;
   return JSON.stringify([owner.manager, owner.operation, version, owner.subresource]);
 }
 
-/** An entry without fields for who writes now. */
+/** An empty entry for the current manager. */
 export function ownershipOf(manager: FieldManager, operation: Operation, fields: FieldSet): Ownership {
   const { name, apiVersion, subresource, time } = manager;
   return { manager: name === "" ? "unknown" : name, operation, apiVersion, subresource, time, fields };
@@ -61,7 +61,7 @@ function readEntry(entry: unknown): Ownership | undefined {
   };
 }
 
-/** Reads `metadata.managedFields`; undefined where an entry is malformed. */
+/** Reads `metadata.managedFields`; undefined if an entry is malformed. */
 export function readOwners(entries: unknown): Owners | undefined {
   const owners: Owners = new Map();
   for (const entry of Array.isArray(entries) ? (entries as unknown[]) : []) {
@@ -98,7 +98,7 @@ export function writeOwners(owners: Owners): readonly Json[] {
   }));
 }
 
-/** Puts the oldest updaters of a version together where there are too many. */
+/** Merges the oldest Update entries of a version if there are too many. */
 export function limitUpdaters(owners: Owners): void {
   const updaters = [...owners].filter(([, { operation }]) => operation === "Update");
   updaters.sort(([, one], [, other]) => compareOwners(one, other));

@@ -1,37 +1,35 @@
-/**
- * How the parts of an object are owned and merged by server-side apply.
- */
+/** Merge schemas for server-side apply. */
 import { apiTypes } from "../../schema/api-types.ts";
 import { isMap, type Json } from "../../api/object.ts";
 import type { FieldSchema, TypeReference } from "../../schema/type-table.ts";
 
-/** One value and whatever is below it. */
+/** The merge schema of a value. */
 export type MergeShape =
   /** Owned and replaced as a whole. */
   | { readonly kind: "leaf" }
-  /** A map whose fields have owners of their own. */
+  /** A granular map: each field has its own owners. */
   | {
       readonly kind: "map";
-      /** The fields that its type names; others have the shape of `element`. */
+      /** The declared fields; others have the shape of `element`. */
       readonly named: (name: string) => NamedField | undefined;
       readonly element: MergeShape;
     }
-  /** A list whose items are told apart by some of their fields, or by themselves where there are no keys. */
+  /** An associative list, or a set if there are no keys. */
   | {
       readonly kind: "list";
       readonly keys: readonly string[];
-      /** The values of keys that an item leaves out. */
+      /** Defaults for omitted keys. */
       readonly keyDefaults: Readonly<Json>;
       readonly element: MergeShape;
     }
-  /** No schema: maps have the fields that they have, lists are owned as a whole. */
+  /** Deduced: maps are granular and lists are atomic. */
   | { readonly kind: "free" };
 
-/** A field that a type names. */
+/** A declared field. */
 export interface NamedField {
   readonly shape: MergeShape;
-  /** Whether Kubernetes writes it even when it is empty, so that nobody comes to own the empty one. */
-  readonly isAlwaysThere: boolean;
+  /** True if the field is serialized even when empty; the empty value has no owner. */
+  readonly isAlwaysSerialized: boolean;
 }
 
 /** A value that is owned as a whole. */
@@ -40,9 +38,9 @@ export const leafShape: MergeShape = { kind: "leaf" };
 export const freeShape: MergeShape = { kind: "free" };
 
 const freeMap: MergeShape = { kind: "map", named: () => undefined, element: freeShape };
-const leafField: NamedField = { shape: leafShape, isAlwaysThere: false };
+const leafField: NamedField = { shape: leafShape, isAlwaysSerialized: false };
 
-/** The shape that a value takes; values without a schema decide it by themselves. */
+/** Deduces the shape of a value that has no schema. */
 export function shapeFor(shape: MergeShape, value: unknown): Exclude<MergeShape, { kind: "free" }> {
   if (shape.kind !== "free") return shape;
   return isMap(value) ? (freeMap as Exclude<MergeShape, { kind: "free" }>) : { kind: "leaf" };
@@ -86,7 +84,7 @@ function structShape(name: string): MergeShape {
           const field = schema.fields.get(key);
           if (field === undefined)
             return schema.object && (key === "apiVersion" || key === "kind") ? leafField : undefined;
-          const made = { shape: fieldShape(field), isAlwaysThere: field.always && !field.pointer };
+          const made = { shape: fieldShape(field), isAlwaysSerialized: field.always && !field.pointer };
           named.set(key, made);
           return made;
         },

@@ -8,8 +8,8 @@ type ListShape = MergeShape & { readonly kind: "list" };
 type MapShape = MergeShape & { readonly kind: "map" };
 
 /**
- * Merges a configuration into an object: its values win, and nothing is removed. Throws where an item of a list stands twice
- * in the configuration.
+ * Merges a configuration into an object without removing anything. Throws for duplicate list items in the
+ * configuration.
  */
 export function mergeValues(live: unknown, applied: unknown, shape: MergeShape): unknown {
   const form = shapeFor(shape, applied ?? live);
@@ -62,7 +62,7 @@ function mergeLists(live: readonly unknown[], applied: readonly unknown[], shape
   return result;
 }
 
-/** Removes the fields and items of a set, with all that is below them; undefined where nothing is left. */
+/** Removes a set's fields recursively; undefined if nothing remains. */
 export function removeFields(value: unknown, fields: FieldSet, shape: MergeShape): unknown {
   const form = shapeFor(shape, value);
   if (form.kind === "list" && Array.isArray(value)) {

@@ -3,7 +3,7 @@ import { PatchInvalidError } from "../errors.ts";
 import type { PathElement } from "./field-set.ts";
 import type { MergeShape } from "./merge-shape.ts";
 
-/** JSON as Go writes it: without characters that HTML could mistake. */
+/** JSON with Go's HTML escaping. */
 function goJson(value: unknown): string {
   return JSON.stringify(value).replaceAll(
     /[<>&\u2028\u2029]/g,
@@ -11,12 +11,12 @@ function goJson(value: unknown): string {
   );
 }
 
-/** The step to a field of a map. */
+/** The path element of a map field. */
 export function fieldElement(name: string): PathElement {
   return `f:${name}`;
 }
 
-/** The step to an item of a list whose items have owners of their own. Throws for an item without any of its keys. */
+/** The path element of a list item. Throws if the item has none of its keys. */
 export function itemElement(shape: MergeShape & { readonly kind: "list" }, item: unknown): PathElement {
   const { keys, keyDefaults } = shape;
   if (keys.length === 0) {

@@ -1,6 +1,4 @@
-/**
- * Keeps account of who changed which field, in `metadata.managedFields`.
- */
+/** Tracks field ownership in `metadata.managedFields`. */
 import { isMap, type Json } from "../../api/object.ts";
 import { type Comparison, compareStates } from "./compare.ts";
 import { FieldSet } from "./field-set.ts";
@@ -17,7 +15,7 @@ import type { MergeShape } from "./merge-shape.ts";
 
 const metadata = "f:metadata";
 
-/** What nobody owns, because the server decides it. */
+/** Server-set fields, which have no owner. */
 const systemFields = FieldSet.of(
   ["f:apiVersion"],
   ["f:kind"],
@@ -35,7 +33,6 @@ const systemFields = FieldSet.of(
   ].map((name) => [metadata, `f:${name}`]),
 );
 
-/** The fields that nobody comes to own, because the server decides them. */
 export function withoutSystemFields(fields: FieldSet): FieldSet {
   return fields.difference(systemFields);
 }
@@ -69,7 +66,7 @@ export function ignoring(comparison: Comparison, ignored: FieldSet): Comparison 
   };
 }
 
-/** Takes from every owner but one what has changed. */
+/** Removes the changed fields from all other managers. */
 export function disown(owners: Owners, { added, modified, removed }: Comparison, except?: string): void {
   const changed = added.union(modified).union(removed);
   for (const [identity, owner] of [...owners]) {
@@ -80,7 +77,7 @@ export function disown(owners: Owners, { added, modified, removed }: Comparison,
   }
 }
 
-/** Gives what has changed to a manager that wrote the object by create, update or patch. */
+/** Assigns the changed fields to the manager of a create, update or patch. */
 export function ownChanges(owners: Owners, comparison: Comparison, manager: FieldManager): void {
   disown(owners, comparison);
   const fields = withoutSystemFields(comparison.added.union(comparison.modified));
@@ -92,7 +89,7 @@ export function ownChanges(owners: Owners, comparison: Comparison, manager: Fiel
   limitUpdaters(owners);
 }
 
-/** An empty list, or one empty entry, asks for no account to be kept any more. */
+/** An empty list or a single empty entry resets `managedFields`. */
 function isReset(entries: unknown): boolean {
   if (!Array.isArray(entries)) return false;
   const [first] = entries as unknown[];
@@ -108,21 +105,20 @@ function ownersBefore(previous: Json | undefined, next: Json, subresource: strin
 
 /** A write by create, update or patch. */
 export interface TrackedWrite {
-  /** How the fields of this kind are owned. */
   readonly shape: MergeShape;
   /** The object before; undefined for a new one. */
   readonly previous: Json | undefined;
-  /** The object as it will be kept. Its `managedFields` are those that the client sent. */
+  /** The object to be stored, with the `managedFields` that the client sent. */
   readonly next: Json;
   readonly manager: FieldManager;
-  /** What this request cannot change, such as the status. */
+  /** Fields that this request cannot change, such as the status. */
   readonly ignored: FieldSet;
 }
 
-/** The next state with `metadata.managedFields`, which say who last changed each field. Changes none of its arguments. */
+/** Returns a copy of the next object with updated `metadata.managedFields`. */
 export function trackWrite({ shape, previous, next, manager, ignored }: TrackedWrite): Json {
   const owners = ownersBefore(previous, next, manager.subresource);
-  // Who has reset the account of an object keeps none until somebody applies.
+  // After a reset, tracking resumes with the next apply.
   if (owners.size === 0 && previous !== undefined) return withoutManagedFields(next);
   const before = previous === undefined ? {} : withoutManagedFields(previous);
   const comparison = compareStates(before, withoutManagedFields(next), shape);

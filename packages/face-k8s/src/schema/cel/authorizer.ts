@@ -1,6 +1,4 @@
-/**
- * The `authorizer` of expressions: what the author of a request may do.
- */
+/** The CEL `authorizer` library. */
 import type { Environment } from "@marcbachmann/cel-js";
 
 interface Resource {
@@ -15,7 +13,7 @@ type Wanted =
   | ({ readonly type: "resource"; readonly verb: string } & Resource)
   | { readonly type: "path"; readonly verb: string; readonly path: string };
 
-/** Decides for the author of the request, or for a service account instead. */
+/** Authorizes the requesting user, or the given service account. */
 export type AuthorizationQuestion = (
   wanted: Wanted,
   account: { readonly namespace: string; readonly name: string } | undefined,
@@ -81,7 +79,7 @@ export class RequestAuthorizer {
   readonly question: AuthorizationQuestion;
   readonly ask: Ask;
 
-  /** `resource` is what the request is about. */
+  /** `resource` is the request's target. */
   constructor(question: AuthorizationQuestion, resource: Resource, account?: Parameters<AuthorizationQuestion>[1]) {
     this.question = question;
     this.ask = (wanted) => question(wanted, account);
@@ -89,7 +87,6 @@ export class RequestAuthorizer {
   }
 }
 
-/** Adds the type of the authorizer and its functions to an environment. */
 export function addAuthorizer(environment: Environment): void {
   const anything = { group: "", subresource: "", namespace: "", name: "" };
   environment
@@ -125,7 +122,7 @@ export function addAuthorizer(environment: Environment): void {
     environment.registerFunction(`ResourceCheck.${part}(string): ResourceCheck`, (own: ResourceCheck, value: string) =>
       own.with({ [part]: value }),
     );
-  // Roles know no selectors: who may list all may list some.
+  // RBAC ignores selectors.
   for (const selector of ["fieldSelector", "labelSelector"])
     environment.registerFunction(`ResourceCheck.${selector}(string): ResourceCheck`, (own: ResourceCheck) => own);
 }

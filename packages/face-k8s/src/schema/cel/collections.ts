@@ -1,6 +1,4 @@
-/**
- * The functions for lists, sets and texts that Kubernetes adds to CEL.
- */
+/** Kubernetes' CEL libraries for lists, sets and strings. */
 import type { Environment } from "@marcbachmann/cel-js";
 import { equal } from "../../api/object.ts";
 import { matchFunction } from "./macros.ts";
@@ -20,7 +18,7 @@ function extreme(list: readonly Comparable[], isBetter: (one: Comparable, best: 
   return rest.reduce((best, item) => (isBetter(item, best) ? item : best), first);
 }
 
-/** Equality of values in rules: whole numbers are bigints there. */
+/** Equality of CEL values, in which integers are bigints. */
 function isEqual(one: unknown, other: unknown): boolean {
   return one === other || equal(one, other);
 }
@@ -32,7 +30,7 @@ function findAll(text: string, pattern: string, limit: number): string[] {
   return found;
 }
 
-/** What `%s` and its like stand for in `format`. */
+/** Formats one argument of `format`. */
 function formatValue(value: unknown, verb: string): string {
   if (Array.isArray(value)) return `[${value.map((item) => formatValue(item, verb)).join(", ")}]`;
   if (verb === "x" && typeof value === "bigint") return value.toString(16);
@@ -71,14 +69,14 @@ function replaceSome(text: string, from: string, to: string, limit: bigint): str
 
 type Entry = Readonly<{ key: unknown; value: unknown }>;
 
-/** The items of a list with their places, or of a map with their keys. */
+/** The index and value pairs of a list, or the entries of a map. */
 function entriesOf(value: unknown): readonly Entry[] {
   if (Array.isArray(value)) return value.map((item: unknown, index) => ({ key: BigInt(index), value: item }));
   const entries = value instanceof Map ? [...value] : Object.entries(value as object);
   return entries.map(([key, item]: [unknown, unknown]) => ({ key, value: item }));
 }
 
-/** One map of many. */
+/** Merges maps. */
 function mergedMap(maps: readonly object[]): unknown {
   const merged = new Map<unknown, unknown>();
   for (const { key, value } of maps.flatMap(entriesOf)) {
@@ -88,7 +86,6 @@ function mergedMap(maps: readonly object[]): unknown {
   return [...merged.keys()].every((key) => typeof key === "string") ? Object.fromEntries(merged) : merged;
 }
 
-/** Adds the functions to an environment. */
 export function addCollections(environment: Environment): void {
   addLists(environment);
   addTexts(environment);

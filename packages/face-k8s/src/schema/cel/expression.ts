@@ -1,6 +1,4 @@
-/**
- * Expressions in the Common Expression Language, with what Kubernetes adds to it.
- */
+/** CEL with Kubernetes' extensions. */
 import {
   type ASTNode,
   Environment,
@@ -20,11 +18,11 @@ export interface Expression {
   readonly text: string;
   readonly ast: ASTNode;
   readonly variables: ReadonlySet<string>;
-  /** Throws where it does not come to a value: a key that is not there, a division by zero. */
+  /** Throws on evaluation errors, such as a missing key. */
   evaluate(values: Readonly<Record<string, unknown>>): unknown;
 }
 
-/** More steps than these are not taken for one expression, so that no object holds up the server. */
+/** The cost limit of one evaluation. */
 const maxSteps = 3_000_000;
 const maxCached = 2_000;
 
@@ -56,11 +54,11 @@ base.registerFunction("escapeJsonPatchKey(string): string", (key: string) =>
   key.replaceAll("~", "~0").replaceAll("/", "~1"),
 );
 
-/** Says what is wrong with an expression, and shows where, as other implementations of CEL do. */
+/** Formats a compile error like cel-go. */
 function compileError(text: string, error: unknown): Error {
   if (!(error instanceof ParseError || error instanceof CheckError)) return new Error(String(error), { cause: error });
   const { range, node, summary } = error;
-  // What stands in the place of a macro is looked for in the text that was given.
+  // Maps a position in the expanded macro back to the source.
   const found = range === undefined ? "" : (node?.input ?? text).slice(range.start, range.end);
   const offset = Math.max(0, found === "" || node?.input === text ? (range?.start ?? 0) : text.indexOf(found));
   const before = text.slice(0, offset).split("\n");
@@ -71,13 +69,13 @@ function compileError(text: string, error: unknown): Error {
   return new Error(shown, { cause: error });
 }
 
-/** Why an expression came to no value, in one line: `no such key: a`. */
+/** A one-line evaluation error, such as `no such key: a`. */
 export function describeFailure(error: unknown): string {
   if (error instanceof EvaluationError) return error.summary.charAt(0).toLowerCase() + error.summary.slice(1);
   return error instanceof Error ? (error.message.split("\n")[0] ?? "") : String(error);
 }
 
-/** Expressions that may use a set of variables. */
+/** Compiles and caches expressions over a set of variables. */
 export class ExpressionCompiler {
   readonly #environment: Environment;
   readonly #compiled = new Map<string, Expression>();
@@ -90,7 +88,7 @@ export class ExpressionCompiler {
     for (const name of variables) this.#environment.registerVariable(name, "dyn");
   }
 
-  /** Compiles an expression. Throws with the reason where it is malformed or calls what is not there. */
+  /** Throws for syntax errors and undeclared references. */
   compile(text: string): Expression {
     const known = this.#compiled.get(text);
     if (known !== undefined) return known;

@@ -1,6 +1,4 @@
-/**
- * The functions that check names, versions and other texts in expressions: `format.dns1123Label()`, `semver("1.2.3")`.
- */
+/** The CEL `format` and `semver` libraries. */
 import { type Environment, Optional } from "@marcbachmann/cel-js";
 import {
   checkDns1035Name,
@@ -42,8 +40,8 @@ class Format {
   }
 
   validate(text: string): Optional {
-    const faults = this.check(text);
-    return faults.length === 0 ? Optional.none() : Optional.of([...faults]);
+    const errors = this.check(text);
+    return errors.length === 0 ? Optional.none() : Optional.of([...errors]);
   }
 }
 
@@ -71,7 +69,7 @@ function addNamedFormats(environment: Environment): void {
 const versionPattern =
   /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(?:-((?:0|[1-9]\d*|\d*[a-z-][\da-z-]*)(?:\.(?:0|[1-9]\d*|\d*[a-z-][\da-z-]*))*))?(?:\+[\da-z-]+(?:\.[\da-z-]+)*)?$/i;
 
-/** Makes a version whole: `v1.02` becomes `1.2.0`. */
+/** Normalizes a version: `v1.02` becomes `1.2.0`. */
 function normalVersion(text: string): string {
   const [, numbers = "", rest = ""] = /^v?([\d.]*)(.*)$/s.exec(text) ?? [];
   const parts = numbers.split(".").map((part) => part.replace(/^0+(?=\d)/, ""));
@@ -107,7 +105,7 @@ class Version {
   }
 }
 
-/** Numbers come before words, and fewer parts before more. */
+/** SemVer precedence: numeric identifiers sort first, and so do shorter lists. */
 function comparePart(one: string, other: string | undefined): bigint {
   if (one === other) return 0n;
   if (other === undefined) return 1n;
@@ -136,7 +134,6 @@ function addVersions(environment: Environment): void {
     .registerFunction("Semver.isGreaterThan(Semver): bool", (own: Version, other: Version) => own.compare(other) > 0n);
 }
 
-/** Adds the types and their functions to an environment. */
 export function addFormats(environment: Environment): void {
   addNamedFormats(environment);
   addVersions(environment);

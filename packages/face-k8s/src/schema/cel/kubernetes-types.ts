@@ -1,13 +1,10 @@
-/**
- * The types that Kubernetes adds to CEL: amounts and URLs.
- */
+/** The CEL quantity and URL libraries. */
 import type { Environment } from "@marcbachmann/cel-js";
 import { type ExactQuantity, readQuantity } from "@revoada/workload";
 import { addNetworks } from "./networks.ts";
 
 const one = 10n ** 9n;
 
-/** An amount, such as `quantity("1Gi")`. */
 class Quantity {
   readonly value: ExactQuantity;
 
@@ -74,7 +71,6 @@ function addUrls(environment: Environment): void {
     );
 }
 
-/** Adds the types and their functions to an environment. */
 export function addKubernetesTypes(environment: Environment): void {
   addQuantities(environment);
   addNetworks(environment);

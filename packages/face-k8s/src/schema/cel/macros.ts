@@ -1,14 +1,12 @@
-/**
- * Writes the loops of CEL that the engine lacks by those that it has.
- */
+/** Rewrites comprehension macros that the CEL library lacks. */
 import type { ASTNode } from "@marcbachmann/cel-js";
 
-/** The name under which expressions call `matches`: the engine's own cannot be replaced, and can take forever. */
+/** Replaces `matches`: the library's own cannot be overridden and may backtrack exponentially. */
 export const matchFunction = "matchesPattern";
 
 type Macro = (receiver: string, args: readonly string[]) => string;
 
-/** Gives an entry's key and value the names of a loop over both. */
+/** Binds the variables of a two-variable comprehension. */
 const named = ([key, value]: readonly string[], expression: string | undefined): string =>
   `cel.bind(${key}, entry_.key, cel.bind(${value}, entry_.value, ${expression}))`;
 
@@ -48,18 +46,18 @@ const macros: ReadonlyMap<string, Macro> = new Map<string, Macro>([
 
 const loops = /^(all|exists|exists_?one|map|filter|transform\w+)$/i;
 
-/** The parts of an expression, in the order of its text. */
+/** The child nodes, in source order. */
 export function partsOf(args: unknown): readonly ASTNode[] {
   if (Array.isArray(args)) return args.flatMap(partsOf);
   return typeof args === "object" && args !== null && "op" in args ? [args as ASTNode] : [];
 }
 
-/** Whether a part goes over all items of a list or a map. */
+/** True for a comprehension. */
 export function isLoop(node: ASTNode): boolean {
   return node.op === "rcall" && loops.test(node.args[0]);
 }
 
-/** The text of an expression as the engine understands it. */
+/** The source of an expression with its macros expanded. */
 export function expandMacros(node: ASTNode): string {
   if (node.op === "rcall") {
     const [name, receiver, args] = node.args;

@@ -12,7 +12,7 @@ function bitsOf(text: string): bigint {
   return [...before, ...gap, ...after].reduce((bits, group) => (bits << 16n) | BigInt(`0x${group}`), 0n);
 }
 
-/** An address. Throws for text that is none, and for an IPv4 address in the form of IPv6. */
+/** An IP address. Throws for invalid and IPv4-mapped addresses. */
 class Address {
   readonly text: string;
   readonly bits: bigint;
@@ -109,7 +109,6 @@ function addAddresses(environment: Environment): void {
     .registerFunction("IP.isGlobalUnicast(): bool", isGlobalUnicast);
 }
 
-/** Adds the types and their functions to an environment. */
 export function addNetworks(environment: Environment): void {
   addAddresses(environment);
   const covers = (own: Network, other: Network): boolean => other.prefix >= own.prefix && own.contains(other.address);

@@ -3,15 +3,12 @@ import { RE2JS } from "re2js";
 const compiled = new Map<string, RE2JS>();
 const maxCompiled = 1_000;
 
-/**
- * Whether some part of a text matches a pattern, in the syntax of RE2 and in linear time: patterns come from one user and
- * texts from another, and JavaScript's own engine can take forever. Throws for a pattern that is malformed.
- */
+/** Tests an unanchored RE2 pattern in linear time, which RegExp does not guarantee. Throws for an invalid pattern. */
 export function matchesPattern(pattern: string, text: string): boolean {
   return compilePattern(pattern).matcher(text).find();
 }
 
-/** Compiles a pattern; throws with the reason where it is malformed. */
+/** Compiles a pattern; throws with the reason if it is malformed. */
 export function compilePattern(pattern: string): RE2JS {
   const known = compiled.get(pattern);
   if (known !== undefined) return known;

@@ -14,7 +14,7 @@ const escapes: Readonly<Record<string, string>> = {
   "/": "__slash__",
 };
 
-/** The name of a field as rules write it: `-` and words of the language are escaped. */
+/** Escapes a field name for CEL. */
 export function ruleName(name: string): string {
   return reserved.has(name) ? `__${name}__` : name.replaceAll(/__|[.\-/]/g, (part) => escapes[part] ?? part);
 }
@@ -25,7 +25,7 @@ function textValue(schema: CustomSchema | undefined, value: string): unknown {
   return format === "byte" ? new Uint8Array(Buffer.from(value, "base64")) : value;
 }
 
-/** A value as rules see it: whole numbers are integers, and fields have the names that rules can write. */
+/** Converts a value for CEL: integers become bigints, and field names are escaped. */
 export function ruleValue(schema: CustomSchema | undefined, value: unknown): unknown {
   if (typeof value === "string") return textValue(schema, value);
   if (typeof value === "number") return schema?.type !== "number" && Number.isInteger(value) ? BigInt(value) : value;

@@ -49,10 +49,10 @@ export interface ValidationRule {
   readonly optionalOldSelf?: boolean;
 }
 
-/** Fields of the outermost object that every kind has and that no definition describes. */
+/** The implicit root fields of every kind. */
 export const resourceFields: ReadonlySet<string> = new Set(["apiVersion", "kind", "metadata"]);
 
-/** The schema of a field: its own, or that of all further fields; undefined where the schema has no place for it. */
+/** A field's schema from `properties` or `additionalProperties`. */
 export function schemaOfField(schema: CustomSchema, name: string): CustomSchema | undefined {
   const { properties, additionalProperties } = schema;
   if (properties !== undefined && Object.hasOwn(properties, name)) return properties[name];

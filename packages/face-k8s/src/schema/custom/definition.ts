@@ -1,35 +1,33 @@
-/**
- * Checks custom resource definitions, in the words of Kubernetes.
- */
+/** Validates CustomResourceDefinitions. */
 import { type FieldError, forbidden, invalid, required, unsupported } from "../../api/field-error.ts";
 import { checkDns1035Name, checkSubdomainName } from "../../api/names.ts";
 import { at, listAt, mapAt, textAt } from "../../api/object.ts";
 import { type CustomSchema, schemaOfField } from "../../schema/custom/custom-schema.ts";
 import { isMap, type Json, equal } from "../../api/object.ts";
-import { ruleSchemaFaults } from "./rule-definitions.ts";
-import { schemaFaults } from "./schema-values.ts";
-import { structuralFaults } from "./structural-schema.ts";
+import { ruleSchemaErrors } from "./rule-definitions.ts";
+import { schemaErrors } from "./schema-values.ts";
+import { structuralErrors } from "./structural-schema.ts";
 
-type Faults = readonly FieldError[];
+type FieldErrors = readonly FieldError[];
 
 const scopes = ["Cluster", "Namespaced"];
 const columnTypes = ["boolean", "date", "integer", "number", "string"];
 const columnFormats = ["byte", "date", "date-time", "double", "float", "int32", "int64", "password"];
 const approval = "api-approved.kubernetes.io";
 
-function groupFaults(group: string): Faults {
+function groupErrors(group: string): FieldErrors {
   if (group === "") return [required("spec.group")];
-  const faults = checkSubdomainName(group);
-  if (faults.length > 0) return [invalid("spec.group", group, faults.join(","))];
+  const errors = checkSubdomainName(group);
+  if (errors.length > 0) return [invalid("spec.group", group, errors.join(","))];
   return group.includes(".") ? [] : [invalid("spec.group", group, "should be a domain with at least one dot")];
 }
 
-function scopeFaults(scope: string): Faults {
+function scopeErrors(scope: string): FieldErrors {
   if (scope === "") return [required("spec.scope")];
   return scopes.includes(scope) ? [] : [unsupported("spec.scope", scope, scopes)];
 }
 
-function nameFaults(names: Json): Faults {
+function nameErrors(names: Json): FieldErrors {
   const path = "spec.names";
   const missing = ["plural", "singular", "kind", "listKind"].filter((key) => textAt(names, key) === "");
   const plain = ["plural", "singular"].map((key) => [key, textAt(names, key), ""] as const);
@@ -40,8 +38,8 @@ function nameFaults(names: Json): Faults {
     listAt(names, key).map((name, index) => [`${key}[${index}]`, String(name), ""] as const),
   );
   const malformed = [...plain, ...mixed, ...lists].flatMap(([key, name, prefix]) => {
-    const faults = name === "" ? [] : checkDns1035Name(prefix === "" ? name : name.toLowerCase());
-    return faults.length === 0 ? [] : [invalid(`${path}.${key}`, name, `${prefix}${faults.join(",")}`)];
+    const errors = name === "" ? [] : checkDns1035Name(prefix === "" ? name : name.toLowerCase());
+    return errors.length === 0 ? [] : [invalid(`${path}.${key}`, name, `${prefix}${errors.join(",")}`)];
   });
   const kind = textAt(names, "kind");
   const isSame = kind !== "" && kind === textAt(names, "listKind");
@@ -52,7 +50,7 @@ function nameFaults(names: Json): Faults {
   ];
 }
 
-function replicaPathFaults(scale: unknown, key: string, root: string, path: string): Faults {
+function replicaPathErrors(scale: unknown, key: string, root: string, path: string): FieldErrors {
   const value = textAt(scale, key);
   const place = `${path}.scale.${key}`;
   if (value === "") return [required(place)];
@@ -60,32 +58,32 @@ function replicaPathFaults(scale: unknown, key: string, root: string, path: stri
   return value.startsWith(`.${root}.`) ? [] : [invalid(place, value, `should be a json path under .${root}`)];
 }
 
-function partFaults(version: Json, path: string): Faults {
+function subresourceErrors(version: Json, path: string): FieldErrors {
   const scale = at(version, "subresources", "scale");
   if (!isMap(scale)) return [];
   const parts = `${path}.subresources`;
   return [
-    ...replicaPathFaults(scale, "specReplicasPath", "spec", parts),
-    ...replicaPathFaults(scale, "statusReplicasPath", "status", parts),
+    ...replicaPathErrors(scale, "specReplicasPath", "spec", parts),
+    ...replicaPathErrors(scale, "statusReplicasPath", "status", parts),
   ];
 }
 
-function columnFaults(column: unknown, path: string): Faults {
+function columnErrors(column: unknown, path: string): FieldErrors {
   const [name, type, format, jsonPath] = ["name", "type", "format", "jsonPath"].map((key) => textAt(column, key));
   const known = `must be one of ${columnTypes.join(",")}`;
-  const faults: FieldError[] = [];
-  if (name === "") faults.push(required(`${path}.name`));
-  if (type === "") faults.push(required(`${path}.type`, known));
-  else if (!columnTypes.includes(type as string)) faults.push(invalid(`${path}.type`, type, known));
+  const errors: FieldError[] = [];
+  if (name === "") errors.push(required(`${path}.name`));
+  if (type === "") errors.push(required(`${path}.type`, known));
+  else if (!columnTypes.includes(type as string)) errors.push(invalid(`${path}.type`, type, known));
   if (format !== "" && !columnFormats.includes(format as string))
-    faults.push(invalid(`${path}.format`, format, `must be one of ${columnFormats.join(",")}`));
-  if (jsonPath === "") faults.push(required(`${path}.JSONPath`));
+    errors.push(invalid(`${path}.format`, format, `must be one of ${columnFormats.join(",")}`));
+  if (jsonPath === "") errors.push(required(`${path}.JSONPath`));
   else if (jsonPath?.startsWith(".") === false)
-    faults.push(invalid(`${path}.JSONPath`, jsonPath, "must be a simple json path starting with ."));
-  return faults;
+    errors.push(invalid(`${path}.JSONPath`, jsonPath, "must be a simple json path starting with ."));
+  return errors;
 }
 
-function selectableFaults(schema: CustomSchema, field: unknown, path: string): Faults {
+function selectableErrors(schema: CustomSchema, field: unknown, path: string): FieldErrors {
   const jsonPath = textAt(field, "jsonPath");
   const place = `${path}.jsonPath`;
   if (jsonPath === "") return [required(place)];
@@ -102,25 +100,25 @@ function selectableFaults(schema: CustomSchema, field: unknown, path: string): F
   return [invalid(place, jsonPath, text)];
 }
 
-/** A default has to meet the schema that it stands in. */
-function defaultFaults(schema: CustomSchema, path: string): Faults {
+/** A default must be valid under its schema. */
+function defaultErrors(schema: CustomSchema, path: string): FieldErrors {
   const { properties = {}, additionalProperties, items, default: value } = schema;
   return [
-    ...(value === undefined ? [] : schemaFaults(schema, value, `${path}.default`, undefined)),
-    ...Object.entries(properties).flatMap(([name, field]) => defaultFaults(field, `${path}.properties[${name}]`)),
-    ...(isMap(additionalProperties) ? defaultFaults(additionalProperties, `${path}.additionalProperties`) : []),
-    ...(items === undefined ? [] : defaultFaults(items, `${path}.items`)),
+    ...(value === undefined ? [] : schemaErrors(schema, value, `${path}.default`, undefined)),
+    ...Object.entries(properties).flatMap(([name, field]) => defaultErrors(field, `${path}.properties[${name}]`)),
+    ...(isMap(additionalProperties) ? defaultErrors(additionalProperties, `${path}.additionalProperties`) : []),
+    ...(items === undefined ? [] : defaultErrors(items, `${path}.items`)),
   ];
 }
 
-function definedSchemaFaults(schema: CustomSchema, path: string): Faults {
+function definedSchemaErrors(schema: CustomSchema, path: string): FieldErrors {
   if (schema.nullable === true) return [forbidden(`${path}.nullable`, "nullable cannot be true at the root")];
-  const structure = structuralFaults(schema, path);
+  const structure = structuralErrors(schema, path);
   if (structure.length > 0) return structure;
-  return [...defaultFaults(schema, path), ...ruleSchemaFaults(schema, path)];
+  return [...defaultErrors(schema, path), ...ruleSchemaErrors(schema, path)];
 }
 
-/** Where Kubernetes reports faults of a version: what all versions have in common, it keeps once for all of them. */
+/** The error paths of a version. Kubernetes reports fields that all versions share at the top level. */
 function placesOf(
   versions: readonly Json[],
   index: number,
@@ -139,34 +137,34 @@ function placesOf(
   };
 }
 
-function versionFaults(versions: readonly Json[], index: number): Faults {
+function versionErrors(versions: readonly Json[], index: number): FieldErrors {
   const version = versions[index] as Json;
   const placeOf = placesOf(versions, index);
   const schema = at(version, "schema", "openAPIV3Schema") as CustomSchema | undefined;
   const isFirst = index === 0;
-  // What is kept once is reported once.
-  const own = (key: Parameters<typeof placeOf>[0], faults: (place: string) => Faults): Faults =>
-    isFirst || placeOf(key).includes("versions") ? faults(placeOf(key)) : [];
+  // Shared fields are reported once.
+  const own = (key: Parameters<typeof placeOf>[0], errors: (place: string) => FieldErrors): FieldErrors =>
+    isFirst || placeOf(key).includes("versions") ? errors(placeOf(key)) : [];
   const name = textAt(version, "name");
   const named = checkDns1035Name(name);
   return [
     ...(named.length > 0 ? [invalid(`spec.versions[${index}].name`, name, named.join(","))] : []),
-    ...(schema === undefined ? [] : own("schema", (place) => definedSchemaFaults(schema, `${place}.openAPIV3Schema`))),
-    ...own("subresources", (place) => partFaults(version, place)),
+    ...(schema === undefined ? [] : own("schema", (place) => definedSchemaErrors(schema, `${place}.openAPIV3Schema`))),
+    ...own("subresources", (place) => subresourceErrors(version, place)),
     ...own("columns", (place) =>
       listAt(version, "additionalPrinterColumns").flatMap((column, column_) =>
-        columnFaults(column, `${place}.additionalPrinterColumns[${column_}]`),
+        columnErrors(column, `${place}.additionalPrinterColumns[${column_}]`),
       ),
     ),
     ...own("selectable", (place) =>
       listAt(version, "selectableFields").flatMap((field, field_) =>
-        selectableFaults(schema ?? {}, field, `${place}.selectableFields[${field_}]`),
+        selectableErrors(schema ?? {}, field, `${place}.selectableFields[${field_}]`),
       ),
     ),
   ];
 }
 
-function versionsFaults(versions: readonly Json[]): Faults {
+function versionsErrors(versions: readonly Json[]): FieldErrors {
   const names = versions.map((version) => textAt(version, "name"));
   const stored = versions.filter((version) => version["storage"] === true).length;
   const missing = versions.flatMap((version, index) =>
@@ -176,7 +174,7 @@ function versionsFaults(versions: readonly Json[]): Faults {
   );
   return [
     ...missing,
-    ...versions.flatMap((_, index) => versionFaults(versions, index)),
+    ...versions.flatMap((_, index) => versionErrors(versions, index)),
     ...(new Set(names).size < names.length
       ? [invalid("spec.versions", versions, "must contain unique version names")]
       : []),
@@ -186,7 +184,7 @@ function versionsFaults(versions: readonly Json[]): Faults {
   ];
 }
 
-function conversionFaults(conversion: Json): Faults {
+function conversionErrors(conversion: Json): FieldErrors {
   const strategy = textAt(conversion, "strategy");
   const path = "spec.conversion";
   if (strategy === "" || strategy === "None") return [];
@@ -199,8 +197,8 @@ function conversionFaults(conversion: Json): Faults {
     : [];
 }
 
-/** Groups of the Kubernetes project itself need a word of its reviewers. */
-function approvalFaults(definition: Json, group: string): Faults {
+/** Kubernetes' own groups require the `api-approved` annotation. */
+function approvalErrors(definition: Json, group: string): FieldErrors {
   if (!/(?:^|\.)(?:k8s|kubernetes)\.io$/.test(group)) return [];
   const path = `metadata.annotations[${approval}]`;
   const value = textAt(definition, "metadata", "annotations", approval);
@@ -213,25 +211,25 @@ function approvalFaults(definition: Json, group: string): Faults {
   return [invalid(path, value, text)];
 }
 
-/** What is wrong with a definition that is complete with its defaults. */
-export function definitionFaults(definition: Json): Faults {
+/** Validates a defaulted definition. */
+export function definitionErrors(definition: Json): FieldErrors {
   const spec = mapAt(definition, "spec");
   const group = textAt(spec, "group");
   const name = textAt(definition, "metadata", "name");
   const isNamed = name === `${textAt(spec, "names", "plural")}.${group}`;
   return [
     ...(isNamed ? [] : [invalid("metadata.name", name, 'must be spec.names.plural+"."+spec.group')]),
-    ...groupFaults(group),
-    ...scopeFaults(textAt(spec, "scope")),
-    ...versionsFaults(listAt(spec, "versions").filter(isMap)),
-    ...nameFaults(mapAt(spec, "names")),
-    ...conversionFaults(mapAt(spec, "conversion")),
-    ...approvalFaults(definition, group),
+    ...groupErrors(group),
+    ...scopeErrors(textAt(spec, "scope")),
+    ...versionsErrors(listAt(spec, "versions").filter(isMap)),
+    ...nameErrors(mapAt(spec, "names")),
+    ...conversionErrors(mapAt(spec, "conversion")),
+    ...approvalErrors(definition, group),
   ];
 }
 
-/** What may not change in a definition: objects are kept by its group, scope and names. */
-export function definitionUpdateFaults(next: Json, previous: Json): Faults {
+/** Refuses changes of the fields that determine storage. */
+export function definitionUpdateErrors(next: Json, previous: Json): FieldErrors {
   const isEstablished = listAt(previous, "status", "conditions").some(
     (condition) => textAt(condition, "type") === "Established" && textAt(condition, "status") === "True",
   );

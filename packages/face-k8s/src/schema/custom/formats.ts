@@ -18,7 +18,7 @@ const matching =
   (text: string): boolean =>
     pattern.test(text);
 
-/** Formats of text that are checked, without their dashes; others say something to people only. */
+/** The validated string formats, without dashes. */
 const formats: Readonly<Record<string, (text: string) => boolean>> = {
   bsonobjectid: matching(/^[0-9a-f]{24}$/i),
   byte: matching(/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/),
@@ -43,7 +43,7 @@ const formats: Readonly<Record<string, (text: string) => boolean>> = {
   uuid5: matching(/^[0-9a-f]{8}-?[0-9a-f]{4}-?5[0-9a-f]{3}-?[89ab][0-9a-f]{3}-?[0-9a-f]{12}$/i),
 };
 
-/** Whether a text has the format that a schema names. Formats that are not known fit everything. */
+/** Validates a string format. Unknown formats accept everything. */
 export function hasFormat(text: string, format: string): boolean {
   const name = format.replaceAll("-", "");
   return !Object.hasOwn(formats, name) || (formats[name]?.(text) ?? true);

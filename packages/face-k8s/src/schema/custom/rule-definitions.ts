@@ -1,6 +1,4 @@
-/**
- * Checks the rules in CEL that a definition brings, before objects have to meet them.
- */
+/** Validates the CEL rules of a definition. */
 import type { ASTNode } from "@marcbachmann/cel-js";
 import { type FieldError, invalid, required, unsupported } from "../../api/field-error.ts";
 import {
@@ -13,14 +11,14 @@ import { isMap } from "../../api/object.ts";
 import { ruleName } from "../cel/rule-values.ts";
 import { ruleCompiler } from "./rules.ts";
 
-type Faults = readonly FieldError[];
+type FieldErrors = readonly FieldError[];
 
 const reasons = ["FieldValueDuplicate", "FieldValueForbidden", "FieldValueInvalid", "FieldValueRequired"];
 
 /** A field that a rule reads and that the schema does not have. */
 class UndefinedFieldError extends Error {}
 
-/** The schema of what a rule reads; undefined where anything may stand. */
+/** The schema of an expression's value; undefined if it is untyped. */
 function readSchema(node: ASTNode, own: CustomSchema, isRoot: boolean): CustomSchema | undefined {
   if (node.op === "id") return node.args === "self" || node.args === "oldSelf" ? own : undefined;
   if (node.op !== "." && node.op !== ".?") return undefined;
@@ -45,7 +43,7 @@ function checkFields(value: unknown, own: CustomSchema, isRoot: boolean): void {
   checkFields(node.args, own, isRoot);
 }
 
-function expressionFaults(text: string, path: string, schema: CustomSchema, isRoot: boolean): Faults {
+function expressionErrors(text: string, path: string, schema: CustomSchema, isRoot: boolean): FieldErrors {
   try {
     checkFields(ruleCompiler.compile(text).ast, schema, isRoot);
     return [];
@@ -55,42 +53,42 @@ function expressionFaults(text: string, path: string, schema: CustomSchema, isRo
   }
 }
 
-function ruleDefinitionFaults(rule: ValidationRule, path: string, schema: CustomSchema, isRoot: boolean): Faults {
+function ruleDefinitionErrors(rule: ValidationRule, path: string, schema: CustomSchema, isRoot: boolean): FieldErrors {
   const text = (rule.rule ?? "").trim();
   const message = (rule.message ?? "").trim();
   if (text === "") return [required(`${path}.rule`, "rule is not specified")];
-  const faults: FieldError[] = [];
+  const errors: FieldError[] = [];
   if (rule.message !== undefined && message === "")
-    faults.push(invalid(`${path}.message`, rule.message, "must be non-empty if specified"));
+    errors.push(invalid(`${path}.message`, rule.message, "must be non-empty if specified"));
   else if (message.includes("\n"))
-    faults.push(invalid(`${path}.message`, rule.message, "must not contain line breaks"));
+    errors.push(invalid(`${path}.message`, rule.message, "must not contain line breaks"));
   else if (text.includes("\n") && message === "")
-    faults.push(required(`${path}.message`, "message must be specified if rule contains line breaks"));
+    errors.push(required(`${path}.message`, "message must be specified if rule contains line breaks"));
   if (rule.reason !== undefined && !reasons.includes(rule.reason))
-    faults.push(unsupported(`${path}.reason`, rule.reason, reasons));
+    errors.push(unsupported(`${path}.reason`, rule.reason, reasons));
   const { messageExpression } = rule;
   return [
-    ...faults,
-    ...expressionFaults(rule.rule, `${path}.rule`, schema, isRoot),
+    ...errors,
+    ...expressionErrors(rule.rule, `${path}.rule`, schema, isRoot),
     ...(messageExpression === undefined
       ? []
-      : expressionFaults(messageExpression, `${path}.messageExpression`, schema, isRoot)),
+      : expressionErrors(messageExpression, `${path}.messageExpression`, schema, isRoot)),
   ];
 }
 
-/** What is wrong with the rules of a structural schema. */
-export function ruleSchemaFaults(schema: CustomSchema, path: string, isRoot = true): Faults {
+/** Validates all rules in a structural schema. */
+export function ruleSchemaErrors(schema: CustomSchema, path: string, isRoot = true): FieldErrors {
   const { properties = {}, additionalProperties, items } = schema;
   return [
     ...(schema["x-kubernetes-validations"] ?? []).flatMap((rule, index) =>
-      ruleDefinitionFaults(rule, `${path}.x-kubernetes-validations[${index}]`, schema, isRoot),
+      ruleDefinitionErrors(rule, `${path}.x-kubernetes-validations[${index}]`, schema, isRoot),
     ),
     ...Object.entries(properties).flatMap(([name, field]) =>
-      ruleSchemaFaults(field, `${path}.properties[${name}]`, false),
+      ruleSchemaErrors(field, `${path}.properties[${name}]`, false),
     ),
     ...(isMap(additionalProperties)
-      ? ruleSchemaFaults(additionalProperties, `${path}.additionalProperties`, false)
+      ? ruleSchemaErrors(additionalProperties, `${path}.additionalProperties`, false)
       : []),
-    ...(items === undefined ? [] : ruleSchemaFaults(items, `${path}.items`, false)),
+    ...(items === undefined ? [] : ruleSchemaErrors(items, `${path}.items`, false)),
   ];
 }

@@ -14,10 +14,10 @@ import { describeFailure, ExpressionCompiler } from "../cel/expression.ts";
 import { ruleValue } from "../cel/rule-values.ts";
 import { noPath } from "./schema-values.ts";
 
-/** Compiles rules, which speak of the value as `self` and of the value before an update as `oldSelf`. */
+/** Compiles rules over `self` and `oldSelf`. */
 export const ruleCompiler: ExpressionCompiler = new ExpressionCompiler(["self", "oldSelf"]);
 
-type Faults = readonly FieldError[];
+type FieldErrors = readonly FieldError[];
 
 /** Whether a schema or anything below it has rules. */
 export function hasRules(schema: CustomSchema): boolean {
@@ -39,14 +39,14 @@ function textOf({ rule, message = "" }: ValidationRule): string {
   return message.trim() === "" ? rule.trim() : message.trim();
 }
 
-/** What a rule says when it is broken: its own expression comes before its fixed text. */
+/** A failed rule's message; `messageExpression` takes precedence. */
 function messageOf(rule: ValidationRule, values: Readonly<Record<string, unknown>>): string {
   if (rule.messageExpression !== undefined) {
     try {
       const text = ruleCompiler.compile(rule.messageExpression).evaluate(values);
       if (typeof text === "string" && text.trim() !== "" && !text.includes("\n")) return text;
     } catch {
-      // As in Kubernetes, the fixed text stands in.
+      // Falls back to the static message.
     }
   }
   return (rule.message ?? "").trim() === "" ? `failed rule: ${textOf(rule)}` : textOf(rule);
@@ -60,8 +60,14 @@ function faultFor(rule: ValidationRule, path: string, value: unknown, detail: st
   return invalidValue(place, value, detail);
 }
 
-function judge(rule: ValidationRule, schema: CustomSchema, path: string, value: unknown, previous: unknown): Faults {
-  const about = (text: string): Faults => [
+function judge(
+  rule: ValidationRule,
+  schema: CustomSchema,
+  path: string,
+  value: unknown,
+  previous: unknown,
+): FieldErrors {
+  const about = (text: string): FieldErrors => [
     { path, fault: "invalid", text: `Invalid value: ${showValue(schema.type ?? "")}: ${text}` },
   ];
   try {
@@ -69,7 +75,7 @@ function judge(rule: ValidationRule, schema: CustomSchema, path: string, value: 
     const isTransition = expression.variables.has("oldSelf");
     const isOptional = rule.optionalOldSelf === true;
     if (isTransition && previous === undefined && !isOptional) return [];
-    // What is as it was is not judged by rules that came later.
+    // Ratcheting: unchanged values are not revalidated.
     if (!isTransition && previous !== undefined && equal(value, previous)) return [];
     const before = previous === undefined ? undefined : ruleValue(schema, previous);
     const oldSelf = isOptional ? (before === undefined ? Optional.none() : Optional.of(before)) : before;
@@ -82,22 +88,27 @@ function judge(rule: ValidationRule, schema: CustomSchema, path: string, value: 
   }
 }
 
-/** The previous item with the same keys; items of other lists have no past. */
+/** The previous item with the same keys. Only map lists are correlated. */
 function previousItem(schema: CustomSchema, item: unknown, previous: unknown): unknown {
   const keys = schema["x-kubernetes-list-map-keys"];
   if (keys === undefined || !Array.isArray(previous) || !isMap(item)) return undefined;
   return previous.find((one) => isMap(one) && keys.every((key) => equal(one[key], item[key])));
 }
 
-/** What the rules of a schema say against a value. `previous` is the value before an update. */
-export function ruleFaults(schema: CustomSchema, value: unknown, previous: unknown, path: string = noPath): Faults {
+/** Evaluates a schema's rules. `previous` is the value before an update. */
+export function ruleErrors(
+  schema: CustomSchema,
+  value: unknown,
+  previous: unknown,
+  path: string = noPath,
+): FieldErrors {
   if (value === null || value === undefined || !hasRules(schema)) return [];
   const own = (schema["x-kubernetes-validations"] ?? []).flatMap((rule) => judge(rule, schema, path, value, previous));
   const { items, properties = {} } = schema;
   if (Array.isArray(value)) {
     if (items === undefined) return own;
     const below = value.flatMap((item, index) =>
-      ruleFaults(items, item, previousItem(schema, item, previous), `${path}[${index}]`),
+      ruleErrors(items, item, previousItem(schema, item, previous), `${path}[${index}]`),
     );
     return [...own, ...below];
   }
@@ -107,7 +118,7 @@ export function ruleFaults(schema: CustomSchema, value: unknown, previous: unkno
     if (field === undefined || (path === noPath && resourceFields.has(name))) return [];
     const isNamed = Object.hasOwn(properties, name);
     const place = path === noPath ? name : isNamed ? `${path}.${name}` : `${path}[${name}]`;
-    return ruleFaults(field, item, isMap(previous) ? previous[name] : undefined, place);
+    return ruleErrors(field, item, isMap(previous) ? previous[name] : undefined, place);
   });
   return [...own, ...below];
 }

@@ -1,15 +1,13 @@
-/**
- * Checks the values of custom resources against their schema, in the words of Kubernetes.
- */
+/** Validates values against an OpenAPI schema, with Kubernetes' messages. */
 import { type FieldError, invalid, required, showValue, tooLong, tooMany, unsupported } from "../../api/field-error.ts";
 import { type CustomSchema, schemaOfField } from "../../schema/custom/custom-schema.ts";
 import { isMap, type Json, equal } from "../../api/object.ts";
 import { hasFormat } from "./formats.ts";
 import { matchesPattern } from "../cel/patterns.ts";
 
-type Faults = readonly FieldError[];
+type FieldErrors = readonly FieldError[];
 
-/** The path of a fault that concerns no single field. */
+/** The path of an error that concerns no single field. */
 export const noPath = "<nil>";
 
 function typeOf(value: unknown): string {
@@ -37,14 +35,14 @@ function typesOf(schema: CustomSchema): readonly string[] {
   return schema.type === undefined ? [] : [schema.type];
 }
 
-function typeFaults(schema: CustomSchema, value: unknown, path: string): Faults {
+function typeErrors(schema: CustomSchema, value: unknown, path: string): FieldErrors {
   const types = typesOf(schema);
   const found = typeOf(value);
   if (types.length === 0 || types.includes(found) || (found === "integer" && types.includes("number"))) return [];
   return found === "null" && schema.nullable === true ? [] : [ofOtherType(path, types.join(","), found)];
 }
 
-function textFaults(schema: CustomSchema, value: string, path: string): Faults {
+function textErrors(schema: CustomSchema, value: string, path: string): FieldErrors {
   const { minLength = 0, maxLength = Infinity, pattern, format } = schema;
   const length = /[\ud800-\udbff]/.test(value) ? [...value].length : value.length;
   // Kubernetes reports only the first of these.
@@ -66,7 +64,7 @@ function isMultiple(value: number, of: number): boolean {
   return Math.abs(quotient - Math.round(quotient)) < 1e-9;
 }
 
-function numberFaults(schema: CustomSchema, value: number, path: string): Faults {
+function numberErrors(schema: CustomSchema, value: number, path: string): FieldErrors {
   const { minimum = -Infinity, maximum = Infinity, exclusiveMinimum, exclusiveMaximum, multipleOf } = schema;
   const isAbove = exclusiveMaximum === true ? value >= maximum : value > maximum;
   const isBelow = exclusiveMinimum === true ? value <= minimum : value < minimum;
@@ -80,26 +78,26 @@ function numberFaults(schema: CustomSchema, value: number, path: string): Faults
   ];
 }
 
-function enumFaults(schema: CustomSchema, value: unknown, path: string): Faults {
+function enumErrors(schema: CustomSchema, value: unknown, path: string): FieldErrors {
   if (schema.enum === undefined || schema.enum.some((allowed) => equal(allowed, value))) return [];
   const known = schema.enum.map((allowed) => (typeof allowed === "string" ? allowed : JSON.stringify(allowed)));
   return [unsupported(shownPath(path), value, known)];
 }
 
-/** The item of the previous list that has the same keys; items of other lists cannot be told apart. */
+/** The previous item with the same keys. Only map lists are correlated. */
 function previousItem(schema: CustomSchema, item: unknown, previous: unknown): unknown {
   const keys = schema["x-kubernetes-list-map-keys"];
   if (keys === undefined || !Array.isArray(previous) || !isMap(item)) return undefined;
   return previous.find((one) => isMap(one) && keys.every((key) => equal(one[key], item[key])));
 }
 
-function listFaults(schema: CustomSchema, value: readonly unknown[], path: string, previous: unknown): Faults {
+function listErrors(schema: CustomSchema, value: readonly unknown[], path: string, previous: unknown): FieldErrors {
   const { items, minItems = 0, maxItems = Infinity, uniqueItems } = schema;
   const inItems =
     items === undefined
       ? []
       : value.flatMap((item, index) =>
-          schemaFaults(items, item, `${path}[${index}]`, previousItem(schema, item, previous)),
+          schemaErrors(items, item, `${path}[${index}]`, previousItem(schema, item, previous)),
         );
   const isRepeated =
     uniqueItems === true && value.some((item, index) => value.findIndex((one) => equal(one, item)) < index);
@@ -111,14 +109,14 @@ function listFaults(schema: CustomSchema, value: readonly unknown[], path: strin
   ];
 }
 
-function mapFaults(schema: CustomSchema, value: Json, path: string, previous: unknown): Faults {
+function mapErrors(schema: CustomSchema, value: Json, path: string, previous: unknown): FieldErrors {
   const { minProperties = 0, maxProperties = Infinity, required: wanted = [], additionalProperties } = schema;
   const names = Object.keys(value);
   const before = isMap(previous) ? previous : {};
   const placeOf = (name: string): string => (path === "" ? name : `${path}.${name}`);
   const inFields = names.flatMap((name) => {
     const field = schemaOfField(schema, name);
-    if (field !== undefined) return schemaFaults(field, value[name], placeOf(name), before[name]);
+    if (field !== undefined) return schemaErrors(field, value[name], placeOf(name), before[name]);
     return additionalProperties === false ? [breaks(path, name, `${name} is a forbidden property`)] : [];
   });
   return [
@@ -131,13 +129,13 @@ function mapFaults(schema: CustomSchema, value: Json, path: string, previous: un
   ];
 }
 
-/** What speaks against the alternatives of a schema. The one that fits best tells what else is wrong. */
-function alternativeFaults(schema: CustomSchema, value: unknown, path: string): Faults {
+/** Validates schema alternatives, and reports the errors of the closest match. */
+function alternativeErrors(schema: CustomSchema, value: unknown, path: string): FieldErrors {
   const { anyOf = [], oneOf = [], allOf = [], not } = schema;
   const general = (text: string): FieldError => invalid(noPath, "", `${JSON.stringify(path)} must ${text}`);
-  const judge = (schemas: readonly CustomSchema[]): readonly Faults[] =>
-    schemas.map((one) => schemaFaults(one, value, path, undefined));
-  const best = (results: readonly Faults[]): Faults =>
+  const judge = (schemas: readonly CustomSchema[]): readonly FieldErrors[] =>
+    schemas.map((one) => schemaErrors(one, value, path, undefined));
+  const best = (results: readonly FieldErrors[]): FieldErrors =>
     results.toSorted((one, other) => one.length - other.length)[0] ?? [];
   const any = judge(anyOf);
   const one = judge(oneOf);
@@ -152,26 +150,25 @@ function alternativeFaults(schema: CustomSchema, value: unknown, path: string): 
       : []),
     ...(valid > 1 ? [general(`validate one and only one schema (oneOf). Found ${valid} valid alternatives`)] : []),
     ...(all.length > 0 ? [general("validate all the schemas (allOf)"), ...all] : []),
-    ...(not !== undefined && schemaFaults(not, value, path, undefined).length === 0
+    ...(not !== undefined && schemaErrors(not, value, path, undefined).length === 0
       ? [general("not validate the schema (not)")]
       : []),
   ];
 }
 
 /**
- * What a schema says against a value. `previous` is the value before an update: what did not change is not judged again, so
- * that a stricter schema does not lock out what is there.
+ * Validates a value. Values unchanged from `previous` are skipped, so that a stricter schema does not block updates.
  */
-export function schemaFaults(schema: CustomSchema, value: unknown, path: string, previous: unknown): Faults {
+export function schemaErrors(schema: CustomSchema, value: unknown, path: string, previous: unknown): FieldErrors {
   if (previous !== undefined && equal(value, previous)) return [];
-  const faults = typeFaults(schema, value, path);
-  if (faults.length > 0 || value === null) return faults;
+  const errors = typeErrors(schema, value, path);
+  if (errors.length > 0 || value === null) return errors;
   return [
-    ...alternativeFaults(schema, value, path),
-    ...(typeof value === "string" ? textFaults(schema, value, path) : []),
-    ...(typeof value === "number" ? numberFaults(schema, value, path) : []),
-    ...enumFaults(schema, value, path),
-    ...(Array.isArray(value) ? listFaults(schema, value, path, previous) : []),
-    ...(isMap(value) ? mapFaults(schema, value, path, previous) : []),
+    ...alternativeErrors(schema, value, path),
+    ...(typeof value === "string" ? textErrors(schema, value, path) : []),
+    ...(typeof value === "number" ? numberErrors(schema, value, path) : []),
+    ...enumErrors(schema, value, path),
+    ...(Array.isArray(value) ? listErrors(schema, value, path, previous) : []),
+    ...(isMap(value) ? mapErrors(schema, value, path, previous) : []),
   ];
 }

@@ -1,6 +1,4 @@
-/**
- * Gives custom resources the shape of their schema: prunes what it does not name and fills in its defaults.
- */
+/** Pruning and defaulting of custom resources. */
 import { BodyInvalidError } from "../errors.ts";
 import { isMap, type Json } from "../../api/object.ts";
 import { type ShapedBody, shapeBody } from "../shape.ts";
@@ -26,7 +24,7 @@ class Pruner {
         continue;
       }
       const field = schemaOfField(schema, key);
-      // A field that is null and may not be so is as good as absent.
+      // A null in a non-nullable field is dropped.
       if (item === null && field?.nullable !== true && field?.default === undefined && field !== undefined) continue;
       if (field !== undefined) result[key] = this.prune(item, field, place, isEmbedded(field));
       else if (schema["x-kubernetes-preserve-unknown-fields"] === true) result[key] = item;
@@ -40,7 +38,7 @@ function isEmbedded(schema: CustomSchema): boolean {
   return schema["x-kubernetes-embedded-resource"] === true;
 }
 
-/** Gives a custom resource the shape of its schema. Its metadata gets that of all objects. */
+/** Prunes a custom resource and normalizes its metadata. */
 export function shapeCustomResource(schema: CustomSchema, value: unknown): ShapedBody {
   if (!isMap(value)) throw new BodyInvalidError("the body is no object");
   const pruner = new Pruner();
@@ -56,7 +54,7 @@ function copyOf(value: unknown): unknown {
   return typeof value === "object" && value !== null ? structuredClone(value) : value;
 }
 
-/** A copy of a value with the defaults of its schema, also below values that come from defaults. */
+/** Returns a copy with the schema's defaults applied recursively. */
 export function completeCustomValue(schema: CustomSchema, value: unknown): unknown {
   if (Array.isArray(value)) {
     const { items } = schema;

@@ -1,13 +1,10 @@
-/**
- * Checks the schemas of custom resource definitions: they have to be structural, so that objects can be pruned, completed
- * and merged by them.
- */
+/** Checks that a schema is structural, which pruning, defaulting and merging require. */
 import { type FieldError, forbidden, invalid, required, unsupported } from "../../api/field-error.ts";
 import type { CustomSchema } from "../../schema/custom/custom-schema.ts";
 import { isMap, equal } from "../../api/object.ts";
 import { compilePattern } from "../cel/patterns.ts";
 
-type Faults = readonly FieldError[];
+type FieldErrors = readonly FieldError[];
 type Level = "root" | "item" | "field";
 type SchemaKey = keyof CustomSchema;
 
@@ -22,10 +19,10 @@ const missingType: Readonly<Record<Level, string>> = {
   field: "must not be empty for specified object fields",
 };
 
-/** What JSON Schema knows and definitions may not use. */
+/** JSON Schema keywords that definitions may not use. */
 const unsupportedKeys = ["id", "additionalItems", "patternProperties", "definitions", "dependencies", "$ref"] as const;
 
-/** What may stand only outside of `allOf`, `anyOf`, `oneOf` and `not`. */
+/** Keywords that are forbidden inside `allOf`, `anyOf`, `oneOf` and `not`. */
 const structureKeys: readonly (readonly [SchemaKey, string])[] = [
   ["type", "must be empty to be structural"],
   ["additionalProperties", "must be undefined to be structural"],
@@ -42,7 +39,7 @@ const structureKeys: readonly (readonly [SchemaKey, string])[] = [
   ["x-kubernetes-validations", "must be empty to be structural"],
 ];
 
-function typeFaults(schema: CustomSchema, level: Level, path: string): Faults {
+function typeErrors(schema: CustomSchema, level: Level, path: string): FieldErrors {
   const { type } = schema;
   const place = `${path}.type`;
   if (schema["x-kubernetes-embedded-resource"] === true && type !== "object") {
@@ -56,7 +53,7 @@ function typeFaults(schema: CustomSchema, level: Level, path: string): Faults {
   return level === "root" && type !== "object" ? [invalid(place, type, "must be object at the root")] : [];
 }
 
-function patternFaults({ pattern }: CustomSchema, path: string): Faults {
+function patternErrors({ pattern }: CustomSchema, path: string): FieldErrors {
   if (pattern === undefined) return [];
   try {
     compilePattern(pattern);
@@ -67,22 +64,22 @@ function patternFaults({ pattern }: CustomSchema, path: string): Faults {
   }
 }
 
-/** Alternatives say more about values and nothing about their structure. */
-function alternativeFaults(schema: CustomSchema, path: string): Faults {
+/** Alternatives may only constrain values. */
+function alternativeErrors(schema: CustomSchema, path: string): FieldErrors {
   const isIntOrString = schema["x-kubernetes-int-or-string"] === true;
-  const nested = (key: "allOf" | "anyOf" | "oneOf"): Faults => {
+  const nested = (key: "allOf" | "anyOf" | "oneOf"): FieldErrors => {
     const list = schema[key] ?? [];
     if (key === "anyOf" && isIntOrString && equal(list, intOrString)) return [];
     return list.flatMap((one, index) => {
       const isPair = key === "allOf" && index === 0 && isIntOrString && equal(one.anyOf, intOrString);
-      return isPair ? [] : valueFaults(one, `${path}.${key}[${index}]`);
+      return isPair ? [] : valueErrors(one, `${path}.${key}[${index}]`);
     });
   };
-  const not = schema.not === undefined ? [] : valueFaults(schema.not, `${path}.not`);
+  const not = schema.not === undefined ? [] : valueErrors(schema.not, `${path}.not`);
   return [...nested("anyOf"), ...nested("allOf"), ...nested("oneOf"), ...not];
 }
 
-function valueFaults(schema: CustomSchema, path: string): Faults {
+function valueErrors(schema: CustomSchema, path: string): FieldErrors {
   const isSet = (key: SchemaKey): boolean => {
     const value = schema[key];
     return value !== undefined && value !== false && value !== "" && !(Array.isArray(value) && value.length === 0);
@@ -92,39 +89,39 @@ function valueFaults(schema: CustomSchema, path: string): Faults {
     ...(name === "metadata"
       ? [forbidden(`${path}.properties[metadata]`, "must not be specified in a nested context")]
       : []),
-    ...valueFaults(field, `${path}.properties[${name}]`),
+    ...valueErrors(field, `${path}.properties[${name}]`),
   ]);
-  const items = schema.items === undefined ? [] : valueFaults(schema.items, `${path}.items`);
-  return [...structure, ...below, ...items, ...patternFaults(schema, path), ...alternativeFaults(schema, path)];
+  const items = schema.items === undefined ? [] : valueErrors(schema.items, `${path}.items`);
+  return [...structure, ...below, ...items, ...patternErrors(schema, path), ...alternativeErrors(schema, path)];
 }
 
-function listFaults(schema: CustomSchema, path: string): Faults {
+function listErrors(schema: CustomSchema, path: string): FieldErrors {
   const { type, items } = schema;
   const listType = schema["x-kubernetes-list-type"];
   const keys = schema["x-kubernetes-list-map-keys"] ?? [];
-  const faults: FieldError[] = [];
-  if (type === "array" && items === undefined) faults.push(required(`${path}.items`, "must be specified"));
+  const errors: FieldError[] = [];
+  if (type === "array" && items === undefined) errors.push(required(`${path}.items`, "must be specified"));
   if (listType !== undefined && type !== "array")
-    faults.push(invalid(`${path}.type`, type ?? "", "must be array if x-kubernetes-list-type is specified"));
+    errors.push(invalid(`${path}.type`, type ?? "", "must be array if x-kubernetes-list-type is specified"));
   if (listType !== undefined && !listTypes.includes(listType))
-    faults.push(unsupported(`${path}.x-kubernetes-list-type`, listType, listTypes));
+    errors.push(unsupported(`${path}.x-kubernetes-list-type`, listType, listTypes));
   if (listType !== "map") {
-    if (keys.length === 0) return faults;
+    if (keys.length === 0) return errors;
     const text = "must be map if x-kubernetes-list-map-keys is non-empty";
     const place = `${path}.x-kubernetes-list-type`;
-    return [...faults, listType === undefined ? required(place, text) : invalid(place, listType, text)];
+    return [...errors, listType === undefined ? required(place, text) : invalid(place, listType, text)];
   }
   const keysPath = `${path}.x-kubernetes-list-map-keys`;
-  if (keys.length === 0) faults.push(required(keysPath, "must not be empty if x-kubernetes-list-type is map"));
+  if (keys.length === 0) errors.push(required(keysPath, "must not be empty if x-kubernetes-list-type is map"));
   if (items !== undefined && items.type !== "object")
-    faults.push(
+    errors.push(
       invalid(`${path}.items.type`, items.type ?? "", "must be object if parent array's x-kubernetes-list-type is map"),
     );
-  if (new Set(keys).size < keys.length) faults.push(invalid(keysPath, keys, "must not contain duplicate entries"));
-  return [...faults, ...keys.flatMap((key) => mapKeyFaults(schema, key, path))];
+  if (new Set(keys).size < keys.length) errors.push(invalid(keysPath, keys, "must not contain duplicate entries"));
+  return [...errors, ...keys.flatMap((key) => mapKeyErrors(schema, key, path))];
 }
 
-function mapKeyFaults(schema: CustomSchema, key: string, path: string): Faults {
+function mapKeyErrors(schema: CustomSchema, key: string, path: string): FieldErrors {
   const { properties = {}, required: wanted = [] } = schema.items ?? {};
   const field = properties[key];
   if (field === undefined) {
@@ -141,7 +138,7 @@ function mapKeyFaults(schema: CustomSchema, key: string, path: string): Faults {
   return [required(`${place}.default`, text)];
 }
 
-function metadataFaults(metadata: CustomSchema, path: string): Faults {
+function metadataErrors(metadata: CustomSchema, path: string): FieldErrors {
   if (metadata.type !== "object") return [invalid(`${path}.type`, metadata.type ?? "", "must be object")];
   const { type: _, description: __, properties = {}, ...rest } = metadata;
   const isOnlyName = Object.keys(properties).every((name) => name === "name" || name === "generateName");
@@ -150,62 +147,62 @@ function metadataFaults(metadata: CustomSchema, path: string): Faults {
   return [forbidden(path, text)];
 }
 
-function mapFaults(schema: CustomSchema, level: Level, path: string): Faults {
+function mapErrors(schema: CustomSchema, level: Level, path: string): FieldErrors {
   const { properties = {}, additionalProperties, type } = schema;
   const mapType = schema["x-kubernetes-map-type"];
   const place = `${path}.additionalProperties`;
-  const faults: FieldError[] = [];
+  const errors: FieldError[] = [];
   if (additionalProperties !== undefined && level === "root")
-    faults.push(forbidden(place, "must not be used at the root"));
+    errors.push(forbidden(place, "must not be used at the root"));
   if (additionalProperties !== undefined && additionalProperties !== true && Object.keys(properties).length > 0)
-    faults.push(forbidden(place, "additionalProperties and properties are mutual exclusive"));
+    errors.push(forbidden(place, "additionalProperties and properties are mutual exclusive"));
   if (mapType !== undefined && !mapTypes.includes(mapType))
-    faults.push(unsupported(`${path}.x-kubernetes-map-type`, mapType, mapTypes));
+    errors.push(unsupported(`${path}.x-kubernetes-map-type`, mapType, mapTypes));
   if (mapType !== undefined && type !== "object")
-    faults.push(invalid(`${path}.type`, type ?? "", "must be object if x-kubernetes-map-type is specified"));
+    errors.push(invalid(`${path}.type`, type ?? "", "must be object if x-kubernetes-map-type is specified"));
   const below = Object.entries(properties).flatMap(([name, field]) => {
     const fieldPath = `${path}.properties[${name}]`;
-    if (level === "root" && name === "metadata") return metadataFaults(field, fieldPath);
-    return structuralFaults(field, fieldPath, "field");
+    if (level === "root" && name === "metadata") return metadataErrors(field, fieldPath);
+    return structuralErrors(field, fieldPath, "field");
   });
-  const further = isMap(additionalProperties) ? structuralFaults(additionalProperties, place, "field") : [];
-  return [...faults, ...below, ...further];
+  const further = isMap(additionalProperties) ? structuralErrors(additionalProperties, place, "field") : [];
+  return [...errors, ...below, ...further];
 }
 
-function otherFaults(schema: CustomSchema, path: string): Faults {
+function otherErrors(schema: CustomSchema, path: string): FieldErrors {
   const keys = schema as Readonly<Record<string, unknown>>;
-  const faults: FieldError[] = unsupportedKeys
+  const errors: FieldError[] = unsupportedKeys
     .filter((key) => keys[key] !== undefined)
     .map((key) => forbidden(`${path}.${key}`, `${key} is not supported`));
   if (schema.uniqueItems === true)
-    faults.push(
+    errors.push(
       forbidden(
         `${path}.uniqueItems`,
         "uniqueItems cannot be set to true since the runtime complexity becomes quadratic",
       ),
     );
   if (schema["x-kubernetes-preserve-unknown-fields"] === false)
-    faults.push(invalid(`${path}.x-kubernetes-preserve-unknown-fields`, false, "must be true or undefined"));
+    errors.push(invalid(`${path}.x-kubernetes-preserve-unknown-fields`, false, "must be true or undefined"));
   if (schema["x-kubernetes-int-or-string"] === true && schema["x-kubernetes-preserve-unknown-fields"] === true)
-    faults.push(
+    errors.push(
       invalid(
         `${path}.x-kubernetes-preserve-unknown-fields`,
         true,
         "must be false if x-kubernetes-int-or-string is true",
       ),
     );
-  return faults;
+  return errors;
 }
 
-/** What keeps a schema from being structural. `path` is where the schema stands in the definition. */
-export function structuralFaults(schema: CustomSchema, path: string, level: Level = "root"): Faults {
+/** Validates the schema at `path` in a definition. */
+export function structuralErrors(schema: CustomSchema, path: string, level: Level = "root"): FieldErrors {
   return [
-    ...typeFaults(schema, level, path),
-    ...otherFaults(schema, path),
-    ...listFaults(schema, path),
-    ...mapFaults(schema, level, path),
-    ...(schema.items === undefined ? [] : structuralFaults(schema.items, `${path}.items`, "item")),
-    ...patternFaults(schema, path),
-    ...alternativeFaults(schema, path),
+    ...typeErrors(schema, level, path),
+    ...otherErrors(schema, path),
+    ...listErrors(schema, path),
+    ...mapErrors(schema, level, path),
+    ...(schema.items === undefined ? [] : structuralErrors(schema.items, `${path}.items`, "item")),
+    ...patternErrors(schema, path),
+    ...alternativeErrors(schema, path),
   ];
 }

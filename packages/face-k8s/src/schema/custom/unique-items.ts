@@ -2,7 +2,7 @@ import { duplicate, type FieldError } from "../../api/field-error.ts";
 import { type CustomSchema, schemaOfField } from "../../schema/custom/custom-schema.ts";
 import { isMap, type Json } from "../../api/object.ts";
 
-/** What identifies an item: its keys in a list of maps, itself in a set. */
+/** An item's keys in a map list, or the item itself in a set. */
 function identityOf(schema: CustomSchema, item: unknown): unknown {
   if (schema["x-kubernetes-list-type"] === "set") return item;
   const identity: Json = {};
@@ -25,17 +25,17 @@ function repeatedItems(schema: CustomSchema, list: readonly unknown[], path: str
   });
 }
 
-/** Items that stand twice in lists that are sets or maps. */
-export function duplicateItemFaults(schema: CustomSchema, value: unknown, path = ""): readonly FieldError[] {
+/** Finds duplicates in set and map lists. */
+export function duplicateItemErrors(schema: CustomSchema, value: unknown, path = ""): readonly FieldError[] {
   if (Array.isArray(value)) {
     const { items, "x-kubernetes-list-type": type = "atomic" } = schema;
     const below =
-      items === undefined ? [] : value.flatMap((item, index) => duplicateItemFaults(items, item, `${path}[${index}]`));
+      items === undefined ? [] : value.flatMap((item, index) => duplicateItemErrors(items, item, `${path}[${index}]`));
     return [...(type === "atomic" ? [] : repeatedItems(schema, value, path)), ...below];
   }
   if (!isMap(value)) return [];
   return Object.entries(value).flatMap(([key, item]) => {
     const field = schemaOfField(schema, key);
-    return field === undefined ? [] : duplicateItemFaults(field, item, path === "" ? key : `${path}.${key}`);
+    return field === undefined ? [] : duplicateItemErrors(field, item, path === "" ? key : `${path}.${key}`);
   });
 }

@@ -8,7 +8,7 @@ export function customModelName({ group, version, kind }: Pick<Kind, "group" | "
   return [...group.split(".").toReversed(), version, kind].join(".");
 }
 
-/** What version 2 cannot say, or says otherwise. */
+/** Keywords that OpenAPI v2 lacks. */
 const onlyInVersion3: ReadonlySet<string> = new Set(["anyOf", "oneOf", "allOf", "not", "nullable", "default"]);
 
 function versionTwo(schema: CustomSchema): Json {

@@ -10,12 +10,12 @@ const descriptions = new Map(
     }),
 );
 
-/** What a type is for; undefined where nothing is written of it. */
+/** A type's description, if it has one. */
 export function describeType(type: string): string | undefined {
   return descriptions.get(type);
 }
 
-/** What a field is for; undefined where nothing is written of it. */
+/** A field's description, if it has one. */
 export function describeField(type: string, field: string): string | undefined {
   return descriptions.get(`${type}.${field}`) ?? descriptions.get(`*.${field}`);
 }

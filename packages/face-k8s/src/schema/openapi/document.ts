@@ -1,12 +1,10 @@
-/**
- * OpenAPI documents of what is served.
- */
+/** Builds the OpenAPI documents. */
 import type { Json } from "../../api/object.ts";
 import type { Kind } from "../../kinds/kind.ts";
 import { type Dialect, ModelCollector } from "./models.ts";
 import { PathWriter } from "./operations.ts";
 
-/** Bodies that every group takes, and that clients look up in each. */
+/** Types that every group's document includes. */
 const shared = ["DeleteOptions", "WatchEvent"];
 
 /** The group, version and kind of each type, by which clients find its schema. */

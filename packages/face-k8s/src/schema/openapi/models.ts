@@ -6,7 +6,7 @@ import { apiTypes } from "../api-types.ts";
 import type { FieldSchema, ScalarName, StructSchema, TypeReference } from "../type-table.ts";
 import { describeField, describeType } from "./descriptions.ts";
 
-/** Version 2 has no `oneOf`, and its references stand beside other keys. */
+/** OpenAPI v2 has no `oneOf`, and allows siblings of `$ref`. */
 export type Dialect = "v2" | "v3";
 
 const packages: Readonly<Record<string, string>> = {
@@ -73,7 +73,7 @@ const plainTypes: Partial<Record<ScalarName, Json>> = {
   bytes: { type: "string", format: "byte" },
 };
 
-/** Collects the schemas that a document refers to, with all that they refer to. */
+/** Collects the schemas that a document references, transitively. */
 export class ModelCollector {
   readonly #dialect: Dialect;
   readonly #models = new Map<string, Json>();
@@ -89,7 +89,7 @@ export class ModelCollector {
   reference(type: string): Json {
     const name = modelName(type);
     if (!this.#models.has(name)) {
-      // First, since types may refer to themselves.
+      // Registered first, because types may be recursive.
       this.#models.set(name, {});
       this.#models.set(name, this.#struct(type, apiTypes.struct(type)));
     }
@@ -136,7 +136,7 @@ export class ModelCollector {
     const description = described(describeField(type, field.name));
     const extensions = extensionsOf(field);
     if (value["$ref"] === undefined) return { ...description, ...value, ...extensions };
-    // In version 3 nothing may stand beside a reference.
+    // OpenAPI v3 ignores siblings of `$ref`.
     return this.#dialect === "v3"
       ? { ...description, allOf: [value], ...extensions }
       : { ...description, ...value, ...extensions };

@@ -1,6 +1,4 @@
-/**
- * The paths of a kind with their operations, as both versions of OpenAPI have them.
- */
+/** OpenAPI paths and operations. */
 import type { Json } from "../../api/object.ts";
 import { apiVersionOf, type Kind, type Subresource, type TypeName } from "../../kinds/kind.ts";
 import { typeOfKind } from "../api-resources.ts";
@@ -9,7 +7,6 @@ import type { Dialect, ModelCollector } from "./models.ts";
 
 type Method = "get" | "post" | "put" | "patch" | "delete";
 
-/** What an operation does, and the part of the document that says so to kubectl. */
 interface Operation {
   readonly method: Method;
   readonly action: string;
@@ -45,7 +42,7 @@ export class PathWriter {
     this.#dialect = dialect;
   }
 
-  /** The paths of a kind and its parts. */
+  /** The paths of a kind and its subresources. */
   paths(kind: Kind): Json {
     const root = kind.group === "" ? "/api" : "/apis";
     const base = `${root}/${apiVersionOf(kind)}`;

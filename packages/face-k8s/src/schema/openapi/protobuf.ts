@@ -1,7 +1,7 @@
 /**
- * Documents of version 2 as protobuf, the only form in which clients of Go ask for them.
+ * Encodes OpenAPI v2 as protobuf, the only form that client-go requests.
  *
- * The numbers are those of `OpenAPIv2.proto` in `github.com/google/gnostic`.
+ * Field numbers are from `OpenAPIv2.proto` in `github.com/google/gnostic`.
  */
 import { isMap, type Json } from "../../api/object.ts";
 import { ProtobufWriter } from "../protobuf-wire.ts";
@@ -23,7 +23,7 @@ function message(write: (inner: ProtobufWriter, value: unknown) => void): WriteF
   };
 }
 
-/** Any value travels as YAML, and JSON is YAML. */
+/** `Any` holds YAML, of which JSON is a subset. */
 const any = message((inner, value) => inner.text(2, JSON.stringify(value)));
 
 const repeated =
@@ -32,7 +32,7 @@ const repeated =
     for (const item of value as readonly unknown[]) field(writer, number, item);
   };
 
-/** A field that stands alone in a message around it. */
+/** A field in a wrapper message. */
 const wrapped = (number: number, field: WriteField): WriteField =>
   message((inner, value) => field(inner, number, value));
 
@@ -99,7 +99,7 @@ const common: Message = { required: [1, flag], in: [2, text], description: [3, t
 const queryParameter = struct(() => ({ ...common, type: [6, text], uniqueItems: [20, flag] }), 23);
 const pathParameter = struct(() => ({ ...common, type: [5, text], uniqueItems: [19, flag] }), 22);
 
-/** A parameter lies within a message for each choice: reference or not, in the body or not, in the query or the path. */
+/** A parameter is nested in three oneofs: reference or inline, body or non-body, query or path. */
 const parameter = wrapped(
   1,
   message((inner, value) => {

@@ -1,11 +1,9 @@
-/**
- * Exact amounts such as `1500m` or `2Gi`, and the one form in which Kubernetes writes them.
- */
+/** Exact Kubernetes quantities, such as `1500m` or `2Gi`. */
 
-/** How an amount was written, which decides how it is written again. */
+/** The notation, which formatting preserves. */
 type QuantityFormat = "decimal" | "binary" | "exponent";
 
-/** An amount in billionths, so that sums and comparisons are exact. */
+/** A quantity in billionths, so that arithmetic is exact. */
 export interface ExactQuantity {
   readonly nano: bigint;
   readonly format: QuantityFormat;
@@ -17,7 +15,7 @@ const binarySuffixes = ["", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"] as const;
 const maxExponent = 30;
 const maxBinary = (2n ** 63n - 1n) * 10n ** 9n;
 
-/** Scales `digits` (with `decimals` of them behind the point) to billionths; what is smaller is rounded away from zero. */
+/** Scales a decimal to billionths, rounding away from zero. */
 function toNano(digits: bigint, decimals: number, exponent: number): bigint {
   const shift = 9 + exponent - decimals;
   if (shift >= 0) return digits * 10n ** BigInt(shift);
@@ -25,7 +23,7 @@ function toNano(digits: bigint, decimals: number, exponent: number): bigint {
   return (digits + divisor - 1n) / divisor;
 }
 
-/** Reads an amount; undefined where the text is none. */
+/** Parses a quantity; undefined if it is invalid. */
 export function readQuantity(text: string): ExactQuantity | undefined {
   const match = pattern.exec(text);
   if (match === null) return undefined;
@@ -56,7 +54,7 @@ function writeBinary(whole: bigint): string {
   return `${value}${binarySuffixes[power]}`;
 }
 
-/** Writes an amount in the form that Kubernetes gives it: the largest suffix that leaves a whole number. */
+/** Formats a quantity canonically, with the largest suffix that leaves an integer. */
 export function writeQuantity({ nano, format }: ExactQuantity): string {
   if (nano === 0n) return "0";
   const one = 10n ** 9n;
@@ -72,7 +70,7 @@ export function writeQuantity({ nano, format }: ExactQuantity): string {
   return `${value}${decimalSuffixes[exponent / 3 + 3]}`;
 }
 
-/** Orders two amounts: negative where the first is smaller. Texts that are no amounts count as zero. */
+/** Compares two quantities. Invalid ones count as zero. */
 export function compareQuantities(one: string, other: string): number {
   const left = readQuantity(one)?.nano ?? 0n;
   const right = readQuantity(other)?.nano ?? 0n;

@@ -3,29 +3,29 @@ import type { HorizontalPodAutoscalerSpec, MetricSpec, ScalingPolicy, ScalingRul
 import type { Condition } from "../../types/meta.ts";
 import { metricStatus, replicasFor, type PodLoad } from "./metric-replicas.ts";
 
-/** A number of pods at a time: what was recommended, or by how many the number changed. */
+/** A timestamped recommendation or change of the replica count. */
 export interface ScalingNote {
   readonly atMs: number;
   readonly replicas: number;
 }
 
-/** What an autoscaler remembers from one look to the next. */
+/** The history that stabilization windows and scaling policies need. */
 export interface AutoscalerMemory {
   readonly recommendations: readonly ScalingNote[];
   readonly changes: readonly ScalingNote[];
 }
 
-/** What an autoscaler decides from. */
+/** The input of {@link autoscale}. */
 export interface AutoscalerView {
   readonly spec: HorizontalPodAutoscalerSpec;
-  /** How many pods its target is to have now. */
+  /** The target's current replica count. */
   readonly replicas: number;
   readonly loads: readonly PodLoad[];
   readonly memory: AutoscalerMemory;
   readonly wallMs: number;
 }
 
-/** How many pods the target is to have from now on, why, and what to remember. */
+/** The result of {@link autoscale}. */
 export interface AutoscalerDecision {
   readonly replicas: number;
   /** `AbleToScale`, `ScalingActive`, `ScalingLimited`. */
@@ -56,7 +56,7 @@ function condition(type: string, isTrue: boolean, reason: string, message: strin
   return { type, status: isTrue ? "True" : "False", reason, message };
 }
 
-/** What the metrics ask for together: the most. One that says nothing lets the number grow, and not shrink. */
+/** The largest proposal of all metrics. A failed metric prevents scaling down. */
 function recommend({ spec, loads, replicas }: AutoscalerView): {
   readonly replicas: number;
   readonly problem?: string;
@@ -75,7 +75,7 @@ function recommend({ spec, loads, replicas }: AutoscalerView): {
   return wanted > replicas ? { replicas: wanted } : { replicas, problem };
 }
 
-/** How far the number may go in one direction now, by all policies together. */
+/** The bound that the scaling policies set in one direction. */
 function limitOf(
   rules: Required<Omit<ScalingRules, "tolerance">>,
   { replicas, memory, wallMs }: AutoscalerView,
@@ -91,15 +91,13 @@ function limitOf(
   });
   const isWidest = (rules.selectPolicy === "Max") === direction > 0;
   const limit = isWidest ? Math.max(...limits) : Math.min(...limits);
-  // A period that is used up lets nothing change, and takes nothing back.
+  // An exhausted period must not reverse the direction.
   return direction > 0 ? Math.max(replicas, limit) : Math.min(replicas, limit);
 }
 
 /**
- * The next size of what a HorizontalPodAutoscaler scales.
- *
- * A recommendation counts once it has been the least, or the most, for as long as the stabilization window says; then the policies bound the step, and
- * `minReplicas` and `maxReplicas` the size.
+ * Computes a HorizontalPodAutoscaler's desired replicas: the metrics' recommendation, stabilized over the window, then
+ * bounded by the policies, `minReplicas` and `maxReplicas`.
  */
 export function autoscale(view: AutoscalerView): AutoscalerDecision {
   const { spec, replicas, memory, wallMs } = view;

@@ -4,14 +4,14 @@ import type { MetricSpec, MetricTarget } from "../../types/autoscaling.ts";
 import type { Pod } from "../../types/pod.ts";
 import { writeQuantity } from "../admission/exact-quantity.ts";
 
-/** What the containers of a pod use now: CPUs, or bytes of memory. */
+/** A pod's usage, in cores and bytes. */
 export interface PodLoad {
   readonly pod: Pod;
-  /** By container, then by `cpu` and `memory`; absent where nobody has measured it yet. */
+  /** By container and resource; absent if not measured. */
   readonly usage?: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
 
-/** How many pods a metric asks for, or why it says nothing. */
+/** A metric's proposed replica count, or why it failed. */
 export type MetricVerdict =
   | { readonly replicas: number; readonly problem?: undefined }
   | { readonly problem: string; readonly replicas?: undefined };
@@ -38,7 +38,7 @@ function usedBy({ usage = {} }: PodLoad, { resource, container }: Measured): num
   return amounts.reduce<number>((sum, amount) => sum + (amount ?? 0), 0);
 }
 
-/** What the pod requests; undefined where a container requests nothing. */
+/** The pod's total request; undefined if a container has none. */
 function requestedBy({ pod }: PodLoad, { resource, container }: Measured): number | undefined {
   const containers = pod.spec.containers.filter(({ name }) => container === undefined || name === container);
   const requests = containers.map(({ resources }) =>
@@ -48,7 +48,7 @@ function requestedBy({ pod }: PodLoad, { resource, container }: Measured): numbe
   return requests.reduce<number>((sum, amount) => sum + (amount ?? 0), 0);
 }
 
-/** What a pod is to use; undefined where that follows from requests that are missing. */
+/** The pod's target usage; undefined if it depends on a missing request. */
 function goalOf(load: PodLoad, measured: Measured): number | undefined {
   const { type, averageUtilization = 80, averageValue } = measured.target;
   if (type !== "Utilization") return parseQuantity(averageValue);
@@ -57,10 +57,10 @@ function goalOf(load: PodLoad, measured: Measured): number | undefined {
 }
 
 /**
- * How many pods would use as much of a resource each as they are to. What lies within `tolerance` of the goal changes nothing.
+ * The replica count at which a metric would meet its target. Deviations within `tolerance` change nothing.
  *
- * Pods that are not ready use nothing yet, and of pods that nobody has measured the answer takes what speaks against a change: all of their goal where others have
- * too little to do, and nothing where they have too much.
+ * Unready and unmeasured pods dampen the change: they count as idle when scaling up, and as on target when scaling
+ * down.
  */
 export function replicasFor(
   metric: MetricSpec,
@@ -69,7 +69,7 @@ export function replicasFor(
   tolerance: number,
 ): MetricVerdict {
   const measured = measuredOf(metric);
-  if (measured === undefined) return { problem: `metrics of the type ${metric.type} have no figures on this cluster` };
+  if (measured === undefined) return { problem: `metrics of type ${metric.type} are not supported; use Resource or ContainerResource` };
   const active = loads.filter(({ pod }) => isPodActive(pod));
   const goals = active.map((load) => goalOf(load, measured));
   if (goals.includes(undefined)) return { problem: `missing request for ${measured.resource} in a container` };
@@ -95,11 +95,11 @@ export function replicasFor(
   const careful = ratioOf(filled);
   const isUndecided = Math.abs(careful - 1) <= tolerance || careful > 1 !== isGrowing;
   const wanted = ceiling(careful * filled.length);
-  // What was assumed must not turn the answer round.
+  // The assumed values must not reverse the direction.
   return { replicas: isUndecided || wanted > replicas !== isGrowing ? replicas : wanted };
 }
 
-/** Rounds up, but not for what binary fractions add. */
+/** Rounds up, ignoring floating-point error. */
 function ceiling(value: number): number {
   return Math.ceil(value - 1e-9);
 }

@@ -9,19 +9,18 @@ import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from "../../types
 import { Plan, type Moment } from "./plan.ts";
 
 const component = "controllermanager";
-/** An eviction that was granted and has deleted nothing for so long is over. */
+/** A granted eviction expires if its pod is not deleted in this time. */
 const disruptionMs = 120_000;
 
-/** What a budget is decided from. */
 export interface DisruptionView {
   readonly budget: PodDisruptionBudget;
   /** Pods of its namespace that its selector matches. */
   readonly pods: readonly Pod[];
-  /** How many pods the controllers of these pods want together. */
+  /** The total replicas of these pods' controllers. */
   readonly wanted: number;
 }
 
-/** How many pods there should be, and how many of them healthy. A share is one of what is wanted; a number of `minAvailable` stands for itself. */
+/** The expected and the required healthy pods. Percentages refer to the desired replicas. */
 function targetOf({ budget, pods, wanted }: DisruptionView): { readonly expected: number; readonly healthy: number } {
   const { minAvailable, maxUnavailable } = budget.spec ?? {};
   if (maxUnavailable !== undefined) {
@@ -44,7 +43,7 @@ function pendingDisruptions({ budget, pods }: DisruptionView, plan: Plan): Reado
   return Object.fromEntries(Object.entries(budget.status?.disruptedPods ?? {}).filter(isPending));
 }
 
-/** Keeps what a budget says of its pods up to date, so that evictions are granted and refused by it. */
+/** Updates the status of a PodDisruptionBudget. */
 export function reconcileDisruptionBudget(view: DisruptionView, moment: Moment): Plan {
   const plan = new Plan(moment);
   const { budget, pods } = view;
@@ -80,14 +79,14 @@ export function reconcileDisruptionBudget(view: DisruptionView, moment: Moment):
   return plan;
 }
 
-/** What becomes of an eviction: the budget to be stored with it, or why it is refused. */
+/** The updated budget for a granted eviction, or the reason for a refusal. */
 export type EvictionVerdict =
   | { readonly isGranted: true; readonly budget: PodDisruptionBudget }
   | { readonly isGranted: false; readonly message: string };
 
 /**
- * Whether a budget lets one of its pods be evicted. The returned budget counts it, so that two evictions at once cannot both take the last place: store it where it
- * differs, at the revision that the given one had.
+ * Decides an eviction. Store the returned budget with a compare on its revision, so that concurrent evictions cannot
+ * exceed it.
  */
 export function judgeEviction(budget: PodDisruptionBudget, pod: Pod, wallMs: number): EvictionVerdict {
   const { name, generation = 0 } = budget.metadata;
@@ -97,7 +96,7 @@ export function judgeEviction(budget: PodDisruptionBudget, pod: Pod, wallMs: num
   const { disruptionsAllowed, currentHealthy, desiredHealthy, disruptedPods = {} } = status;
   const mayGoUnready =
     spec?.unhealthyPodEvictionPolicy === "AlwaysAllow" || (currentHealthy >= desiredHealthy && desiredHealthy > 0);
-  // A pod that serves nobody takes nothing away when it goes.
+  // Evicting an unready pod does not reduce availability.
   if (isPodFinished(pod) || (!isPodReady(pod) && mayGoUnready)) return { isGranted: true, budget };
   if (disruptionsAllowed <= 0)
     return {

@@ -1,12 +1,12 @@
 import type { Pod } from "../../../types/pod.ts";
 
-/** The annotation and label that say which part of an indexed job a pod does. */
+/** The annotation and label with a pod's completion index. */
 export const indexMark = "batch.kubernetes.io/job-completion-index";
 
 /** Bounds the expansion of a range that a user wrote. */
 const maxIndex = 1_000_000;
 
-/** The part of an indexed job that a pod does. */
+/** A pod's completion index. */
 export function indexOf({ metadata }: Pod): number | undefined {
   const text = metadata.annotations?.[indexMark] ?? metadata.labels?.[indexMark];
   return text === undefined || !/^\d+$/.test(text) ? undefined : Number(text);

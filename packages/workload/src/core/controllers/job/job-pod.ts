@@ -7,7 +7,7 @@ import { indexMark } from "./indexes.ts";
 
 const uidLabel = "batch.kubernetes.io/controller-uid";
 
-/** A job with a selector for its own pods alone, as an API server gives it one unless `manualSelector` is set. */
+/** Generates the selector and pod labels, unless `manualSelector` is set. */
 export function withJobSelector(job: Job): Job {
   const { spec, metadata } = job;
   if (spec.manualSelector === true || metadata.uid === undefined) return job;
@@ -37,7 +37,7 @@ function withIndex(container: Container): Container {
   return { ...container, env: [...env, { name: "JOB_COMPLETION_INDEX", valueFrom: { fieldRef } }] };
 }
 
-/** A new pod of a job; for an indexed one, the pod that does this part. */
+/** Builds a pod of a Job. `index` is set for Indexed Jobs. */
 export function jobPod(job: Job, index: number | undefined, moment: Moment): Pod {
   const { template } = job.spec;
   if (index === undefined) return podFromTemplate(template, job, moment);

@@ -13,13 +13,13 @@ import { jobPod, withJobSelector } from "./job-pod.ts";
 import { countPods, type Tally, type Verdict, verdictOf } from "./outcome.ts";
 
 const component = "job-controller";
-/** How long a failed pod's successor waits: twice as long after each failure. */
+/** The back-off doubles with each consecutive failure. */
 const minBackoffMs = 10_000;
 const maxBackoffMs = 600_000;
-/** Pods that are made or deleted in one step. */
+/** The most pods created per reconcile. */
 const maxBurst = 50;
 
-/** True where a job has ended, one way or the other. */
+/** True if a Job is complete or failed. */
 export function isJobFinished({ status }: Job): boolean {
   return isConditionTrue(status?.conditions, "Complete") || isConditionTrue(status?.conditions, "Failed");
 }
@@ -30,7 +30,7 @@ function endOf(pod: Pod): number {
   return end > 0 ? end : (timeOf(pod.metadata.creationTimestamp) ?? 0);
 }
 
-/** When the next pod may be made after others have failed. */
+/** The end of the back-off for the failures since the last success. */
 function retryAtMs(pods: readonly Pod[]): number {
   const endsIn = (phase: string): readonly number[] => pods.filter(({ status }) => status?.phase === phase).map(endOf);
   const lastSuccessMs = Math.max(0, ...endsIn("Succeeded"));
@@ -39,7 +39,7 @@ function retryAtMs(pods: readonly Pod[]): number {
   return Math.max(...failures) + Math.min(maxBackoffMs, minBackoffMs * 2 ** (failures.length - 1));
 }
 
-/** Makes and deletes pods until as many run as are wanted, and returns those that run then. */
+/** Creates or deletes pods to reach the parallelism, and returns the active ones. */
 function scale(job: Job, pods: readonly Pod[], tally: Tally, plan: Plan): readonly Pod[] {
   const { parallelism = 1, completions, completionMode } = job.spec;
   const active = pods.filter(isPodActive);
@@ -73,7 +73,7 @@ function scale(job: Job, pods: readonly Pod[], tally: Tally, plan: Plan): readon
     );
     if (pod === undefined) break;
     created.push(pod);
-    tell(job, "SuccessfulCreate", `Created pod: ${pod.metadata.name}`, plan);
+    recordEvent(job, "SuccessfulCreate", `Created pod: ${pod.metadata.name}`, plan);
   }
   return [...active, ...created];
 }
@@ -81,17 +81,17 @@ function scale(job: Job, pods: readonly Pod[], tally: Tally, plan: Plan): readon
 function remove(job: Job, active: readonly Pod[], surplus: readonly Pod[], plan: Plan): readonly Pod[] {
   for (const pod of surplus) {
     plan.remove(pod);
-    tell(job, "SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`, plan);
+    recordEvent(job, "SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`, plan);
   }
   return active.filter((pod) => !surplus.includes(pod));
 }
 
-function tell(job: Job, reason: string, message: string, plan: Plan): void {
+function recordEvent(job: Job, reason: string, message: string, plan: Plan): void {
   const type = reason === "Completed" || reason.startsWith("Successful") ? "Normal" : "Warning";
   plan.event({ about: job, type, reason, message, component });
 }
 
-/** Deletes a job that has been finished for long enough, its pods first. */
+/** Deletes a Job and its pods after `ttlSecondsAfterFinished`. */
 function expire(job: Job, plan: Plan): void {
   const { ttlSecondsAfterFinished } = job.spec;
   if (ttlSecondsAfterFinished === undefined || job.metadata.deletionTimestamp !== undefined) return;
@@ -104,7 +104,7 @@ function expire(job: Job, plan: Plan): void {
   plan.remove({ ...job, metadata: { ...job.metadata, finalizers } });
 }
 
-/** The status of a job in the next moment. A job that fails says so at once, and has failed when its pods have ended. */
+/** Computes the status. The terminal condition is added once all pods have stopped. */
 function statusOf(
   job: Job,
   view: {
@@ -119,18 +119,18 @@ function statusOf(
   const now = timestamp(plan.moment.wallMs);
   const { suspend = false, completionMode } = job.spec;
   let { conditions } = job.status ?? {};
-  const say = (condition: Condition): void => {
+  const setCondition = (condition: Condition): void => {
     conditions = withCondition(conditions, condition, now);
   };
   const wasSuspended = conditionOf(conditions, "Suspended") !== undefined;
   if (suspend && verdict === undefined)
-    say({ type: "Suspended", status: "True", reason: "JobSuspended", message: "Job suspended" });
-  else if (wasSuspended) say({ type: "Suspended", status: "False", reason: "JobResumed", message: "Job resumed" });
+    setCondition({ type: "Suspended", status: "True", reason: "JobSuspended", message: "Job suspended" });
+  else if (wasSuspended) setCondition({ type: "Suspended", status: "False", reason: "JobResumed", message: "Job resumed" });
   const isOver = verdict !== undefined && running.length + terminating === 0;
   if (verdict !== undefined) {
     const { type, reason, message } = verdict;
-    say({ type: type === "Failed" ? "FailureTarget" : "SuccessCriteriaMet", status: "True", reason, message });
-    if (isOver) say({ type, status: "True", reason, message });
+    setCondition({ type: type === "Failed" ? "FailureTarget" : "SuccessCriteriaMet", status: "True", reason, message });
+    if (isOver) setCondition({ type, status: "True", reason, message });
   }
   const { startTime } = job.status ?? {};
   return {
@@ -149,7 +149,7 @@ function statusOf(
   };
 }
 
-/** The next step of a job: pods until enough of them have succeeded, or too many have failed. */
+/** Reconciles a Job. */
 export function reconcileJob(given: Job, candidates: readonly Pod[], moment: Moment): Plan {
   const plan = new Plan(moment);
   const job = withJobSelector(given);
@@ -173,7 +173,7 @@ export function reconcileJob(given: Job, candidates: readonly Pod[], moment: Mom
   const next = { ...job, status } as Job;
   plan.put(next);
   if (isJobFinished(next) && verdict !== undefined)
-    tell(
+    recordEvent(
       next,
       verdict.type === "Complete" ? "Completed" : verdict.reason,
       verdict.type === "Complete" ? "Job completed" : verdict.message,

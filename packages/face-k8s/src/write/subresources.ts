@@ -1,10 +1,10 @@
 import { copy, type Json, type KubeObject, listAt, mapAt } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 
-/** What a request to a part of an object may change; the rest stays as it is. */
+/** Applies the fields that a subresource may change. */
 type Part = (given: KubeObject, previous: KubeObject) => KubeObject;
 
-/** Programs that report on a pod or a node mark it as well. */
+/** In the core group, a status update may also change labels, annotations and finalizers. */
 function statusOf(kind: Kind, given: KubeObject, previous: KubeObject): KubeObject {
   const next = copy(previous);
   if (given["status"] === undefined) delete next["status"];
@@ -26,7 +26,7 @@ const specPart =
     return { ...copy(previous), spec };
   };
 
-/** Sizes may change while a pod runs, and nothing else of its containers. */
+/** A resize changes only the containers' resources. */
 const resources: Part = (given, previous) => {
   const next = copy(previous);
   for (const [index, container] of listAt(next, "spec", "containers").entries())
@@ -40,8 +40,13 @@ const parts: Readonly<Record<string, Part>> = {
   resize: resources,
 };
 
-/** The object with those changes that a request to this part may make. `given` belongs to the caller. */
-export function onlyPart(kind: Kind, subresource: string, given: KubeObject, previous: KubeObject): KubeObject {
+/** Keeps only the changes that the subresource allows. May mutate `given`. */
+export function restrictToSubresource(
+  kind: Kind,
+  subresource: string,
+  given: KubeObject,
+  previous: KubeObject,
+): KubeObject {
   if (subresource === "status" || subresource === "approval") return statusOf(kind, given, previous);
   const part = parts[subresource];
   if (part !== undefined) return part(given, previous);

@@ -4,39 +4,37 @@ import { at, equal, isMap, type Json, listAt, mapAt, textAt, scalarText } from "
 import { checkLabelValue, checkQualifiedName } from "../api/names.ts";
 import { compareQuantities } from "../schema/index.ts";
 
-/** The faults of an object or of a part of it. */
-export type Faults = readonly FieldError[];
+export type FieldErrors = readonly FieldError[];
 
-/** One fault for each thing that a check of names says. */
-export function invalidEach(path: string, value: unknown, texts: readonly string[]): Faults {
+/** One Invalid error per message. */
+export function invalidEach(path: string, value: unknown, texts: readonly string[]): FieldErrors {
   return texts.map((text) => invalid(path, value, text));
 }
 
 /** A number that may be absent and must not be negative. */
-export function notNegative(path: string, value: unknown): Faults {
+export function notNegative(path: string, value: unknown): FieldErrors {
   return typeof value === "number" && value < 0 ? [invalid(path, value, "must be greater than or equal to 0")] : [];
 }
 
 /** A number that may be absent and must be above zero. */
-export function positive(path: string, value: unknown): Faults {
+export function positive(path: string, value: unknown): FieldErrors {
   return typeof value === "number" && value <= 0 ? [invalid(path, value, "must be greater than 0")] : [];
 }
 
-/** A port's number. */
-export function validPort(path: string, value: unknown): Faults {
+export function validPort(path: string, value: unknown): FieldErrors {
   return typeof value === "number" && value >= 1 && value <= 65_535
     ? []
     : [invalid(path, value, "must be between 1 and 65535, inclusive")];
 }
 
 /** One of a few values; an absent one is wrong too unless `isOptional`. */
-export function oneOf(path: string, value: unknown, values: readonly string[], isOptional = false): Faults {
+export function oneOf(path: string, value: unknown, values: readonly string[], isOptional = false): FieldErrors {
   if (value === undefined || value === "") return isOptional ? [] : [required(path)];
   return values.includes(value as string) ? [] : [unsupported(path, value, values)];
 }
 
 /** Labels, or a selector by labels. */
-export function validLabels(path: string, labels: unknown): Faults {
+export function validLabels(path: string, labels: unknown): FieldErrors {
   return Object.entries(isMap(labels) ? labels : {}).flatMap(([key, value]) => [
     ...invalidEach(path, key, checkQualifiedName(key)),
     ...invalidEach(path, value, checkLabelValue(String(value))),
@@ -47,22 +45,22 @@ const setOperators = ["In", "NotIn"];
 const presenceOperators = ["Exists", "DoesNotExist"];
 
 /** A selector of objects by their labels. */
-export function validSelector(path: string, selector: unknown): Faults {
+export function validSelector(path: string, selector: unknown): FieldErrors {
   const expressions = listAt(selector, "matchExpressions").flatMap((expression, index) => {
     const own = `${path}.matchExpressions[${index}]`;
     const operator = textAt(expression, "operator");
     const values = listAt(expression, "values");
     const key = textAt(expression, "key");
-    const faults: FieldError[] = [];
+    const errors: FieldError[] = [];
     if (setOperators.includes(operator)) {
       if (values.length === 0)
-        faults.push(required(`${own}.values`, "must be specified when `operator` is 'In' or 'NotIn'"));
+        errors.push(required(`${own}.values`, "must be specified when `operator` is 'In' or 'NotIn'"));
     } else if (!presenceOperators.includes(operator))
-      faults.push(invalid(`${own}.operator`, operator, "not a valid selector operator"));
+      errors.push(invalid(`${own}.operator`, operator, "not a valid selector operator"));
     else if (values.length > 0)
-      faults.push(forbidden(`${own}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"));
+      errors.push(forbidden(`${own}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"));
     return [
-      ...faults,
+      ...errors,
       ...invalidEach(`${own}.key`, key, checkQualifiedName(key)),
       ...values.flatMap((value, place) =>
         invalidEach(`${own}.values[${place}]`, value, checkLabelValue(String(value))),
@@ -72,18 +70,17 @@ export function validSelector(path: string, selector: unknown): Faults {
   return [...validLabels(`${path}.matchLabels`, at(selector, "matchLabels")), ...expressions];
 }
 
-/** True where a selector names nothing. */
 export function isEmptySelector(selector: unknown): boolean {
   return Object.keys(mapAt(selector, "matchLabels")).length === 0 && listAt(selector, "matchExpressions").length === 0;
 }
 
-/** A field that cannot be changed once it is there. */
-export function unchanged(path: string, next: unknown, previous: unknown): Faults {
+/** Refuses a change of an immutable field. */
+export function unchanged(path: string, next: unknown, previous: unknown): FieldErrors {
   return equal(next, previous) ? [] : [invalid(path, next, "field is immutable")];
 }
 
-/** An amount of something that must not be negative. */
-export function validAmount(path: string, value: unknown): Faults {
+/** A non-negative quantity. */
+export function validAmount(path: string, value: unknown): FieldErrors {
   const isNegative = value !== undefined && compareQuantities(scalarText(value), "0") < 0;
   return isNegative ? [invalid(path, value, "must be greater than or equal to 0")] : [];
 }
@@ -93,8 +90,8 @@ export function numberOf(value: unknown): number {
   return typeof value === "number" ? value : Number.parseInt(String(value), 10) || 0;
 }
 
-/** A whole number or a percentage, neither negative. `isPart`: of a whole, so that a percentage ends at 100. */
-export function validIntOrPercent(path: string, value: unknown, isPart = false): Faults {
+/** A non-negative integer or percentage. With `isPart`, at most 100%. */
+export function validIntOrPercent(path: string, value: unknown, isPart = false): FieldErrors {
   if (typeof value === "number") return notNegative(path, value);
   if (value === undefined) return [];
   if (typeof value === "string" && /^[0-9]+%$/.test(value))
@@ -103,14 +100,14 @@ export function validIntOrPercent(path: string, value: unknown, isPart = false):
   return [invalid(path, value, `${text} (e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')`)];
 }
 
-/** An address of either family. */
-export function validAddress(path: string, value: unknown): Faults {
+/** An IPv4 or IPv6 address. */
+export function validAddress(path: string, value: unknown): FieldErrors {
   if (isIP(String(value)) > 0) return [];
   return [invalid(path, value, "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)")];
 }
 
-/** A network as an address with the length of its prefix. */
-export function validNetwork(path: string, value: unknown): Faults {
+/** A CIDR. */
+export function validNetwork(path: string, value: unknown): FieldErrors {
   const [address = "", prefix = "", ...rest] = String(value).split("/");
   const family = isIP(address);
   const isValid =
@@ -118,15 +115,15 @@ export function validNetwork(path: string, value: unknown): Faults {
   return isValid ? [] : [invalid(path, value, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)")];
 }
 
-/** The number of a user or of a group. */
-export function validId(path: string, value: unknown): Faults {
+/** A user or group id. */
+export function validId(path: string, value: unknown): FieldErrors {
   const isValid = typeof value !== "number" || (value >= 0 && value <= 2_147_483_647);
   return isValid ? [] : [invalid(path, value, "must be between 0 and 2147483647, inclusive")];
 }
 
 /**
- * A value as messages of Kubernetes show it where they print one of its internal types: with all fields, by their names in Go.
- * `parts` has the fields of values within it.
+ * Formats a value like Kubernetes' internal Go type, with all fields under their Go names. `parts` lists the fields of
+ * nested structs.
  */
 export function internalForm(
   value: unknown,
