@@ -6,6 +6,11 @@ const compiler = new ExpressionCompiler(["self"]);
 const self = { list: [3n, 1n, 2n], map: { a: 1n, b: 2n }, text: "one-two-one", version: "v1.2" };
 
 const holds: readonly string[] = [
+  "has([self][0].map.a) && !has([self][0].map.c)",
+  "!(has(self.missing) && true)",
+  "(1 + 2) * -(3 - 4) == 3 ? (self.text.matches(r'''^\\w+-''')) : (false)",
+  "(self.list + [4]).all(item, (item in [1, 2, 3] || item == 4) && !(item < 0))",
+  "matches(self.text, '^one') && self.map[?'c'].orValue(self.list[0]) == 3",
   "self.list.all(index, value, index >= 0 && value > 0)",
   "self.map.exists(key, value, key == 'b' && value == 2)",
   "self.map.existsOne(key, value, value == 1)",

@@ -92,7 +92,7 @@ export function mergePatch(body: object): Call {
 }
 
 /** Polls a path until the chained matcher passes. */
-export function eventually(client: Client, path: string) {
+export function eventually(client: Client, path: string): ReturnType<typeof expect.poll> {
   return expect.poll(async () => (await client(path)).json, { timeout: 15_000 });
 }
 

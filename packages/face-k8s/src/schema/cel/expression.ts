@@ -11,7 +11,7 @@ import { addAuthorizer } from "./authorizer.ts";
 import { addCollections } from "./collections.ts";
 import { addFormats } from "./formats.ts";
 import { addKubernetesTypes } from "./kubernetes-types.ts";
-import { expandMacros, isLoop, partsOf } from "./macros.ts";
+import { expandMacros, meterFunction, partsOf } from "./macros.ts";
 
 /** An expression that was checked and can be evaluated. */
 export interface Expression {
@@ -22,15 +22,12 @@ export interface Expression {
   evaluate(values: Readonly<Record<string, unknown>>): unknown;
 }
 
-/** The cost limit of one evaluation. */
-const maxSteps = 3_000_000;
+/** The cost limit of one evaluation, in loop iterations. */
+const maxSteps = 1_000_000;
 const maxCached = 2_000;
 
-/** How deep loops over lists and maps are nested. */
-function loopDepth(node: ASTNode): number {
-  const below = Math.max(0, ...partsOf(node.args).map(loopDepth));
-  return isLoop(node) ? below + 1 : below;
-}
+/** Evaluation is synchronous, so one meter serves all expressions. */
+const meter = { steps: 0 };
 
 function namesIn(node: ASTNode, names: Set<string>): Set<string> {
   if (node.op === "id") names.add(node.args);
@@ -38,11 +35,13 @@ function namesIn(node: ASTNode, names: Set<string>): Set<string> {
   return names;
 }
 
-/** The length of the longest list or map within a value. */
-function longestIn(value: unknown): number {
-  if (typeof value !== "object" || value === null || value instanceof Date || value instanceof Uint8Array) return 0;
-  const items: readonly unknown[] = Array.isArray(value) ? value : Object.values(value);
-  return items.reduce<number>((longest, item) => Math.max(longest, longestIn(item)), items.length);
+/** Past the limit, loops get nothing to iterate over. Throwing would not stop them: `all` and `exists` absorb errors. */
+function metered(items: unknown): unknown {
+  if (meter.steps > maxSteps) return [];
+  if (Array.isArray(items)) meter.steps += items.length;
+  else if (items instanceof Map || items instanceof Set) meter.steps += items.size;
+  else if (typeof items === "object" && items !== null) meter.steps += Object.keys(items).length;
+  return items;
 }
 
 const base = new Environment({ enableOptionalTypes: true, homogeneousAggregateLiterals: false });
@@ -50,9 +49,13 @@ addCollections(base);
 addKubernetesTypes(base);
 addFormats(base);
 addAuthorizer(base);
+base.registerFunction(`${meterFunction}(dyn): dyn`, metered);
 base.registerFunction("escapeJsonPatchKey(string): string", (key: string) =>
   key.replaceAll("~", "~0").replaceAll("/", "~1"),
 );
+
+const locate = (part: string, text: string): number =>
+  /^\w+$/.test(part) ? text.search(new RegExp(String.raw`(?<![\w.])${part}\b`)) : text.indexOf(part);
 
 /** Formats a compile error like cel-go. */
 function compileError(text: string, error: unknown): Error {
@@ -60,7 +63,7 @@ function compileError(text: string, error: unknown): Error {
   const { range, node, summary } = error;
   // Maps a position in the expanded macro back to the source.
   const found = range === undefined ? "" : (node?.input ?? text).slice(range.start, range.end);
-  const offset = Math.max(0, found === "" || node?.input === text ? (range?.start ?? 0) : text.indexOf(found));
+  const offset = Math.max(0, found === "" || node?.input === text ? (range?.start ?? 0) : locate(found, text));
   const before = text.slice(0, offset).split("\n");
   const column = before.at(-1)?.length ?? 0;
   const what = summary.replace(/^Unknown variable: (.*)$/, "undeclared reference to '$1' (in container '')");
@@ -112,15 +115,20 @@ export class ExpressionCompiler {
 }
 
 function expressionOf(text: string, ast: ASTNode, parsed: ParseResult): Expression {
-  const depth = loopDepth(ast);
   return {
     text,
     ast,
     variables: namesIn(ast, new Set()),
     evaluate(values) {
-      if (depth > 1 && longestIn(values) ** depth > maxSteps)
+      // A policy's variables are evaluated lazily, within another evaluation.
+      const outer = meter.steps;
+      try {
+        const result: unknown = parsed(values);
+        if (meter.steps <= maxSteps) return result;
         throw new Error("validation failed due to running out of cost budget, no further validation rules will be run");
-      return parsed(values) as unknown;
+      } finally {
+        meter.steps = outer;
+      }
     },
   };
 }

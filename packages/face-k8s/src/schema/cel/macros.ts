@@ -4,6 +4,9 @@ import type { ASTNode } from "@marcbachmann/cel-js";
 /** Replaces `matches`: the library's own cannot be overridden and may backtrack exponentially. */
 export const matchFunction = "matchesPattern";
 
+/** Wraps what a comprehension iterates over, so that its length counts towards the cost limit. */
+export const meterFunction = "metered_";
+
 type Macro = (receiver: string, args: readonly string[]) => string;
 
 /** Binds the variables of a two-variable comprehension. */
@@ -52,23 +55,39 @@ export function partsOf(args: unknown): readonly ASTNode[] {
   return typeof args === "object" && args !== null && "op" in args ? [args as ASTNode] : [];
 }
 
-/** True for a comprehension. */
-export function isLoop(node: ASTNode): boolean {
-  return node.op === "rcall" && loops.test(node.args[0]);
+const listed = (nodes: readonly ASTNode[]): string => nodes.map(expandMacros).join(", ");
+
+function expandMethod(name: string, receiver: ASTNode, args: readonly ASTNode[]): string {
+  const target = loops.test(name) ? `${meterFunction}(${expandMacros(receiver)})` : expandMacros(receiver);
+  const macro = macros.get(`${name}/${args.length}`);
+  return macro?.(target, args.map(expandMacros)) ?? `${target}.${name}(${listed(args)})`;
 }
 
-/** The source of an expression with its macros expanded. */
+const isFieldPath = (node: ASTNode): boolean =>
+  node.op === "id" || ((node.op === "." || node.op === ".?") && isFieldPath(node.args[0]));
+
+function expandCall(name: string, args: readonly ASTNode[]): string {
+  const [first, ...rest] = args;
+  // The library's `has` accepts only field paths, not `has(list[0].field)`.
+  if (name === "has" && rest.length === 0 && first?.op === "." && !isFieldPath(first))
+    return `cel.bind(operand_, ${expandMacros(first.args[0])}, has(operand_.${first.args[1]}))`;
+  return name === "matches" && first !== undefined ? expandMethod(name, first, rest) : `${name}(${listed(args)})`;
+}
+
+/** Prints an expression with its macros expanded and every operation in parentheses. */
 export function expandMacros(node: ASTNode): string {
-  if (node.op === "rcall") {
-    const [name, receiver, args] = node.args;
-    const macro = macros.get(`${name}/${args.length}`);
-    if (macro !== undefined) return macro(expandMacros(receiver), args.map(expandMacros));
-  }
-  let text = "";
-  let at = node.start;
-  for (const part of partsOf(node.args)) {
-    text += node.input.slice(at, part.start) + expandMacros(part);
-    at = part.end;
-  }
-  return text + node.input.slice(at, node.end);
+  if (node.op === "value") return `(${node.input.slice(node.start, node.end)})`;
+  if (node.op === "id") return node.args;
+  if (node.op === "." || node.op === ".?") return `${expandMacros(node.args[0])}${node.op}${node.args[1]}`;
+  if (node.op === "call") return expandCall(...node.args);
+  if (node.op === "rcall") return expandMethod(...node.args);
+  if (node.op === "list") return `[${listed(node.args)}]`;
+  if (node.op === "map") return `{${node.args.map((entry) => entry.map(expandMacros).join(": ")).join(", ")}}`;
+  return printOperation(node.op, partsOf(node.args).map(expandMacros));
+}
+
+function printOperation(operator: string, [first, second, third]: readonly string[]): string {
+  if (operator.startsWith("[")) return `${first}${operator.slice(0, -1)}${second}]`;
+  if (operator === "?:") return `(${first} ? ${second} : ${third})`;
+  return second === undefined ? `(${operator.charAt(0)}${first})` : `(${first} ${operator} ${second})`;
 }
