@@ -386,6 +386,7 @@ sub handle_signal {
 
 $0 = "revoada-shim $ENV{SHIM_UNIT}";
 $SIG{PIPE} = 'IGNORE';
+if (opendir my $inherited, '/proc/self/fd') { POSIX::close($_) for grep { $_ > 2 } readdir $inherited }
 syscall($call{prctl}, $SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0 or die "cannot become a subreaper: $!\n";
 POSIX::sigprocmask(POSIX::SIG_BLOCK(), POSIX::SigSet->new(POSIX::SIGCHLD(), POSIX::SIGTERM()));
 my $mask = pack 'Q', 1 << (POSIX::SIGCHLD() - 1) | 1 << (POSIX::SIGTERM() - 1);

@@ -34,7 +34,7 @@ function relay(pod: string): AgentStream {
 function machine(files: Record<string, string>) {
   const directory = mkdtempSync(join(tmpdir(), "revoada-shim-"));
   const set = fileSet(
-    Object.fromEntries(Object.entries(files).map(([name, content]) => [name, content.replaceAll("DIR", directory)])),
+    Object.fromEntries(Object.entries(files).map(([name, content]) => [name, content.replaceAll(/\bDIR\b/g, directory)])),
   );
   const [stop, shims] = [new AbortController(), new Map<string, ChildProcessWithoutNullStreams>()];
   const clients = new ShimClients({ clock: systemClock(), logger: silentLogger, signal: stop.signal }, () => step());
@@ -104,6 +104,13 @@ describe.skipIf(!canRun)("the shim", { timeout: 30_000 }, () => {
       "failed",
     );
     expect([state.result, state.main?.status]).toEqual([result, status]);
+  });
+
+  test("creates RuntimeDirectory= for a run and removes it afterwards", async () => {
+    const lines = `RuntimeDirectory=revoada-test-${process.pid}\nExecStart=sh -c 'touch $RUNTIME_DIRECTORY/a && printf $RUNTIME_DIRECTORY >DIR/out'`;
+    const { job, path } = machine({ "a.service": `[Service]\nType=oneshot\n${lines}` });
+    await job("start", "a.service", "dead");
+    expect(existsSync(readFileSync(path("out"), "utf8"))).toBe(false);
   });
 
   test("checks conditions on the machine", async () => {

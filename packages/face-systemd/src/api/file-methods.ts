@@ -13,6 +13,7 @@ import {
   hasInstallRules,
   type InstallOptions,
   mask,
+  missingTargets,
   revert,
   unitFileState,
   unmask,
@@ -82,6 +83,34 @@ async function change(
   }
 }
 
+async function enableFiles(
+  view: ClusterView,
+  plan: Plan,
+  paths: string[],
+  isRuntime: boolean,
+  force: boolean,
+): Promise<unknown[]> {
+  const { mirror } = view;
+  const names = paths.map(baseName);
+  const transient = names.find((name) => view.table.get(name)?.isTransient === true);
+  if (transient !== undefined)
+    throw systemdError("UnitGenerated", mirror.localize(`Unit transient/${transient} is transient or generated.`));
+  const [changes] = await change(view, plan, paths, isRuntime, force);
+  const notes = missingTargets(view.table.files, names).map(([target, path]) => [
+    "destination not present",
+    target,
+    mirror.localize(path),
+  ]);
+  return [hasInstallRules(view.table.files, names), [...changes, ...notes]];
+}
+
+async function disableFiles(view: ClusterView, names: string[], isRuntime: boolean): Promise<unknown[]> {
+  const { files } = view.table;
+  const masked = names.filter((name) => unitFileState(files, name)?.startsWith("masked"));
+  const [changes] = await change(view, disable, names, isRuntime);
+  return [[...masked.map((name) => ["masked", view.mirror.localize(files.find(name) ?? ""), ""]), ...changes]];
+}
+
 function stateOf({ table }: ClusterView, name: string): string {
   const state = table.get(name)?.isTransient === true ? "transient" : unitFileState(table.files, name);
   if (state === undefined) throw busError("FileNotFound", "No such file or directory");
@@ -101,10 +130,8 @@ function listFiles(view: ClusterView, states: string[] = [], patterns: string[] 
 export function fileMethods(view: ClusterView): Methods {
   const changing = (plan: Plan) => (names: string[], isRuntime?: boolean, force?: boolean) =>
     change(view, plan, names, isRuntime, force);
-  const enabling = (plan: Plan) => async (names: string[], isRuntime: boolean, force: boolean) => {
-    const [changes] = await change(view, plan, names, isRuntime, force);
-    return [hasInstallRules(view.table.files, names.map(baseName)), changes];
-  };
+  const enabling = (plan: Plan) => (names: string[], isRuntime: boolean, force: boolean) =>
+    enableFiles(view, plan, names, isRuntime, force);
   const preset = (names: string[], mode: string, isRuntime: boolean, force: boolean) =>
     enabling(mode === "disable-only" ? () => [] : enable)(names, isRuntime, force);
   const add = (names: string[], target: string, relation: string, isRuntime: boolean, force: boolean) =>
@@ -139,11 +166,11 @@ export function fileMethods(view: ClusterView): Methods {
     ReenableUnitFiles: ["asbb", "ba(sss)", enabling(reenable)],
     PresetUnitFiles: ["asbb", "ba(sss)", enabling(linkAndEnable)],
     PresetUnitFilesWithMode: ["assbb", "ba(sss)", preset],
-    DisableUnitFiles: ["asb", "a(sss)", changing(disable)],
+    DisableUnitFiles: ["asb", "a(sss)", (names: string[], isRuntime: boolean) => disableFiles(view, names, isRuntime)],
     DisableUnitFilesWithFlags: [
       "ast",
       "a(sss)",
-      (names: string[], bits: number) => change(view, disable, names, (bits & 1) !== 0),
+      (names: string[], bits: number) => disableFiles(view, names, (bits & 1) !== 0),
     ],
     LinkUnitFiles: ["asbb", "a(sss)", changing(link)],
     MaskUnitFiles: ["asbb", "a(sss)", changing(mask)],

@@ -18,6 +18,12 @@ function bind(methods: Methods, noun: string, first: unknown): Methods {
   return Object.fromEntries(Object.entries(methods).map(([name, method]) => [name.replace(noun, ""), bound(method)]));
 }
 
+const withoutEffect: Methods = {
+  ResetFailed: ["", "", () => []],
+  Kill: ["si", "", () => []],
+  GetProcesses: ["", "a(sus)", () => [[]]],
+};
+
 /** Every valid unit name has an object, whether or not the unit is loaded or has a file. */
 async function unitObject(client: Client, label: string): Promise<BusObject> {
   const { view } = client;
@@ -26,7 +32,12 @@ async function unitObject(client: Client, label: string): Promise<BusObject> {
     throw busError("InvalidArgs", `Unit name ${name} is neither a valid invocation ID nor unit name.`);
   await view.settled((other) => other === name);
   const subject = { view, ...view.peek(name) };
-  const { GetProcesses, ...methods } = bind(unitMethods(client), "Unit", name);
+  const all: Methods = {
+    ...bind(unitMethods(client), "Unit", name),
+    // The manager refuses these for a unit that is not loaded, but addressing a unit counts as loading it.
+    ...(view.table.get(name) === undefined ? withoutEffect : {}),
+  };
+  const { GetProcesses, ...methods } = all;
   return {
     interfaces: [
       {

@@ -29,6 +29,20 @@ const groups: readonly (readonly [string, readonly string[]])[] = [
   ["(aiai)", statusKeys],
 ];
 
+/** Settings that are not enforced read as switched off, whatever the file says. */
+const switchedOff: readonly (readonly [Variant, string])[] = [
+  [["b", false], "Delegate DynamicUser LockPersonality MemoryDenyWriteExecute RestrictRealtime RestrictSUIDSGID"],
+  [["b", false], "PrivateDevices PrivateIPC PrivateMounts PrivateNetwork PrivateTmp PrivateUsers ProtectClock"],
+  [["b", false], "ProtectControlGroups ProtectHostname ProtectKernelLogs ProtectKernelModules ProtectKernelTunables"],
+  [["b", false], "CPUAccounting IOAccounting IPAccounting Broadcast FreeBind PassCredentials Transparent"],
+  [["b", false], "OnClockChange OnTimezoneChange WakeSystem"],
+  [["s", "no"], "ProtectHome ProtectSystem"],
+  [["s", ""], "RootDirectory Slice SocketGroup SocketUser"],
+  [["t", 0], "MemoryLow MemoryMin"],
+  [["t", Infinity], "CPUShares IOWeight MemorySwapMax"],
+  [["u", 0], "FileDescriptorStoreMax MaxConnectionsPerSource"],
+];
+
 function property(key: string, type: string, value: unknown): [string, Variant] {
   if (key.endsWith("Sec")) return [key.replace(/Sec$/, "USec"), [type, Number(value) * 1000]];
   if (key === "CPUQuota") return ["CPUQuotaPerSecUSec", [type, Number(value) * 10_000]];
@@ -59,5 +73,11 @@ export function settingProperties(settings: Settings, section: string): Properti
       keys.filter(belongs).map((key) => property(key, type, settings[key as keyof Settings])),
     ),
     ...limits,
+    ...switchedOff.flatMap(([value, keys]) =>
+      keys
+        .split(" ")
+        .filter(belongs)
+        .map((key): [string, Variant] => [key, value]),
+    ),
   ]);
 }

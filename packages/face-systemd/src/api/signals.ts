@@ -2,11 +2,18 @@ import type { Signal } from "../bus/connection.ts";
 import { type Properties, propertiesInterface } from "../bus/objects.ts";
 import type { Notice } from "../core/manager.ts";
 import { activeStateOf } from "../core/unit.ts";
+import { commandKeys } from "../unit-file/settings.ts";
 import { sectionOf } from "../unit-file/unit-name.ts";
 import type { ClusterView, Update } from "./cluster-view.ts";
 import { managerSignals } from "./manager-interface.ts";
 import { jobPath, managerPath, serviceName, unitPath } from "./paths.ts";
 import { typeStateProperties, unitStateProperties } from "./unit-properties.ts";
+
+/** Properties that may have changed, and that a client must read again. */
+const invalidated: Readonly<Record<string, readonly string[]>> = {
+  Unit: ["Conditions", "Asserts"],
+  Service: commandKeys.flatMap((key) => [key, `${key}Ex`]),
+};
 
 function managerSignal(member: keyof typeof managerSignals, ...body: unknown[]): Signal {
   return { path: managerPath, interface: `${serviceName}.Manager`, member, signature: managerSignals[member], body };
@@ -21,7 +28,7 @@ function propertiesChanged(view: ClusterView, name: string, step?: Notice & { ty
     interface: propertiesInterface,
     member: "PropertiesChanged",
     signature: "sa{sv}as",
-    body: [`${serviceName}.${section}`, Object.entries(properties), []],
+    body: [`${serviceName}.${section}`, Object.entries(properties), invalidated[section] ?? []],
   });
   const { sub, result, job } = step ?? { ...unit.state, job: unit.state.job?.id ?? 0 };
   return [

@@ -2,7 +2,7 @@ import type { Method, Methods } from "../bus/objects.ts";
 import { busError } from "../core/errors.ts";
 import type { QueuedJob, Request } from "../core/requests.ts";
 import { checkUnitName } from "../core/unit-table.ts";
-import { isDown } from "../core/unit.ts";
+
 import { readDefinition } from "../unit-file/definition.ts";
 import { splitName, supportedTypes } from "../unit-file/unit-name.ts";
 import type { Client } from "./cluster-view.ts";
@@ -33,7 +33,6 @@ async function setProperties(
   });
   await view.changeFiles(changes);
   await view.request({ op: "reload", unit: name });
-  if (!isDown(unit.active)) view.context.logger.info("changed limits apply when the unit restarts", { unit: name });
 }
 
 export async function startTransient(
@@ -87,7 +86,7 @@ export function unitMethods(client: Client): Methods {
     await view.settled((name) => name === unit);
   };
   const processes = async (name: string): Promise<unknown[]> => {
-    const { unit } = view.peek(name);
+    const unit = view.table.require(name);
     return [(await view.processes(unit)).map(([pid, command]) => [controlGroupOf({ view, unit }), pid, command])];
   };
   return {

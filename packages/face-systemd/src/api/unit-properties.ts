@@ -6,6 +6,7 @@ import { canReload } from "../core/transaction.ts";
 import type { UnitTable } from "../core/unit-table.ts";
 import { isUp, type Unit } from "../core/unit.ts";
 import { formatCalendar } from "../unit-file/calendar.ts";
+import { toVariables } from "../unit-file/environment.ts";
 import { unitFileState } from "../unit-file/install.ts";
 import { commandKeys, inverseRelations, type Relation } from "../unit-file/settings.ts";
 import { sectionOf } from "../unit-file/unit-name.ts";
@@ -36,6 +37,8 @@ export const commandFlags: Readonly<Record<string, string>> = {
   "!": "no-setuid",
   ":": "no-env-expand",
 };
+
+const noId = 0xffff_ffff;
 
 let bootMs = 0;
 
@@ -68,7 +71,7 @@ function conditions({ settings, state }: Unit, kind: "Condition" | "Assert"): Va
 
 /** The properties of the Unit interface that `PropertiesChanged` carries. */
 export function unitStateProperties(unit: Unit): Properties {
-  const { sub, job, times, invocationId = "" } = unit.state;
+  const { sub, job, times, invocationId = "", activation = [] } = unit.state;
   return {
     ActiveState: ["s", unit.active],
     FreezerState: ["s", "running"],
@@ -80,6 +83,12 @@ export function unitStateProperties(unit: Unit): Properties {
     ConditionResult: ["b", times.Condition !== undefined && unit.passed("Condition")],
     AssertResult: ["b", times.Assert !== undefined && unit.passed("Assert")],
     InvocationID: ["ay", Buffer.from(invocationId, "hex")],
+    ActivationDetails: [
+      "a(ss)",
+      [...toVariables(activation)]
+        .filter(([name]) => name.startsWith("TRIGGER_"))
+        .map(([name, value]) => [name.toLowerCase(), value]),
+    ],
   };
 }
 
@@ -172,6 +181,8 @@ function commandProperties({ settings, state }: Unit): Properties {
 
 function serviceState({ unit }: Subject): Properties {
   const { main, control, statusText = "", statusErrno = 0, restarts = 0, reloadResult = "success" } = unit.state;
+  const idOf = (name: string, fact: string): number =>
+    name === "" || unit.mainPid === 0 ? noId : Number(unit.state.facts?.[fact]);
   return {
     MainPID: ["u", unit.mainPid],
     ControlPID: ["u", control?.pid ?? 0],
@@ -179,6 +190,8 @@ function serviceState({ unit }: Subject): Properties {
     StatusErrno: ["i", statusErrno],
     ReloadResult: ["s", reloadResult],
     CleanResult: ["s", "success"],
+    UID: ["u", idOf(unit.settings.User, "U")],
+    GID: ["u", idOf(unit.settings.User + unit.settings.Group, "G")],
     NRestarts: ["u", restarts],
     ...timeProperties("ExecMainStartTimestamp", main?.startMs),
     ...timeProperties("ExecMainExitTimestamp", main?.exitMs),
@@ -250,13 +263,13 @@ function typeDetails(subject: Subject): Properties {
     case "socket":
       return {
         Listen: ["a(ss)", watches],
+        TimeoutUSec: ["t", settings.TimeoutStartSec * 1000],
         NAccepted: ["u", state.accepted ?? 0],
         NRefused: ["u", state.refused ?? 0],
         NConnections: ["u", connectionsOf(table, unit).length],
         ControlGroup: ["s", controlGroupOf(subject)],
       };
-    case "timer":
-      return { OnClockChange: ["b", false], OnTimezoneChange: ["b", false], WakeSystem: ["b", false] };
+
     case "path":
       return { Paths: ["a(ss)", watches.toReversed()] };
     default:

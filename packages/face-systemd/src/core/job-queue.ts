@@ -76,6 +76,8 @@ export class JobQueue {
     const { job } = state;
     if (job?.type === "start" && isUp(active)) return this.finish(unit, "done");
     if (job?.runningSinceMs === undefined) return;
+    // The job ends only when the shim has also closed the sockets and removed the runtime directories.
+    if (isDown(active) && unit.isBusy && state.isAutoRestarting !== true) return;
     if (job.type === "stop" || job.type === "restart") {
       if (isDown(active)) this.finish(unit, "done");
     } else if (isDown(active)) this.finish(unit, active === "failed" ? "failed" : "done");

@@ -52,7 +52,14 @@ export function applyShimEvent(manager: Manager, unit: Unit, event: ShimEvent): 
     if (job !== undefined) job.isChecked = true;
   } else if (event.type === "evicted") evict(manager, unit);
   else manager.machine(unit).onEvent?.(event);
+  if (!unit.isBusy) manager.jobs.onStateChange(unit);
 }
+
+/** The exit statuses with which systemd reports a bad `User=` or `Group=`, by the message of the process runtime. */
+const identityFailures = [
+  [/\buser\b|\bthe id\b/, 217],
+  [/\bgroup\b/, 216],
+] as const;
 
 function refuse(manager: Manager, unit: Unit, message: string): void {
   const { state } = unit;
@@ -60,11 +67,8 @@ function refuse(manager: Manager, unit: Unit, message: string): void {
   if (state.job?.type !== "start") return;
   state.job.runningSinceMs = nowMs;
   Object.assign(state, { result: "success", isAutoRestarting: false });
-  // The exit statuses with which systemd reports a bad User= or Group=.
-  const status =
-    unit.type === "service"
-      ? [216, 217][[/\bgroup\b/, /\buser\b|\bthe id\b/].findLastIndex((pattern) => pattern.test(message))]
-      : undefined;
+
+  const status = unit.type === "service" ? identityFailures.find(([pattern]) => pattern.test(message))?.[1] : undefined;
   if (status !== undefined)
     state.main = { key: "ExecStart", index: 0, pid: 0, startMs: nowMs, exitMs: nowMs, code: 1, status };
   fail(manager, unit, status === undefined ? "resources" : "exit-code");

@@ -100,7 +100,11 @@ function startTransient(manager: Manager, { units, mode, client }: Request & { o
       throw systemdError("UnitExists", `Unit ${name} was already loaded or has a fragment file.`);
     const fragment = { path: `transient/${name}`, text };
     const [warning] = readDefinition(name, [fragment]).warnings;
-    if (warning !== undefined) throw busError("InvalidArgs", warning.replace(/^\S+ |, ignoring/g, ""));
+    if (warning !== undefined)
+      throw busError(
+        "InvalidArgs",
+        warning.replace(/^\S+ Failed to parse (\w+)=(.*), ignoring: .*/s, "Invalid $1 setting: $2"),
+      );
     return { name, source: table.files.source(name, fragment) };
   });
   const [first] = sources.map(({ name, source }) => table.define(name, source));
@@ -185,9 +189,12 @@ export function applyRequest(manager: Manager, request: Request): QueuedJob[] {
     case "cancel":
       cancel(manager, request.job);
       break;
-    case "ref":
-      table.load(request.unit).state.refs.push(request.client);
+    case "ref": {
+      const { loadError, state } = table.load(request.unit);
+      if (loadError !== undefined) throw loadError;
+      state.refs.push(request.client);
       break;
+    }
     case "unref": {
       const { refs } = table.require(request.unit).state;
       if (!refs.includes(request.client)) throw systemdError("NotReferenced", "Unit has not been referenced yet.");

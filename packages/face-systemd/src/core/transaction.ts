@@ -177,7 +177,8 @@ export class Transaction {
   }
 
   #resolveConflicts(essential: ReadonlySet<Candidate>): void {
-    for (const start of this.#reachable()) {
+    // Dependencies first, so that an error names the cause and not the unit that was asked for.
+    for (const start of [...this.#reachable()].toReversed()) {
       const stop = this.#candidates.get(`${start.unit.name} stop`);
       if (stop === undefined || stop === start) continue;
       const live = this.#reachable();

@@ -74,6 +74,8 @@ class ShimClient {
     while (this.#assignment !== undefined) {
       if (channel.isClosed || this.#stop.signal.aborted) return;
       const assignment = this.#assignment;
+      // After a backup was restored, the shim may be ahead of the stored state. The unit then starts anew.
+      if (sent > assignment.acknowledged + assignment.outbox.length) break;
       sent = Math.max(sent, assignment.acknowledged);
       const command = assignment.outbox[sent - assignment.acknowledged];
       if (command !== undefined) {

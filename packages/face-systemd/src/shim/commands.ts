@@ -39,7 +39,9 @@ function directoriesToCreate(machine: Machine, settings: Settings): string[] {
   return directoryKeys.flatMap((key) =>
     pathsOf(machine, settings, key).flatMap((path) => [
       // Anybody can create names in /var/tmp, so the shim first checks that the user owns this one.
-      ...(path.startsWith(machine.scratch) ? [`${directoryExitStatuses[key]}:${directoryMode}:${machine.scratch}`] : []),
+      ...(path.startsWith(machine.scratch)
+        ? [`${directoryExitStatuses[key]}:${directoryMode}:${machine.scratch}`]
+        : []),
       `${directoryExitStatuses[key]}:${settings[`${key}Mode`]}:${path}`,
     ]),
   );

@@ -42,7 +42,8 @@ export function unitFileState(files: FileSet, name: string): string | undefined 
   const [fragment] = files.source(name).files;
   if (fragment === undefined) return undefined;
   if (fragment.text === "") return fragment.path.startsWith("run/") ? "masked-runtime" : "masked";
-  const install = installSection(files, name);
+  const { settings: install, loadState } = readDefinition(name, files.source(name).files);
+  if (loadState === "error") return "bad";
   const ownNames = new Set([name, ...install.Alias, withInstance(name, install.DefaultInstance)]);
   const isEnabledIn = (layer: string): boolean =>
     linksTo(files, name, layer).some((path) => path !== fragment.path && ownNames.has(baseName(path)));
@@ -91,7 +92,7 @@ function enableOne(files: FileSet, given: string, { layer, force }: InstallOptio
   const { WantedBy, RequiredBy, Alias } = installSection(files, name);
   const plain = [...WantedBy, ...RequiredBy].find((other) => splitName(other).instance === undefined);
   if (isTemplate(name) && plain !== undefined)
-    throw systemdError("BadUnitSetting", `File ${plain}: Identifier removed`);
+    throw systemdError("BadUnitSetting", `Destination unit ${plain} is a non-template unit.`);
   const aliases = Alias.filter((alias) => alias !== name && splitName(alias).type === splitName(name).type);
   return [
     ...aliases.map((alias) => (isTemplate(alias) ? withInstance(alias, splitName(given).instance ?? "") : alias)),
@@ -102,6 +103,16 @@ function enableOne(files: FileSet, given: string, { layer, force }: InstallOptio
 
 export function hasInstallRules(files: FileSet, names: readonly string[]): boolean {
   return withAlso(files, names).some((name) => hasRules(installSection(files, name)));
+}
+
+/** Units named in `WantedBy=` or `RequiredBy=` that do not exist, each with the file that names it. */
+export function missingTargets(files: FileSet, names: readonly string[]): [string, string][] {
+  return withAlso(files, names).flatMap((name) => {
+    const { WantedBy, RequiredBy } = installSection(files, name);
+    return [...WantedBy, ...RequiredBy]
+      .filter((other) => files.source(other).files.length === 0)
+      .map((other): [string, string] => [other, existingPath(files, name)]);
+  });
 }
 
 export function enable(files: FileSet, names: readonly string[], options: InstallOptions): FileChange[] {
