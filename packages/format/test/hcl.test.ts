@@ -67,7 +67,7 @@ describe("variables", () => {
 test.each([
   ["Nesting too deep", `a = ${"[".repeat(10_000)}`],
   ["nested operations", `a = 1${" + 1".repeat(10_000)}`],
-  ["steps", "a = try([for a in range(999) : [for b in range(999) : length(range(999))]], 0)"],
+  ["steps", 'a = try([for a in range(999) : [for b in range(999) : indent(0, format("%9999s", b)) == a]], 0)'],
   [
     "bytes per value",
     `locals {\na0 = 1\n${Array.from({ length: 40 }, (_, n) => `a${n + 1} = [local.a${n}, local.a${n}]\n`).join("")}}`,

@@ -52,7 +52,8 @@ command=sh -c 'sleep 1; exit 2'
 exitcodes=0,2
 startsecs=0
 [program:crash]
-command=false
+command=sh -c 'sleep 2; exit 1'
+startsecs=30
 startretries=1
 [program:missing]
 command=/no/such/program
@@ -93,7 +94,7 @@ const steps: readonly (string | readonly [string, RegExp] | { readonly include: 
   ["tail events stderr", /RUNNING processname:web/],
   "clear events",
   "start crash",
-  ["tail events stderr", /FATAL/],
+  ["tail events stderr", /STATE_FATAL/],
   ["maintail -60", /too many/],
   ..."reread|add web|add nope|remove web|remove nope|remove crash missing plain|avail|reread|add crash".split("|"),
   { include: "[program:extra]\ncommand=sleep 600\n" },

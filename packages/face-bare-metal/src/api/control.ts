@@ -27,15 +27,15 @@ export function forEachProcess(
   processes: readonly Process[],
   action: (process: Process) => Promise<unknown>,
 ): Promise<ProcessResult[]> {
-  return Promise.all(
-    processes.map(async (process) => {
-      const { faultCode, faultString } = await action(process).then(
-        () => ({ faultCode: faultCodes.SUCCESS, faultString: "OK" }),
-        faultOf,
-      );
-      return { name: process.spec.name, group: process.spec.group, status: faultCode, description: faultString };
-    }),
+  return Promise.all(processes.map((process) => resultOf(process, action(process))));
+}
+
+async function resultOf({ spec }: Process, action: Promise<unknown>): Promise<ProcessResult> {
+  const { faultCode, faultString } = await action.then(
+    () => ({ faultCode: faultCodes.SUCCESS, faultString: "OK" }),
+    faultOf,
   );
+  return { name: spec.name, group: spec.group, status: faultCode, description: faultString };
 }
 
 /** Starts and stops are stored in the catalog, so they outlive the process's node. Signals and input go straight there. */
@@ -77,16 +77,21 @@ export class ProcessControl {
       processes.filter((process) => !isStarted(process)),
       ({ spec }) => `${spec.groupPriority} ${spec.options["priority"]}`,
     );
-    const results: Promise<ProcessResult[]>[] = [];
+    // In the order of completion, since supervisorctl takes its exit code from the last failure.
+    const results: ProcessResult[] = [];
+    const pending: Promise<unknown>[] = [];
     for (const wave of waves.values()) {
-      const started = forEachProcess(wave, (process) => this.start(process, wait));
-      results.push(started);
+      const started = Promise.all(
+        wave.map(async (process) => results.push(await resultOf(process, this.start(process, wait)))),
+      );
+      pending.push(started);
       const spawned = forEachProcess(wave, (process) =>
         this.#table.when(process, 0, ({ status }) => status.report.startMs !== process.status.report.startMs),
       );
       await Promise.race([started, spawned]);
     }
-    return (await Promise.all(results)).flat();
+    await Promise.all(pending);
+    return results;
   }
 
   stopAll(processes: readonly Process[], wait: boolean): Promise<ProcessResult[]> {

@@ -38,13 +38,15 @@ export class ProcessTable {
       .sort((a, b) => (key(a) < key(b) ? -1 : 1));
   }
 
-  /** In the order in which they are started. */
+  /** In the order in which they are started. Groups of equal priority keep the order in which they were added. */
   byPriority(): Process[] {
+    const added = ({ spec }: Process): number => this.informer.get(programRef(spec.group))?.createRevision ?? 0;
     const priority = ({ spec }: Process): number => Number(spec.options["priority"] ?? 999);
-    return this.all().sort(
-      (a, b) =>
-        a.spec.groupPriority - b.spec.groupPriority || (a.spec.group === b.spec.group ? priority(a) - priority(b) : 0),
+    const groups = Map.groupBy(
+      this.all().sort((a, b) => a.spec.groupPriority - b.spec.groupPriority || added(a) - added(b)),
+      ({ spec }) => spec.group,
     );
+    return [...groups.values()].flatMap((group) => group.sort((a, b) => priority(a) - priority(b)));
   }
 
   ofGroup(name: string): Process[] {
