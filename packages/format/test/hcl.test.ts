@@ -44,6 +44,10 @@ test.each([
   await expect(parse("a.hcl", text)).rejects.toBeDefined();
 });
 
+test("a comment ends at a CR line end", () => {
+  expect(read("# note\ra = 1\r")).toEqual({ a: 1 });
+});
+
 describe("variables", () => {
   const text = 'variable "n" { default = 1 }\nvariable "list" { type = list(string) }\nvalues = [var.n, var.list]';
   const variableFiles = [parseHcl("n = 2\nlist = [2]\nundeclared = 1", "vars.hcl")];

@@ -21,7 +21,8 @@ export class Cursor {
   #depth = 0;
 
   constructor(text: string, name: string) {
-    this.#file = { name, text };
+    // With CR line ends, a leading comment would hide the whole file.
+    this.#file = { name, text: text.includes("\n") ? text : text.replaceAll("\r", "\n") };
   }
 
   get offset(): number {
