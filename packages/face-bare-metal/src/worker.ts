@@ -5,7 +5,7 @@
  */
 import { join } from "node:path";
 import { type AgentFrame, type AgentStream, isFabricError, type RunStatus } from "@revoada/fabric";
-import { type FaceWorker, type FaceWorkerContext, type Pod, retry } from "@revoada/workload";
+import { type FaceWorker, type FaceWorkerContext, type Pod, type PodStatus, retry } from "@revoada/workload";
 import { processConfig, type ProcessConfig } from "./config/process-config.ts";
 import { ListenerProtocol } from "./events/protocol.ts";
 import { assignmentOf, containerName, reportAnnotation, reportOf } from "./objects.ts";
@@ -67,6 +67,19 @@ class ProcessWorker implements FaceWorker {
 
   terminate(): Promise<void> {
     return this.#machine.terminate();
+  }
+
+  /** Shows `Stopped`, `Fatal` or `Backoff` in `kubectl get pods`, in place of `Error` or `ContainerCreating`. */
+  status(derived: PodStatus): PodStatus {
+    const { state, spawnError: message } = this.#machine.report;
+    if (!["STOPPED", "FATAL", "BACKOFF"].includes(state)) return derived;
+    const waiting = { reason: state.charAt(0) + state.slice(1).toLowerCase(), message };
+    const containerStatuses = (derived.containerStatuses ?? []).map((container) => ({
+      ...container,
+      ...(container.state?.terminated === undefined ? {} : { lastState: container.state }),
+      state: { waiting },
+    }));
+    return { ...derived, containerStatuses };
   }
 
   annotations(): Record<string, string> {

@@ -52,6 +52,7 @@ test.each([
   ["[program:a]\ncommand=x\nenvironment=A=1 B=2", "separated by commas"],
   ["[group:g]\nprograms=a", "[program:a] is not in this file"],
   ["[eventlistener:a]\ncommand=x", 'requires an "events" line'],
+  ["[group:g]\nprograms=", 'requires a "programs" line'],
   ["[fcgi-program:a]\ncommand=x", "FastCGI"],
 ])("%j is refused: %s", (text, message) => {
   expect(() => configs(text)).toThrow(message);

@@ -81,7 +81,9 @@ class ConfigReader {
     if (header.startsWith("fcgi-program:")) throw new OptionError("FastCGI sockets are not supported: use [program:x]");
     const name = nameOf(header);
     const priority = option(this.#read(header, ["priority"]), "priority", integer(), isListener(header) ? "-1" : "999");
-    const processes = (header.startsWith("group:") ? this.#members(header) : [header]).flatMap((member) => {
+    const members = header.startsWith("group:") ? this.#members(header) : [header];
+    if (members.length === 0) throw new OptionError('a group requires a "programs" line');
+    const processes = members.flatMap((member) => {
       const section = this.#sections.get(member);
       if (section === undefined) throw new OptionError(`[${member}] is not in this file or in one that it includes`);
       return inSection(section, () => this.#processes(section, name));
