@@ -62,6 +62,7 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
   #untilNs = 0n;
   #hasInheritedDeadline = true;
   #sessions = 0;
+  #isFailing = false;
   #isClosed = false;
   #cancel: () => void = () => undefined;
   #renewing: Promise<void> = Promise.resolve();
@@ -166,9 +167,15 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
     this.#cancel = this.#options.clock.schedule(delayMs, () => {
       const startedMs = this.#options.clock.monotonicMs();
       this.#renewing = this.#renew()
-        .catch((error: unknown) => this.#options.logger.warn("failed to renew the node session", { error }))
+        .then(() => void (this.#isFailing = false), (error: unknown) => this.#onFailure(error))
         .then(() => this.#next(Math.max(0, sessionRenewMs - (this.#options.clock.monotonicMs() - startedMs))));
     });
+  }
+
+  /** Warns once per outage. */
+  #onFailure(error: unknown): void {
+    this.#options.logger[this.#isFailing ? "debug" : "warn"]("failed to renew the node session", { error });
+    this.#isFailing = true;
   }
 
   async #renew(): Promise<void> {

@@ -30,9 +30,10 @@ export function retryDelayMs(failures: number): number {
   return Math.min(minRetryMs * 2 ** failures, maxRetryMs);
 }
 
-/** Runs `attempt` until it resolves or the signal aborts. Logs each failure as `message`, except for an expired watch. */
+/** Runs `attempt` until it resolves or the signal aborts. Warns with `message` once per cause, except for an expired watch. */
 export async function retry(message: string, context: TaskContext, attempt: () => Promise<unknown>): Promise<void> {
   const { clock, logger, signal } = context;
+  let loggedCause: string | undefined;
   for (let failures = 0; !signal.aborted; failures += 1) {
     const startedMs = clock.monotonicMs();
     try {
@@ -40,7 +41,9 @@ export async function retry(message: string, context: TaskContext, attempt: () =
       return;
     } catch (error) {
       if (signal.aborted) return;
-      if (!isFabricError(error, "CATALOG_COMPACTED")) logger.warn(message, { error });
+      const cause = isFabricError(error) ? error.code : String(error);
+      if (cause !== loggedCause && cause !== "CATALOG_COMPACTED") logger.warn(message, { error });
+      loggedCause = cause;
       // A watch that worked for a while starts a new series of failures.
       if (clock.monotonicMs() - startedMs > maxRetryMs) failures = 0;
       await sleep(retryDelayMs(failures), context);
