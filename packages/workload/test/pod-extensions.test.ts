@@ -194,3 +194,18 @@ test("a node whose object is deleted registers again", async () => {
   const node = await fixture.until(ref, (object) => object !== undefined);
   expect(node?.value).toMatchObject({ status: { runtimeHandlers: [{ name: "process" }] } });
 });
+
+test("volume files are readable by the pod's user under a restrictive umask of the daemon", async () => {
+  const umask = process.umask(0o077);
+  onTestFinished(() => void process.umask(umask));
+  const items = [{ path: "a/b/name", fieldRef: { fieldPath: "metadata.name" } }];
+  await fixture.create("reader", {
+    restartPolicy: "Never",
+    volumes: [{ name: "info", downwardAPI: { items } }],
+    containers: [
+      { ...shell("cat /revoada-info/a/b/name"), volumeMounts: [{ name: "info", mountPath: "/revoada-info" }] },
+    ],
+  });
+  await fixture.pod("reader", isPodFinished);
+  expect(await call({ verb: "logs", pod: named("reader"), container: "main" })).toBe("reader");
+});

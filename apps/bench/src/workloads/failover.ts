@@ -44,7 +44,7 @@ export async function measureFailover(
   await using fleet = new Fleet({
     directory: directory.path,
     size: nodes,
-    hostOf: (index) => ({ ...network.hostOf(index), program: [process.execPath, compiledDaemon], detached: false }),
+    hostOf: (index) => ({ ...network.hostOf(index), program: [process.execPath, compiledDaemon] }),
     extraArguments: ["--processes", "own-user"],
   });
   using notes = new DisposableStack();
@@ -82,10 +82,13 @@ async function runRound(
 
   const injected = await faults[fault]({ victim, supervisorPid, fleet, network });
   const since = (atMs: number): number => Math.round(atMs - injected.atMs);
-  const [replacedMs, takeover] = await Promise.all([
+  const replacements = [
     untilAnswer(observer, (node) => node !== victim.name).then(() => since(performance.now())),
     untilWrite(file, first.token),
-  ]).finally(() => injected.heal());
+  ] as const;
+  await Promise.allSettled(replacements);
+  await injected.heal();
+  const [replacedMs, takeover] = await Promise.all(replacements);
 
   await fleet.whole({ alive: nodes, withinMs });
   const bystander = (await list<Pod>(observer, "Pod")).find(({ metadata }) => metadata.name.startsWith("bystander-"));

@@ -20,10 +20,10 @@ export async function writeFilesAtomically(
   if (previous === name) return;
   const next = join(directory, name);
   await rm(next, { recursive: true, force: true });
-  await mkdir(next, { recursive: true });
+  await makeReadableDirectory(next, directory);
   for (const { path, bytes, mode } of files) {
     const file = join(next, path);
-    await mkdir(dirname(file), { recursive: true });
+    await makeReadableDirectory(dirname(file), next);
     await writeFile(file, bytes);
     // As in Kubernetes, `fsGroup` may read files that the owner may read.
     await chmod(file, group === undefined ? mode : mode | ((mode & 0o400) >> 3));
@@ -34,6 +34,12 @@ export async function writeFilesAtomically(
   await rename(join(directory, `${current}.new`), join(directory, current));
   await updateLinks(directory, new Set(files.map(({ path }) => path.split("/")[0] as string)));
   if (previous !== undefined) await rm(join(directory, previous), { recursive: true, force: true });
+}
+
+/** Creates a directory and opens it and its parents up to `root` to the pod's users, whatever the daemon's umask. */
+async function makeReadableDirectory(directory: string, root: string): Promise<void> {
+  await mkdir(directory, { recursive: true });
+  for (let path = directory; path.length >= root.length; path = dirname(path)) await chmod(path, 0o755);
 }
 
 async function updateLinks(directory: string, wanted: ReadonlySet<string>): Promise<void> {

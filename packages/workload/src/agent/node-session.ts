@@ -167,7 +167,10 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
     this.#cancel = this.#options.clock.schedule(delayMs, () => {
       const startedMs = this.#options.clock.monotonicMs();
       this.#renewing = this.#renew()
-        .then(() => void (this.#isFailing = false), (error: unknown) => this.#onFailure(error))
+        .then(
+          () => void (this.#isFailing = false),
+          (error: unknown) => this.#onFailure(error),
+        )
         .then(() => this.#next(Math.max(0, sessionRenewMs - (this.#options.clock.monotonicMs() - startedMs))));
     });
   }

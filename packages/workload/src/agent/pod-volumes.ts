@@ -57,6 +57,7 @@ function hostPathSource({ path, type = "" }: NonNullable<Volume["hostPath"]>, ma
       return { problem: `hostPath ${path} does not exist: create it on the node, for the user of the pod` };
     mkdirSync(dirname(path), { recursive: true });
     kind.make(path);
+    chmodSync(path, type === "FileOrCreate" ? 0o644 : 0o755);
   }
   const stats = statOrUndefined(path);
   if (stats === undefined) return { problem: `hostPath type check failed: ${path} does not exist` };
@@ -144,7 +145,6 @@ export class PodVolumes {
       return { problem: `volumes of the kind ${kind} are not supported` };
     }
     if (isUnresolved(files)) return files;
-    await mkdir(directory, { recursive: true });
     await writeFilesAtomically(directory, files, {
       version: digestOf(files),
       ...(group === undefined ? {} : { group }),

@@ -224,9 +224,9 @@ export class WorkloadDriver implements AsyncDisposable {
   }
 
   #applyChanges({ state, engine, mirror, inbox }: Session): void {
-    for (const news of inbox.take()) {
-      if (news.type === "objects") for (const change of news.changes) mirror.change(change);
-      else for (const event of news.events) mirror.key(event);
+    for (const batch of inbox.take()) {
+      if (batch.type === "objects") for (const change of batch.changes) mirror.change(change);
+      else for (const event of batch.events) mirror.key(event);
     }
     if (!inbox.takeNodesChanged()) return;
     const before = state.members;

@@ -13,7 +13,7 @@ const maxWaiting = 1_000;
 export class Inbox {
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
-  #news: WatchBatch[] = [];
+  #batches: WatchBatch[] = [];
   #haveNodesChanged = false;
   #error: Error | undefined;
   #wake: () => void = () => undefined;
@@ -45,10 +45,10 @@ export class Inbox {
   /** Drains the queue. Throws if a watch has failed. */
   take(): readonly WatchBatch[] {
     if (this.#error !== undefined) throw this.#error;
-    const news = this.#news;
-    this.#news = [];
+    const batches = this.#batches;
+    this.#batches = [];
     this.#resume();
-    return news;
+    return batches;
   }
 
   /** The formation or a node's liveness changed. */
@@ -71,7 +71,7 @@ export class Inbox {
 
   /** Resolves on the next change, on `wake`, or after the timeout. */
   wait(timeoutMs: number): Promise<void> {
-    if (this.#news.length > 0 || this.#haveNodesChanged || this.#error !== undefined || this.#signal.aborted)
+    if (this.#batches.length > 0 || this.#haveNodesChanged || this.#error !== undefined || this.#signal.aborted)
       return Promise.resolve();
     return new Promise((resolve) => {
       const cancel = this.#clock.schedule(timeoutMs, () => resolve());
@@ -95,10 +95,10 @@ export class Inbox {
     }
   }
 
-  async #push(news: WatchBatch): Promise<void> {
-    this.#news.push(news);
-    this.wake();
-    if (this.#news.length < maxWaiting || this.#signal.aborted) return;
+  async #push(batch: WatchBatch): Promise<void> {
+    // One wake-up covers all revisions of this turn.
+    if (this.#batches.push(batch) === 1) this.#clock.nextTurn(() => this.wake());
+    if (this.#batches.length < maxWaiting || this.#signal.aborted) return;
     await new Promise<void>((resolve) => this.#paused.push(resolve));
   }
 
