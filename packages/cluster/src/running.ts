@@ -493,8 +493,8 @@ export class RunningCluster {
     const { consensus, transport } = this;
     const catalog = layer.create({
       store: this.store,
-      propose: async (command, { needs, ...options }) =>
-        (await this.consensus.propose(sealEnvelope(needs ?? "catalog", command), options)).result,
+      propose: async (command, options) =>
+        (await this.consensus.propose(sealEnvelope(options.needs ?? "catalog", command), options)).result,
       leadership: new LogLeadership({ consensus, transport, leader: () => this.#leader() }),
       readBarrier: async (options) => {
         await this.consensus.readBarrier(options);

@@ -39,11 +39,12 @@ class Writer {
   }
 
   #map(fields: Readonly<Record<string, unknown>>, depth: number): void {
-    const keys = Object.keys(fields).filter((key) => fields[key] !== undefined);
+    let keys = Object.keys(fields);
+    if (keys.some((key) => fields[key] === undefined)) keys = keys.filter((key) => fields[key] !== undefined);
     // A Date, Map or Set has no enumerable fields and would become an empty map.
     if (keys.length === 0 && Object.prototype.toString.call(fields) !== "[object Object]")
       throw new InvalidValueError("value", fields, "plain data");
-    if (keys.length > 1) keys.sort(keys.some((key) => nonAscii.test(key)) ? compareKeys : compareAsciiKeys);
+    sortKeys(keys);
     this.#head(major.map, keys.length);
     for (const key of keys) {
       this.#text(key);
@@ -115,6 +116,21 @@ class Writer {
   }
 }
 
+/** Sorts by encoded length, then bytewise. Most maps are small, and `Array.sort` allocates about a kilobyte per call. */
+function sortKeys(keys: string[]): void {
+  if (keys.length < 2) return;
+  if (keys.some((key) => nonAscii.test(key))) keys.sort(compareKeys);
+  else if (keys.length > 16) keys.sort(compareAsciiKeys);
+  else {
+    for (let sorted = 1; sorted < keys.length; sorted++) {
+      const key = keys[sorted] as string;
+      let at = sorted;
+      for (; at > 0 && compareAsciiKeys(key, keys[at - 1] as string) < 0; at--) keys[at] = keys[at - 1] as string;
+      keys[at] = key;
+    }
+  }
+}
+
 function compareAsciiKeys(left: string, right: string): number {
   return left.length - right.length || (left < right ? -1 : 1);
 }
@@ -174,8 +190,9 @@ class Reader {
   }
 
   #array(count: number, depth: number): unknown[] {
-    const items: unknown[] = [];
-    while (items.length < count) items.push(this.#value(depth));
+    // oxlint-disable-next-line unicorn/no-new-array -- `push` reserves 17 slots; the bound keeps a false count harmless
+    const items = new Array<unknown>(Math.min(count, 16));
+    for (let index = 0; index < count; index++) items[index] = this.#value(depth);
     return items;
   }
 

@@ -40,7 +40,7 @@ export async function applyBody(
     ...(input.fence === undefined ? {} : { fence: parseFence(input.fence) }),
   };
   // The catalog refuses these when it writes. An apply that changes nothing has to be refused too.
-  if (!parts.catalog.leases.supported && (conditions.lease ?? conditions.fence) !== undefined)
+  if ((conditions.lease ?? conditions.fence) !== undefined && !parts.catalog.leases.supported)
     throw new LeasesUnsupportedError();
   const wanted = await parts.reader.read(input);
   signal?.throwIfAborted();

@@ -30,7 +30,11 @@ const { plain } = fc.letrec((tie) => ({
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 
 test("plain data encodes to the same bytes as with cborg, and decodes to itself", () => {
-  const examples: [unknown][] = [[["x".repeat(70_000), "é".repeat(70_000), new Uint8Array(200_000)]], [edges]];
+  const examples: [unknown][] = [
+    [["x".repeat(70_000), "é".repeat(70_000), new Uint8Array(200_000)]],
+    [edges],
+    [Object.fromEntries(edges.map((edge) => [edge, 1]))],
+  ];
   fc.assert(
     fc.property(plain, (value) => {
       const bytes = encodeCbor(value);

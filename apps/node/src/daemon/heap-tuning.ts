@@ -20,7 +20,7 @@ export class HeapPolicy {
     return [
       isIdle ? "--optimize-for-size" : "--no-optimize-for-size",
       `--semi-space-growth-factor=${isIdle || sample.youngBytes >= youngGrowthBytes ? 1 : 2}`,
-      "--heap-growing-percent=50",
+      `--heap-growing-percent=${isIdle ? 30 : 100}`,
     ].join(" ");
   }
 }

@@ -150,13 +150,8 @@ function decodeOperation(value: unknown): CatalogOperation | undefined {
 /** Returns undefined if any item is malformed. */
 function decodeList<T>(value: unknown, decodeItem: (item: unknown) => T | undefined): readonly T[] | undefined {
   if (!Array.isArray(value)) return undefined;
-  const items: T[] = [];
-  for (const item of value as unknown[]) {
-    const decoded = decodeItem(item);
-    if (decoded === undefined) return undefined;
-    items.push(decoded);
-  }
-  return items;
+  const items = (value as unknown[]).map(decodeItem);
+  return items.includes(undefined) ? undefined : (items as T[]);
 }
 
 function decodeFence(value: unknown): Fence | undefined {

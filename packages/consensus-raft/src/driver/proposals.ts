@@ -73,8 +73,8 @@ const encodedOverheadBytes = 16;
 
 /** Options of one proposal. */
 export interface SubmitOptions {
-  readonly signal?: AbortSignal;
-  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal | undefined;
+  readonly timeoutMs?: number | undefined;
   readonly localOnly?: Proposal<unknown>["localOnly"];
 }
 

@@ -109,11 +109,7 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
       const payload = this.#encode(command);
       proposals.submit(
         payload,
-        {
-          ...(options.signal === undefined ? {} : { signal: options.signal }),
-          ...(timeoutMs === undefined ? {} : { timeoutMs }),
-          ...(this.#options.forward ? {} : { localOnly: "once a leader is known" as const }),
-        },
+        { signal: options.signal, timeoutMs, localOnly: this.#options.forward ? undefined : "once a leader is known" },
         resolve,
         reject,
       );

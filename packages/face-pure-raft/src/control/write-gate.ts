@@ -21,7 +21,8 @@ export interface WriteGateLimits {
 }
 
 const defaultLimits: WriteGateLimits = {
-  running: 1_024,
+  // More would not make writes cheaper: their state would outlive the young generation of the heap.
+  running: 256,
   waiting: 10_000,
   waitMs: 30_000,
   bytes: 64 * 1024 * 1024,
