@@ -34,7 +34,9 @@ function relay(pod: string): AgentStream {
 function machine(files: Record<string, string>) {
   const directory = mkdtempSync(join(tmpdir(), "revoada-shim-"));
   const set = fileSet(
-    Object.fromEntries(Object.entries(files).map(([name, content]) => [name, content.replaceAll(/\bDIR\b/g, directory)])),
+    Object.fromEntries(
+      Object.entries(files).map(([name, content]) => [name, content.replaceAll(/\bDIR\b/g, directory)]),
+    ),
   );
   const [stop, shims] = [new AbortController(), new Map<string, ChildProcessWithoutNullStreams>()];
   const clients = new ShimClients({ clock: systemClock(), logger: silentLogger, signal: stop.signal }, () => step());

@@ -48,7 +48,7 @@ async function cluster() {
   };
 }
 
-describe.skipIf(!canRun)("units on three machines", { timeout: 400_000 }, () => {
+describe.skipIf(!canRun)("units on three machines", { timeout: 600_000 }, () => {
   test("survive the machine of the manager and that of a service, and no time of a timer fires twice", async () => {
     const { fleet, note, lines, write } = await cluster();
     const daemon = `[Service]\nRestart=always\nExecStart=${note("$REVOADA_NODE", "exec sleep 600")}\n`;

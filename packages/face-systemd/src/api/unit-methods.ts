@@ -53,6 +53,14 @@ export async function startTransient(
   return [jobPath(job?.id ?? 0)];
 }
 
+/** The tree of `systemctl status` without a unit. It asks no node, so it has only the main processes. */
+function mainProcesses({ view }: Client): unknown[] {
+  return view.table
+    .all()
+    .filter(({ mainPid }) => mainPid !== 0)
+    .map((unit) => [controlGroupOf({ view, unit }), unit.mainPid, unit.settings.ExecStart[0]?.argv.join(" ") ?? ""]);
+}
+
 /** The methods of the Manager interface that take a unit's name first. Without `Unit` in their name, each unit has them too. */
 export function unitMethods(client: Client): Methods {
   const { view } = client;
@@ -86,6 +94,7 @@ export function unitMethods(client: Client): Methods {
     await view.settled((name) => name === unit);
   };
   const processes = async (name: string): Promise<unknown[]> => {
+    if (name === "-.slice") return [mainProcesses(client)];
     const unit = view.table.require(name);
     return [(await view.processes(unit)).map(([pid, command]) => [controlGroupOf({ view, unit }), pid, command])];
   };

@@ -67,7 +67,7 @@ wait)
   done ;;
 reload) control reload "$UNIT" ;;
 remove)
-  control stop "$UNIT" "$GUARD"
+  control stop "$UNIT" "$GUARD" || true
   control reset-failed "$UNIT" 2>/dev/null || true
   rm -f "$DIRECTORY/$UNIT" "$DIRECTORY/$GUARD"
   control daemon-reload ;;
@@ -78,7 +78,9 @@ export function hostProxy(name: string, definition: Definition, facts: MachineFa
   const { settings: given } = definition;
   const [isUser, isOneshot] = [given.Manager === "user", given.Type === "oneshot"];
   const files = renderForHost(name, definition, facts["$"] ?? "0");
-  const step = (verb: string): Command[] => [{ path: "/bin/sh", argv: ["sh", "-c", "${SCRIPT}", verb], prefixes: "" }];
+  const step = (verb: string): Command[] => [
+    { path: "/bin/sh", argv: ["sh", "-c", 'eval "$SCRIPT"', verb], prefixes: "" },
+  ];
   const variables = {
     SCRIPT: script,
     SCOPE: isUser ? "--user" : "--system",
