@@ -104,7 +104,8 @@ export async function measure({ quick }: Scope): Promise<string> {
   using bareWaiters = new Waiters();
   const bare = await growth(
     file,
-    () => server.kill("SIGUSR2"),
+    // After `server.kill`, disposing of the server would no longer end it.
+    () => process.kill(server.pid as number, "SIGUSR2"),
     () => bareWaiters.open(`http://127.0.0.1:${port}`, clients, index),
   );
   const memory = ["heap", "resident memory"].map((name, kind) => {

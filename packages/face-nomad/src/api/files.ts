@@ -122,6 +122,12 @@ function offsetOf(request: Request): number {
   return request.number("offset", "error parsing offset: strconv.ParseInt") ?? 0;
 }
 
+/** The command line sends -1 for no limit. */
+function limitOf(request: Request): number {
+  if (request.param("limit") === "-1") return Infinity;
+  return request.number("limit", "error parsing limit: strconv.ParseInt") || Infinity;
+}
+
 async function sendAll(request: Request, chunks: AsyncIterable<Uint8Array | string>, isLive = false): Promise<void> {
   const isJson = request.path.includes("/logs/") && !request.flag("plain");
   request.response
@@ -182,14 +188,7 @@ export const fileRoutes: Routes = {
   "GET /v1/client/fs/stat/*": (request) => requestedFile(request).stat(),
   "GET /v1/client/fs/cat/*": cat,
   "GET /v1/client/fs/readat/*": (request) =>
-    sendAll(
-      request,
-      slice(
-        requestedFile(request).read(offsetOf(request)),
-        0,
-        request.number("limit", "error parsing limit: strconv.ParseInt") || Infinity,
-      ),
-    ),
+    sendAll(request, slice(requestedFile(request).read(offsetOf(request)), 0, limitOf(request))),
   "GET /v1/client/fs/stream/*": async (request) => {
     const file = requestedFile(request);
     await file.stat();
