@@ -187,7 +187,7 @@ export class DnsServer implements AsyncDisposable {
     if (aliases > maxAliases) return { code: rcode.serverFailure, answers: [] };
     if (!this.#isLocal(name)) return this.#resolveUpstream({ name, type });
     if (type === "SOA" && name.toLowerCase() === clusterDomain) return { code: rcode.ok, answers: [authority] };
-    const records = this.#lookup(name)?.map((record) => ({ ...record, name, ttl }) as Answer);
+    const records = this.#lookup(name)?.map((record) => ({ ...record, name, ttl }));
     if (records === undefined) return { code: rcode.nameError, answers: [] };
     const [first] = records;
     // Stub resolvers do not follow an alias themselves.

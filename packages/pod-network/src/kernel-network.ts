@@ -1,10 +1,11 @@
 import { createHash } from "node:crypto";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { isIPv4 } from "node:net";
 import { join, resolve } from "node:path";
 import { InvalidValueError, type ObjectCatalog } from "@revoada/fabric";
 import { cniFileName, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
-import { type Cidr, formatCidr, isAddress, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
+import { type Cidr, formatCidr, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
 import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core/nodes.ts";
 import { dnsPort, type HostPort, type RuleInput, serviceRules } from "./core/service-rules.ts";
 import { DnsServer } from "./dns-server.ts";
@@ -52,7 +53,7 @@ export interface KernelNetworkState extends NetworkState {
 export async function whyNoKernelNetwork(address: string): Promise<string | undefined> {
   if (process.platform !== "linux") return "nftables needs Linux";
   if (process.getuid?.() !== 0) return "nftables needs root";
-  if (!isAddress(address)) return `the pod network needs an IPv4 address, not ${address}`;
+  if (!isIPv4(address)) return `the pod network needs an IPv4 address, not ${address}`;
   return Promise.all([run("nft list tables"), run("ip -Version")]).then(
     () => undefined,
     (error: Error) => error.message,

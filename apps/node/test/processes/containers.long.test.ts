@@ -76,7 +76,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
 
   beforeAll(async () => {
     cluster = new ContainerCluster();
-    await cluster.start();
+    await cluster.start("--face", "kubernetes?listen=0.0.0.0:6443");
     await cluster.apply(web("1"), service("web"));
     pods = await cluster.readyPods("web", 3);
     await cluster.apply(
@@ -108,6 +108,11 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     expect(await spread("web")).toEqual(namesOf(pods));
     expect(await spread("alias.default")).toEqual(namesOf(pods));
     expect(await spread("$WEB_SERVICE_HOST")).toEqual(namesOf(pods));
+  });
+
+  test("a container has its service account and reaches the API's Service", async () => {
+    const script = "nc $KUBERNETES_SERVICE_HOST 443 -e true && ls /var/run/secrets/kubernetes.io/serviceaccount";
+    expect(await eventually(() => cluster.exec("solo", script))).toBe("ca.crt\nnamespace\ntoken\n");
   });
 
   test("a headless Service resolves to its pods", async () => {
