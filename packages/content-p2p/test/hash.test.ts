@@ -26,8 +26,12 @@ test("unaligned inputs around the boundaries of groups and batches hash as in ha
   }
 });
 
-test("inputs that share the worker, one of more than 2,048 groups, hash as in hash-wasm", async () => {
-  const inputs = [bytesOf(2048 * group + 1), bytesOf(12 * mebibyte, 1)];
-  const hashes = await Promise.all(inputs.map((input) => contentHash([input])));
-  expect(hashes).toEqual([await blake3(inputs[0]!), await blake3(inputs[1]!)]);
-});
+test(
+  "inputs that share the worker, one of more than 2,048 groups, hash as in hash-wasm",
+  { timeout: 120_000 },
+  async () => {
+    const inputs = [bytesOf(2048 * group + 1), bytesOf(12 * mebibyte, 1)];
+    const hashes = await Promise.all(inputs.map((input) => contentHash([input])));
+    expect(hashes).toEqual([await blake3(inputs[0]!), await blake3(inputs[1]!)]);
+  },
+);

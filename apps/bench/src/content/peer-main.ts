@@ -36,6 +36,8 @@ async function open({ directory, options }: Extract<Order, { type: "open" }>): P
       privateKey: digest("sha256", path, "buffer"),
       listen: ["127.0.0.1:0"],
       admission: () => true,
+      // All nodes share one address, and with it the handshake budget that each would have alone.
+      limits: { handshakesPerSecond: 2_500, handshakeBurst: 400 },
       clock: systemClock(),
       random: systemRandom(),
     });

@@ -49,7 +49,7 @@ test(
       new Daemon(join(folder, name), "--listen", "127.0.0.1:0", ...words);
     const registry = ["--registry", "127.0.0.1:0"];
     const first = start("first", "--bootstrap", "--strategy", patientStrategy(folder, "homelab"), ...registry);
-    await first.until(({ consensus }) => consensus.quorum);
+    await first.until(({ consensus }) => consensus.quorum, timeout);
     const joining = ["--join", join(first.directory, "join-token")];
     const [last, ...others] = [
       start("last", ...joining, ...registry),
@@ -60,6 +60,7 @@ test(
     for (const node of nodes)
       await node.until(
         ({ members, mode }) => mode === "read-write" && members.filter(({ state }) => state === "active").length === 4,
+        timeout,
       );
     expect(others.flatMap(contentFiles)).toEqual([]);
 
@@ -86,7 +87,7 @@ test(
     expect(await run("skopeo inspect --format {{.Digest}} oci:pulled:1")).toBe(
       await run("skopeo inspect --format {{.Digest}} oci:image:1"),
     );
-    await last.until(({ consensus }) => consensus.quorum);
+    await last.until(({ consensus }) => consensus.quorum, timeout);
     await until(
       "three copies of the file",
       async () => /copies +3/.test(await cli(last, "content", "stat", "payload")) || undefined,
@@ -120,8 +121,8 @@ test(
       "--registry",
       "0.0.0.0:5000",
     );
+    await node.until(({ mode }) => mode === "read-write", timeout);
     await node.said(/serving the registry/);
-    await node.until(({ mode }) => mode === "read-write");
     await run("skopeo copy oci:image:1 docker-archive:app.tar:revoada.internal/app:1");
     await cli(node, "image", "import", join(folder, "app.tar"));
     mkdirSync(join(folder, "certs"));

@@ -5,7 +5,7 @@ import { ContentError } from "../errors.ts";
 import { maxBlobBytes } from "../hash/tree.ts";
 import type { BlobFile } from "../store/blob-file.ts";
 import type { FetchContext } from "./context.ts";
-import { holds, rankSources, shouldRequest, treePiece } from "./picker.ts";
+import { holds, rankSources, shouldRequest, treePiece, type Round } from "./picker.ts";
 import { receiveGroup, receiveTree } from "./receive.ts";
 import type { Source } from "./source.ts";
 import { Sources } from "./sources.ts";
@@ -24,8 +24,7 @@ import {
 interface Transfer {
   readonly source: Source;
   readonly abort: AbortController;
-  /** After this time an idle source may take the piece over. */
-  readonly dueMs: number;
+  readonly startedMs: number;
   /** How often the piece has been taken over. */
   readonly takeovers: number;
 }
@@ -34,7 +33,7 @@ const maxTransfers = 6;
 /** Pieces are picked among this many missing ones after the reader's position. */
 const lookahead = 32;
 const tickMs = 50;
-/** A piece is overdue after this time, or after three times the usual time if that is longer. */
+/** A piece is overdue after this time, or after three usual pieces or eight round trips if that is longer. */
 const minPatienceMs = 750;
 /** How long to wait for peers that are fetching too when no source has a missing piece. */
 const swarmWaitMs = 5_000;
@@ -129,13 +128,18 @@ export class Download {
 
   #schedule(nowMs: number): void {
     const { all } = this.#sources;
-    this.#sources.refresh(nowMs);
     const wanted = this.#wantedPieces();
-    this.#takeOverOverdue(nowMs);
-    for (const source of rankSources(all, nowMs)) {
+    this.#sources.refresh(
+      nowMs,
+      wanted.filter((piece) => !this.#transfers.has(piece)),
+    );
+    const patienceMs = Math.max(minPatienceMs, 3 * this.#pieceMs, 8 * this.#sources.latencyMs);
+    const round = { sources: all, nowMs, patienceMs };
+    this.#takeOverOverdue(round);
+    for (const source of rankSources(round)) {
       for (const piece of wanted) {
         if (this.#transfers.size >= maxTransfers || !source.hasCapacity(nowMs)) break;
-        if (!this.#transfers.has(piece) && shouldRequest(source, piece, all, nowMs)) this.#start(source, piece, 0);
+        if (!this.#transfers.has(piece) && shouldRequest(source, piece, round)) this.#start(source, piece, 0);
       }
     }
     const idleMs = nowMs - this.#progressMs;
@@ -164,12 +168,11 @@ export class Download {
   }
 
   /** Moves overdue pieces to idle sources, which bounds the cost of a peer that has died, stalls or drips. */
-  #takeOverOverdue(nowMs: number): void {
-    const { all } = this.#sources;
-    for (const [piece, { source, abort, dueMs, takeovers }] of this.#transfers) {
-      if (nowMs < dueMs) continue;
+  #takeOverOverdue(round: Round): void {
+    for (const [piece, { source, abort, startedMs, takeovers }] of this.#transfers) {
+      if (round.nowMs - startedMs < round.patienceMs * 2 ** takeovers) continue;
       source.isSlow = true;
-      const other = rankSources(all, nowMs).find((one) => one !== source && shouldRequest(one, piece, all, nowMs));
+      const other = rankSources(round).find((one) => one !== source && shouldRequest(one, piece, round));
       if (other === undefined) continue;
       abort.abort();
       this.#start(other, piece, takeovers + 1);
@@ -179,8 +182,7 @@ export class Download {
   #start(source: Source, piece: number, takeovers: number): void {
     const { clock } = this.#context;
     const abort = new AbortController();
-    const patienceMs = Math.max(minPatienceMs, 3 * this.#pieceMs) * 2 ** takeovers;
-    const transfer = { source, abort, dueMs: clock.monotonicMs() + patienceMs, takeovers };
+    const transfer = { source, abort, startedMs: clock.monotonicMs(), takeovers };
     this.#transfers.set(piece, transfer);
     source.transfers++;
     const running = this.#transfer(source, piece, abort.signal)
@@ -229,7 +231,7 @@ export class Download {
     );
     if (type === "missing") return source.failed(nowMs, false);
     if (type === "busy") {
-      source.pausedUntilMs = nowMs + 2 * tickMs;
+      source.pausedUntilMs = nowMs + Math.max(2 * tickMs, this.#sources.latencyMs);
       source.isSlow = true;
       return;
     }

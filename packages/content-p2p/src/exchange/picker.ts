@@ -6,11 +6,19 @@ export const treePiece = -1;
 
 /** How long a source in the same zone may take to answer before other zones are used. */
 const nearWaitMs = 250;
-/** How long a node that this one was referred to may take to answer, and to get the piece. */
-const [referralAnswerMs, referralPieceMs] = [750, 5_000];
+/** A node that this one was referred to has one patience to answer, and this many to get the piece, within a limit. */
+const [referralPatiences, maxReferralMs] = [6, 30_000];
+
+/** The state of a download that a choice depends on. */
+export interface Round {
+  readonly sources: readonly Source[];
+  readonly nowMs: number;
+  /** How long a peer may take before another one is preferred. */
+  readonly patienceMs: number;
+}
 
 /** The sources that can take a transfer now: fast before slow, near before far, partial before complete, idle before busy. */
-export function rankSources(sources: readonly Source[], nowMs: number): Source[] {
+export function rankSources({ sources, nowMs }: Round): Source[] {
   const cost = ({ isSlow, isNear, status, transfers }: Source): number =>
     (isSlow ? 1000 : 0) + (isNear ? 0 : 100) + (status?.state === "complete" ? 10 : 0) + transfers;
   return sources.filter((source) => source.hasCapacity(nowMs)).sort((a, b) => cost(a) - cost(b));
@@ -21,7 +29,7 @@ export function holds(source: Source, piece: number): boolean {
 }
 
 /** True if the piece should be requested from this source rather than left to a better one. */
-export function shouldRequest(source: Source, piece: number, sources: readonly Source[], nowMs: number): boolean {
+export function shouldRequest(source: Source, piece: number, { sources, nowMs, patienceMs }: Round): boolean {
   if (!holds(source, piece)) return false;
   const referral = source.referrals.get(piece);
   const isAlternative = (other: Source): boolean =>
@@ -35,12 +43,12 @@ export function shouldRequest(source: Source, piece: number, sources: readonly S
   if (sources.some(isBetter)) return false;
   if (referral === undefined) return true;
   const mayGetPiece = (other: Source): boolean => {
-    if (other.isAsking && nowMs - other.askedMs >= referralAnswerMs) return false;
+    if (other.isAsking && nowMs - other.askedMs >= patienceMs) return false;
     return isAlternative(other) && (other.isUntried || (other.isHolder && other.status?.fetching === true));
   };
   // A referral may lead to another one, so the latest counts.
   return !sources.some(({ referrals }) => {
     const { atMs = -Infinity, to = [] } = referrals.get(piece) ?? {};
-    return nowMs - atMs < referralPieceMs && to.some(mayGetPiece);
+    return nowMs - atMs < Math.min(referralPatiences * patienceMs, maxReferralMs) && to.some(mayGetPiece);
   });
 }

@@ -55,9 +55,9 @@ export class Source {
     this.isSlow = false;
   }
 
-  /** Backs off and forgets the status. Transfers that fail together count once; a timeout is not retried. */
-  failed(nowMs: number, isTimeout: boolean): void {
-    if (isTimeout) this.#failures = maxFailures;
+  /** Backs off and forgets the status. Transfers that fail together count once; a stalled one is not retried. */
+  failed(nowMs: number, isStalled: boolean): void {
+    if (isStalled) this.#failures = maxFailures;
     else if (nowMs >= this.pausedUntilMs) this.#failures++;
     this.#window = 1;
     this.status = undefined;

@@ -7,13 +7,18 @@ import { encode, requestStatus } from "./wire.ts";
 const maxSources = 128;
 /** Known peers are asked in waves of this size until one has the whole blob. */
 const [waveSize, waveMs] = [4, 250];
-/** Partial holders are asked for their new pieces: this many at a time, each at most this often. */
-const [pollsAtOnce, pollMs] = [4, 200];
+/** Partial holders are asked for their new pieces: this many per interval, or per round trip if that is longer. */
+const [pollsAtOnce, pollMs] = [2, 100];
+/** With this many sources, more are added only if they are needed. Each may cost a TLS handshake. */
+const enoughSources = 8;
 const lookupMs = 5_000;
 
 /** Finds the sources of one download and keeps their status current. */
 export class Sources {
   readonly all: Source[] = [];
+  /** A moving average of the time that a status request takes. Deadlines grow with it, so that load is not mistaken for failure. */
+  latencyMs = 0;
+  #nextPollMs = -Infinity;
   readonly #hash: ContentHash;
   readonly #context: FetchContext;
   readonly #signal: AbortSignal;
@@ -65,19 +70,30 @@ export class Sources {
     });
   }
 
-  /** Sends the status requests that are due. */
-  refresh(nowMs: number): void {
-    const awaited = this.all.filter((source) => source.isAsking && nowMs - source.askedMs < waveMs);
-    const hasSeed = this.all.some((source) => source.isHolder && source.status?.state === "complete" && !source.isSlow);
-    if (!hasSeed && !awaited.some((source) => source.isUntried)) this.add(this.#unasked.splice(0, waveSize));
+  /** Sends the status requests that are due. Partial holders are polled only for pieces that are `wanted` now. */
+  refresh(nowMs: number, wanted: readonly number[]): void {
+    if (this.#needsWave(nowMs)) this.add(this.#unasked.splice(0, waveSize));
     const idle = this.all.filter((source) => !source.isAsking && !source.isDropped && nowMs >= source.pausedUntilMs);
-    const stale = idle
-      .filter((source) => source.status?.state === "partial" && nowMs - source.askedMs >= pollMs)
-      .sort((a, b) => a.askedMs - b.askedMs);
-    const recent = this.all.filter((source) => nowMs - source.askedMs < pollMs / pollsAtOnce).length;
-    const polls = stale.slice(0, Math.max(0, pollsAtOnce - Math.max(recent, awaited.length)));
-    for (const source of [...idle.filter(({ status }) => status === undefined), ...polls])
-      void this.#ask(source, nowMs);
+    for (const source of idle) if (source.status === undefined) void this.#ask(source, nowMs);
+    if (nowMs < this.#nextPollMs) return;
+    const referred = new Set(
+      this.all.flatMap(({ referrals }) => wanted.flatMap((piece) => referrals.get(piece)?.to ?? [])),
+    );
+    const urgency = (source: Source): number => (nowMs - source.askedMs) * (referred.has(source) ? 8 : 1);
+    const polls = idle
+      .filter(({ status }) => status?.state === "partial" && !wanted.every(status.has))
+      .sort((a, b) => urgency(b) - urgency(a));
+    for (const source of polls.slice(0, pollsAtOnce)) void this.#ask(source, nowMs);
+    this.#nextPollMs = nowMs + Math.max(pollMs, this.latencyMs);
+  }
+
+  #needsWave(nowMs: number): boolean {
+    const seeds = this.all.filter((source) => source.isHolder && source.status?.state === "complete");
+    if (seeds.some(({ isSlow }) => !isSlow) || (seeds.length > 0 && this.all.length >= enoughSources)) return false;
+    // The wait doubles with each wave that is still unanswered: more handshakes would only slow an overloaded network down.
+    const silent = this.all.filter((source) => source.isAsking && source.status === undefined);
+    const waitMs = Math.max(waveMs, this.latencyMs) * 2 ** Math.floor((silent.length - 1) / waveSize);
+    return silent.every(({ askedMs }) => nowMs - askedMs >= waitMs);
   }
 
   /** Records a failed request. A source that sent wrong data or broke the protocol is banned. */
@@ -87,7 +103,7 @@ export class Sources {
     if (source.isBanned) return;
     this.#lastError = `; node ${shortId(source.peer)}: ${messageOf(error)}`;
     if (!isFabricError(error, "CONTENT_CORRUPT", "CONTENT_PROTOCOL", "FABRIC_INVALID_VALUE"))
-      return source.failed(clock.monotonicMs(), isFabricError(error, "CONTENT_TIMEOUT", "TRANSPORT_TIMEOUT"));
+      return source.failed(clock.monotonicMs(), isFabricError(error, "CONTENT_TIMEOUT"));
     source.isBanned = true;
     bans.add(source.peer, hash);
     logger.warn("banned a peer that served wrong content", { peer: shortId(source.peer), hash, error: error.message });
@@ -110,7 +126,9 @@ export class Sources {
     try {
       const request = { hash: this.#hash, fetching: true };
       source.status = await requestStatus(this.#context.transport, source.peer, request, this.#signal);
-      if (this.all.length < 2 * waveSize) this.add(source.status.peers);
+      const tookMs = this.#context.clock.monotonicMs() - nowMs;
+      this.latencyMs += (tookMs - this.latencyMs) / (this.latencyMs === 0 ? 1 : 4);
+      if (this.all.length < enoughSources) this.add(source.status.peers);
     } catch (error) {
       if (!this.#signal.aborted) this.fail(source, error);
     }
