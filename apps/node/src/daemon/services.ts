@@ -96,7 +96,6 @@ export class NodeServices implements AsyncDisposable {
     this.#release.use(this.content);
     const pods = new PodRunner({
       node: { id, name, addresses: advertisedAddresses(config.advertise, node.transport.listening()) },
-      processes: config.processes,
       issueToken: podTokenIssuer(access, clock),
       registryUrl: () => this.content.registryUrl(),
       config,
