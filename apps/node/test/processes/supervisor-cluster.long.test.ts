@@ -1,4 +1,5 @@
 import { mkdirSync, writeFileSync } from "node:fs";
+import { request } from "node:http";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { patientStrategy, revoada, workspace } from "./revoada.ts";
@@ -15,9 +16,12 @@ numprocs=2
 revoada_nodes=n2,n3
 [eventlistener:events]
 command=sh %(here)s/listener.sh
-events=PROCESS_STATE_EXITED
+events=PROCESS_STATE_EXITED,TICK_5,PROCESS_GROUP,REMOTE_COMMUNICATION
 revoada_nodes=n1
 `;
+
+const remoteEvent = `<methodCall><methodName>supervisor.sendRemoteCommEvent</methodName>
+<params><param><value>a</value></param><param><value>b</value></param></params></methodCall>`;
 
 async function cluster(folder: string) {
   const start = (name: string, ...flags: string[]) => {
@@ -49,6 +53,12 @@ describe.skipIf(!hasSupervisor)("supervised programs on three nodes", () => {
     await ctl("stop idle:*");
     const host = /on (n\d)/.exec(await ctl("tail count"))![1]!;
     expect((await cli("get", "processes")).out).toMatch(new RegExp(`count +RUNNING +${host}`));
+
+    writeFileSync(join(folder, "late.conf"), "[program:late]\ncommand=true\nautostart=false");
+    await cli("apply", "-f", join(folder, "late.conf"));
+    expect(await ctl("remove late")).toContain("removed");
+    request({ socketPath: join(n1.directory, "rpc.sock"), path: "/RPC2", method: "POST" }).end(remoteEvent);
+    await shows("tail events stderr", /ADDED groupname:late[^]*REMOVED groupname:late[^]*type:a\nb[^]*TICK_5 when:\d+/);
 
     const pid = await ctl("pid count");
     await others.get(host)!.daemon.stop();
