@@ -63,7 +63,8 @@ export async function measure({ quick }: Scope): Promise<string> {
   ];
   await writeFile(config, configuration);
   const supervisord = spawn("supervisord", ["-c", config], { stdio: "ignore" });
-  stack.adopt(once(supervisord, "exit"), async (exited) => {
+  const exited = once(supervisord, "exit");
+  stack.defer(async () => {
     supervisord.kill();
     await exited;
   });

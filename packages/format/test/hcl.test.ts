@@ -95,7 +95,9 @@ describe("the printer", () => {
     });
     const values = fc.dictionary(text, fc.oneof(text, fc.integer(), fc.array(fc.oneof(text, fc.boolean()))));
     fc.assert(
-      fc.property(values, (value: HclObject) => void expect(read(writeHcl({ value }))).toEqual({ value })),
+      fc.property(values, (value: HclObject) => {
+        expect(read(writeHcl({ value }))).toEqual({ value });
+      }),
       { seed: 1 },
     );
   });

@@ -110,7 +110,8 @@ function instances(services: readonly TemplateService[], args: readonly unknown[
   }));
 }
 
-function metadataOf({ Items: _, ...metadata }: TemplateVariable): Typed {
+function metadataOf(variable: TemplateVariable): Typed {
+  const { Items: _, ...metadata } = variable;
   return new Typed(metadata.Path, metadata);
 }
 
