@@ -43,6 +43,9 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     ...table("content-writes", () => import("./content/consensus.ts")),
     ...table("content-faults", () => import("./content/faults.ts")),
   },
+  nomad: table("nomad", () => import("./nomad/suite.ts")),
+  units: table("units", () => import("./units.ts")),
+  supervisor: table("supervisor", () => import("./supervisor.ts")),
   groups: { groups: async (scope) => ({ groups: await measureGroups(scope) }) },
   snapshots: { snapshots: async (scope) => ({ snapshots: await measureSnapshots(scope) }) },
   losses: {
