@@ -101,8 +101,17 @@ const driver: Fill = (object) =>
     seLinuxMount: false,
   });
 
+/** Gives `owner.template` the defaults that a ReplicaSet's template gets. */
+function podTemplate(owner: Json): void {
+  const { template } = owner;
+  if (template === undefined) return;
+  const replicaSet = { apiVersion: "apps/v1", kind: "ReplicaSet", metadata: { name: "" }, spec: { template } };
+  owner["template"] = withDefaults(replicaSet).spec.template;
+}
+
 const replicationController: Fill = (object) => {
   const spec = part(object, "spec");
+  podTemplate(spec);
   const labels = mapAt(spec, "template", "metadata", "labels");
   fill(spec, { replicas: 1 });
   if (Object.keys(mapAt(spec, "selector")).length === 0 && Object.keys(labels).length > 0)
@@ -131,6 +140,7 @@ const fills: Readonly<Record<string, Fill>> = {
     fill(part(object, "status"), { phase: "Pending" });
   },
   "/Pod": addressLists,
+  "/PodTemplate": podTemplate,
   "/ReplicationController": replicationController,
   "admissionregistration.k8s.io/MutatingAdmissionPolicy": policy,
   "admissionregistration.k8s.io/MutatingWebhookConfiguration": webhooks,

@@ -6,6 +6,7 @@ const compiler = new ExpressionCompiler(["self"]);
 const self = { list: [3n, 1n, 2n], map: { a: 1n, b: 2n }, text: "one-two-one", version: "v1.2" };
 
 const holds: readonly string[] = [
+  "true && (self.text.startsWith('ldap://') || self.text.startsWith('one')) // a comment",
   "has([self][0].map.a) && !has([self][0].map.c)",
   "!(has(self.missing) && true)",
   "(1 + 2) * -(3 - 4) == 3 ? (self.text.matches(r'''^\\w+-''')) : (false)",

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { builtinKinds } from "../../src/kinds.ts";
 import { adminClient, type Client } from "../support/client.ts";
 import { startTestFace, type TestFace } from "../support/test-face.ts";
 
@@ -54,3 +55,24 @@ test("a v1 autoscaler defaults to 80% CPU", async () => {
     spec: { metrics: [{ resource: { name: "cpu", target: { averageUtilization: 80 } } }] },
   });
 });
+
+test("the templates of ReplicationControllers and PodTemplates get a pod's defaults", async () => {
+  const template = { metadata: { labels: { app: "a" } }, spec: { containers: [{ name: "a", image: "a:1" }] } };
+  const defaulted = { template: { spec: { containers: [{ imagePullPolicy: "IfNotPresent" }] } } };
+  const create = (plural: string, fields: object) =>
+    ask(`/api/v1/namespaces/default/${plural}`, { method: "POST", body: { metadata: { name: "a" }, ...fields } });
+  expect((await create("replicationcontrollers", { spec: { template } })).json).toMatchObject({ spec: defaulted });
+  expect((await create("podtemplates", { template })).json).toMatchObject(defaulted);
+});
+
+test.for(builtinKinds)(
+  "an empty $version $kind causes no internal error",
+  async ({ group, version, plural, isNamespaced }) => {
+    const root = group === "" ? "/api" : `/apis/${group}`;
+    const path = `${root}/${version}${isNamespaced ? "/namespaces/default" : ""}/${plural}?dryRun=All`;
+    for (const spec of [undefined, { template: {} }])
+      expect((await ask(path, { method: "POST", body: { metadata: { name: "empty" }, spec } })).status).toBeLessThan(
+        500,
+      );
+  },
+);

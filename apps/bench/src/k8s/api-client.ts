@@ -1,0 +1,40 @@
+import type { IncomingMessage } from "node:http";
+import { Agent, request } from "node:https";
+
+/** A minimal Kubernetes client over keep-alive connections. */
+export class ApiClient implements Disposable {
+  readonly #agent: Agent;
+  readonly #server: URL;
+  readonly #authorization: string;
+
+  constructor(kubeconfig: string) {
+    const field = (name: string): string => new RegExp(`${name}: "?([^\\s"]+)`).exec(kubeconfig)?.[1] ?? "";
+    this.#agent = new Agent({ keepAlive: true, ca: Buffer.from(field("certificate-authority-data"), "base64") });
+    this.#server = new URL(field("server"));
+    this.#authorization = `Bearer ${field("token")}`;
+  }
+
+  /** Resolves when the response headers arrive. Rejects on an error status. */
+  open(method: string, path: string, body?: Buffer): Promise<IncomingMessage> {
+    const { hostname: host, port } = this.#server;
+    const headers = { authorization: this.#authorization };
+    return new Promise((resolve, reject) => {
+      request({ agent: this.#agent, host, port, method, path, headers }, (response) => {
+        if ((response.statusCode ?? 0) < 300) resolve(response);
+        else reject(new Error(`${method} ${path} failed with status ${response.resume().statusCode}`));
+      })
+        .on("error", reject)
+        .end(body);
+    });
+  }
+
+  /** Resolves when the whole response has been received. */
+  async call(method: string, path: string, body?: Buffer): Promise<void> {
+    const response = await this.open(method, path, body);
+    await new Promise((resolve, reject) => response.on("end", resolve).on("error", reject).resume());
+  }
+
+  [Symbol.dispose](): void {
+    this.#agent.destroy();
+  }
+}
