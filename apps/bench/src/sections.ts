@@ -46,6 +46,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
   nomad: table("nomad", () => import("./nomad/suite.ts")),
   units: table("units", () => import("./units.ts")),
   supervisor: table("supervisor", () => import("./supervisor.ts")),
+  k8s: table("k8s", () => import("./k8s/suite.ts")),
   groups: { groups: async (scope) => ({ groups: await measureGroups(scope) }) },
   snapshots: { snapshots: async (scope) => ({ snapshots: await measureSnapshots(scope) }) },
   losses: {
