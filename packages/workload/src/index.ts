@@ -55,3 +55,4 @@ export { demandOf } from "./core/scheduler/demand.ts";
 export * from "./contract/local-volume.ts";
 export * from "./core/admission/index.ts";
 export { withJobSelector } from "./core/controllers/job/job-pod.ts";
+export { derivedUid } from "./driver/derived-uid.ts";

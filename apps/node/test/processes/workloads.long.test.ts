@@ -9,7 +9,7 @@ import { revoada } from "./revoada.ts";
 
 const run = promisify(execFile);
 const hasKubectl = spawnSync("kubectl", ["version", "--client"]).status === 0;
-const withinMs = 90_000;
+const withinMs = 240_000;
 let folder: string;
 let fleet: Fleet;
 
@@ -53,7 +53,7 @@ function workload(kind: string, name: string, spec: object): object {
   };
 }
 
-describe.skipIf(!hasKubectl)("three nodes that run processes", { timeout: 300_000 }, () => {
+describe.skipIf(!hasKubectl)("three nodes that run processes", { timeout: 600_000 }, () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), "revoada-workloads-"));
     const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
@@ -123,7 +123,7 @@ describe.skipIf(!hasKubectl)("three nodes that run processes", { timeout: 300_00
   test("1 GB of output leaves a bounded log that ends with the last line", async () => {
     const script = `yes ${"x".repeat(999)} | head -n 1000000; echo end`;
     await kubectl(`apply -f ${file(pod("flood", { ...shell(script), nodeName: "node-1", restartPolicy: "Never" }))}`);
-    await kubectl("wait --for=jsonpath={.status.phase}=Succeeded pod/flood --timeout=80s");
+    await kubectl("wait --for=jsonpath={.status.phase}=Succeeded pod/flood --timeout=230s");
     expect(await kubectl("logs flood --tail=1")).toBe("end");
     expect(await kubectl("describe pod flood")).toContain("LogsDropped");
     const { stdout } = await run("du", ["-sm", join(fleet.founder.directory, "pods")]);

@@ -17,6 +17,7 @@ import { isPassive, isPassiveKind } from "../core/engine/passive.ts";
 import { scheduling } from "../core/engine/triggers.ts";
 import { refText, refTo } from "../helpers/objects.ts";
 import type { ObjectMeta } from "../types/meta.ts";
+import { derivedUid } from "./derived-uid.ts";
 
 /** An owner reference with an invalid name refers to no object. */
 async function readOwner(objects: ObjectCatalog, ref: ResourceRef): Promise<CatalogObject | undefined> {
@@ -96,9 +97,10 @@ export class Mirror {
     this.#engine.observe(ref, item);
     if (fault === undefined) return this.#wantOwners(item.object.metadata);
     this.#logger.warn("ignoring an invalid object", { object: text, fault });
-    const { object } = item;
+    // `kubectl describe` finds events by uid.
+    const about = { ...item.object, metadata: { uid: derivedUid(source), ...item.object.metadata } };
     const component = "controllers";
-    this.#engine.report({ about: object, type: "Warning", reason: "InvalidObject", message: fault, component });
+    this.#engine.report({ about, type: "Warning", reason: "InvalidObject", message: fault, component });
   }
 
   change(change: ObjectChange): void {
