@@ -55,7 +55,9 @@ const isSecondRun = (pod: Pod) => isPodReady(pod) && pod.status?.containerStatus
 
 async function call(request: AgentCall): Promise<string> {
   await using stream = await fixture.agent.open(request);
-  return (await Array.fromAsync(stream.receive(), ({ bytes }) => Buffer.from(bytes).toString())).join("");
+  let text = "";
+  for await (const { bytes } of stream.receive()) text += Buffer.from(bytes).toString();
+  return text;
 }
 
 describe("a face worker", () => {
