@@ -1,5 +1,6 @@
 import type { PlainValue, ResourceRef, Revision } from "@revoada/fabric";
 import type { Column } from "@revoada/face-k8s/kinds";
+import type { Pod } from "@revoada/workload";
 import { objectOf, type KnownKind } from "./kinds.ts";
 import { oneLine } from "./output.ts";
 
@@ -17,6 +18,16 @@ export interface ResourceTableOptions {
   /** With a column for the namespace. */
   readonly withNamespace: boolean;
   readonly nowMs: () => number;
+}
+
+const waitReasons: ReadonlySet<string> = new Set(["WaitingForFormerPod", "WaitingForSessionEnd"]);
+
+/** Lines below the table that explain why a singleton is not replaced yet. */
+function waitNotes({ ref, value }: ShownResource): readonly string[] {
+  const conditions = ref.kind === "Pod" ? (value as Partial<Pod>).status?.conditions : undefined;
+  return (conditions ?? [])
+    .filter(({ reason = "" }) => waitReasons.has(reason))
+    .map(({ message = "" }) => oneLine(`${ref.name}: ${message}`));
 }
 
 /** Resources of one kind in the columns of kubectl, one row after another. The first rows set the widths. */
@@ -40,7 +51,7 @@ export class ResourceTable {
         .map((cell, column) => cell.padEnd(widths[column] ?? 0))
         .join("   ")
         .trimEnd();
-    return `${lines.map(render).join("\n")}\n`;
+    return `${[...lines.map(render), ...resources.flatMap(waitNotes)].join("\n")}\n`;
   }
 
   /** Unlike kubectl, always shows a pod's node. */

@@ -24,8 +24,6 @@ export interface FleetOptions {
 }
 
 export type { Daemon, DaemonHost } from "./process.ts";
-export { nameLogBook, Programs, type MachineLoss, type WorkloadResult } from "./machine-loss.ts";
-export { applyManifests } from "./manifests.ts";
 export { until } from "./waiting.ts";
 export { isDefiniteRefusal, readEntries, Writers, writtenNamespace } from "./writers.ts";
 
