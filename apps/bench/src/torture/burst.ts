@@ -49,12 +49,13 @@ async function drain(chunks: AsyncIterable<unknown>): Promise<void> {
 /** Asks the leader of a cluster that has just formed for many writes at once. */
 export async function burst(options: BurstOptions): Promise<BurstFigures> {
   const { directory, signal, callers, large, busy } = options;
-  await using fleet = new Fleet({ directory, size: 3 });
+  // Not detached: Linux schedules by session, and the busy threads must compete with the daemons.
+  await using fleet = new Fleet({ directory, size: 3, hostOf: () => ({ detached: false }) });
   await fleet.form();
   const before = await fleet.whole({ alive: 3 });
   signal.throwIfAborted();
-  const burners = Array.from({ length: busy }, () => new Worker("for (;;);", { eval: true }));
   const clients = await connectAll(before.daemon, Math.min(connections, callers));
+  const burners = Array.from({ length: busy }, () => new Worker("for (;;);", { eval: true }));
   try {
     const { refused, ...figures } = await ask(clients, callers, large);
     const after = await fleet.leader();
@@ -70,8 +71,11 @@ export async function burst(options: BurstOptions): Promise<BurstFigures> {
   }
 }
 
-function connectAll(daemon: Daemon, count: number): Promise<readonly NodeClient[]> {
-  return Promise.all(Array.from({ length: count }, () => connectNode(daemon.directory)));
+/** Connects one at a time: on a busy host, the last of many simultaneous connections would time out before the burst starts. */
+async function connectAll(daemon: Daemon, count: number): Promise<readonly NodeClient[]> {
+  const clients: NodeClient[] = [];
+  while (clients.length < count) clients.push(await connectNode(daemon.directory));
+  return clients;
 }
 
 async function ask(
