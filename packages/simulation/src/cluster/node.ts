@@ -409,6 +409,9 @@ export class SimulatedNode {
       disk: this.disk,
       logStore: () => observedLog(this.#openLog(host, String((opened += 1))), this.id, this.#world.monitor),
       codec: commandCodec,
+      // As in the daemon.
+      coalesceProposals: true,
+      limits: { commitNoticeDelayMs: 3, minSnapshotIntervalMs: 3_000 },
       electionTimeoutMs: strategy.electionTimeoutMs,
       snapshotIntervalEntries: strategy.snapshotIntervalEntries,
       ...(parts.founding
