@@ -127,6 +127,8 @@ function checkCounter(name: string, value: number | undefined): void {
 }
 
 const mebibyte = 1_048_576;
+/** Records per compaction command. Every replica applies one without yielding to the event loop. */
+const sweepRecords = 1_024;
 
 class LocalFront implements CatalogFront {
   readonly leases: Leases;
@@ -273,7 +275,7 @@ class LocalFront implements CatalogFront {
     for (;;) {
       options.signal?.throwIfAborted();
       const outcome = await this.#propose(
-        { type: "compact", revision, sweep: catalogLimits.sweep, ...fence },
+        { type: "compact", revision, sweep: sweepRecords, ...fence },
         signalOf(options.signal),
       );
       if (outcome.type !== "compacted") throw unexpected(outcome);

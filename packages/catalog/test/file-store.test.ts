@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import {
+import fs, {
   closeSync,
   copyFileSync,
   mkdirSync,
@@ -13,6 +13,7 @@ import {
   writeFileSync,
   writeSync,
 } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -21,7 +22,7 @@ import { localCatalog } from "@revoada/catalog";
 import { fileStore } from "@revoada/catalog/file";
 import type { FabricError, MachineStore } from "@revoada/fabric";
 import { open } from "lmdb";
-import { afterAll, describe, expect, test } from "vitest";
+import { afterAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { all, put, show, text } from "./support.ts";
 
 const root = mkdtempSync(join(tmpdir(), "revoada-file-store-"));
@@ -251,6 +252,59 @@ describe("a store in a file", () => {
     await expect(fileStore({ directory })).rejects.toEqual(corrupt);
     await using empty = await fileStore({ directory, damaged: "replace" });
     set(empty, "a", "1");
+  });
+
+  test("that is large is verified in the background, which reports damage that no read has met", async () => {
+    const directory = fresh();
+    const store = await fileStore({ directory });
+    for (let index = 0; index < 18; index++) set(store, `k${index}`, "x".repeat(1_000_000));
+    await store.close();
+    const descriptor = openSync(join(directory, "data.mdb"), "r+");
+    writeSync(descriptor, "y", 9_500_000);
+    closeSync(descriptor);
+    const damage = Promise.withResolvers<FabricError>();
+    await using _reopened = await fileStore({ directory, onDamage: damage.resolve });
+    expect(await damage.promise).toMatchObject({ code: "CATALOG_STORE_CORRUPT" });
+  });
+
+  test("that is new syncs every directory that gained an entry", async () => {
+    const synced: number[] = [];
+    const spy = vi
+      .spyOn(fs, "fsyncSync")
+      .mockImplementation((descriptor) => void synced.push(fs.fstatSync(descriptor).ino));
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      spy.mockRestore();
+      syncBuiltinESMExports();
+    });
+    const parent = fresh();
+    const directory = join(parent, "store");
+    await using _store = await fileStore({ directory });
+    expect(synced).toEqual([directory, parent, root, directory].map((path) => fs.statSync(path).ino));
+  });
+
+  test("stops its idle writer thread unless a view is open, and flushes with a new one", async () => {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const started = once(process, "worker");
+    await using store = await fileStore({ directory: fresh(), cacheBytes: 1 });
+    const write = (key: string, value: string) => {
+      set(store, key, value);
+      return store.flush();
+    };
+    await write("a", "1");
+    const [worker] = await started;
+    const view = store.view();
+    for (const value of ["2", "3", "4"]) {
+      vi.advanceTimersByTime(20_000);
+      await write("a", value);
+    }
+    expect(view.get("t", text("a"))).toEqual(text("1"));
+    view.dispose();
+    vi.advanceTimersByTime(20_000);
+    await once(worker, "exit");
+    await write("b", "5");
+    expect([valueOf(store, "a"), valueOf(store, "b")]).toEqual(["4", "5"]);
   });
 
   test("with a transient read error reopens intact", async () => {

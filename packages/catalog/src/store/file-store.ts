@@ -55,6 +55,8 @@ export interface FileStoreOptions {
 }
 
 const mebibyte = 1_048_576;
+/** The writer thread holds about 10 MiB, so it is stopped after this long without work. */
+const idleThreadMs = 15_000;
 /** Files up to this size are verified before use, larger ones in the background. */
 const checkedAtOnceBytes = 16 * mebibyte;
 /** Bytes verified per request to the writer thread, which bounds how long a flush waits. */
@@ -168,6 +170,7 @@ class FileStore implements MachineStore {
   readonly #readers = new Map<number, number>();
   /** Started when there is something to write. */
   #thread: WriterThread | undefined;
+  readonly #idleTimer = setTimeout(() => this.#stopIdleThread(), idleThreadMs).unref();
   #stored: StoredTrees;
   #active = new Memtable();
   /** The memtable that is being flushed, or whose flush failed. */
@@ -180,6 +183,8 @@ class FileStore implements MachineStore {
   #damage: CatalogStoreCorruptError | undefined;
   /** The last flush failed. Suppresses repeated log lines. */
   #isFailing = false;
+  /** A failed replacement may have left a newer header in the file, until the next flush overwrites it. */
+  #hasDoubtfulHeader = false;
   #isReplacing = false;
   #transacting = false;
   #closing: Promise<void> | undefined;
@@ -262,12 +267,12 @@ class FileStore implements MachineStore {
     this.#check();
     if (this.#isReplacing) throw new InvariantError("store: another replacement is in progress");
     this.#isReplacing = true;
-    const writing = this.#writing();
+    const writer = this.#writer();
     return new FileReplacement({
       check: () => this.#check(),
-      fill: async (image) => void (await writing.ask({ type: "fill", image, oldest: this.#oldestRead() })),
+      fill: async (image) => void (await writer.ask({ type: "fill", image, oldest: this.#oldestRead() })),
       commit: () => this.#replaceAll(),
-      abandon: () => writing.ask({ type: "abandon" }).then(() => undefined),
+      abandon: () => writer.ask({ type: "abandon" }).then(() => undefined),
       ended: () => (this.#isReplacing = false),
     });
   }
@@ -291,6 +296,7 @@ class FileStore implements MachineStore {
       if (this.#damage === undefined) await this.#flush();
     } finally {
       for (const view of this.#views) view.dispose();
+      clearTimeout(this.#idleTimer);
       await this.#thread?.close();
       this.#file.close();
       await this.#lock.release();
@@ -309,7 +315,7 @@ class FileStore implements MachineStore {
     await nextTurn();
     await this.#idle();
     this.#nextFlush = undefined;
-    await this.#alone(() => this.#write());
+    await this.#exclusively(() => this.#write());
   }
 
   async #idle(): Promise<void> {
@@ -317,7 +323,7 @@ class FileStore implements MachineStore {
   }
 
   /** Runs the only operation that may change the file's generation. */
-  #alone(work: () => Promise<void>): Promise<void> {
+  #exclusively(work: () => Promise<void>): Promise<void> {
     this.#flushing = work().finally(() => {
       this.#flushing = undefined;
     });
@@ -327,9 +333,11 @@ class FileStore implements MachineStore {
   /** Switches to the filled replacement and drops all earlier transactions. */
   async #replaceAll(): Promise<void> {
     await this.#idle();
-    await this.#alone(async () => {
-      const header = (await this.#writing().ask({ type: "replace", oldest: this.#oldestRead() })) as Header;
+    await this.#exclusively(async () => {
+      this.#hasDoubtfulHeader = true;
+      const header = (await this.#writer().ask({ type: "replace", oldest: this.#oldestRead() })) as Header;
       this.#stored = this.#stateOf(header);
+      this.#hasDoubtfulHeader = false;
       this.#active = new Memtable();
       this.#frozen = undefined;
       this.#committed = this.#snapshot();
@@ -339,9 +347,20 @@ class FileStore implements MachineStore {
     });
   }
 
-  #writing(): WriterThread {
+  #writer(): WriterThread {
     this.#thread ??= new WriterThread(this.#path);
+    this.#idleTimer.refresh();
     return this.#thread;
+  }
+
+  /** A new thread treats everything outside the current generation as free, so no view, replacement or unfinished flush may depend on the old one. */
+  #stopIdleThread(): void {
+    if (this.#views.size > 0 || this.#isReplacing || this.#frozen !== undefined || this.#hasDoubtfulHeader) {
+      this.#idleTimer.refresh();
+      return;
+    }
+    void this.#thread?.close();
+    this.#thread = undefined;
   }
 
   #flushInBackground(): void {
@@ -362,8 +381,9 @@ class FileStore implements MachineStore {
     const frozen = this.#frozen as Memtable;
     try {
       const order = { type: "write", image: frozen.image(), oldest: this.#oldestRead() } as const;
-      const header = (await this.#writing().ask(order)) as Header;
+      const header = (await this.#writer().ask(order)) as Header;
       this.#stored = this.#stateOf(header);
+      this.#hasDoubtfulHeader = false;
     } catch (error) {
       this.#failed(error);
       throw error;
@@ -387,7 +407,7 @@ class FileStore implements MachineStore {
   async #verify(): Promise<void> {
     const view = this.view();
     try {
-      while (this.#closing === undefined && (await this.#writing().ask({ type: "verify", bytes: checkedBytes })));
+      while (this.#closing === undefined && (await this.#writer().ask({ type: "verify", bytes: checkedBytes })));
     } catch (error) {
       if (isFabricError(error, "CATALOG_STORE_CORRUPT")) this.#foundDamage(error);
       else this.#logger.warn("failed to verify the store", { error });
