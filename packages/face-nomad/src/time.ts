@@ -1,5 +1,5 @@
 // Durations and most timestamps of the API are in nanoseconds.
-export const millisecond = 1e6;
+const millisecond = 1e6;
 export const second = 1e9;
 export const minute = 60e9;
 export const hour = 3600e9;

@@ -5,6 +5,7 @@
  */
 import type { AgentFrame, RunStatus } from "@revoada/fabric";
 import {
+  type ContainerStatus,
   type FaceWorker,
   type FaceWorkerContext,
   type Pod,
@@ -36,6 +37,14 @@ async function answer(runner: AllocationRunner, call: Exclude<WorkerCall, { verb
     case "signal":
       return Promise.all(runner.running(call.task).map((task) => task.signal(call.signal)));
   }
+}
+
+/** A task that was told to stop has not failed, whatever its exit code. */
+function asCompleted(container: ContainerStatus): ContainerStatus {
+  const terminated = container.state?.terminated;
+  return terminated === undefined
+    ? container
+    : { ...container, state: { terminated: { ...terminated, reason: "Completed" } } };
 }
 
 class AllocationWorker implements FaceWorker {
@@ -101,7 +110,7 @@ class AllocationWorker implements FaceWorker {
             : this.#agent.runs().size > 0
               ? "Running"
               : "Pending",
-      ...(status === "complete" ? { reason: "Completed" } : {}),
+      ...(status === "complete" ? { containerStatuses: (derived.containerStatuses ?? []).map(asCompleted) } : {}),
       conditions: [...others, ...withCondition(before, ready, timestamp(this.#agent.clock.wallMs()))],
     };
   }

@@ -76,7 +76,7 @@ test("a token stops working when it expires", async () => {
   const nomad = await bootstrapped(new Cluster(clock));
   nomad.token = await tokenFor(nomad, 'node { policy = "read" }', { ExpirationTTL: "1m" });
   await nomad.get("nodes");
-  await clock.advance(60_000);
+  clock.advance(60_000);
   await expect(nomad.get("nodes")).rejects.toThrow("expired");
 });
 

@@ -41,7 +41,7 @@ class Simulated extends Cluster {
   }
 
   async pass(seconds: number) {
-    await this.clock.advance(seconds * 1000);
+    this.clock.advance(seconds * 1000);
     await this.settle();
   }
 

@@ -50,7 +50,8 @@ onLinux("the lifecycle of tasks", () => {
     const done = await reaches("complete");
     expect(await nomad.get(`client/fs/cat/${done.ID}?path=alloc/order`)).toBe("before\nt\nafter\n");
     expect(types(done, "side")).toContain("Killed");
-    expect((await nomad.objects("Pod"))[0].status.phase).toBe("Succeeded");
+    const [{ status }] = await nomad.objects("Pod");
+    expect([status.phase, status.containerStatuses.at(-1).state.terminated.reason]).toEqual(["Succeeded", "Completed"]);
   });
 
   test("a failed prestart task keeps the main task from starting", async () => {

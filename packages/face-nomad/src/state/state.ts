@@ -17,7 +17,7 @@ export function indexScope(table: TableName, index: string, value: string): stri
 }
 
 /** The scopes that contain a row. */
-export function scopesOf<Name extends TableName>(table: Name, row: Rows[Name]): readonly string[] {
+function scopesOf<Name extends TableName>(table: Name, row: Rows[Name]): readonly string[] {
   const indexed = Object.entries(schemas[table].indexes(row)).flatMap(([index, value]) =>
     value === undefined ? [] : [indexScope(table, index, value)],
   );

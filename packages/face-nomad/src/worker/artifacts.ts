@@ -22,7 +22,7 @@ async function download(url: URL, headers: Record<string, string>, signal: Abort
   const response = await fetch(url.origin + url.pathname + url.search, {
     headers: { ...login, ...headers },
     signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
-  }).catch((error: Error) => Promise.reject(error.cause ?? error));
+  }).catch((error: Error) => Promise.reject(error.cause instanceof Error ? error.cause : error));
   if (!response.ok) {
     await response.body?.cancel();
     throw new Error(`bad response code: ${response.status}`);

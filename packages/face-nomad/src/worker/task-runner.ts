@@ -313,7 +313,11 @@ export class TaskRunner {
     const signals = changed
       .filter(({ ChangeMode }) => ChangeMode === "signal")
       .map(({ ChangeSignal }) => ChangeSignal || "SIGHUP");
-    for (const name of new Set(signals)) await this.signal(name, "Template re-rendered");
+    for (const name of new Set(signals))
+      await this.signal(name, "Template re-rendered").catch((error: unknown) => {
+        // A task that has just exited reads the new files when it restarts.
+        if (!isFabricError(error, "RUNTIME_NOT_RUNNING")) throw error;
+      });
     for (const { ChangeMode, ChangeScript } of changed)
       if (ChangeMode === "script" && ChangeScript !== null) await this.#runScript(ChangeScript);
   }
