@@ -154,10 +154,8 @@ test("a watcher that is up to date gets its events without reading the store", a
   const { store, reads } = countingStore();
   using catalog = localCatalog({ store });
   const range = resourceRange({ group: "", kind: "Pod" });
-  const next = catalog
-    .watch({ ...range, signal: new AbortController().signal })
-    [Symbol.asyncIterator]()
-    .next();
+  const batches = catalog.watch({ ...range, signal: new AbortController().signal });
+  const next = batches[Symbol.asyncIterator]().next();
   for (const kind of ["Job", "Service", "Pod"]) {
     const put = { type: "put", key: resourceKey({ kind, name: "a" }), value: Uint8Array.of(1) } as const;
     await catalog.txn({ compare: [], then: [put], else: [] });

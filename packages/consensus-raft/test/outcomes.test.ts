@@ -473,6 +473,7 @@ test("what was appended and then overtaken, by another's entries or by a snapsho
     leaderWaitMs: 4 * T,
     dispatch: (event) => void (event.type === "propose" && offers.push(event.id)),
     watch() {},
+    isCoalescing: () => false,
     isLeader: () => true,
     leader: () => undefined,
     notLeader: () => new Error("never asked"),

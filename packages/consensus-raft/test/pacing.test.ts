@@ -57,8 +57,9 @@ test("forwarded proposals and follower reads do not wait for commitNoticeDelayMs
 
 test("coalesced proposals wait for the leader's write in flight, but no longer than a heartbeat interval", async () => {
   const world = new World();
-  let blocked: PromiseWithResolvers<void> | undefined;
-  const disk = memoryDisk({ onOperation: () => blocked?.promise });
+  const blocked = Promise.withResolvers<void>();
+  let isBlocked = false;
+  const disk = memoryDisk({ onOperation: () => (isBlocked ? blocked.promise : undefined) });
   const { consensus } = await world.form([1], () => ({ disk, coalesceProposals: true }));
   await world.clock.advanceAsync(1_000);
   const before = consensus.status().lastIndex;
@@ -68,7 +69,7 @@ test("coalesced proposals wait for the leader's write in flight, but no longer t
     proposals.push(consensus.propose("w"));
     await world.clock.advanceAsync(1);
   };
-  blocked = Promise.withResolvers();
+  isBlocked = true;
   for (let count = 0; count < 3; count++) await propose();
   expect(appended()).toBe(1);
   await world.clock.advanceAsync(30);

@@ -57,17 +57,16 @@ export async function measure({ quick, say }: Scope): Promise<string> {
 async function fill(leader: Daemon, from: number, to: number): Promise<void> {
   const { face } = await leader.client();
   const data = { value: "x".repeat(payloadBytes) };
-  let next = from;
-  const writer = async (): Promise<void> => {
-    while (next < to) {
-      const items = Array.from({ length: objectsPerApply }, () => {
-        const metadata = { name: `caller-${next++}`, namespace: "default" };
+  const writer = async (start: number): Promise<void> => {
+    for (let first = start; first < to; first += 2 * objectsPerApply) {
+      const items = Array.from({ length: objectsPerApply }, (_, index) => {
+        const metadata = { name: `caller-${first + index}`, namespace: "default" };
         return { apiVersion: "v1", kind: "ConfigMap", metadata, data };
       });
       await face.apply({ format: "json", body: Buffer.from(JSON.stringify(items)) });
     }
   };
-  await Promise.all([writer(), writer()]);
+  await Promise.all([writer(from), writer(from + objectsPerApply)]);
 }
 
 /** The median of the first ten pages. */

@@ -183,7 +183,8 @@ export class Memtable {
     let limit = 0;
     for (let level = levels - 1; level >= 0; level--) {
       let next = words[node + nextAt + level] as number;
-      while (next !== limit && (key === undefined || this.#compare(next, length) < 0)) {
+      while (next !== limit) {
+        if (key !== undefined && this.#compare(next, length) >= 0) break;
         node = next;
         next = words[node + nextAt + level] as number;
       }
