@@ -89,8 +89,8 @@ export function parseImageName(text: string): ImageName {
 /** The name by which a pod refers to an image; the inverse of {@link parseImageName}. */
 export function formatImageName({ repository, reference }: ImageName): string {
   const [, host, port, name] = /^([^/_]*\.[^/_]*|localhost)(?:_(\d+))?\/(.*)$/.exec(repository) ?? [];
-  const isForeign = host !== undefined && (host !== "docker.io" || name?.includes("/") === true);
-  const path = isForeign
+  const hasHost = host !== undefined && (host !== "docker.io" || name?.includes("/") === true);
+  const path = hasHost
     ? `${host}${port === undefined ? "" : `:${port}`}/${name}`
     : `${clusterRegistryHost}/${repository}`;
   return `${path}${isDigest(reference) ? "@" : ":"}${reference}`;

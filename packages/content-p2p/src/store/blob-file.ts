@@ -154,6 +154,7 @@ export class BlobFile {
   async replace(handle: FileHandle): Promise<void> {
     const old = this.#handle;
     this.#handle = handle;
+    this.#syncing = Promise.resolve();
     this.#present.fill(1);
     this.#missing = 0;
     await old.close();

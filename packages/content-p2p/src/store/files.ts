@@ -24,5 +24,9 @@ export async function readAt(file: FileHandle, buffer: Buffer, position: number)
 
 export async function syncDirectory(path: string): Promise<void> {
   const directory = await open(path, "r");
-  await directory.sync().finally(() => directory.close());
+  try {
+    await directory.sync();
+  } finally {
+    await directory.close();
+  }
 }
