@@ -232,7 +232,6 @@ export class Download {
     if (type === "missing") return source.failed(nowMs, false);
     if (type === "busy") {
       source.pausedUntilMs = nowMs + Math.max(2 * tickMs, this.#sources.latencyMs);
-      source.isSlow = true;
       return;
     }
     const to = this.#sources.add(readPeers(response));
