@@ -16,11 +16,6 @@ const withinMs = 60_000;
 /** The failover times after one machine failure. */
 export type WorkloadResult = DemonstrationResult["workloads"];
 
-/** Takes a machine away, and resolves with when that was, on the monotonic clock. */
-export type MachineLoss = (machine: Daemon) => Promise<number>;
-
-const cutPower: MachineLoss = (machine) => machine.cutPower();
-
 /** Configures the file to which the singleton appends its time and pid. */
 export async function nameLogBook(fleet: Fleet, file: string): Promise<void> {
   const settings = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "log-book", namespace }, data: { file } };
@@ -53,10 +48,7 @@ export class Programs implements AsyncDisposable {
   }
 
   /** Kills the singleton's machine and waits until its pods are replaced. */
-  async loseMachine(
-    progress: Progress,
-    lose: MachineLoss = cutPower,
-  ): Promise<{ readonly victim: Daemon; readonly result: WorkloadResult }> {
+  async loseMachine(progress: Progress): Promise<{ readonly victim: Daemon; readonly result: WorkloadResult }> {
     const before = await this.untilReady();
     const writer = before.find((pod) => isNamed(pod, singleton)) as Pod;
     const lost = before.filter((pod) => pod.spec.nodeName === writer.spec.nodeName);
@@ -69,7 +61,7 @@ export class Programs implements AsyncDisposable {
       `losing the machine ${machine.name}, with ${lost.map(({ metadata }) => metadata.name).join(" and ")} on it`,
     );
     const failedBefore = visitors.failed;
-    const lostMs = await lose(machine);
+    const lostMs = await machine.cutPower();
     await until("the loss to be noticed", withinMs, async () =>
       this.#pods.ready(webServer).some(({ metadata }) => lost.some((pod) => pod.metadata.uid === metadata.uid))
         ? undefined
