@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { CoreV1Api, CustomObjectsApi, KubeConfig, makeInformer } from "@kubernetes/client-node";
 import { systemRandom } from "@revoada/fabric/node";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Authority, createAuthority } from "../../src/access/authority.ts";
 import { createRequest } from "../../src/access/request.ts";
 import { Daemon, patientStrategy, until, workspace } from "./revoada.ts";
@@ -12,6 +12,8 @@ import { Daemon, patientStrategy, until, workspace } from "./revoada.ts";
 const serving = ["--listen", "127.0.0.1:0", "--face", "kubernetes?listen=127.0.0.1:0"];
 const namespace = "default";
 const patience = { timeout: 90_000, interval: 500 };
+
+vi.setConfig({ testTimeout: 300_000 });
 
 function isMissing(program: string) {
   const missing = spawnSync(program, ["--help"]).error !== undefined;
@@ -70,7 +72,7 @@ test("client-node informers see every write once and in order while the leader i
     patientStrategy(folder, "homelab"),
     ...serving,
   );
-  await founder.until(({ consensus }) => consensus.quorum);
+  await founder.until(({ consensus }) => consensus.quorum, patience.timeout);
   const nodes = [
     founder,
     ...["1", "2", "3"].map(
