@@ -1,7 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { createHash } from "node:crypto";
 import {
-  formatResourceRef,
   isFabricError,
   type CatalogObject,
   type ObjectCatalog,
@@ -11,6 +9,7 @@ import {
   type ResourceSelector,
   type Revision,
 } from "@revoada/fabric";
+import { derivedUid } from "@revoada/workload";
 import { isMap, type Json, type KubeObject } from "../api/object.ts";
 import { tooLargeVersion } from "../api/status.ts";
 import { inStoredVersion, inVersion } from "../kinds/conversion.ts";
@@ -42,21 +41,6 @@ export type Freshness = "newest" | "any" | { readonly notBefore: Revision };
 /** The number of objects per catalog read. */
 const pageSize = 1000;
 const conversionBatch = 50;
-
-/** A stable uid for objects that another face stored without one. */
-function uidOf({ ref, createRevision }: CatalogObject): string {
-  const hex = createHash("sha256")
-    .update(`${formatResourceRef(ref)} ${createRevision}`)
-    .digest("hex");
-  const variant = ((Number.parseInt(hex.slice(16, 18), 16) & 0x3f) | 0x80).toString(16);
-  return [
-    hex.slice(0, 8),
-    hex.slice(8, 12),
-    `8${hex.slice(13, 16)}`,
-    `${variant}${hex.slice(18, 20)}`,
-    hex.slice(20, 32),
-  ].join("-");
-}
 
 /** Reads and writes catalog objects in their API representation. */
 export class Store {
@@ -127,7 +111,7 @@ export class Store {
         ...metadata,
         name: ref.name,
         ...(ref.namespace === undefined ? {} : { namespace: ref.namespace }),
-        ...(metadata["uid"] === undefined ? { uid: uidOf(stored) } : {}),
+        ...(metadata["uid"] === undefined ? { uid: derivedUid(stored) } : {}),
         ...(metadata["creationTimestamp"] === undefined ? { creationTimestamp: null } : {}),
         resourceVersion: String(revision),
       },
