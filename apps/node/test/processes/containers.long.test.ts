@@ -51,6 +51,7 @@ const web = (version: string) => ({
   },
 });
 
+const api = ["--face", "kubernetes?listen=0.0.0.0:6443"];
 const leftovers = /revoada[0 .]|vxlan|veth|table|10\.244|containerd|netns/;
 const eventually = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 60_000, interval: 300 });
 const distinctLines = (text: string) => [...new Set(text.trim().split("\n"))].toSorted();
@@ -76,7 +77,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
 
   beforeAll(async () => {
     cluster = new ContainerCluster();
-    await cluster.start("--face", "kubernetes?listen=0.0.0.0:6443");
+    await cluster.start(...api);
     await cluster.apply(web("1"), service("web"));
     pods = await cluster.readyPods("web", 3);
     await cluster.apply(
@@ -196,7 +197,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
   test("no request fails while the client's daemon restarts", async () => {
     const since = await uptime();
     await cluster.down("a");
-    await cluster.up("a");
+    await cluster.up("a", ...api);
     await cluster.untilNetworkReady("a");
     expect(await failuresSince(since)).toEqual([]);
     expect(namesOf(await cluster.readyPods("web", 3))).toEqual(namesOf(pods));
@@ -218,7 +219,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     );
     await cluster.readyPods("web", 3, ({ spec }) => spec.nodeName !== victim);
     await cluster.boot(victim);
-    await cluster.up(victim);
+    await cluster.up(victim, ...api);
     const [pinned] = await cluster.readyPods(
       "pinned",
       1,
@@ -233,7 +234,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     await eventually(async () => expect(readdirSync(join(cluster.a.runtimeDirectory, "pods"))).toHaveLength(1));
     const before = await cluster.footprint("a");
     for (const name of ["revoada", "containerd"]) await cluster.a.signalService(name, "KILL");
-    await cluster.up("a");
+    await cluster.up("a", ...api);
     await cluster.a.startContainerd();
     await cluster.untilNetworkReady("a");
     await cluster.readyPods("solo", 1, ({ status }) => status?.containerStatuses?.[0]?.restartCount === 0);

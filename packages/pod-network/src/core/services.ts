@@ -150,5 +150,6 @@ export function backendsOf(
   const best = Math.min(...new Set(usable.map(rankOf)));
   return usable
     .filter((endpoint) => rankOf(endpoint) === best)
-    .map(({ address, ports, node }) => ({ address, node, port: ports.get(portName) as number }));
+    .map(({ address, ports, node }) => ({ address, node, port: ports.get(portName) as number }))
+    .toSorted((a, b) => Number(a.address > b.address) - Number(a.address < b.address));
 }
