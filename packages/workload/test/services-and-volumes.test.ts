@@ -59,6 +59,19 @@ test("a Service keeps its address and node port when applied again, and frees th
   expect(await cluster.list("IPAddress")).toEqual([]);
 });
 
+test("an unnamed port has the empty name in its EndpointSlice", async () => {
+  await using cluster = await started();
+  await apply(cluster, object("Service", "web", { selector: { app: "web" }, ports: [{ port: 80 }] }));
+  await apply(cluster, consumer);
+  await cluster.change<Pod>(refOf(consumer), (pod) => ({
+    ...pod,
+    metadata: { ...pod.metadata, labels: { app: "web" } },
+    status: { podIP: "10.244.0.2" },
+  }));
+  await cluster.clock.advanceAsync(50);
+  expect(await cluster.list("EndpointSlice")).toMatchObject([{ ports: [{ name: "", port: 80 }] }]);
+});
+
 test("a load balancer waits until its port on the nodes is free", async () => {
   await using cluster = await started();
   await cluster.change<Node>({ kind: "Node", name: "a" }, (node) => ({

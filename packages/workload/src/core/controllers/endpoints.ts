@@ -156,7 +156,8 @@ function writeSlices(view: ServiceView, groups: readonly Group[], plan: Plan): v
         metadata: before?.metadata ?? metadataOf(service, name, plan.moment),
         addressType: part[0]?.status?.podIP?.includes(":") === true ? "IPv6" : "IPv4",
         endpoints: part.map((pod) => endpointOf(pod, view)),
-        ports,
+        // Kubernetes always sets the name, and clients such as Traefik dereference it.
+        ports: ports.map((port) => ({ name: "", ...port })),
       };
       if (!isSame(next, before)) plan.put(next);
     }
