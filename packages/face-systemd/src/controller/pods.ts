@@ -26,7 +26,7 @@ export const namespace = "default";
 export const podIdLabel = "systemd.revoada.dev/id";
 const container = "unit";
 /** The shim and the relay count against the pod's limits. */
-const overhead = { bytes: 4 << 20, processes: 3 };
+const overhead = { bytes: 6 << 20, processes: 3 };
 
 /** Selects the pods of a Unit object. */
 export function selectorOf(objectName: string): Record<string, string> {
