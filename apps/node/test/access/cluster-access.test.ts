@@ -171,13 +171,13 @@ test("a TLS server takes the client certificate of a user that the cluster signe
   const { access } = await cluster(1, 1, Date.now());
   const ca = await access[0]!.certificateAuthority();
   const server = await access[0]!.serverCertificate(["localhost"]);
-  const { privateKey, request } = await createRequest();
+  const { privateKey: key, request } = await createRequest();
   const user = { name: "anna", groups: ["ops", "dev"] };
   const certificate = await access[0]!.signClient(request, user, { ttlMs: 365 * 86_400_000 });
   const listener = createServer({ cert: server.certificate, key: server.privateKey, ca, requestCert: true });
   await once(listener.listen(0, "127.0.0.1"), "listening");
   const { port } = listener.address() as { port: number };
-  const client = connect({ port, host: "127.0.0.1", servername: "localhost", ca, cert: certificate, key: privateKey });
+  const client = connect({ port, host: "127.0.0.1", servername: "localhost", ca, cert: certificate, key });
   const [socket] = (await once(listener, "secureConnection")) as [TLSSocket];
   expect(socket.authorized).toBe(true);
   expect(socket.getPeerCertificate().subject).toMatchObject({ CN: "anna", O: ["ops", "dev"] });

@@ -1,4 +1,5 @@
 import { Duplex } from "node:stream";
+import { callbackify } from "node:util";
 import type { AgentStream } from "@revoada/fabric";
 
 async function* bytesOf(remote: AgentStream): AsyncGenerator<Uint8Array, void, undefined> {
@@ -11,8 +12,8 @@ async function* bytesOf(remote: AgentStream): AsyncGenerator<Uint8Array, void, u
 /** Wraps a forwarded pod port as a byte stream. Destroying it closes the agent's stream. */
 export function agentDuplex(remote: AgentStream): Duplex {
   const incoming = bytesOf(remote);
-  const send = (bytes: Uint8Array, done: (error?: Error) => void): void =>
-    void remote.send({ channel: "stdin", bytes }).then(() => done(), done);
+  const send = callbackify((bytes: Uint8Array) => remote.send({ channel: "stdin", bytes }));
+  const close = callbackify(async () => await remote[Symbol.asyncDispose]());
   return new Duplex({
     read() {
       incoming.next().then(
@@ -23,9 +24,6 @@ export function agentDuplex(remote: AgentStream): Duplex {
     // An empty frame means end of input.
     write: (bytes: Uint8Array, _encoding, done) => (bytes.length === 0 ? done() : send(bytes, done)),
     final: (done) => send(new Uint8Array(), done),
-    destroy(error, done) {
-      const finish = (): void => done(error);
-      remote[Symbol.asyncDispose]().then(finish, finish);
-    },
+    destroy: (error, done) => close(() => done(error)),
   });
 }
