@@ -16,7 +16,7 @@ export interface ProcessResult {
   readonly description: string;
 }
 
-export const isStarted = ({ spec, status }: Process): boolean => shouldRun(spec, status.report);
+const isStarted = ({ spec, status }: Process): boolean => shouldRun(spec, status.report);
 export const isAlive = ({ status }: Process): boolean => status.report.pid !== 0 && status.waiting === undefined;
 export const isStopped = (process: Process): boolean =>
   !isStarted(process) && currentState(process.spec, process.status) !== "STOPPING";
