@@ -74,7 +74,7 @@ export function listOf(value: unknown): readonly unknown[] {
   throw new CatalogProtocolError("a list is missing");
 }
 
-export function countersOf(value: unknown, length: number): readonly number[] {
+function countersOf(value: unknown, length: number): readonly number[] {
   const list = listOf(value);
   if (list.length === length && list.every(isCounter)) return list;
   throw new CatalogProtocolError(`expected ${length} numbers`);

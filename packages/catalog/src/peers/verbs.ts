@@ -19,7 +19,7 @@ function consistencyOf(value: unknown): Consistency {
   return value === 1 ? "stale" : "linearizable";
 }
 
-export function fenceOf(value: unknown): Fence {
+function fenceOf(value: unknown): Fence {
   const [duty, term, index] = listOf(value);
   return parseFence({ duty, token: { term, index } });
 }

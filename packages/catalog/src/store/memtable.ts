@@ -18,6 +18,8 @@ const deleted = -1;
 const levels = 9;
 const hintBits = 14;
 const minBytes = 65_536;
+/** The first growth leaves room for a whole flush. Pages that are never written cost no memory. */
+const grownBytes = 6 * 1_048_576;
 
 /** The key that is searched, padded like stored keys so that both compare by words. Longer than any stored key. */
 const probeBytes = new Uint8Array(2_048);
@@ -259,8 +261,7 @@ export class Memtable {
     const address = this.#end;
     this.#end += words;
     if (this.#end > this.#words.length) {
-      // Pages that are never written cost no memory, so generous growth is cheaper than copying often.
-      const larger = new Uint8Array(this.usedBytes + Math.min(127 * this.usedBytes, 1 << 26));
+      const larger = new Uint8Array(Math.max(2 * this.usedBytes, grownBytes));
       larger.set(this.#bytes);
       this.#bytes = larger;
       this.#words = new Int32Array(larger.buffer);

@@ -33,7 +33,7 @@ export const leastKeptBlocks = 16;
 /** Most blocks that one command drops, and one segment holds: dropping goes over them once, on every replica, between two entries. */
 export const segmentBlocks = 512;
 /** Largest checkpoint that replicas keep: it has to travel in one answer. */
-export const maxBaseBytes: number = 8 * 1024 * 1024;
+const maxBaseBytes: number = 8 * 1024 * 1024;
 
 function statementBytes({ clusterId, head, archive, proposer }: DropStatement): Uint8Array {
   return encodeCanonical({ domain, clusterId, height: head.height, hash: head.hash, archive, proposer });
@@ -50,7 +50,7 @@ export function encodeDrop(
 }
 
 /** Decodes a drop command and checks that its proposer signed it. Throws `FABRIC_INVALID_VALUE` or `CHAIN_DROP_REFUSED`. */
-export function openDrop(body: Uint8Array, attestor: Pick<Attestor, "verifySignature">): DropStatement {
+function openDrop(body: Uint8Array, attestor: Pick<Attestor, "verifySignature">): DropStatement {
   const fields = new FieldReader(decodeCanonical(body, "drop"), "drop");
   const [bytes, signature] = [fields.take("statement"), fields.take("signature")];
   fields.finish();
