@@ -19,10 +19,7 @@ import { measureRequests } from "./transport/requests.ts";
 type Section = (scope: Scope) => Promise<Partial<Figures>>;
 
 /** A section whose module renders its own Markdown table. */
-function table(
-  name: string,
-  load: () => Promise<{ measure(scope: Scope): Promise<string> }>,
-): Record<string, Section> {
+function table(name: string, load: () => Promise<{ measure(scope: Scope): Promise<string> }>): Record<string, Section> {
   return { [name]: async (scope) => ({ tables: { [name]: await (await load()).measure(scope) } }) };
 }
 

@@ -88,7 +88,9 @@ describe("the key of the only voter", () => {
     const client = await connectNode(dataDir);
     while (!node.status().consensus.quorum) await client.status();
     // A quorum can precede the replay of the rotation.
-    await expect.poll(() => node.status(), { timeout: 15_000 }).toMatchObject({ id: to, role: "master", replica: "voter" });
+    await expect
+      .poll(() => node.status(), { timeout: 15_000 })
+      .toMatchObject({ id: to, role: "master", replica: "voter" });
     await client.face.get({ kind: "ConfigMap", name: "a" }, { format: "json" });
     expect((await client.formation()).tombstones).toEqual([from]);
     const { blocks } = await client.chainShow();

@@ -44,17 +44,13 @@ test.each([1_000, 3_000, 10_000, 30_000])(
   },
 );
 
-test(
-  "a hundred nodes with one seed converge without accusations",
-  { timeout: 60_000 },
-  () => {
-    const world = new GossipWorld({ seed: 42, nodes: 100 });
-    world.startAll();
-    expect(world.until(() => world.isWhole, 10_000)).toBeLessThan(5_000);
-    world.advance(3_000);
-    expect(world.sightings).toEqual([]);
-  },
-);
+test("a hundred nodes with one seed converge without accusations", { timeout: 60_000 }, () => {
+  const world = new GossipWorld({ seed: 42, nodes: 100 });
+  world.startAll();
+  expect(world.until(() => world.isWhole, 10_000)).toBeLessThan(5_000);
+  world.advance(3_000);
+  expect(world.sightings).toEqual([]);
+});
 
 test(
   "a partition in halves of thirty nodes, for longer than a suspicion: silent deaths on both sides, and whole by itself once healed",

@@ -36,30 +36,22 @@ test("the ideal is that of the theory: some rounds more for each tenfold, and mo
   expect(lossy).toBeLessThan(12);
 });
 
-test(
-  "idle traffic per node does not grow with the cluster",
-  { timeout: 60_000 },
-  () => {
-    const [few, many] = [10, 200].map((nodes) => measureIdle(settledWorld({ seed: 3, nodes })));
-    expect(few?.livenessBytes).toBeGreaterThan(0);
-    expect(many?.livenessBytes).toBeLessThan(1.15 * (few?.livenessBytes ?? 0));
-    expect(many?.stateBytes).toBeLessThan(1.15 * (few?.stateBytes ?? 0));
-  },
-);
+test("idle traffic per node does not grow with the cluster", { timeout: 60_000 }, () => {
+  const [few, many] = [10, 200].map((nodes) => measureIdle(settledWorld({ seed: 3, nodes })));
+  expect(few?.livenessBytes).toBeGreaterThan(0);
+  expect(many?.livenessBytes).toBeLessThan(1.15 * (few?.livenessBytes ?? 0));
+  expect(many?.stateBytes).toBeLessThan(1.15 * (few?.stateBytes ?? 0));
+});
 
-test(
-  "a run of forty nodes is deterministic and covers every event without a violation",
-  { timeout: 120_000 },
-  () => {
-    const first = runGossipSeed({ seed: 1, nodes: 40, keys: 2 });
-    expect(first.violation).toBeUndefined();
-    expect(zeroCounts(first.totals)).toEqual([]);
-    const second = runGossipSeed({ seed: 1, nodes: 40, keys: 2 });
-    expect(second.traceHash).toBe(first.traceHash);
-    expect(second.totals).toEqual(first.totals);
-    expect(runGossipSeed({ seed: 2, nodes: 40, keys: 1, losses: [0] }).traceHash).not.toBe(first.traceHash);
-  },
-);
+test("a run of forty nodes is deterministic and covers every event without a violation", { timeout: 120_000 }, () => {
+  const first = runGossipSeed({ seed: 1, nodes: 40, keys: 2 });
+  expect(first.violation).toBeUndefined();
+  expect(zeroCounts(first.totals)).toEqual([]);
+  const second = runGossipSeed({ seed: 1, nodes: 40, keys: 2 });
+  expect(second.traceHash).toBe(first.traceHash);
+  expect(second.totals).toEqual(first.totals);
+  expect(runGossipSeed({ seed: 2, nodes: 40, keys: 1, losses: [0] }).traceHash).not.toBe(first.traceHash);
+});
 
 test("a world whose signatures are real ones keeps the same promises", { timeout: 120_000 }, () => {
   const { violation, totals } = runGossipSeed({ seed: 5, nodes: 16, keys: 2, signatures: realSignatures() });

@@ -37,7 +37,7 @@ const shiftTimeoutMs = 20_000;
 const maxTimeoutMs = 600_000;
 
 /** Resolves a full id or a unique prefix. */
-export function resolveId(what: string, given: unknown, ids: Iterable<string>): string {
+function resolveId(what: string, given: unknown, ids: Iterable<string>): string {
   if (typeof given !== "string" || !/^[0-9a-f]+$/.test(given) || given.length < shortestPrefix) {
     throw new InvalidValueError(what, given, `an id, or at least ${shortestPrefix} hex characters that it begins with`);
   }
