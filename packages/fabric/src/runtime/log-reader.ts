@@ -37,7 +37,7 @@ const newline = 10;
 const space = 32;
 
 /** Parses one line without its line break. Returns undefined if it is malformed. */
-export function parseEntry(line: Buffer): LogEntry | undefined {
+function parseEntry(line: Buffer): LogEntry | undefined {
   const first = line.indexOf(space);
   const second = line.indexOf(space, first + 1);
   const third = line.indexOf(space, second + 1);

@@ -14,7 +14,7 @@ export const defaultPortRange: PortRange = { from: 20_000, to: 29_999 };
 type Protocol = RunPort["protocol"];
 
 /** Whether a program could listen on the port now. */
-export function isPortFree(port: number, protocol: Protocol): Promise<boolean> {
+function isPortFree(port: number, protocol: Protocol): Promise<boolean> {
   return new Promise((resolve) => {
     if (protocol === "UDP") {
       const socket = createSocket("udp4");

@@ -28,7 +28,7 @@ const newline = 10;
  * Formats output as CRI log lines: `<RFC 3339 time> <stream> <F or P> <text>`. An unterminated line is written at once
  * as a partial line (`P`).
  */
-export function criLines(chunk: Buffer, stream: LogStream, timeMs: number): Buffer {
+function criLines(chunk: Buffer, stream: LogStream, timeMs: number): Buffer {
   const head = `${new Date(timeMs).toISOString().slice(0, -1)}000000Z ${stream} `;
   const [full, part] = [Buffer.from(`${head}F `, "latin1"), Buffer.from(`${head}P `, "latin1")];
   let lines = 1;

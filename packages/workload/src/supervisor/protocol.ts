@@ -9,7 +9,7 @@ import type { LaunchCommand } from "./launch.ts";
  */
 export const protocolVersion: number = 1;
 
-export const maxLineBytes: number = 4 * 1024 * 1024;
+const maxLineBytes: number = 4 * 1024 * 1024;
 
 /** One run of a program of a pod. */
 export interface StartRun {

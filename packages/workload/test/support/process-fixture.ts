@@ -59,12 +59,12 @@ const echoServer = `require("node:net").createServer((socket) => socket.pipe(soc
   .listen(process.env.PORT, () => console.log("listening"))`;
 
 /** Opens a process runtime in a new directory, as the user that may run the tests. */
-export function openRuntime(directory: string, options: Partial<ProcessRuntimeOptions> = {}): Promise<ProcessRuntime> {
+function openRuntime(directory: string, options: Partial<ProcessRuntimeOptions> = {}): Promise<ProcessRuntime> {
   const users = { allowNodeUser: !isRoot };
   return processRuntime({ directory, address: "127.0.0.1", users, ...options });
 }
 
-export function temporaryDirectory(): string {
+function temporaryDirectory(): string {
   return mkdtempSync(join(tmpdir(), "revoada-runtime-"));
 }
 

@@ -7,7 +7,7 @@ import { Plan, type Moment } from "./plan.ts";
 /** Holds an object until its dependents have gone. */
 export const foregroundFinalizer = "foregroundDeletion";
 /** Holds an object until its dependents have no owner reference to it any more. */
-export const orphanFinalizer = "orphan";
+const orphanFinalizer = "orphan";
 
 /** Resolves an owner reference in the dependent's namespace or at cluster scope. */
 function ownerOf(

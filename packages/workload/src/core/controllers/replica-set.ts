@@ -41,7 +41,7 @@ function compareWorth(one: readonly number[], other: readonly number[]): number 
 }
 
 /** Selects `count` pods for a scale-down. */
-export function podsToDelete(pods: readonly Pod[], count: number): readonly Pod[] {
+function podsToDelete(pods: readonly Pod[], count: number): readonly Pod[] {
   if (count >= pods.length) return pods;
   const podsOnNode = new Map<string, number>();
   for (const { spec } of pods) podsOnNode.set(spec.nodeName ?? "", (podsOnNode.get(spec.nodeName ?? "") ?? 0) + 1);

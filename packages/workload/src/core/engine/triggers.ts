@@ -66,7 +66,7 @@ export function isRunningKind(ref: ResourceRef): boolean {
 }
 
 /** The task of an object's own controller. */
-export function taskOf(item: Indexed): readonly Task[] {
+function taskOf(item: Indexed): readonly Task[] {
   const controller = controllers[kindOf(item)];
   return controller === undefined ? [] : [{ controller, ref: item.ref }];
 }
