@@ -1,7 +1,7 @@
 // Compares the parser with systemd-analyze, over the unit files below UNIT_FILES (default: those of this machine).
 import { spawnSync } from "node:child_process";
 import { globSync, lstatSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { homedir, release, tmpdir } from "node:os";
+import { homedir, hostname, release, tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { formatCalendar, nextElapseMs, parseCalendar } from "../src/unit-file/calendar.ts";
@@ -44,7 +44,11 @@ function verify(files: Record<string, string>, level: string) {
 
 function read(path: string) {
   const [name, text] = [basename(path).replace("@.", "@i."), readFileSync(path, "utf8")];
-  return { name, text, definition: readDefinition(name, [{ path, text }], { v: release(), h: homedir() }) };
+  return {
+    name,
+    text,
+    definition: readDefinition(name, [{ path, text }], { v: release(), h: homedir(), H: hostname() }),
+  };
 }
 
 const scalars: [string[], (text: string) => unknown][] = [

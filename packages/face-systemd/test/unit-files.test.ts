@@ -10,6 +10,7 @@ import { FileSet } from "../src/unit-file/file-set.ts";
 import { matchesGlob } from "../src/unit-file/glob.ts";
 import { renderForHost } from "../src/unit-file/host-unit.ts";
 import { disable, enable, type FileChange, mask, unitFileState } from "../src/unit-file/install.ts";
+import { dayMs, fromParts, toParts } from "../src/unit-file/utc.ts";
 import { fileSet, service } from "./support.ts";
 
 const read = (text: string, name = "web.service") => readDefinition(name, [{ path: name, text }]);
@@ -94,6 +95,13 @@ test.for([
 ] as const)("the calendar event %s is %s and next elapses at %s", ([text, normalized, next]) => {
   expect(formatCalendar(parseCalendar(text))).toBe(normalized);
   expect(nextElapseMs(parseCalendar(text), Date.parse("2030-03-30T12:00Z"))).toBe(Date.parse(next));
+});
+
+test("date arithmetic agrees with Date from 1970 to 2200", () => {
+  const instants = Array.from({ length: 12_000 }, (_, week) => week * (7 * dayMs + 61_000));
+  const parts = instants.map((atMs) => new Date(atMs).toISOString().split(/\D/, 6).map(Number));
+  expect(instants.map(toParts)).toEqual(parts);
+  expect(parts.map(fromParts)).toEqual(instants);
 });
 
 describe("applying a file", () => {

@@ -137,11 +137,7 @@ async function spawn(
       ? [command.path]
       : searchPath.split(":").map((directory) => `${directory}/${command.path}`),
     argv: expandArguments(command, environment),
-    pidVariables: [
-      "SYSTEMD_EXEC_PID",
-      ...(names.length > 0 ? ["LISTEN_PID"] : []),
-      ...(hasWatchdog ? ["WATCHDOG_PID"] : []),
-    ],
+    pidVariables: [...(names.length > 0 ? ["LISTEN_PID"] : []), ...(hasWatchdog ? ["WATCHDOG_PID"] : [])],
     sockets: sockets.map(({ pod, connection }) => `${pod}:${connection}`),
     passSockets: names.length > 0,
     nonBlocking: settings.NonBlocking,

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 
-const read = (name: string): string => readFileSync(new URL(`../../shim/${name}`, import.meta.url), "utf8");
+/** The compiler does not copy the scripts, so the compiled module reads them from `src` too. */
+const read = (name: string): string => readFileSync(new URL(`../../src/shim/${name}`, import.meta.url), "utf8");
 
 /** The scripts travel in the pod's environment: the unit's user may be unable to read this package. */
 export function shimEnvironment(): Record<string, string> {

@@ -203,10 +203,18 @@ function assignEnvironmentFile(settings: Settings, _key: string, text: string): 
   else settings.environmentFiles.push(checked(text, /^-?\//.test(text), "an absolute path"));
 }
 
+function decodeBase64(text: string): string {
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(Uint8Array.from(atob(text), (byte) => byte.charCodeAt(0)));
+  } catch {
+    throw new SettingError("expected UTF-8 text in base64");
+  }
+}
+
 function assignInput(settings: Settings, key: string, text: string): void {
   if (text === "") settings.inputText = "";
   else if (key === "StandardInputText") settings.inputText += `${unescapeText(text)}\n`;
-  else settings.inputText += Buffer.from(text, "base64").toString();
+  else settings.inputText += decodeBase64(text);
 }
 
 const families: readonly (readonly [RegExp, (settings: Settings, key: string, text: string) => void])[] = [

@@ -1,3 +1,4 @@
+import { dayMs, fromParts, toParts } from "./utc.ts";
 import { SettingError } from "./words.ts";
 
 /** `from`, `from..to`, `from/step` or `from..to/step`. */
@@ -25,7 +26,6 @@ export interface Calendar {
 const dayNames = ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
 const lowest = [1970, 1, 1, 0, 0, 0];
 const highest = [2199, 12, 31, 23, 59, 59];
-const dayMs = 86_400_000;
 const shorthands = new Map([
   ["minutely", "*:*"],
   ["hourly", "*:0"],
@@ -94,8 +94,10 @@ function parseRange(text: string, index: number, isFromEnd: boolean): Range {
 }
 
 export function parseCalendar(text: string): Calendar {
-  if (/^@\d{1,10}$/.test(text))
-    return parseCalendar(`${new Date(Number(text.slice(1)) * 1000).toISOString().slice(0, 19).replace("T", " ")} UTC`);
+  if (/^@\d{1,10}$/.test(text)) {
+    const parts = toParts(Number(text.slice(1)) * 1000);
+    return parseCalendar(`${parts.slice(0, 3).join("-")} ${parts.slice(3).join(":")} UTC`);
+  }
   const given = text.split(/\s+/);
   const zone = given.length > 1 && /^[a-z]/i.test(given.at(-1) ?? "") ? parseZone(given.pop() ?? "") : undefined;
   const words = (shorthands.get(given.join(" ").toLowerCase()) ?? given.join(" ")).split(" ");
@@ -136,11 +138,16 @@ function inRange({ from, to, step }: Range, value: number): boolean {
   return value >= from && value <= (to ?? (step === undefined ? from : Infinity)) && (value - from) % (step ?? 1) === 0;
 }
 
-function matchesDay({ weekdays, fields, isFromEnd }: Calendar, date: Date): boolean {
-  const end = new Date(Date.UTC(date.getUTCFullYear(), date.getUTCMonth() + 1, 0)).getUTCDate() + 1;
+function matchesDay(
+  { weekdays, fields, isFromEnd }: Calendar,
+  [year = 0, month = 1, day = 1]: readonly number[],
+): boolean {
+  const end = (fromParts([year, month + 1]) - fromParts([year, month])) / dayMs + 1;
+  // The epoch was a Thursday.
+  const weekday = (fromParts([year, month, day]) / dayMs + 3) % 7;
   const mirrored = ({ from, to, step }: Range): Range => ({ from: end - (to ?? from), to: to && end - from, step });
   const ranges = (fields[2] ?? []).map((range) => (isFromEnd ? mirrored(range) : range));
-  return weekdays.includes((date.getUTCDay() + 6) % 7) && matchesField(ranges, date.getUTCDate());
+  return weekdays.includes(weekday) && matchesField(ranges, day);
 }
 
 function matchesField(field: Field, value: number): boolean {
@@ -149,14 +156,13 @@ function matchesField(field: Field, value: number): boolean {
 
 /** The first matching local time from `fromMs` on. Local times are represented as if they were UTC. */
 function nextLocalMs(calendar: Calendar, fromMs: number): number | undefined {
-  for (let date = new Date(fromMs); date.getUTCFullYear() < 2200;) {
-    const parts = date.toISOString().split(/\D/, 6).map(Number);
+  for (let atMs = fromMs; atMs < fromParts([2200]);) {
+    const parts = toParts(atMs);
     const mismatch = parts.findIndex((value, index) =>
-      index === 2 ? !matchesDay(calendar, date) : !matchesField(calendar.fields[index] ?? [], value),
+      index === 2 ? !matchesDay(calendar, parts) : !matchesField(calendar.fields[index] ?? [], value),
     );
-    if (mismatch < 0) return date.getTime();
-    const [year = 0, month = 1, ...rest] = parts.slice(0, mismatch + 1).with(mismatch, (parts[mismatch] ?? 0) + 1);
-    date = new Date(Date.UTC(year, month - 1, ...rest));
+    if (mismatch < 0) return atMs;
+    atMs = fromParts(parts.slice(0, mismatch + 1).with(mismatch, (parts[mismatch] ?? 0) + 1));
   }
   return undefined;
 }

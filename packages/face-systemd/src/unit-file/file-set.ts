@@ -14,7 +14,7 @@ import {
  * The directories of the search path, highest priority first. `etc` and `run` hold what `systemctl enable`, `mask` and `edit`
  * change, without and with `--runtime`; `lib` holds applied files.
  */
-export const layers = ["etc", "run", "lib"] as const;
+const layers = ["etc", "run", "lib"] as const;
 
 /** A file or a link. `systemctl link` makes an entry that is both. */
 export interface FileEntry {

@@ -1,3 +1,4 @@
+import { dayMs } from "./utc.ts";
 import { SettingError } from "./words.ts";
 
 export function parseBoolean(text: string): boolean {
@@ -17,7 +18,6 @@ export function parseMode(text: string): number {
   return Number.parseInt(text, 8);
 }
 
-const dayMs = 86_400_000;
 const timeUnits: readonly (readonly [RegExp, number])[] = [
   [/^(|s|sec|seconds?)$/, 1000],
   [/^(usec|[uµμ]s)$/, 0.001],

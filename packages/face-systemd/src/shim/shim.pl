@@ -208,7 +208,7 @@ sub execute {
         POSIX::dup2($sockets[$index], 3 + $index) if $one->{passSockets};
     }
     set_limit(split /:/) or give_up(205, 'set a resource limit') for @{ $all->{limits} };
-    %ENV = (map({ split /=/, $_, 2 } @{ $all->{environment} }), map { $_ => $$ } @{ $all->{pidVariables} });
+    %ENV = (map({ split /=/, $_, 2 } @{ $all->{environment} }), map { $_ => $$ } 'SYSTEMD_EXEC_PID', @{ $all->{pidVariables} });
     exec {$_} @{ $all->{argv} // [] } for @{ $all->{paths} };
     give_up(203, "execute $all->{argv}[0]");
 }
