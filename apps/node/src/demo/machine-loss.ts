@@ -20,7 +20,9 @@ export type WorkloadResult = DemonstrationResult["workloads"];
 export async function nameLogBook(fleet: Fleet, file: string): Promise<void> {
   const settings = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "log-book", namespace }, data: { file } };
   const body = new TextEncoder().encode(JSON.stringify(settings));
-  await fleet.founder.ask(({ face }) => face.apply({ format: "json", body, source: "log-book" }));
+  await until("the log book to be configured", withinMs, () =>
+    fleet.founder.ask(({ face }) => face.apply({ format: "json", body, source: "log-book" })),
+  );
 }
 
 /** Observes the demonstration's pods and sends requests to its web server. */

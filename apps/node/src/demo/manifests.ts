@@ -4,7 +4,7 @@ import { formatResourceRef, type ResourceRef } from "@revoada/fabric";
 import type { Daemon } from "./process.ts";
 import { until } from "./waiting.ts";
 
-const withinMs = 10_000;
+const withinMs = 30_000;
 
 const manifestDirectory = new URL("./manifests/", import.meta.url).pathname;
 
@@ -13,7 +13,10 @@ export async function applyManifests(daemon: Daemon): Promise<readonly ResourceR
   const refs: ResourceRef[] = [];
   for (const file of (await readdir(manifestDirectory)).toSorted()) {
     const body = await readFile(join(manifestDirectory, file));
-    const applied = await daemon.ask((client) => client.face.apply({ format: "yaml", body, source: file }));
+    // An apply is idempotent, so it is safe to repeat after a leader change.
+    const applied = await until(`${file} to be applied`, withinMs, () =>
+      daemon.ask((client) => client.face.apply({ format: "yaml", body, source: file })),
+    );
     refs.push(...applied.map(({ ref }) => ref));
   }
   return refs;
