@@ -9,15 +9,25 @@ async function runJob(spec: Partial<JobSpec>) {
   await cluster.clock.advanceAsync(50);
   await cluster.register();
   const template = { spec: { restartPolicy: "Never" as const, containers: [{ name: "main", command: ["sum"] }] } };
-  const job: Job = { apiVersion: "batch/v1", kind: "Job", metadata: { name: "sum", namespace: "default" }, spec: { template, ...spec } };
+  const job: Job = {
+    apiVersion: "batch/v1",
+    kind: "Job",
+    metadata: { name: "sum", namespace: "default" },
+    spec: { template, ...spec },
+  };
   await cluster.apply(job);
   await cluster.clock.advanceAsync(10);
   const active = async () => (await cluster.list<Pod>("Pod")).filter(isPodActive);
   /** Ends a pod, waits out the back-off, and returns the Job's status. */
   async function exit(exitCode: number, index?: number) {
     const pod = (await active()).find((candidate) => indexOf(candidate) === index)!;
-    const containerStatuses = [{ name: "main", ready: false, restartCount: 0, image: "", imageID: "", state: { terminated: { exitCode } } }];
-    await cluster.change<Pod>(refOf(pod), (now) => ({ ...now, status: { phase: exitCode === 0 ? "Succeeded" : "Failed", containerStatuses } }));
+    const containerStatuses = [
+      { name: "main", ready: false, restartCount: 0, image: "", imageID: "", state: { terminated: { exitCode } } },
+    ];
+    await cluster.change<Pod>(refOf(pod), (now) => ({
+      ...now,
+      status: { phase: exitCode === 0 ? "Succeeded" : "Failed", containerStatuses },
+    }));
     await cluster.clock.advanceAsync(11_000);
     return (await cluster.get<Job>(refOf(job)))?.status;
   }
@@ -27,7 +37,10 @@ async function runJob(spec: Partial<JobSpec>) {
 const indexed = { completionMode: "Indexed", completions: 2, parallelism: 2 } as const;
 
 test("a pod failure policy ignores one exit code and fails the Job on another", async () => {
-  const rules = [{ action: "Ignore", onExitCodes: { operator: "In", values: [1] } }, { action: "FailJob", onExitCodes: { operator: "In", values: [42] } }] as const;
+  const rules = [
+    { action: "Ignore", onExitCodes: { operator: "In", values: [1] } },
+    { action: "FailJob", onExitCodes: { operator: "In", values: [42] } },
+  ] as const;
   await using job = await runJob({ podFailurePolicy: { rules } });
   expect(await job.exit(1)).not.toHaveProperty("failed");
   expect((await job.exit(42))?.conditions?.at(-1)).toMatchObject({ type: "Failed", reason: "PodFailurePolicy" });
@@ -42,7 +55,10 @@ test("an index that exceeds its back-off limit fails while the others finish", a
 
 test("a met success policy stops the remaining pods", async () => {
   await using job = await runJob({ ...indexed, successPolicy: { rules: [{ succeededIndexes: "0" }] } });
-  expect((await job.exit(0, 0))?.conditions?.[0]).toMatchObject({ type: "SuccessCriteriaMet", reason: "SuccessPolicy" });
+  expect((await job.exit(0, 0))?.conditions?.[0]).toMatchObject({
+    type: "SuccessCriteriaMet",
+    reason: "SuccessPolicy",
+  });
   expect(await job.active()).toEqual([]);
 });
 

@@ -59,7 +59,7 @@ function allowsPath(rule: PolicyRule, path: string): boolean {
 }
 
 /** True if one rule allows all of a request. */
-export function ruleAllows(rule: PolicyRule, wanted: Attributes): boolean {
+function ruleAllows(rule: PolicyRule, wanted: Attributes): boolean {
   if (!rule.verbs.includes(all) && !rule.verbs.includes(wanted.verb)) return false;
   if (wanted.type === "path") return allowsPath(rule, wanted.path);
   const groups = rule.apiGroups ?? [];

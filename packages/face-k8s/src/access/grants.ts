@@ -56,7 +56,7 @@ export function missingRules(own: readonly PolicyRule[], wanted: readonly Policy
 const quoted = (texts: readonly string[]): string => `[${texts.map((text) => JSON.stringify(text)).join(" ")}]`;
 
 /** A rule as Kubernetes' messages show it. */
-export function describeRule({ verbs, apiGroups, resources, resourceNames, nonResourceURLs }: PolicyRule): string {
+function describeRule({ verbs, apiGroups, resources, resourceNames, nonResourceURLs }: PolicyRule): string {
   const fields = Object.entries({
     APIGroups: apiGroups,
     Resources: resources,

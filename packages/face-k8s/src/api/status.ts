@@ -87,8 +87,7 @@ export function alreadyExists(resource: ResourceName, name: string, prefix = "")
 }
 
 /** The message for a stale resource version. */
-export const modifiedMessage =
-  "the object has been modified; please apply your changes to the latest version and try again";
+const modifiedMessage = "the object has been modified; please apply your changes to the latest version and try again";
 
 export function conflict(resource: ResourceName, name: string, why: string = modifiedMessage): StatusError {
   const message = `Operation cannot be fulfilled on ${qualified(resource)} "${name}": ${why}`;

@@ -10,7 +10,7 @@ export interface Group {
 }
 
 /** `v2` before `v1` before `v1beta2` before `v1beta1` before `v1alpha1`, then everything else by name. */
-export function compareVersions(one: string, other: string): number {
+function compareVersions(one: string, other: string): number {
   const rank = (version: string): readonly number[] => {
     const [, major, stage, minor] = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(version) ?? [];
     if (major === undefined) return [0, 0, 0];

@@ -100,11 +100,6 @@ export function findApiResource(group: string, version: string, plural: string):
   return byPath.get(`${group}/${version}/${plural}`);
 }
 
-/** The resource that a kind belongs to; undefined if no table has it. */
-export function findApiKind(group: string, version: string, kind: string): ApiResource | undefined {
-  return apiResources.find((entry) => entry.kind === kind && entry.group === group && entry.version === version);
-}
-
 const packages = new Map(
   apiResources.map(({ group, version, type }) => [
     group === "" ? version : `${group}/${version}`,

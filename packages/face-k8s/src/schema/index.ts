@@ -3,37 +3,24 @@
  *
  * Types are named as in the tables, such as `apps.v1.Deployment`.
  */
-export { type AppliedConfiguration, applyConfiguration } from "../patch/apply/apply.ts";
+export { applyConfiguration } from "../patch/apply/apply.ts";
 export { customMergeShape } from "../patch/apply/custom-shape.ts";
 export { shapeConfiguration, shapeCustomConfiguration } from "../patch/apply/configuration.ts";
-export { ApplyConflictError, type ConflictCause } from "../patch/apply/conflicts.ts";
+export { ApplyConflictError } from "../patch/apply/conflicts.ts";
 export { ignoredFields } from "../patch/apply/ignored-fields.ts";
 export type { FieldManager } from "../patch/apply/managers.ts";
 export { builtinMergeShape, type MergeShape } from "../patch/apply/merge-shape.ts";
-export { type TrackedWrite, trackWrite } from "../patch/apply/track.ts";
+export { trackWrite } from "../patch/apply/track.ts";
 export { PatchInvalidError } from "../patch/errors.ts";
 export { strategicMergePatch } from "../patch/strategic-merge.ts";
-export {
-  type ApiResource,
-  type ApiSubresource,
-  type GroupVersionKind,
-  apiResources,
-  findApiKind,
-  findApiResource,
-  typeOfKind,
-} from "./api-resources.ts";
-export { apiTypes } from "./api-types.ts";
 export { RequestAuthorizer } from "./cel/authorizer.ts";
-export { describeFailure, ExpressionCompiler, type Expression } from "./cel/expression.ts";
+export { describeFailure, ExpressionCompiler } from "./cel/expression.ts";
 export { customResourceErrors } from "./custom/custom-resource.ts";
-export type { CustomSchema } from "./custom/custom-schema.ts";
 export { definitionErrors, definitionUpdateErrors } from "./custom/definition.ts";
 export { completeCustomValue, shapeCustomResource } from "./custom/shape-custom.ts";
-export { BodyInvalidError } from "./errors.ts";
 export { openApiV2, openApiV3 } from "./openapi/document.ts";
 export { encodeOpenApiV2 } from "./openapi/protobuf.ts";
-export { decodeProtobuf, isProtobuf } from "./protobuf-decode.ts";
+export { decodeProtobuf } from "./protobuf-decode.ts";
 export { encodeProtobuf } from "./protobuf-encode.ts";
-export { compareQuantities, readQuantity, writeQuantity } from "@revoada/workload";
-export { type ShapedBody, completeShape, shapeBody } from "./shape.ts";
-export type { FieldSchema, StructSchema, TypeReference } from "./type-table.ts";
+export { compareQuantities, readQuantity } from "@revoada/workload";
+export { completeShape, shapeBody } from "./shape.ts";

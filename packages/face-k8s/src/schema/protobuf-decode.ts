@@ -165,7 +165,7 @@ function decodeStruct(typeName: string, bytes: Uint8Array, depth: number): Json 
 }
 
 /** True if a body has the protobuf prefix. */
-export function isProtobuf(bytes: Uint8Array): boolean {
+function isProtobuf(bytes: Uint8Array): boolean {
   return protobufMagic.every((byte, index) => bytes[index] === byte);
 }
 

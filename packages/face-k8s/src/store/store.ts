@@ -254,7 +254,7 @@ export class Store {
 }
 
 /** The stored form: the storage version, without `resourceVersion`. */
-export function storedValue(object: KubeObject): ObjectValue {
+function storedValue(object: KubeObject): ObjectValue {
   const { metadata: given, ...rest } = inStoredVersion(object);
   const { resourceVersion: _, ...metadata } = given;
   return { ...rest, metadata } as unknown as ObjectValue;

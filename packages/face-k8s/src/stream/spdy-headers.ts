@@ -15,7 +15,7 @@ function lengthPrefixed(text: string): Buffer {
 }
 
 /** The preset zlib dictionary. */
-export const spdyDictionary: Buffer = Buffer.concat([
+const spdyDictionary: Buffer = Buffer.concat([
   ...dictionaryWords.split(" ").map((word) => lengthPrefixed(word.replace("_", " "))),
   Buffer.from(dictionaryTail, "latin1"),
 ]);

@@ -133,7 +133,7 @@ function servicePathErrors(path: string, text: string): FieldErrors {
 }
 
 /** Validates a `clientConfig`. */
-export function webhookClientErrors(path: string, client: unknown): FieldErrors {
+function webhookClientErrors(path: string, client: unknown): FieldErrors {
   const [url, service] = [at(client, "url"), at(client, "service")];
   if ((url === undefined) === (service === undefined))
     return [required(path, "exactly one of url or service is required")];

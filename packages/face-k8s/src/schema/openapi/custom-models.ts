@@ -4,7 +4,7 @@ import type { CustomSchema } from "../custom/custom-schema.ts";
 import type { Dialect, ModelCollector } from "./models.ts";
 
 /** The name of a custom kind in OpenAPI: `com.example.v1.Widget` for `Widget` of `example.com`. */
-export function customModelName({ group, version, kind }: Pick<Kind, "group" | "version" | "kind">): string {
+function customModelName({ group, version, kind }: Pick<Kind, "group" | "version" | "kind">): string {
   return [...group.split(".").toReversed(), version, kind].join(".");
 }
 

@@ -17,7 +17,7 @@ const packages: Readonly<Record<string, string>> = {
 };
 
 /** The name of a type in OpenAPI: `io.k8s.api.core.v1.Pod` for `core.v1.Pod`. */
-export function modelName(type: string): string {
+function modelName(type: string): string {
   const [owner = "", ...rest] = type.split(".");
   return [packages[owner] ?? `io.k8s.api.${owner}`, ...rest].join(".");
 }

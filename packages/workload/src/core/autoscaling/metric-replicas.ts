@@ -69,7 +69,8 @@ export function replicasFor(
   tolerance: number,
 ): MetricVerdict {
   const measured = measuredOf(metric);
-  if (measured === undefined) return { problem: `metrics of type ${metric.type} are not supported; use Resource or ContainerResource` };
+  if (measured === undefined)
+    return { problem: `metrics of type ${metric.type} are not supported; use Resource or ContainerResource` };
   const active = loads.filter(({ pod }) => isPodActive(pod));
   const goals = active.map((load) => goalOf(load, measured));
   if (goals.includes(undefined)) return { problem: `missing request for ${measured.resource} in a container` };

@@ -125,7 +125,8 @@ function statusOf(
   const wasSuspended = conditionOf(conditions, "Suspended") !== undefined;
   if (suspend && verdict === undefined)
     setCondition({ type: "Suspended", status: "True", reason: "JobSuspended", message: "Job suspended" });
-  else if (wasSuspended) setCondition({ type: "Suspended", status: "False", reason: "JobResumed", message: "Job resumed" });
+  else if (wasSuspended)
+    setCondition({ type: "Suspended", status: "False", reason: "JobResumed", message: "Job resumed" });
   const isOver = verdict !== undefined && running.length + terminating === 0;
   if (verdict !== undefined) {
     const { type, reason, message } = verdict;
