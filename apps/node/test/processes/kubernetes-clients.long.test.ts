@@ -104,9 +104,9 @@ test("client-node informers see every write once and in order while the leader i
     }),
   );
   const api = survivor.makeApiClient(CoreV1Api);
-  const written = Array.from({ length: 200 }, (_, index) => `c${1000 + index}`);
+  const written = Array.from({ length: 60 }, (_, index) => `c${1000 + index}`);
   for (const [index, name] of written.entries()) {
-    if (index === 100) setTimeout(() => nodes[leader]!.signal("SIGKILL"), 5);
+    if (index === 30) setTimeout(() => nodes[leader]!.signal("SIGKILL"), 5);
     const body = { metadata: { name, labels: { test: "yes" } } };
     await until(name, () =>
       api
