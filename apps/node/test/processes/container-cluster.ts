@@ -122,7 +122,14 @@ export class ContainerCluster implements AsyncDisposable {
       const pods = (await this.list<Pod>("Pod")).filter(({ metadata }) => metadata.labels?.["app"] === app);
       return pods.length === count && pods.every((pod) => isPodReady(pod) && accept(pod)) ? pods : undefined;
     };
-    return until(`${count} ready pods of ${app}`, () => sleep(200).then(find), patienceMs);
+    return until(
+      `${count} ready pods of ${app}`,
+      () =>
+        sleep(200)
+          .then(find)
+          .catch(() => undefined),
+      patienceMs,
+    );
   }
 
   async delete(kind: string, name: string, group?: string): Promise<void> {
