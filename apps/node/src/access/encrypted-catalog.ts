@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import {
   type Catalog,
   type CatalogEntry,
@@ -61,8 +62,11 @@ function isEncrypted(entry: CatalogEntry | undefined): entry is CatalogEntry {
 /** Maps with bounded concurrency: on a node without the keys, each call is a request to a master. */
 async function mapBounded<T>(items: readonly T[], map: (item: T) => Promise<T>): Promise<readonly T[]> {
   const mapped: T[] = [];
-  for (let first = 0; first < items.length; first += concurrency)
+  for (let first = 0; first < items.length; first += concurrency) {
+    // A local cipher never waits, so a large batch would delay heartbeats.
+    if (first > 0 && first % (4 * concurrency) === 0) await nextTurn();
     mapped.push(...(await Promise.all(items.slice(first, first + concurrency).map(map))));
+  }
   return mapped;
 }
 
