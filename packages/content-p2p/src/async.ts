@@ -1,11 +1,6 @@
 import type { Clock } from "@revoada/fabric";
 import { ContentError } from "./errors.ts";
 
-/** Options of a call that can be cancelled. */
-export interface Abortable {
-  readonly signal: AbortSignal;
-}
-
 /** Runs tasks with the same key one after the other. */
 export class KeyedMutex {
   readonly #tails = new Map<string, Promise<unknown>>();

@@ -33,7 +33,7 @@ const maxTransfers = 6;
 /** Pieces are picked among this many missing ones after the reader's position. */
 const lookahead = 32;
 const tickMs = 50;
-/** A piece is overdue after this time, or after three usual pieces or eight round trips if that is longer. */
+/** A piece is overdue after this time, or after three times a usual piece or round trip if that is longer. */
 const minPatienceMs = 750;
 /** How long to wait for peers that are fetching too when no source has a missing piece. */
 const swarmWaitMs = 5_000;
@@ -133,7 +133,7 @@ export class Download {
       nowMs,
       wanted.filter((piece) => !this.#transfers.has(piece)),
     );
-    const patienceMs = Math.max(minPatienceMs, 3 * this.#pieceMs, 8 * this.#sources.latencyMs);
+    const patienceMs = Math.max(minPatienceMs, 3 * this.#pieceMs, 3 * this.#sources.latencyMs);
     const round = { sources: all, nowMs, patienceMs };
     this.#takeOverOverdue(round);
     for (const source of rankSources(round)) {
@@ -235,8 +235,7 @@ export class Download {
       return;
     }
     const to = this.#sources.add(readPeers(response));
-    // They were not fetching the blob when they were asked.
-    for (const other of to) if (other.status?.fetching === false && !other.status.has(piece)) other.status = undefined;
+    for (const other of to) other.recommended(piece, nowMs);
     source.referrals.set(piece, { atMs: nowMs, to });
   }
 

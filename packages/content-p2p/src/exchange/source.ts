@@ -3,6 +3,8 @@ import type { PeerStatus } from "./wire.ts";
 
 const maxFailures = 3;
 const retryMs = 100;
+/** A dropped source gets another try if it is recommended after this time. */
+const reviveMs = 2_000;
 /** The most concurrent transfers from one source. */
 const maxWindow = 3;
 
@@ -47,6 +49,12 @@ export class Source {
 
   hasCapacity(nowMs: number): boolean {
     return this.isHolder && nowMs >= this.pausedUntilMs && this.transfers < (this.isSlow ? 1 : this.#window);
+  }
+
+  /** Another holder has sent it this piece, so an answer or a failure that says otherwise may be outdated. */
+  recommended(piece: number, nowMs: number): void {
+    if (this.status?.fetching === false && !this.status.has(piece)) this.status = undefined;
+    if (nowMs >= this.pausedUntilMs + reviveMs) this.#failures = Math.min(this.#failures, maxFailures - 1);
   }
 
   succeeded(): void {

@@ -17,7 +17,7 @@ export const maxManifestBytes: number = 4 * 1024 * 1024;
 const maxReferences = 1_000;
 
 /** The registry host under which pods name images that were pushed to the cluster. */
-export const clusterRegistryHost = "revoada.internal";
+const clusterRegistryHost = "revoada.internal";
 
 /** An error of the distribution API. */
 export class RegistryError extends ContentError {
