@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import { matchesLabels, reachedPort, type Pod } from "@revoada/workload";
+import { matchesLabels } from "@revoada/workload";
 import { at, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { badRequest, methodNotAllowed, notFound, StatusError } from "../api/status.ts";
 import { forward, secure } from "../http/backend.ts";
@@ -101,5 +101,5 @@ function podPort(pod: KubeObject, wanted: string): number {
   const ports = listAt(pod, "spec", "containers").flatMap((container) => listAt(container, "ports"));
   const found = wanted === "" ? ports[0] : ports.find((port) => textAt(port, "name") === wanted);
   const number = /^\d+$/.test(wanted) ? Number(wanted) : at(found, "containerPort");
-  return reachedPort(pod as unknown as Pod, typeof number === "number" ? number : 80);
+  return typeof number === "number" ? number : 80;
 }
