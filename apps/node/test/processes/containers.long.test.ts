@@ -232,7 +232,12 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     await cluster.delete("Pod", "visitor");
     await cluster.delete("Deployment", "web", "apps");
     await eventually(async () => expect(readdirSync(join(cluster.a.runtimeDirectory, "pods"))).toHaveLength(1));
-    const before = await cluster.footprint("a");
+    // Pods on other nodes stay in the rules while they drain.
+    const before = await eventually(async () => {
+      const footprint = await cluster.footprint("a");
+      expect(new Set(footprint.join("\n").match(/dnat to \S+:8080/g)).size).toBe(1);
+      return footprint;
+    });
     for (const name of ["revoada", "containerd"]) await cluster.a.signalService(name, "KILL");
     await cluster.up("a", ...api);
     await cluster.a.startContainerd();
