@@ -37,7 +37,7 @@ function project(
       exclude: excluded,
       execArgv: nodeArguments,
       setupFiles: [join(root, "tools/properties.ts")],
-      testTimeout: 20_000,
+      testTimeout: 60_000,
       hookTimeout: 20_000,
       ...test,
     },

@@ -142,7 +142,12 @@ export const coreIsPure: Rule = (source) => {
 
 const errorCode = /^[A-Z][A-Z0-9]*(_[A-Z0-9]+)+$/;
 /** Codes and names that others have given: Node's, OpenSSL's, Linux'. */
-const foreignCode = /^(CAP|ERR|TLS|CERT|DEPTH|UNABLE|SELF_SIGNED|SIG)_/;
+const foreignCode = /^(CAP|ERR|TLS|CERT|DEPTH|UNABLE|SELF_SIGNED|SIG|HPE|NET)_/;
+/** Error codes of the OCI distribution API, and statuses of gRPC health checks. */
+const protocolCode = /^((BLOB|DIGEST|MANIFEST|NAME|SIZE)_\w*(UNKNOWN|INVALID)|NOT_SERVING|SERVICE_UNKNOWN)$/;
+/** Environment variables and keys of os-release. */
+const variableName =
+  /^((REVOADA|SHIM)_\w+|\w+_(PID|USEC)|(BUILD|IMAGE|VARIANT|VERSION)_ID|IMAGE_VERSION|JOB_COMPLETION_INDEX|NODE_COMPILE_CACHE)$/;
 
 /** The error codes that a file names: `LAYER_REASON` literals that are neither foreign nor names of the environment. */
 export function errorCodesOf(source: ParsedSource): readonly string[] {
@@ -150,7 +155,7 @@ export function errorCodesOf(source: ParsedSource): readonly string[] {
   walk(source.program, (node, ancestors) => {
     if (node.type !== "Literal" || typeof node["value"] !== "string") return;
     const value = node["value"];
-    if (!errorCode.test(value) || foreignCode.test(value)) return;
+    if (!errorCode.test(value) || [foreignCode, protocolCode, variableName].some((other) => other.test(value))) return;
     const parent = ancestors.at(-1);
     if (parent?.type === "MemberExpression" && parent["property"] === node) return;
     codes.add(value);

@@ -200,12 +200,7 @@ function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClien
       return Buffer.concat(pieces);
     },
     async createToken({ ttlMs, uses, label, role } = {}): Promise<string> {
-      const parameters = {
-        ...(ttlMs === undefined ? {} : { ttlMs }),
-        ...(uses === undefined ? {} : { uses }),
-        ...(label === undefined ? {} : { label }),
-        ...(role === undefined ? {} : { role }),
-      };
+      const parameters = toPlain({ ttlMs, uses, label, role });
       return (await ask<{ readonly token: string }>("token.create", parameters)).token;
     },
     kubeconfig: async (options = {}) =>

@@ -77,7 +77,7 @@ describe("help", () => {
     for (const line of lines.filter((candidate) => candidate.startsWith("revoada "))) {
       const words =
         line
-          .split(/ && | > /)[0]
+          .split(/ && | [>|] /)[0]
           ?.split(" ")
           .slice(1) ?? [];
       expect(parseCommandLine(words, commands).type).toBe("run");

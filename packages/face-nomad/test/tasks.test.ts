@@ -82,7 +82,9 @@ onLinux("the lifecycle of tasks", () => {
       "Killed",
     ]);
   });
+});
 
+onLinux("recovery of tasks", () => {
   test("a sticky disk passes to the replacement", async () => {
     const version = (word: string) =>
       job(
@@ -159,7 +161,9 @@ onLinux("the inputs of tasks", () => {
     const { reaches } = await running(batch(task("", { Config: { command: "tool" }, Artifacts: [artifact] })));
     expect(types(await reaches(status))).toContain(status === "failed" ? "Failed Artifact Download" : "Started");
   });
+});
 
+onLinux("access to a task", () => {
   test("symbolic links do not lead reads or templates out of the allocation", async () => {
     const { directory } = new Cluster();
     writeFileSync(join(directory, "private"), "private");

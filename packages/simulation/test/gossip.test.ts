@@ -12,10 +12,10 @@ import { seededRandom } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";
 
 test(
-  "300 nodes receive an update within 1.5 times the ideal, also while three frames in ten are lost",
+  "1,000 nodes receive an update within 1.5 times the ideal, also while three frames in ten are lost",
   { timeout: 240_000 },
   () => {
-    const world = settledWorld({ seed: 1, nodes: 300 }, 400);
+    const world = settledWorld({ seed: 1, nodes: 1_000 }, 400);
     // Both throw where it takes longer, or where anybody dies meanwhile.
     for (const loss of [0, 0.3]) {
       const { rounds, idealRounds: ideal } = measureSpread(world, loss, 1);

@@ -23,7 +23,7 @@ test("nodes join with a token, take their places, serve each other's resources, 
   expect(members.filter(({ role }) => role === "master")).toHaveLength(3);
   const worker = members.find(({ role }) => role === "worker");
 
-  const body = Buffer.from("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {x: y}\n");
+  const body = Buffer.from("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {x: 'y'}\n");
   await founder.ask((node) => node.face.apply({ format: "yaml", body }));
   for (const node of nodes) {
     const found = await node.ask((client) => client.face.get({ kind: "ConfigMap", name: "a" }, { format: "json" }));
