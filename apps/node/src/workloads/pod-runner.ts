@@ -45,6 +45,7 @@ import type { NodeNetwork } from "./node-network.ts";
 
 /** How long a stopping node waits for the cluster to extend its session. */
 const restartNoticeMs = 2_000;
+const agentStopMs = 3_000;
 /** The grace period of all pods when the node leaves its cluster. */
 const leaveGraceMs = 10_000;
 
@@ -164,7 +165,12 @@ export class PodRunner implements AsyncDisposable {
   async #stop(): Promise<void> {
     this.#abort.abort();
     await this.#starting;
-    for (const part of [this.#calls, this.#agent, this.#network, this.#containers]) await part?.[Symbol.asyncDispose]();
+    await this.#calls?.[Symbol.asyncDispose]();
+    // The agent stops acting at once, but its catalog calls may not return on a node that reaches no replica.
+    const deadline = Promise.withResolvers<void>();
+    const cancel = this.#options.clock.schedule(agentStopMs, deadline.resolve);
+    await Promise.race([this.#agent?.[Symbol.asyncDispose](), deadline.promise]).finally(cancel);
+    for (const part of [this.#network, this.#containers]) await part?.[Symbol.asyncDispose]();
   }
 
   async #start(): Promise<void> {
