@@ -147,7 +147,7 @@ const foreignCode = /^(CAP|ERR|TLS|CERT|DEPTH|UNABLE|SELF_SIGNED|SIG|HPE|NET)_/;
 const protocolCode = /^((BLOB|DIGEST|MANIFEST|NAME|SIZE)_\w*(UNKNOWN|INVALID)|NOT_SERVING|SERVICE_UNKNOWN)$/;
 /** Environment variables and keys of os-release. */
 const variableName =
-  /^((REVOADA|SHIM)_\w+|\w+_(PID|USEC)|(BUILD|IMAGE|VARIANT|VERSION)_ID|IMAGE_VERSION|JOB_COMPLETION_INDEX|NODE_COMPILE_CACHE)$/;
+  /^(REVOADA_(NODE|FENCING_TOKEN)|SHIM_\w+|\w+_(PID|USEC)|(BUILD|IMAGE|VARIANT|VERSION)_ID|IMAGE_VERSION|JOB_COMPLETION_INDEX|NODE_COMPILE_CACHE)$/;
 
 /** The error codes that a file names: `LAYER_REASON` literals that are neither foreign nor names of the environment. */
 export function errorCodesOf(source: ParsedSource): readonly string[] {
