@@ -129,7 +129,8 @@ export class BoundPods implements StatusSource {
     workers.delete(uid);
     this.#objects.delete(uid);
     // A restored backup can bring a pod back while its worker is removing it.
-    if (worker.isOrphan && latest !== undefined && this.#uids.get(refText(ref)) === uid) this.#onPut(latest, []);
+    const isWanted = worker.isOrphan || worker.pod.metadata.deletionTimestamp === undefined;
+    if (isWanted && latest !== undefined && this.#uids.get(refText(ref)) === uid) this.#onPut(latest, []);
   }
 
   /** Removes programs whose pod was deleted while the agent was down, then releases their claims. */

@@ -33,10 +33,11 @@ function isPending(pod: Pod): boolean {
   return isPodActive(pod) && schedulerName === component;
 }
 
-/** True for a pod that was created with a `nodeName` and still lacks its singleton claim or the binding of a volume. */
+/** True for a bound pod that lacks its singleton claim or a volume binding: it was created with a `nodeName`, or restored during its deletion. */
 export function needsClaims(view: ClusterView, pod: Pod): boolean {
-  if (!view.members.has(pod.spec.nodeName ?? "") || pod.status?.phase !== "Pending" || !isPodActive(pod)) return false;
+  if (!view.members.has(pod.spec.nodeName ?? "") || !isPodActive(pod)) return false;
   if (isSingletonPod(pod)) return !view.claims.has(pod.metadata.uid ?? "");
+  if (pod.status?.phase !== "Pending") return false;
   const claims = claimsOfPod(view, pod);
   return (
     typeof claims !== "string" &&
