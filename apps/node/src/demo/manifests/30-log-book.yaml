@@ -39,6 +39,8 @@ spec:
             - name: FILE
               valueFrom:
                 configMapKeyRef: { name: log-book, key: file, optional: true }
+          resources:
+            requests: { cpu: 100m, memory: 64Mi }
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -57,3 +59,5 @@ spec:
           containers:
             - name: tides
               command: [date, "+next high water: %H:%M"]
+              resources:
+                requests: { cpu: 10m, memory: 8Mi }
