@@ -66,7 +66,8 @@ export async function markFounded(cluster: Cluster, context: TaskContext): Promi
     try {
       return await foundWorkloads(privateCatalog(cluster.catalog(), workloadKeys));
     } catch (error) {
-      if (!isFabricError(error) || !error.retryable)
+      // The write is idempotent, so an unknown outcome is retried too.
+      if (!isFabricError(error) || !(error.retryable || error.code === "RAFT_OUTCOME_UNKNOWN"))
         return context.logger.error("failed to activate workloads; apply them again", { error });
     }
     await sleep(retryMs, context);
