@@ -3,4 +3,4 @@
  *
  * @packageDocumentation
  */
-export { fileStore, type FileStoreOptions } from "./store/file-store.ts";
+export { discardFileStore, fileStore, type FileStoreOptions } from "./store/file-store.ts";

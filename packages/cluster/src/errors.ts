@@ -146,3 +146,13 @@ export class SealIncompleteError extends FabricError {
     );
   }
 }
+
+/** This replica's state differs from that of a majority of the voters at the same log index. */
+export class StateDivergedError extends FabricError {
+  constructor(index: number) {
+    super(
+      "CLUSTER_STATE_DIVERGED",
+      `this replica's state at index ${index} differs from that of a majority of the voters`,
+    );
+  }
+}

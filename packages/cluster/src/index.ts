@@ -68,5 +68,6 @@ export type {
   RemoteFaceParts,
   SharedCatalogParts,
   ServedCatalog,
+  StateCheckSettings,
 } from "./parts.ts";
 export type { RunningCluster } from "./running.ts";

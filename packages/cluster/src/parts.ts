@@ -5,6 +5,7 @@ import type {
   Committed,
   Consensus,
   Duty,
+  FabricError,
   Face,
   FaceFactory,
   FormatRegistry,
@@ -118,8 +119,18 @@ export interface ClusterLayers {
   readonly duties?: readonly Duty[];
   /** The room left on the disk that holds the log and the store. Without it a full disk shows only once a write fails. */
   readonly freeBytes?: () => Promise<number>;
+  /** Enables the periodic comparison of state hashes between replicas. */
+  readonly stateCheck?: StateCheckSettings;
   readonly logger?: Logger;
   readonly metrics?: Metrics;
+}
+
+/** Settings of the comparison of state hashes. */
+export interface StateCheckSettings {
+  /** The time between checks while this node leads. A check reads the whole store on every replica. */
+  readonly intervalMs: number;
+  /** Called once if a majority of the voters has another state. The node must stop and discard its store. */
+  readonly onDiverged: (error: FabricError) => void;
 }
 
 /** How this node came to its cluster: it founded it, joined it, or restarts. */

@@ -44,6 +44,7 @@ import type { CatalogLayer, ClusterLayers, ClusterOrigin } from "./parts.ts";
 import { proposeGenesis } from "./propose-genesis.ts";
 import { protocols } from "./protocols.ts";
 import type { ReleaseStack } from "./release-stack.ts";
+import { StateCheck } from "./state-check.ts";
 
 /** How long a leader tries to have its leadership confirmed before it gives another replica an answer about a lease. */
 const leaseAnswerMs = 5_000;
@@ -418,6 +419,10 @@ export class RunningCluster {
     if (withdraw !== undefined) stack.push(withdraw);
     this.duties?.start();
     stack.push(() => this.duties?.stop());
+    const { stateCheck, clock } = this.#layers;
+    const check =
+      stateCheck && new StateCheck({ ...stateCheck, machine, consensus, membership, clock, logger: this.#logger });
+    stack.push(() => check?.stop());
   }
 
   #shareCatalog(stack: ReleaseStack): Catalog {

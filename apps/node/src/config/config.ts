@@ -64,6 +64,7 @@ export interface NodeConfig {
   readonly upgradeVersion?: string;
   readonly historyRevisions?: number;
   readonly historySeconds?: number;
+  readonly stateCheckSeconds?: number;
   readonly chainArchiveDir?: string;
   readonly chainKeepBlocks?: number;
   readonly logLevel: LogLevel;

@@ -182,6 +182,7 @@ export function requireSource(value: string): void {
 
 /** The default peer port. */
 export const defaultPort = 7400;
+export const defaultStateCheckSeconds = 3600;
 
 /** Ids or ranges of ids, normalized to `FROM-TO`. Root cannot be named. */
 export function idRanges(value: unknown): readonly string[] {

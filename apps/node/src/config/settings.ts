@@ -6,6 +6,7 @@ import { parseFaces } from "./face-setting.ts";
 import {
   address,
   defaultPort,
+  defaultStateCheckSeconds,
   integer,
   idRanges,
   list,
@@ -389,6 +390,14 @@ export const settings: Settings = {
       summary: `how long the catalog's history is kept at least (default: ${defaultHistoryLimits.keepMs / 1000})`,
     },
     parse: integer(1, 31_536_000),
+  },
+  stateCheckSeconds: {
+    flag: {
+      name: "state-check-seconds",
+      value: "N",
+      summary: `how often replicas compare state hashes while this node leads (default: ${defaultStateCheckSeconds})`,
+    },
+    parse: integer(1, 604_800),
   },
   chainArchiveDir: {
     flag: {

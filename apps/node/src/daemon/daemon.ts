@@ -1,8 +1,9 @@
 import { Cluster, type HistoryLimits } from "@revoada/cluster";
 import type { FabricError, MachineStore } from "@revoada/fabric";
 import { nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
-import { fileStore } from "@revoada/catalog/file";
+import { discardFileStore, fileStore } from "@revoada/catalog/file";
 import type { NodeConfig } from "../config/config.ts";
+import { defaultStateCheckSeconds } from "../config/parsers.ts";
 import { DataDirectory, dataPaths, readNodeFile } from "../data-directory/data-directory.ts";
 import { FaceDoesNotListenError, NotInitialisedError } from "../errors.ts";
 import { nodeLayers } from "./layers.ts";
@@ -58,7 +59,16 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
       declarations: (bytes) => understoodDeclaration(bytes, own.process?.config ?? config),
       onDeclared: (declaration) => own.process?.declared(declaration),
     });
-    const cluster = new Cluster(node.declaration, layers);
+    let hasDiverged = false;
+    // Runs after the cluster has closed the store.
+    taken.defer(() => (hasDiverged ? discardFileStore(data.paths.store) : undefined));
+    const onDiverged = (error: FabricError): void => {
+      logger.error("state diverged; discarding the store", { error });
+      hasDiverged = true;
+      onDamage(error);
+    };
+    const intervalMs = 1000 * (config.stateCheckSeconds ?? defaultStateCheckSeconds);
+    const cluster = new Cluster(node.declaration, { ...layers, stateCheck: { intervalMs, onDiverged } });
     const running = new NodeProcess(
       { ...options, data, node, clock, random, metrics, cluster, admin, services },
       taken,

@@ -11,7 +11,8 @@ const maxRepairs = 3;
 export async function runAgain(run: () => Promise<NodeEnd>, signal: AbortSignal): Promise<NodeEnd> {
   for (let repairs = 0; ;) {
     const end = await run();
-    const isDamaged = end.reason === "failed" && isFabricError(end.error, "CATALOG_STORE_CORRUPT");
+    const isDamaged =
+      end.reason === "failed" && isFabricError(end.error, "CATALOG_STORE_CORRUPT", "CLUSTER_STATE_DIVERGED");
     if (isDamaged) repairs += 1;
     if (signal.aborted || !(end.reason === "rotated" || (isDamaged && repairs <= maxRepairs))) return end;
   }

@@ -54,6 +54,7 @@ export interface FileStoreOptions {
   readonly metrics?: Metrics;
 }
 
+const fileName = "data.mdb";
 const mebibyte = 1_048_576;
 /** The writer thread holds about 10 MiB, so it is stopped after this long without work. */
 const idleThreadMs = 15_000;
@@ -85,7 +86,7 @@ export async function fileStore(options: FileStoreOptions): Promise<MachineStore
   const lock = await lockDirectory(options.directory);
   try {
     if (made !== undefined) syncDirectories(dirname(resolve(made)), resolve(options.directory));
-    const path = join(options.directory, "data.mdb");
+    const path = join(options.directory, fileName);
     const thread = await openFile(path, options);
     try {
       return new FileStore(options, path, thread, lock);
@@ -132,11 +133,17 @@ async function openFile(path: string, options: FileStoreOptions): Promise<Writer
       error,
       kept: `${path}.damaged`,
     });
-    renameSync(path, `${path}.damaged`);
-    createStoreFile(path);
-    rmSync(damageMarkerOf(path), { force: true });
+    discardFileStore(options.directory);
     return undefined;
   }
+}
+
+/** Replaces a closed store with an empty one, and keeps its file as `data.mdb.damaged`. */
+export function discardFileStore(directory: string): void {
+  const path = join(directory, fileName);
+  renameSync(path, `${path}.damaged`);
+  createStoreFile(path);
+  rmSync(damageMarkerOf(path), { force: true });
 }
 
 /** True for an LMDB file that has not been migrated. */

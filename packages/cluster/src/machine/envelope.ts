@@ -31,6 +31,15 @@ export function sealEnvelope(kind: CommandKind, body: Uint8Array): Uint8Array {
   return bytes;
 }
 
+/** Tells replicas to hash their state. It is an empty catalog command, which every release applies without effect. */
+export function hashMarker(): Uint8Array {
+  return sealEnvelope("catalog", new Uint8Array(0));
+}
+
+export function isHashMarker(command: Uint8Array): boolean {
+  return command.length === 2 && command[1] === commandKinds.catalog;
+}
+
 /** Opens a command of the log. Throws `RAFT_NEWER_COMMAND` for a version or kind that this build does not know. */
 export function openEnvelope(bytes: Uint8Array): { readonly kind: CommandKind; readonly body: Uint8Array } {
   return { kind: kindOf(bytes), body: bytes.subarray(2) };

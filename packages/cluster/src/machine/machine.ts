@@ -15,7 +15,7 @@ import {
   type Term,
 } from "@revoada/fabric";
 import { textKey } from "../codec.ts";
-import { openEnvelope } from "./envelope.ts";
+import { isHashMarker, openEnvelope } from "./envelope.ts";
 import { FormationMachine } from "./formation-machine.ts";
 import { MachineRefusal } from "./result.ts";
 import { hashTrees, SnapshotReader, writeSnapshot } from "./snapshot.ts";
@@ -52,6 +52,7 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
   readonly #tokens = new TokenMachine();
   readonly #catalog: SubMachine;
   readonly #listeners = new Set<() => void>();
+  readonly #markerListeners = new Set<() => void>();
   #position: MachinePosition = origin;
   #flushed: LogIndex = origin.index;
 
@@ -73,6 +74,12 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
     return () => this.#listeners.delete(listener);
   }
 
+  /** Calls `listener` when a hash marker is the last applied entry, until the returned function is called. */
+  onHashMarker(listener: () => void): () => void {
+    this.#markerListeners.add(listener);
+    return () => this.#markerListeners.delete(listener);
+  }
+
   position(): MachinePosition {
     return this.#position;
   }
@@ -88,6 +95,15 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
   }
 
   apply(entries: readonly AppliedEntry<Uint8Array>[]): readonly (Uint8Array | undefined)[] {
+    // Replicas batch differently, so a transaction must end at the marker.
+    const end = 1 + entries.findLastIndex((entry) => entry.kind === "command" && isHashMarker(entry.command));
+    if (end === 0) return this.#applyBatch(entries);
+    const results = this.#applyBatch(entries.slice(0, end));
+    for (const listener of this.#markerListeners) listener();
+    return end === entries.length ? results : [...results, ...this.#applyBatch(entries.slice(end))];
+  }
+
+  #applyBatch(entries: readonly AppliedEntry<Uint8Array>[]): readonly (Uint8Array | undefined)[] {
     let position = this.#position;
     let results: readonly (Uint8Array | undefined)[];
     try {
