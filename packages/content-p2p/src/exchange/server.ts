@@ -38,8 +38,8 @@ interface Swarm {
   activeMs: number;
 }
 
-/** A complete holder sends each piece to this many nodes of a swarm, and refers the others to them. */
-const copiesPerPiece = 2;
+/** A complete holder sends each piece once per swarm, unless forced. It refers other nodes to this many of the latest recipients. */
+const namedRecipients = 3;
 const swarmIdleMs = 30_000;
 /** Each upload holds a buffer of one piece. */
 const [maxUploads, maxSpareBuffers] = [24, 8];
@@ -159,9 +159,9 @@ export class Server {
       const { recipients } = this.#swarm(file.tree.hash);
       const piece = Math.floor(first / pieceGroups);
       const peers = recipients.get(piece)?.filter((peer) => peer !== stream.peer) ?? [];
-      if (peers.length >= copiesPerPiece && !request.boolean("force", false))
+      if (peers.length > 0 && !request.boolean("force", false))
         return stream.send(encode({ type: "refer", peers }));
-      recipients.set(piece, [...peers, stream.peer].slice(-copiesPerPiece));
+      recipients.set(piece, [...peers, stream.peer].slice(-namedRecipients));
     }
     const buffer = this.#spareBuffers.pop() ?? Buffer.allocUnsafeSlow(pieceGroups * groupBytes);
     const bytes = await file.read(first, count, buffer);
