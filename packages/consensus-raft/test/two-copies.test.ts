@@ -148,3 +148,15 @@ describe("an old copy of a voter's directory that is put back", () => {
     await world.stop();
   });
 });
+
+test("a restarted voter that no peer admits times out proposals and reads", async () => {
+  const world = new World();
+  await world.form([1, 2, 3]);
+  const { disk } = world.kill(3);
+  for (const n of [1, 2]) world.kill(n);
+  const { consensus } = await world.start(3, { disk });
+  await expect(world.run(consensus.propose("lost"))).rejects.toMatchObject({ code: "RAFT_NO_QUORUM" });
+  await expect(world.run(consensus.readBarrier())).rejects.toMatchObject({ code: "RAFT_NO_QUORUM" });
+  expect(consensus.status().withheld).toBe("starting");
+  await world.stop();
+});

@@ -166,7 +166,7 @@ export class PodRunner implements AsyncDisposable {
     this.#abort.abort();
     await this.#starting;
     await this.#calls?.[Symbol.asyncDispose]();
-    // The agent stops acting at once, but its catalog calls may not return on a node that reaches no replica.
+    // The agent stops acting at once, but a catalog call can take one timeout for each unreachable replica.
     const deadline = Promise.withResolvers<void>();
     const cancel = this.#options.clock.schedule(agentStopMs, deadline.resolve);
     await Promise.race([this.#agent?.[Symbol.asyncDispose](), deadline.promise]).finally(cancel);

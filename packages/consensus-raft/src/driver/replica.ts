@@ -57,8 +57,9 @@ export class Replica<Command, Result> {
   readonly reads: Reads;
   readonly control: Control;
   readonly #snapshots: Snapshots<Command, Result>;
-  /** Created when the replica is admitted. */
   #ticker: Ticks | undefined;
+  /** Until the peers admit this process, the core gets no ticks. The deadlines of callers still expire. */
+  #isAdmitted = false;
   readonly #gauges: ReplicaGauges;
   /** Absent among many groups of one host. */
   readonly #guard: RunGuard | undefined;
@@ -157,7 +158,7 @@ export class Replica<Command, Result> {
   #makeTicker(): Ticks {
     const { clock, electionTimeoutMs, host } = this.#options;
     const target: TickerTarget = {
-      wakeMs: () => this.#core.wakeMs,
+      wakeMs: () => (this.#isAdmitted ? this.#core.wakeMs : Infinity),
       awaitsLeader: () => !this.#core.isLeader,
       tick: () => this.#tick(),
       stalled: (pausedMs) => this.#stalled(pausedMs),
@@ -252,7 +253,8 @@ export class Replica<Command, Result> {
   /** Registers the protocols and requests admission from the peers. */
   takePart(): void {
     const { transport } = this.#options;
-    if (this.#guard === undefined) this.#ticker = this.#makeTicker();
+    this.#isAdmitted = this.#guard === undefined;
+    this.#ticker = this.#makeTicker();
     this.#withdraw = [
       transport.handle(raftProtocol, { onMessage: (payload, context) => this.#receive(payload, context) }),
       transport.handle(forwardProtocol, {
@@ -274,7 +276,7 @@ export class Replica<Command, Result> {
 
   /** The peers have admitted this process. */
   #admitted(by: ReplicaId | undefined): void {
-    this.#ticker = this.#makeTicker();
+    this.#isAdmitted = true;
     // The leader may still have a connection to the process before this one, which does not read any more.
     if (by !== undefined) this.#outbox.greet(by);
     // Messages were ignored until now, so the election timer starts here. A single voter need not wait for it.
