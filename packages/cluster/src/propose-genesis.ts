@@ -4,6 +4,8 @@ import type { ClusterMachine } from "./machine/machine.ts";
 import { openResult } from "./machine/result.ts";
 import type { ClusterOrigin } from "./parts.ts";
 
+const maxAttempts = 20;
+
 export interface GenesisProposal {
   readonly self: NodeId;
   readonly origin: Pick<ClusterOrigin, "genesis" | "founding">;
@@ -28,13 +30,16 @@ export async function proposeGenesis({
   const { voters, outgoing } = consensus.status().configuration;
   const isAlone = outgoing === undefined && voters.length === 1 && voters[0]?.id === self;
   if (!founding && !isAlone) return;
-  const { result } = await consensus.propose(sealEnvelope("genesis", genesis.bytes), {
-    timeoutMs: 20 * electionTimeoutMs + 5000,
-  });
-  try {
-    openResult(result);
-  } catch (error) {
-    // It was in the log already, and not yet applied when this was proposed.
-    if (!isFabricError(error, "CLUSTER_GENESIS_EXISTS")) throw error;
+  const options = { timeoutMs: 20 * electionTimeoutMs + 5000 };
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      openResult((await consensus.propose(sealEnvelope("genesis", genesis.bytes), options)).result);
+      return;
+    } catch (error) {
+      // It was in the log already, and not yet applied when this was proposed.
+      if (isFabricError(error, "CLUSTER_GENESIS_EXISTS")) return;
+      // On a slow disk, even a single voter's election can outlast a proposal's wait for a leader.
+      if (!isFabricError(error, "RAFT_NO_QUORUM") || attempt === maxAttempts) throw error;
+    }
   }
 }
