@@ -27,12 +27,19 @@ function decode(bytes: Uint8Array, source: string): readonly ResourceDocument[] 
       checkCount(documents);
     }
   } catch (error) {
-    if (error instanceof YamlFault) throw new FormatInvalidError(source, error.message, positionOf(text, error.offset));
+    if (error instanceof YamlFault)
+      throw new FormatInvalidError(source, error.message + spaceHint(text), positionOf(text, error.offset));
     if (error instanceof PlainFault) throw new FormatInvalidError(source, error.message);
     throw error;
   }
   if (documents.length === 0) throw new FormatEmptyError(source);
   return documents;
+}
+
+/** Text pasted from a web page may have no-break spaces, which look like spaces but are content in YAML. */
+function spaceHint(text: string): string {
+  const at = text.search(/(?:^[ -]*|:)\u00a0/m);
+  return at < 0 ? "" : `; line ${positionOf(text, at).line} has a no-break space (U+00A0) in place of a space`;
 }
 
 function resourcesAt({ value, offset }: YamlDocument): readonly ResourceDocument[] {

@@ -281,3 +281,7 @@ describe("yaml", () => {
     );
   });
 });
+
+test("an error in text with a no-break space after a key names that line", () => {
+  expect(() => decodeText(yaml, "kind: A\nname:\u00a0a\nspec: 1\n")).toThrow("line 2 has a no-break space");
+});
