@@ -27,6 +27,7 @@ const ended: Step = { done: true, value: undefined };
 export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   readonly #source: WatchSource;
   readonly #range: KeyRange;
+  readonly #bounds: ReturnType<typeof boundsOf>;
   readonly #signal: AbortSignal;
   readonly #onEnd: () => void;
   /** The next revision to look at. */
@@ -47,6 +48,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   constructor(source: WatchSource, range: KeyRange, fromRevision: number, signal: AbortSignal, onEnd: () => void) {
     this.#source = source;
     this.#range = range;
+    this.#bounds = boundsOf(range);
     this.#next = fromRevision;
     this.#delivered = fromRevision - 1;
     this.#signal = signal;
@@ -72,7 +74,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
 
   /** Skips the revisions from `from` on if it is up to date and none of their keys is in its range. Returns the next revision it needs. */
   skipUnrelated(from: number, { first, last }: KeySpan): number {
-    const { start, end } = boundsOf(this.#range);
+    const { start, end } = this.#bounds;
     if (this.#next === from && (compareBytes(last, start) < 0 || compareBytes(first, end) >= 0))
       this.#next = this.#source.state.revision + 1;
     return this.#next;
@@ -88,7 +90,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     if (this.#wake === undefined) return;
     // The batch is scanned again on delivery, which is cheap because it is cached.
     if (this.#resetReason() !== undefined) this.#wake();
-    else {
+    else if (this.#next <= this.#source.state.revision) {
       const { batch, next } = this.#source.scan(this.#range, this.#next);
       if (batch !== undefined || next <= this.#source.state.revision) this.#wake();
       else this.#next = next;

@@ -3,6 +3,7 @@
  *
  * The arena is addressed in 32-bit words, and address 0 means "none".
  *   node     key (zero-padded, before the address), newest version, key length, next node on each level
+ *   head     like a node without a key, then the last node on each level
  *   version  previous version, value length or -1 for a deletion, value
  */
 import type { SortedEntry, SortedRange } from "../core/sorted-map.ts";
@@ -16,7 +17,9 @@ const valueAt = 2;
 const deleted = -1;
 /** Each level links a quarter of the nodes of the level below. */
 const levels = 9;
+const lastAt = nextAt + levels;
 const hintBits = 14;
+const filterBits = 19;
 const minBytes = 65_536;
 /** The first growth leaves room for a whole flush. Pages that are never written cost no memory. */
 const grownBytes = 6 * 1_048_576;
@@ -55,6 +58,8 @@ export class Memtable {
   #lists: ReadonlyMap<string, List> = new Map();
   /** A lossy hash index of (head, node) pairs. A write looks up each of its keys several times. */
   readonly #hints = new Int32Array(2 << hintBits);
+  /** A Bloom filter with one hash function, so that most reads of flushed keys skip the search. */
+  readonly #filter = new Int32Array(1 << (filterBits - 5));
   #random = 1;
 
   constructor(buffer: ArrayBuffer = new ArrayBuffer(minBytes)) {
@@ -164,13 +169,17 @@ export class Memtable {
     let hash = head;
     for (let word = 0; word < wordsFor(length); word++)
       hash = Math.imul(hash ^ (hash >>> 15) ^ (probeWords[word] as number), 0x9e37_79b1);
+    const bit = hash >>> (32 - filterBits);
+    const bits = this.#filter[bit >> 5] as number;
+    if (insert) this.#filter[bit >> 5] = bits | (1 << bit);
+    else if ((bits & (1 << bit)) === 0) return 0;
     const hint = 2 * (hash >>> (32 - hintBits));
     let node = this.#hints[hint + 1] as number;
     if (this.#hints[hint] === head && this.#compare(node, length) === 0) return node;
     node = this.#next(this.#before(head, key));
     if (node === 0 || this.#compare(node, length) !== 0) {
       if (!insert) return 0;
-      node = this.#insert(key);
+      node = this.#insert(head, key);
     }
     this.#hints[hint] = head;
     this.#hints[hint + 1] = node;
@@ -181,12 +190,17 @@ export class Memtable {
   #before(head: number, key: Uint8Array | undefined): number {
     const words = this.#words;
     const length = key === undefined ? 0 : setProbe(key);
+    const last = words[head + lastAt] as number;
+    // History keys only ascend.
+    if (key === undefined || last === head || this.#compare(last, length) < 0) {
+      for (let level = 0; level < levels; level++) path[level] = words[head + lastAt + level] as number;
+      return last;
+    }
     let node = head;
     let limit = 0;
     for (let level = levels - 1; level >= 0; level--) {
       let next = words[node + nextAt + level] as number;
-      while (next !== limit) {
-        if (key !== undefined && this.#compare(next, length) >= 0) break;
+      while (next !== limit && this.#compare(next, length) < 0) {
         node = next;
         next = words[node + nextAt + level] as number;
       }
@@ -211,7 +225,7 @@ export class Memtable {
   }
 
   /** Links a new node behind `path`. */
-  #insert(key: Uint8Array): number {
+  #insert(head: number, key: Uint8Array): number {
     this.#random = (Math.imul(this.#random, 1_664_525) + 1_013_904_223) | 0;
     const height = Math.min(levels, 1 + (Math.clz32(this.#random) >> 1));
     const start = this.#allocate(wordsFor(key.length) + nextAt + height);
@@ -222,6 +236,7 @@ export class Memtable {
     for (let level = 0; level < height; level++) {
       const link = (path[level] as number) + nextAt + level;
       words[node + nextAt + level] = words[link] as number;
+      if (words[link] === 0) words[head + lastAt + level] = node;
       words[link] = node;
     }
     return node;
@@ -252,7 +267,8 @@ export class Memtable {
   }
 
   #addList(tree: string, cleared: boolean): List {
-    const list = { head: this.#allocate(nextAt + levels), cleared };
+    const list = { head: this.#allocate(lastAt + levels), cleared };
+    this.#words.fill(list.head, list.head + lastAt, list.head + lastAt + levels);
     this.#lists = new Map(this.#lists).set(tree, list);
     return list;
   }
