@@ -92,9 +92,10 @@ class KeyedObjects implements ObjectCatalog {
   }
 
   async list(selector: ResourceSelector, options: ObjectListOptions = {}): Promise<ObjectPage> {
-    const { limit, after: last, revision, ...read } = options;
+    const { limit, after: last, revision, count = true, ...read } = options;
     const range = resourceRange(selector);
     const isExact = selectsWholeRange(selector);
+    const isCounted = count && isExact && limit !== undefined;
     const items: CatalogObject[] = [];
     let start = last === undefined ? range.start : after(resourceKey(last));
     let at = revision;
@@ -104,7 +105,7 @@ class KeyedObjects implements ObjectCatalog {
         {
           start,
           end: range.end,
-          count: isExact && limit !== undefined,
+          count: isCounted,
           ...(at === undefined ? {} : { revision: at }),
           ...(isExact ? {} : { limit: scanLimit, maxBytes: scanBytes }),
           ...(isExact && wanted !== undefined ? { limit: wanted } : {}),
@@ -115,8 +116,7 @@ class KeyedObjects implements ObjectCatalog {
       at = page.revision;
       const { next, rest } = this.#select(selector, page.entries, items, limit ?? Infinity);
       const more = next !== undefined && (page.more || rest > 0) && compareBytes(next, range.end) < 0;
-      if (!more || items.length >= (limit ?? Infinity))
-        return this.#page(page, items, more, isExact && limit !== undefined);
+      if (!more || items.length >= (limit ?? Infinity)) return this.#page(page, items, more, isCounted);
       start = next;
     }
   }

@@ -41,6 +41,8 @@ export interface ObjectPage {
 /** How to read a list. */
 export interface ObjectListOptions extends ReadOptions {
   readonly limit?: number;
+  /** False omits `remaining`, which makes a page cheaper. */
+  readonly count?: boolean;
   /** The end of the previous page. */
   readonly after?: ResourceRef;
   /** Reads at this revision instead of the newest. Rejects with `CATALOG_COMPACTED` or `CATALOG_FUTURE_REVISION`. */

@@ -9,6 +9,12 @@ export interface EncodedItem {
   readonly json: Buffer;
 }
 
+/** All items of a namespace, or of all namespaces, at one revision. */
+export interface EncodedList {
+  readonly revision: Revision;
+  readonly items: readonly EncodedItem[];
+}
+
 const maxBytes = 64 * 1024 * 1024;
 /** An estimate of the heap that one entry takes besides its JSON. */
 const entryBytes = 300;
@@ -22,7 +28,22 @@ const lifetimeMs = 60_000;
  */
 export class ItemCache {
   readonly #kinds = new Map<Kind, Map<string, EncodedItem>>();
+  readonly #lists = new Map<Kind, Map<string, EncodedList>>();
   #bytes = 0;
+
+  get isFull(): boolean {
+    return this.#bytes >= maxBytes;
+  }
+
+  list(kind: Kind, namespace: string): EncodedList | undefined {
+    return this.#lists.get(kind)?.get(namespace);
+  }
+
+  /** Keeps a list of cached items, so that it can be served again without a scan. */
+  keepList(kind: Kind, namespace: string, list: EncodedList): void {
+    if (this.isFull || this.#bytes === 0 || list.items.length === 0) return;
+    this.#lists.set(kind, (this.#lists.get(kind) ?? new Map<string, EncodedList>()).set(namespace, list));
+  }
 
   get(kind: Kind, { ref, revision }: CatalogObject, present: () => KubeObject): EncodedItem {
     const key = `${ref.namespace}/${ref.name}`;
@@ -31,7 +52,7 @@ export class ItemCache {
     if (cached?.revision === revision) return cached;
     const object = present();
     const item = { revision, labels: object.metadata.labels, json: Buffer.from(JSON.stringify(object)) };
-    if (this.#bytes >= maxBytes) return item;
+    if (this.isFull) return item;
     if (this.#bytes === 0) setTimeout(() => this.#clear(), lifetimeMs).unref();
     this.#bytes += item.json.length + entryBytes;
     this.#kinds.set(kind, items.set(key, item));
@@ -40,6 +61,7 @@ export class ItemCache {
 
   #clear(): void {
     this.#kinds.clear();
+    this.#lists.clear();
     this.#bytes = 0;
   }
 }

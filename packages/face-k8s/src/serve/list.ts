@@ -9,7 +9,7 @@ import type { Exchange } from "../http/exchange.ts";
 import { type Kind, refOf } from "../kinds/kind.ts";
 import { byName, type Snapshot, Snapshots } from "../store/snapshots.ts";
 import { type Freshness, isCompacted, type Store } from "../store/store.ts";
-import { ItemCache } from "./item-cache.ts";
+import { type EncodedItem, type EncodedList, ItemCache } from "./item-cache.ts";
 import type { Presentation } from "./presentation.ts";
 import type { Selection } from "./selection.ts";
 
@@ -80,10 +80,19 @@ export class Lister {
     // Like the watch cache of kube-apiserver, `resourceVersion=0` ignores the limit.
     const limit = start.freshness === "any" || options.limit === 0 ? Infinity : options.limit;
     const rows = new ListWriter(exchange, presentation);
+    const labels = rows.isStreamed && presentation.format.as === undefined ? selection.onlyLabels : undefined;
+    const isWhole =
+      limit === Infinity && start.after === undefined && start.revision === undefined && selection.name === "";
+    const unchanged =
+      isWhole && labels ? await this.#unchanged(kind, selection.namespace, start, exchange.signal) : undefined;
+    if (unchanged !== undefined) {
+      for (const item of unchanged.items) if (labels?.matches(item.labels) && rows.add(item.json)) await rows.flush();
+      return rows.end(unchanged.revision);
+    }
     const { revision, items } = await this.#snapshot(exchange, kind, selection, start, options);
     const first = start.after === undefined ? 0 : firstAfter(items, start.after);
     const key = keyOf(kind, selection);
-    const labels = rows.isStreamed && presentation.format.as === undefined ? selection.onlyLabels : undefined;
+    const cached: EncodedItem[] = [];
     const select = (item: CatalogObject): Json | Buffer | undefined => {
       if (labels !== undefined) {
         const encoded = this.#cache.get(
@@ -91,6 +100,7 @@ export class Lister {
           item,
           () => presentation.item(this.#store.present(kind, item)) as KubeObject,
         );
+        if (isWhole && !this.#cache.isFull) cached.push(encoded);
         return labels.matches(encoded.labels) ? encoded.json : undefined;
       }
       const object = this.#store.present(kind, item);
@@ -111,7 +121,21 @@ export class Lister {
       return;
     }
     this.#snapshots.drop(key, revision);
+    if (cached.length === items.length) this.#cache.keepList(kind, selection.namespace, { revision, items: cached });
     rows.end(revision);
+  }
+
+  /** The cached list at the current revision, if no object has changed since it was read. */
+  async #unchanged(
+    kind: Kind,
+    namespace: string,
+    { freshness }: Start,
+    signal: AbortSignal,
+  ): Promise<EncodedList | undefined> {
+    const cached = this.#cache.list(kind, namespace);
+    if (cached === undefined) return undefined;
+    const { revision, changedRevision } = await this.#store.lastChange(kind, namespace, freshness, signal);
+    return changedRevision <= cached.revision && cached.revision <= revision ? { ...cached, revision } : undefined;
   }
 
   async #snapshot(

@@ -15,7 +15,7 @@ type EventType = "ADDED" | "MODIFIED" | "DELETED";
 interface WatchEvent {
   readonly type: EventType;
   readonly object: KubeObject;
-  text?: string;
+  json?: Buffer;
 }
 
 /** The events that one change can be for different selectors. */
@@ -105,18 +105,21 @@ export class Watcher {
   ): Promise<void> {
     let markedMs = this.#clock.monotonicMs();
     for await (const { revision, changes } of this.#store.follow(kind, options.after, options.signal)) {
-      let text = "";
+      const lines: Buffer[] = [];
+      let length = 0;
       for (const change of changes) {
         const event = this.#event(kind, selection, change);
         if (event === undefined) continue;
-        text += stream.isPlain
-          ? (event.text ??= eventText(event.type, event.object))
-          : stream.text(event.type, event.object);
-        if (text.length < flushLength) continue;
-        await stream.write(text);
-        text = "";
+        const line = stream.isPlain
+          ? (event.json ??= Buffer.from(eventText(event.type, event.object)))
+          : Buffer.from(stream.text(event.type, event.object));
+        lines.push(line);
+        length += line.length;
+        if (length < flushLength) continue;
+        await stream.write(Buffer.concat(lines.splice(0)));
+        length = 0;
       }
-      if (text !== "") await stream.write(text);
+      if (length > 0) await stream.write(Buffer.concat(lines));
       if (!options.bookmarks || this.#clock.monotonicMs() - markedMs < bookmarkMs) continue;
       markedMs = this.#clock.monotonicMs();
       await stream.bookmark(kind, revision);
@@ -212,7 +215,7 @@ class EventStream {
     await this.object("BOOKMARK" as EventType, object);
   }
 
-  async write(text: string): Promise<void> {
+  async write(text: string | Buffer): Promise<void> {
     await this.#exchange.write(text);
   }
 }

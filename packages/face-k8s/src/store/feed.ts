@@ -38,6 +38,7 @@ export class KindFeed {
   readonly #readers = new Set<Reader>();
   /** The shared watch and the revision of its last change. It runs while it has readers. */
   #shared: { readonly stop: AbortController; revision: Revision } | undefined;
+  #waking: NodeJS.Immediate | undefined;
 
   constructor(objects: ObjectCatalog, selector: ResourceSelector) {
     this.#objects = objects;
@@ -103,13 +104,22 @@ export class KindFeed {
         const published = batch.type === "changes" ? batch : { revision: batch.revision, changes: [] };
         for (const reader of this.#readers) {
           if (reader.pending.push(published) > maxPending) this.#remove(reader);
-          else reader.wake?.();
+          else if (reader.pending.length === maxPending / 2) reader.wake?.();
         }
+        this.#wakeReaders();
       }
     } catch {
       // Each reader continues from history, which reports the error to those that it affects.
     }
     if (!signal.aborted) for (const reader of this.#readers) this.#remove(reader);
+  }
+
+  /** Wakes readers after the commits of this turn, so that each writes them to its socket at once. */
+  #wakeReaders(): void {
+    this.#waking ??= setImmediate(() => {
+      this.#waking = undefined;
+      for (const reader of this.#readers) reader.wake?.();
+    });
   }
 
   #remove(reader: Reader): void {

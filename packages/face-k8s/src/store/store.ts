@@ -163,7 +163,7 @@ export class Store {
     if (revision !== undefined) await this.#reach(revision, signal);
     const selector = this.#selector(kind, namespace);
     const consistency = freshness === "newest" && revision === undefined ? "linearizable" : "stale";
-    const read = { limit: pageSize, signal };
+    const read = { limit: pageSize, count: false, signal };
     let page = await this.#objects.list(selector, {
       ...read,
       consistency,
@@ -183,6 +183,18 @@ export class Store {
     }
     await this.#preconvert(kind, items);
     return { revision: page.revision, items: items.sort(byName) };
+  }
+
+  /** The current revision, and the last one that may have changed an object of this kind and namespace. */
+  async lastChange(
+    kind: Kind,
+    namespace: string,
+    freshness: Freshness,
+    signal: AbortSignal,
+  ): Promise<{ readonly revision: Revision; readonly changedRevision: Revision }> {
+    if (typeof freshness !== "string") await this.#reach(freshness.notBefore, signal);
+    const consistency = freshness === "newest" ? "linearizable" : "stale";
+    return this.#objects.list(this.#selector(kind, namespace), { limit: 1, count: false, consistency, signal });
   }
 
   /** Lists objects in their API representation. */

@@ -213,3 +213,23 @@ test("a new claim is Pending regardless of the submitted status", async () => {
   const { json } = await create(`${inDefault}/persistentvolumeclaims`, body);
   expect(json["status"]).toEqual({ phase: "Pending" });
 });
+
+test.each(["/api/v1/configmaps", configMaps])(
+  "repeated lists of %s show every create, update and delete",
+  async (path) => {
+    const expectListed = async (names: readonly string[]): Promise<void> => {
+      for (const _ of ["scanned", "cached"]) {
+        const list: unknown = JSON.parse((await ask(`${path}?labelSelector=relisted`)).body.toString());
+        expect(listAt(list, "items").map((item) => textAt(item, "metadata", "name"))).toEqual(names);
+      }
+    };
+    await create(configMaps, { metadata: { name: "relisted-a", labels: { relisted: "yes" } } });
+    await expectListed(["relisted-a"]);
+    await create(configMaps, { metadata: { name: "relisted-b", labels: { relisted: "yes" } } });
+    await expectListed(["relisted-a", "relisted-b"]);
+    await ask(`${configMaps}/relisted-a`, { method: "PUT", body: { metadata: { name: "relisted-a" } } });
+    await expectListed(["relisted-b"]);
+    for (const name of ["a", "b"]) await ask(`${configMaps}/relisted-${name}`, { method: "DELETE" });
+    await expectListed([]);
+  },
+);
