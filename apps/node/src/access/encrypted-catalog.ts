@@ -45,7 +45,10 @@ function contains({ start, end }: KeyRange, key: Uint8Array): boolean {
 
 /** True for Secrets and for private keys that start with `secret/`. */
 export function isSensitive(key: Uint8Array): boolean {
-  if (!contains(privateKeys, key)) return contains(secrets, key);
+  // Runs for every key that is read, written or watched, and a call of `Buffer.compare` costs more than this loop.
+  if (key[0] !== privateKeys.start[0])
+    return secrets.start.every((byte, at) => key[at] === byte) && contains(secrets, key);
+  if (!contains(privateKeys, key)) return false;
   const afterOwner = key.indexOf(0) + 1;
   return secretPrefix.equals(key.subarray(afterOwner, afterOwner + secretPrefix.length));
 }

@@ -18,6 +18,8 @@ export class HeapPolicy {
     this.#quietSamples = sample.utilization > busyUtilization ? 0 : this.#quietSamples + 1;
     const isIdle = this.#quietSamples >= quietSamplesUntilIdle;
     return [
+      // Requests in flight survive a collection, so V8 would allocate later ones in the old generation.
+      "--no-allocation-site-pretenuring",
       isIdle ? "--optimize-for-size" : "--no-optimize-for-size",
       `--semi-space-growth-factor=${isIdle || sample.youngBytes >= youngGrowthBytes ? 1 : 2}`,
       `--heap-growing-percent=${isIdle ? 30 : 100}`,

@@ -4,6 +4,8 @@ import type { Random } from "../seams/clock.ts";
 
 /** Draws are taken from a pool, because a call into the operating system per number is slow. */
 const poolBytes = 4096;
+/** Ids come from the pool. Keys are longer, and come straight from the source. */
+const maxPooledBytes = 16;
 
 /** The operating system's random source: fit for keys, tokens and ids. */
 export function systemRandom(): Random {
@@ -30,7 +32,13 @@ export function systemRandom(): Random {
       if (!Number.isSafeInteger(length) || length < 0 || length > 65_536) {
         throw new InvalidValueError("length", length, "an integer from 0 to 65,536");
       }
-      return randomFillSync(new Uint8Array(length));
+      const bytes = new Uint8Array(length);
+      if (length > maxPooledBytes) return randomFillSync(bytes);
+      for (let at = 0, word = 0; at < length; at += 1, word >>>= 8) {
+        if (at % 4 === 0) word = uint32();
+        bytes[at] = word;
+      }
+      return bytes;
     },
   };
 }
