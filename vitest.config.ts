@@ -65,10 +65,10 @@ export default defineConfig({
     projects: [
       ...workspaceProjects(),
       project("tools", "tools", { include: [testFiles], testTimeout: 120_000 }),
-      // Real processes share the machine's cores and timing: one file at a time, after everything else.
+      // Real processes share the machine's cores and timing: they run after everything else, the long ones one at a time.
       project("node-processes", "apps/node", {
         include: [`test/processes/${testFiles}`],
-        fileParallelism: false,
+        fileParallelism: !isLong,
         sequence: { groupOrder: 1 },
         testTimeout: 120_000,
         hookTimeout: 120_000,

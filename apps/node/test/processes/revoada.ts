@@ -7,9 +7,12 @@ import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import { isFabricError, prescribedHomelab, prescribedSolo, type FabricStrategy } from "@revoada/fabric";
 import { onTestFinished } from "vitest";
+import { commands } from "../../src/cli/commands.ts";
+import { runCli } from "../../src/cli/run.ts";
 import { connectNode, type NodeClient } from "../../src/client.ts";
 import type { NodeStatus } from "../../src/daemon/status.ts";
 import { Daemon as DaemonProcess } from "../../src/demo/process.ts";
+import { captureIo } from "../helpers.ts";
 
 const entry = new URL("../../src/main.ts", import.meta.url).pathname;
 const nodeArguments = ["--conditions=@revoada/source", entry];
@@ -24,12 +27,13 @@ export interface Finished {
   readonly err: string;
 }
 
-/** Runs one command to its end. */
-export function revoada(...words: readonly string[]): Promise<Finished> {
-  return revoadaInto("pipe", ...words);
+/** Runs a command in this process, which saves a second of startup. */
+export async function revoada(...words: readonly string[]): Promise<Finished> {
+  const io = captureIo({ environment: process.env, signal: AbortSignal.timeout(deadlineMs) });
+  return { code: await runCli(words, commands, io), out: io.out(), err: io.err() };
 }
 
-/** The same with another standard output. */
+/** Runs a command as its own process. */
 export async function revoadaInto(output: "pipe" | number, ...words: readonly string[]): Promise<Finished> {
   const child = spawn(process.execPath, [...nodeArguments, ...words], {
     stdio: ["ignore", output, "pipe"],
@@ -59,7 +63,8 @@ export class Daemon {
       detached: false,
     });
     this.#process.start(words);
-    onTestFinished(async () => {
+    onTestFinished(async ({ task }) => {
+      if (task.result?.state === "fail") console.error(`log of ${directory}:\n${this.#log().slice(-6_000)}`);
       await this.#process.kill();
       await this.#process.endPrograms();
     });

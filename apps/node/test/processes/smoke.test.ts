@@ -111,7 +111,7 @@ describe("a node of its own", () => {
     expect(refused.code).toBe(1);
     expect(refused.err).toBe(`error TRANSPORT_ADDRESS_IN_USE: address 127.0.0.1:${port} is in use by another socket\n`);
     // Nothing half done: there is no cluster in the directory.
-    expect((await revoada("identity", "--data-dir", other)).err).toContain("NODE_NOT_INITIALISED");
+    expect((await revoadaInto("pipe", "identity", "--data-dir", other)).err).toContain("NODE_NOT_INITIALISED");
     expect((await first.stop()).code).toBe(0);
   });
 
