@@ -6,6 +6,7 @@ import {
   type ArchiveOrder,
   type Catalog,
   type ChainHead,
+  type ChainRecord,
   type FabricStrategy,
   type Face,
   type FaceFactory,
@@ -37,7 +38,7 @@ import {
 import { createToken, readTokens, revokeToken } from "./join/tokens.ts";
 import { decisionOf, type Decision } from "./machine/decision.ts";
 import { sealEnvelope } from "./machine/envelope.ts";
-import { chainParts } from "./machine/kept-chain.ts";
+import { chainParts, keptRecords } from "./machine/kept-chain.ts";
 import type { StateHash } from "./machine/machine.ts";
 import type { CommittedShift } from "./machine/recent-shifts.ts";
 import { openResult } from "./machine/result.ts";
@@ -249,6 +250,12 @@ export class Cluster implements AsyncDisposable {
     return holdsReplica && machine.formation.state !== undefined
       ? { genesis: origin.genesis.bytes, ...chainParts(store) }
       : formationView.parts();
+  }
+
+  /** The blocks above a height in this node's replica, each followed by its seal if it has one. */
+  chainRecords(aboveHeight: number): readonly ChainRecord[] {
+    const { machine, store } = this.#require();
+    return [...keptRecords(store, aboveHeight, machine.formation.state?.head.height ?? 0, { cosignatures: false })];
   }
 
   /**

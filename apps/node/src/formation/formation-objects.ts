@@ -20,8 +20,8 @@ const group = "revoada.dev";
 const apiVersion = `${group}/v1`;
 /** The number of RoleShift objects that are kept; the chain has all shifts. */
 const maxShifts = 500;
-/** Blocks that are verified in one turn of the event loop. */
-const blocksPerTurn = 16;
+/** Blocks and seals that are verified in one turn of the event loop. */
+const recordsPerTurn = 16;
 const retryMs = 2_000;
 /** The interval between checks for the CustomResourceDefinitions. */
 const pollMs = 1_000;
@@ -91,8 +91,8 @@ class FormationObjects implements AsyncDisposable {
         this.#sync();
       },
       (error: unknown) => {
-        if (isFabricError(error, "CATALOG_FENCED", "DUTY_LOST")) return;
-        this.#context.logger.debug("failed to publish the formation", { error: String(error) });
+        if (this.#isStopped || isFabricError(error, "CATALOG_FENCED", "DUTY_LOST")) return;
+        this.#context.logger.warn("failed to publish the formation", { error: String(error) });
         again(retryMs);
       },
     );
@@ -149,29 +149,33 @@ class FormationObjects implements AsyncDisposable {
     if (writes.length > 0) await this.#objects.write({ writes }, { signal: this.#context.signal });
   }
 
-  /** Reads the blocks appended since the previous call. */
+  /** Reads the blocks appended since the previous call. The verifier needs the seals too: each change of voters must be sealed before the next. */
   async #readChain(): Promise<void> {
-    const { cluster } = this.#parts;
-    const parts = cluster.chainParts();
-    let verifier = this.#verifier;
-    if (verifier === undefined) {
-      const { clusterId } = cluster.running().origin.genesis;
-      const believes = (): boolean => true;
-      verifier = new ChainVerifier({ genesis: parts.genesis, clusterId, verifier: ed25519Verifier(), believes });
-      for (const hop of parts.base?.hops ?? []) verifier.addHop(hop);
-      if (parts.base !== undefined) verifier.addCheckpoint(parts.base.checkpoint);
-      this.#verifier = verifier;
-    }
-    const head = cluster.chainHeads()?.head.height ?? 0;
-    const unread = parts.blocks.slice(parts.blocks.length - Math.max(0, head - verifier.head().height));
+    const shifts = this.#verifier === undefined ? [] : [...this.#shifts];
+    const verifier = this.#verifier ?? this.#newVerifier();
+    // After a failure, such as blocks that were archived meanwhile, the next call starts over.
+    this.#verifier = undefined;
     const names = new Map(this.#parts.nodes.list().map(({ id, name }) => [id, name]));
-    const shifts = [...this.#shifts];
-    for (const [index, bytes] of unread.entries()) {
-      shifts.push(shiftOf(verifier.addBlock(bytes), names));
-      if (index % blocksPerTurn === blocksPerTurn - 1)
+    let height = verifier.sealed()?.height ?? 0;
+    for (const [index, { kind, bytes }] of this.#parts.cluster.chainRecords(height).entries()) {
+      if (kind === "seal") verifier.addSeal(bytes);
+      else if (++height > verifier.head().height) shifts.push(shiftOf(verifier.addBlock(bytes), names));
+      if (index % recordsPerTurn === recordsPerTurn - 1)
         await new Promise<void>((resolve) => this.#context.clock.nextTurn(resolve));
     }
+    this.#verifier = verifier;
     this.#shifts = shifts.slice(-maxShifts);
+  }
+
+  /** A verifier at the first block that has not been archived. */
+  #newVerifier(): ChainVerifier {
+    const { cluster } = this.#parts;
+    const { genesis, base } = cluster.chainParts();
+    const { clusterId } = cluster.running().origin.genesis;
+    const verifier = new ChainVerifier({ genesis, clusterId, verifier: ed25519Verifier(), believes: () => true });
+    for (const hop of base?.hops ?? []) verifier.addHop(hop);
+    if (base !== undefined) verifier.addCheckpoint(base.checkpoint);
+    return verifier;
   }
 
   #formation(): ObjectValue {

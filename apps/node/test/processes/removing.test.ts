@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Daemon, patientStrategy, revoada, workspace } from "./revoada.ts";
+import { Daemon, patientStrategy, revoada, until, workspace } from "./revoada.ts";
 
 const listen = ["--listen", "127.0.0.1:0"];
 
@@ -19,6 +19,11 @@ test("a master that an operator removes loses its seat to another, is cut off by
   const [victim, gone] = [others[at], statuses[at]?.id ?? ""];
   if (victim === undefined) throw new Error("nobody but the founder is a master");
 
+  // Defining the kind makes the cluster publish its role shifts.
+  const definition =
+    "apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\nmetadata: {name: roleshifts.revoada.dev}";
+  await founder.ask(({ face }) => face.apply({ format: "yaml", body: Buffer.from(definition) }));
+
   const removed = await revoada("node", "remove", gone.slice(0, 12), "--data-dir", founder.directory);
   expect(removed).toMatchObject({ code: 0, err: "", out: `node ${gone} was removed for ever\n` });
   const staying = [founder, ...others.filter((node) => node !== victim)];
@@ -30,6 +35,11 @@ test("a master that an operator removes loses its seat to another, is cut off by
     expect(consensus.voters).not.toContain(gone);
   }
   expect((await founder.until(({ condition }) => condition === "healthy")).mode).toBe("read-write");
+
+  await until("the removal to be published as a RoleShift", async () => {
+    const { items } = await founder.ask(({ face }) => face.list({ kind: "RoleShift" }, { format: "yaml" }));
+    return items.find(({ body }) => Buffer.from(body).includes("verb: remove"));
+  });
 
   // The others refuse its connections, and still tell it why.
   await victim.until(({ state }) => state === "removed");
