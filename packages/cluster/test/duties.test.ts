@@ -356,3 +356,20 @@ test("controllers that lose their lease end what they put away, and begin nothin
   await world.pass(120_000);
   expect(signals).toHaveLength(1);
 });
+
+test.each([
+  { revokeOnEviction: true, runs: 2 },
+  { revokeOnEviction: false, runs: 1 },
+])(
+  "with revokeOnEviction $revokeOnEviction, $runs runs have started just after the holder's eviction",
+  async ({ revokeOnEviction, runs }) => {
+    const world = new DutyWorld(...names);
+    for (const name of names) world.start(name, [{ ...world.duty()(name), revokeOnEviction }]);
+    await world.pass(5_000);
+    const holder = world.runs[0]!.node;
+    world.nodes.get(holder)!.isCutOff = true;
+    world.setRecord(holder, { state: "failed" });
+    await world.pass(100);
+    expect(world.runs).toHaveLength(runs);
+  },
+);

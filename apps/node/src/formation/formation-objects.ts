@@ -46,6 +46,7 @@ export function formationObjects(parts: Promise<FormationParts>, formats: Format
   return {
     name: "formation-objects",
     kind: "singleton",
+    revokeOnEviction: true,
     start: async (context) => new FormationObjects(context, await parts, formats),
   };
 }

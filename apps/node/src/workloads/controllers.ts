@@ -31,6 +31,7 @@ export function controllersOf(parts: Promise<ControllerParts>, formats: FormatRe
   return {
     name: "workloads",
     kind: "singleton",
+    revokeOnEviction: true,
     async start(context) {
       const { cluster, nodes, access, faces, pods } = await parts;
       const { catalog, clock, logger } = context;

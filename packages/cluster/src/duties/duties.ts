@@ -78,6 +78,7 @@ export class Duties {
           leaseTtlMs,
           standing: () => (options.holdsReplica() ? dutyStanding(options.formation().nodes.get(node)) : "none"),
           rank: () => dutyRank(options.formation(), duty.name, node),
+          isEvicted: (holder) => options.formation().nodes.get(holder)?.state === "failed",
           onChange: () => this.#announce(),
         }),
     );

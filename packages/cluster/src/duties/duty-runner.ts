@@ -30,6 +30,7 @@ export interface DutyRunnerOptions {
   readonly standing: () => DutyStanding;
   /** This node's rank among the candidates for a free singleton; 0 tries first. */
   readonly rank: () => number;
+  readonly isEvicted: (node: NodeId) => boolean;
   /** Called after the state changed. */
   readonly onChange: () => void;
 }
@@ -144,12 +145,13 @@ export class DutyRunner {
     return undefined;
   }
 
-  /** Revokes a lease that this node held before a restart. */
+  /** Revokes a lease that this node held before a restart, or that of an evicted holder if the duty allows it. */
   async #isHeldByOther(): Promise<boolean> {
-    const { catalog, node, logger, leaseTtlMs } = this.#options;
+    const { catalog, node, logger, leaseTtlMs, isEvicted } = this.#options;
     const held = catalog.leases.duties().find(({ duty }) => duty === this.duty.name);
     if (held === undefined) return false;
-    if (held.holder !== node) return true;
+    const isStale = held.holder === node || (this.duty.revokeOnEviction === true && isEvicted(held.holder as NodeId));
+    if (!isStale) return true;
     try {
       await catalog.leases.revoke(held.lease, { signal: this.#closing.signal, timeoutMs: leaseTtlMs });
       return false;

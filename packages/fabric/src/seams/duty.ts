@@ -49,6 +49,11 @@ export interface Duty {
   readonly name: string;
   readonly kind: DutyKind;
   /**
+   * Lets another node take a singleton as soon as its holder is evicted, without waiting for the lease. Only for duties whose effects are all fenced:
+   * `isHeld` may still be true on the evicted node.
+   */
+  readonly revokeOnEviction?: boolean;
+  /**
    * Starts the work and resolves with the function that stops it. Called for each run, never twice at once. A rejection is logged, and the duty is
    * retried later; a singleton releases its lease first, so that another node may try.
    */

@@ -29,6 +29,7 @@ export function workloadDuty(options: WorkloadDutyOptions): Duty {
   return {
     name: "workloads",
     kind: "singleton",
+    revokeOnEviction: true,
     start: async (context) => new WorkloadDriver(context, options),
   };
 }
