@@ -48,7 +48,10 @@ function isVoluntary({ verb }: Transition, isSwitching: boolean): boolean {
   }
 }
 
-/** A role with control duties or a vote, for a node that has no seat once the command is done: one in passing does not count. */
+/**
+ * True if a node gets a role with control duties or a vote but has no seat after the command. Intermediate roles do not
+ * count.
+ */
 function givesDuty({ transition }: Step, after: Formation): boolean {
   if (transition.verb !== "promote" && transition.verb !== "reassign") return false;
   if (transition.role !== "master" && transition.role !== "arbiter") return false;

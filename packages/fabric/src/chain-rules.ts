@@ -6,8 +6,9 @@ import type { ApprovalStatement, ChainHead, Genesis } from "./seams/attestor.ts"
 import { applyFormationCommand, genesisFormation, isRecovery, type FormationStep } from "./transition.ts";
 
 /**
- * Who must sign the next seal: its leader and a majority of `voters`. A command that changes the voters counts for seals only once the voters before it
- * have sealed its last block; until then they go on sealing, and no second such command is allowed. So a minority of voter keys cannot vote itself in.
+ * The required signers of the next seal: its leader and a majority of `voters`. A voter change applies to seals only
+ * once the previous voters have sealed its last block. Until then they keep sealing, and no second voter change is
+ * allowed. This prevents a minority of voter keys from voting itself in.
  */
 export interface SealingVoters {
   readonly voters: readonly NodeId[];
@@ -28,7 +29,7 @@ export interface ChainRuleState {
   readonly operatorSigned: ChainHead;
 }
 
-/** A command that the rules allow, with what follows from it. */
+/** A command that the rules allow, and its effects. */
 export interface AllowedCommand {
   readonly command: FormationCommand;
   /** The command's time, or the committed one where that is later. */
@@ -55,10 +56,10 @@ export function genesisRuleState(genesis: Genesis): ChainRuleState {
 }
 
 /**
- * Judges a command by the rules that replicas and verifiers share; whether its signature is right is for the caller.
+ * Checks a command against the rules shared by replicas and verifiers. The caller verifies its signature.
  *
- * Throws `CLUSTER_OTHER_COMMAND`, `CLUSTER_NOT_A_VOTER`, `CHAIN_OTHER_APPROVAL`, `CHAIN_UNSEALED_VOTER_CHANGE`, and what
- * {@link applyFormationCommand} throws.
+ * Throws `CLUSTER_OTHER_COMMAND`, `CLUSTER_NOT_A_VOTER`, `CHAIN_OTHER_APPROVAL`, `CHAIN_UNSEALED_VOTER_CHANGE`, and the
+ * errors of {@link applyFormationCommand}.
  */
 export function allowCommand(
   state: ChainRuleState,
@@ -103,7 +104,7 @@ function sealingAfter(
   return { voters, pending: { endHeight: head.height + steps.length, voters: replicasOf(after, "voter") } };
 }
 
-/** The voters, each with its store: another store under the same key is another voter. */
+/** The voters with their stores. The same key with a different store is a different voter. */
 function votersOf(formation: Formation): string {
   return replicasOf(formation, "voter")
     .map((id) => `${id}:${formation.nodes.get(id)?.storeId}`)

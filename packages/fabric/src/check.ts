@@ -1,6 +1,6 @@
 import { InvalidValueError } from "./errors.ts";
 
-/** Reads fields of an untrusted object one by one and refuses what is left over. Errors name the dotted path. */
+/** Reads the fields of an untrusted object and rejects unknown ones. Errors name the dotted path. */
 export class FieldReader {
   readonly #path: string;
   readonly #fields: Readonly<Record<string, unknown>>;
@@ -25,7 +25,7 @@ export class FieldReader {
     return Object.hasOwn(this.#fields, name) ? this.#fields[name] : undefined;
   }
 
-  /** A finite number. Whether it makes sense is for the caller's own rules. */
+  /** Reads a finite number. The caller checks its range. */
   number(name: string): number {
     const value = this.take(name);
     if (typeof value !== "number") throw new InvalidValueError(this.at(name), value, "a number");

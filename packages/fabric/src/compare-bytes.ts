@@ -1,4 +1,4 @@
-/** Orders byte strings as the catalog orders its keys: by their first difference, a prefix before what it begins. */
+/** Compares byte strings lexicographically, which is the catalog's key order. */
 export function compareBytes(left: ArrayLike<number>, right: ArrayLike<number>): number {
   const length = Math.min(left.length, right.length);
   for (let index = 0; index < length; index += 1) {

@@ -4,7 +4,7 @@ import { IllegalTransitionError } from "./transition-errors.ts";
 
 type SwitchTransition = Extract<Transition, { verb: "declare" | "confirm" | "revert" }>;
 
-/** True for the transitions that change what is declared, and no node's place. */
+/** True for transitions that change the declaration instead of a node. */
 export function isSwitch(transition: Transition): transition is SwitchTransition {
   return transition.verb === "declare" || transition.verb === "confirm" || transition.verb === "revert";
 }

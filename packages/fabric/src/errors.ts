@@ -46,7 +46,7 @@ export class InvariantError extends FabricError {
   }
 }
 
-/** An argument or a decoded value is outside of what is documented. */
+/** An argument or decoded value is outside its documented range. */
 export class InvalidValueError extends FabricError {
   /** The path of the value, with dots. */
   readonly path: string;
@@ -61,7 +61,7 @@ export class InvalidValueError extends FabricError {
   }
 }
 
-/** One short line that shows an untrusted value without trusting it: bounded in length, never throwing. */
+/** Formats an untrusted value as one line of bounded length. Never throws. */
 export function describeValue(value: unknown): string {
   const limit = 80;
   if (typeof value === "string") return JSON.stringify(value.length > limit ? `${value.slice(0, limit)}…` : value);

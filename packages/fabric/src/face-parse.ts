@@ -6,7 +6,7 @@ const faceName = /^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/;
 const versionNumber = /^\d{1,4}(\.\d{1,4}){0,2}$/;
 const openProtocol = /^x-[a-z0-9][a-z0-9.-]{0,61}$/;
 
-/** The protocols that are closed forms; every other one starts with `x-`. */
+/** The built-in protocols. All others start with `x-`. */
 export const knownProtocols: readonly string[] = [
   "kubernetes",
   "nomad",

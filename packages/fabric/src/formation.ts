@@ -1,8 +1,8 @@
 import type { ClusterId, Generation, Hash, LogIndex, NodeId, StoreId, Term } from "./ids.ts";
 
 /**
- * What a node is for. `master` does control duties, `worker` runs workloads, `observer` replicates and serves reads, `arbiter` votes and does no
- * duty, `bootstrap` is the founder until the cluster has formed.
+ * A node's role. `master` runs control duties, `worker` runs workloads, `observer` replicates and serves reads,
+ * `arbiter` votes but runs no duties, `bootstrap` is the founder until the cluster has formed.
  */
 export type Role = "master" | "worker" | "observer" | "arbiter" | "bootstrap";
 
@@ -53,7 +53,7 @@ export interface Declared {
   };
 }
 
-/** The committed map of who is what. Its generation rises by one with each transition. */
+/** The committed membership and roles. Each transition increments the generation. */
 export interface Formation {
   readonly generation: Generation;
   readonly nodes: ReadonlyMap<NodeId, NodeRecord>;
@@ -114,9 +114,9 @@ export type Transition =
     }
   /** An operator removes a node for good: it leaves a tombstone. */
   | { readonly verb: "remove"; readonly node: NodeId }
-  /** A node's next key enters over the same disk, without a vote. `signature`: 64 bytes of the key that it is to follow. */
+  /** Adds a node's next key on the same disk, without a vote. `signature`: 64 bytes, made with the previous key. */
   | { readonly verb: "succeed"; readonly node: NodeId; readonly predecessor: NodeId; readonly signature: Uint8Array }
-  /** The next key takes the place, the role and the vote of the one before it, which leaves a tombstone. */
+  /** The next key inherits the place, role and vote of the previous key, which leaves a tombstone. */
   | { readonly verb: "inherit"; readonly node: NodeId }
   /** A majority is lost for good: the proposer continues alone, and all other nodes leave a tombstone. */
   | { readonly verb: "recover"; readonly node: NodeId }
@@ -155,7 +155,7 @@ export interface FormationCommand {
   readonly clusterId: ClusterId;
   readonly baseGeneration: Generation;
   readonly transitions: readonly Transition[];
-  /** One line for people, at most 512 UTF-8 bytes. */
+  /** One human-readable line, at most 512 UTF-8 bytes. */
   readonly reason: string;
   /** Hash of the canonical encoding of the decisions that led here. */
   readonly decisionHash: Hash;
@@ -199,7 +199,7 @@ export interface ShiftDecision {
   readonly inputs: Readonly<Record<string, string | number | boolean>>;
 }
 
-/** How far each replica has come, as the leader knows it. */
+/** The leader's view of each replica's progress. */
 export interface ReplicationView {
   readonly commitIndex: LogIndex;
   /** Absent for nodes that the leader does not replicate to. */

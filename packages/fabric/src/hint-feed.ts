@@ -17,7 +17,7 @@ export class HintFeed {
     this.#limit = options.limit ?? limitUnlessTold;
   }
 
-  /** Passes on a hint. Where there are too many, the one that was not seen for the longest time is dropped. */
+  /** Publishes a hint. At the limit, evicts the least recently seen one. */
   offer(hint: AddressHint): void {
     if (this.#isOver || hint.addresses.length === 0) return;
     keep(this.#found, hint, this.#limit);

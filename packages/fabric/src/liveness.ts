@@ -12,7 +12,7 @@ export class StrategyNumberError extends FabricError {
   }
 }
 
-/** A cadence of zero: the loop that it paces would never rest, or never run. */
+/** A cadence of zero, with which a loop would spin or never run. */
 export class ZeroCadenceError extends FabricError {
   readonly path: string;
 
@@ -22,7 +22,7 @@ export class ZeroCadenceError extends FabricError {
   }
 }
 
-/** A failure detector as slow as the loop that acts on it: decisions would be made on news that cannot have arrived. */
+/** The failure detector is no faster than the loop that acts on it, so decisions would use stale information. */
 export class DetectorOutpacedError extends FabricError {
   constructor(failureDetectorTimeoutMs: number, reconciliationCadenceMs: number) {
     super(
@@ -32,7 +32,7 @@ export class DetectorOutpacedError extends FabricError {
   }
 }
 
-/** Gossip that is no faster than the detector: one late round would already be a suspicion. */
+/** Gossip is no faster than the failure detector, so one late round would cause a suspicion. */
 export class GossipTooSlowError extends FabricError {
   constructor(gossipCadenceMs: number, failureDetectorTimeoutMs: number) {
     super(
@@ -102,7 +102,7 @@ export function proveLiveness(strategy: FabricStrategy): FabricStrategy {
   return strategy;
 }
 
-/** Longest cadence: what a timer of the platform can hold (2^31 − 1 ms, almost 25 days). */
+/** The longest cadence: the platform's timer limit (2^31 − 1 ms, almost 25 days). */
 const maxCadence = 2 ** 31 - 1;
 
 function requireCadence(path: string, value: number): void {
@@ -143,7 +143,7 @@ function proveQuorum({ consensus }: FabricStrategy): void {
   if (quorumSize % 2 === 0) throw new EvenQuorumError(quorumSize);
 }
 
-/** Most replicas that are kept warm: each costs the leader what a voter does. */
+/** Maximum number of warm standbys. Each costs the leader as much as a voter. */
 const maxWarmStandbys = 16;
 
 function proveAutopilot(strategy: FabricStrategy): void {

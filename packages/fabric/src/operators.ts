@@ -8,7 +8,7 @@ export const maxOperators = 64;
 
 type OperatorStep = Extract<Transition, { verb: "enrol" | "revoke" }>;
 
-/** True for the transitions that change who signs for the operators, and no node's place. */
+/** True for transitions that change the operator keys instead of a node. */
 export function isOperatorStep(transition: Transition): transition is OperatorStep {
   return transition.verb === "enrol" || transition.verb === "revoke";
 }

@@ -55,7 +55,7 @@ export function parseResourceRef(value: unknown, path = "resource"): ResourceRef
   return ref;
 }
 
-/** One line for people: `Deployment.apps shop/web`, as the command line takes a kind and its group. */
+/** Formats a reference in the command line's notation: `Deployment.apps shop/web`. */
 export function formatResourceRef(ref: ResourceRef): string {
   const kind = ref.group === undefined ? ref.kind : `${ref.kind}.${ref.group}`;
   return `${kind} ${ref.namespace === undefined ? "" : `${ref.namespace}/`}${ref.name}`;

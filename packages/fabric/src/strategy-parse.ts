@@ -99,7 +99,7 @@ function placementOf(policy: PlacementStrategy["policy"], fields: FieldReader): 
   }
 }
 
-/** The numbers of an autopilot, and the least that each may be. */
+/** The numeric autopilot settings and their minimums. */
 export const autopilotNumbers: Readonly<
   Record<Exclude<keyof AutopilotStrategy, "cleanupDeadNodes" | "redundancyZones" | "upgradeMigration">, number>
 > = {
@@ -114,7 +114,7 @@ export const autopilotNumbers: Readonly<
   demotingMs: 1,
 };
 
-/** The switches of an autopilot. */
+/** The boolean autopilot settings. */
 export const autopilotSwitches: readonly ["cleanupDeadNodes", "redundancyZones", "upgradeMigration"] = [
   "cleanupDeadNodes",
   "redundancyZones",

@@ -1,4 +1,4 @@
-/** How the log is agreed upon. `quorumSize` is the number of voters. */
+/** Consensus settings. `quorumSize` is the number of voters. */
 export type ConsensusStrategy =
   | {
       readonly protocol: "raft";
@@ -16,9 +16,9 @@ export interface MembershipStrategy {
   /** Suspicion level (phi) from which a silent node is a suspect. */
   readonly phiThreshold: number;
   readonly gossipCadenceMs: number;
-  /** The earliest silence at which phi may suspect. */
+  /** The minimum silence before a node can be suspected. */
   readonly failureDetectorTimeoutMs: number;
-  /** How long a silent suspect lives. */
+  /** Time until a silent suspect is declared dead. */
   readonly suspicionMs: number;
 }
 
@@ -79,7 +79,7 @@ export interface FabricStrategy {
   readonly content: ContentStrategy;
   readonly attestation: AttestationStrategy;
   readonly placement: PlacementStrategy;
-  /** How often the leader compares the formation with what it should be. */
+  /** How often the leader reconciles the formation. */
   readonly reconciliationCadenceMs: number;
   /** Absent: all defaults. */
   readonly autopilot?: AutopilotStrategy;

@@ -24,7 +24,7 @@ export function refuseTombstone(formation: Formation, transition: Transition): v
     throw new IllegalTransitionError(transition, "it is an operator's key");
 }
 
-/** The keys that wait for a node's place: one at most. */
+/** The pending successor keys of a node. There is at most one. */
 export function successorsOf(formation: Formation, node: NodeId): readonly NodeId[] {
   return [...formation.nodes].filter(([, record]) => record.succeeds === node).map(([id]) => id);
 }

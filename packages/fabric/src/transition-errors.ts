@@ -12,14 +12,14 @@ export class IllegalTransitionError extends FabricError {
   }
 }
 
-/** A formation command that is refused whole: another formation than the one that it was made for, or a result that must not be. */
+/** A formation command was refused as a whole, because it was made for another formation or its result is invalid. */
 export class FormationRefusedError extends FabricError {
   constructor(message: string) {
     super("TOPOLOGY_COMMAND_REFUSED", message);
   }
 }
 
-/** A shift that no failure forces, in a cluster whose operators sign for such shifts, and none has. */
+/** A voluntary shift lacks the operator approval that the cluster requires. */
 export class UnapprovedShiftError extends FabricError {
   constructor(what: string) {
     super("TOPOLOGY_UNAPPROVED_SHIFT", `no failure forces this, and no operator has approved of it: ${what}`);

@@ -78,7 +78,7 @@ export function applyTransition(formation: Formation, transition: Transition, ti
   return nextFormation(formation, nodes, transition.verb === "remove" ? gone : []);
 }
 
-/** True for the one command that may be proposed by a node that does not vote: the act of going on without a lost majority. */
+/** True for a recovery from a lost majority, the only command that a non-voter may propose. */
 export function isRecovery(command: Pick<FormationCommand, "transitions">): boolean {
   return command.transitions[0]?.verb === "recover";
 }
@@ -183,7 +183,7 @@ function step(formation: Formation, transition: StepTransition, current: Outcome
   }
 }
 
-/** The switch above is exhaustive for well-typed input; decoded input may still lie. */
+/** The switch above is exhaustive for well-typed input, but decoded input may hold any verb. */
 function unknownVerb(transition: never): never {
   const { verb } = transition as { verb?: unknown };
   throw new FormationRefusedError(`unknown verb ${describeValue(verb)}`);
@@ -252,7 +252,7 @@ function refuseRole(transition: RoleTransition, current: NodeRecord): void {
   refuseFlagged(transition, current);
 }
 
-/** A key that waits for another's place holds nothing of its own: there would be two seats over one disk. */
+/** A pending successor key may hold no role or seat, or one disk would have two seats. */
 function refuseWaiting(transition: Transition, current: NodeRecord): void {
   if (current.succeeds !== undefined)
     throw new IllegalTransitionError(transition, `it waits for the place of ${shortId(current.succeeds)}`);
@@ -262,7 +262,7 @@ function refuseFlagged(transition: Transition, current: NodeRecord): void {
   if (current.flags.length > 0) throw new IllegalTransitionError(transition, `it is ${current.flags.join(" and ")}`);
 }
 
-/** A replica that comes with a role is bound by the same rules as one that is seated by itself. */
+/** A replica assigned with a role follows the same rules as one assigned by `seat`. */
 function withReplica(formation: Formation, transition: RoleTransition, next: NodeRecord): NodeRecord {
   return transition.replica === undefined ? next : seated(formation, transition, transition.replica, next);
 }

@@ -1,11 +1,11 @@
 import { describeValue, FabricError, isFabricError } from "../errors.ts";
 import type { Clock } from "../seams/clock.ts";
 
-/** One thing that an implementation must do. A runner needs nothing but the two fields: `test(name, run)`. */
+/** One requirement on an implementation. Works with any test runner: `test(name, run)`. */
 export interface ContractCase {
   /** A condition and an outcome, as a sentence. */
   readonly name: string;
-  /** Runs with a fixture of its own and cleans up. Rejects where the contract is broken. */
+  /** Runs with a fresh fixture and cleans up. Rejects if the contract is violated. */
   run(): Promise<void>;
 }
 
@@ -16,7 +16,7 @@ export class ContractViolation extends FabricError {
   }
 }
 
-/** How a kit waits: the fixture knows whether time passes by itself or has to be driven. */
+/** Waiting primitives for a kit, in real or virtual time as the fixture chooses. */
 export interface ContractTime {
   /** Settles as `promise` does; fails if that takes too long. */
   run<T>(promise: Promise<T>): Promise<T>;
@@ -120,20 +120,20 @@ export function throws(body: () => unknown, codes: readonly string[], what: stri
   throw new ContractViolation(`${what}: expected ${codes.join(" or ") || "a refusal"}, nothing was thrown`);
 }
 
-/** A promise that is looked at later: a case that fails before then leaves no rejection unheard. */
+/** Marks a promise that is awaited later as handled, so that an earlier failure causes no unhandled rejection. */
 export function started<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {});
   return promise;
 }
 
-/** Everything that a bounded stream yields. */
+/** Collects a finite stream. */
 export async function collect<T>(items: AsyncIterable<T>): Promise<readonly T[]> {
   const collected: T[] = [];
   for await (const item of items) collected.push(item);
   return collected;
 }
 
-/** One chunk behind the other. */
+/** Concatenates chunks. */
 export function concatenated(chunks: readonly Uint8Array[]): Uint8Array {
   let length = 0;
   for (const chunk of chunks) length += chunk.length;

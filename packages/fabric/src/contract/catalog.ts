@@ -24,7 +24,7 @@ export interface CatalogFixture extends AsyncDisposable {
   readonly catalog: Catalog;
 }
 
-/** The cases, each over a fixture of its own. */
+/** Returns the contract's cases. Each runs with a fresh fixture. */
 export function catalogContract(create: () => Promise<CatalogFixture>): readonly ContractCase[] {
   return contractCases(create, { ...transactionCases, ...rangeCases, ...watchCases, ...lifeCases, ...leaseCases });
 }

@@ -21,13 +21,13 @@ export { type ContractCase, type ContractTime, ContractViolation, realTime, virt
 /** Three voters and a spare, none of them started. Commands and results are bytes. */
 export interface ConsensusFixture extends AsyncDisposable {
   readonly time: ContractTime;
-  /** Three: the voters of the configuration that the cluster begins with. */
+  /** The three voters of the initial configuration. */
   readonly voters: readonly ReplicaId[];
-  /** Can be reached by the others and is in no configuration. */
+  /** A reachable node that is in no configuration. */
   readonly spare: ReplicaId;
-  /** A replica over what the node has on its disk, not started. Another one for the same node is asked for after a crash only. */
+  /** Creates an unstarted replica on the node's disk. Called again for a node only after a crash. */
   replica(id: NodeId): Consensus<Uint8Array, Uint8Array>;
-  /** Ends a node like a power cut: it sends nothing more, and its next replica finds only what was durable. */
+  /** Simulates a power cut: the node stops sending, and only durable data survives. */
   crash(id: NodeId): Promise<void>;
   /** Cuts a node off from every other, both ways. */
   isolate(id: NodeId): void;
@@ -35,7 +35,7 @@ export interface ConsensusFixture extends AsyncDisposable {
   heal(): void;
 }
 
-/** The cases, each over a fixture of its own. */
+/** Returns the contract's cases. Each runs with a fresh fixture. */
 export function consensusContract(create: () => Promise<ConsensusFixture>): readonly ContractCase[] {
   const started = async (): Promise<Replicas> => {
     const replicas = new Replicas(await create());

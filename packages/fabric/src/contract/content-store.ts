@@ -25,7 +25,7 @@ export interface ContentStoreFixture extends AsyncDisposable {
   corruptRight(): Promise<void>;
 }
 
-/** The cases, each over a fixture of its own. */
+/** Returns the contract's cases. Each runs with a fresh fixture. */
 export function contentStoreContract(create: () => Promise<ContentStoreFixture>): readonly ContractCase[] {
   return contractCases(create, { ...blobCases, ...peerCases });
 }

@@ -13,7 +13,7 @@ import { check, type ContractCase, contractCases, type ContractTime, equal } fro
 
 export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
 
-/** A source that was not started, where there is a node to find from the beginning. */
+/** An unstarted source with one node to discover. */
 export interface DiscoveryFixture extends AsyncDisposable {
   readonly time: ContractTime;
   readonly source: Discovery;
@@ -112,7 +112,7 @@ const cases: Readonly<Record<string, Body>> = {
   },
 };
 
-/** The cases, each over a fixture of its own. */
+/** Returns the contract's cases. Each runs with a fresh fixture. */
 export function discoveryContract(create: () => Promise<DiscoveryFixture>): readonly ContractCase[] {
   return contractCases(create, cases);
 }

@@ -40,7 +40,7 @@ export interface FaceFixture extends AsyncDisposable {
   readonly compact?: () => Promise<void>;
 }
 
-/** The cases, each over a fixture of its own. */
+/** Returns the contract's cases. Each runs with a fresh fixture. */
 export function faceContract(create: () => Promise<FaceFixture>): readonly ContractCase[] {
   return contractCases(create, { ...lifeCases, ...resourceCases, ...watchCases, ...leaseCases });
 }

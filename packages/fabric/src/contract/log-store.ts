@@ -16,18 +16,18 @@ import { entryCases } from "./log-store/entries.ts";
 
 export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
 
-/** One medium, empty at first, and stores over it. Disposing of the fixture closes what is open and frees the medium. */
+/** An initially empty medium and stores over it. Disposal closes open stores and frees the medium. */
 export interface LogStoreFixture extends AsyncDisposable {
   readonly time: ContractTime;
   /** A store over the medium that has not been opened. One at a time is used. */
   store(): LogStore;
-  /** Cuts the power: the store in use is dead, and whatever it had not made durable is gone from the medium. */
+  /** Simulates a power cut: the current store stops working, and non-durable data is lost. */
   crash(): Promise<void>;
-  /** Makes the next sync of the medium fail. Absent where the medium cannot be told to. */
+  /** Makes the next sync fail. Absent if the medium does not support fault injection. */
   readonly failNextSync?: () => void;
 }
 
-/** The cases, each over a fixture of its own. */
+/** Returns the contract's cases. Each runs with a fresh fixture. */
 export function logStoreContract(create: () => Promise<LogStoreFixture>): readonly ContractCase[] {
   const distinct: ContractCase = {
     name: "two media have two store ids",

@@ -19,21 +19,21 @@ export { type ContractCase, type ContractTime, ContractViolation, realTime, virt
 /** Five nodes, started and able to find each other. */
 export interface MembershipFixture extends AsyncDisposable {
   readonly time: ContractTime;
-  /** Five ids; the kit speaks of the nodes by them. */
+  /** The ids of the five nodes. */
   readonly ids: readonly NodeId[];
-  /** The membership of a node in its present life. */
+  /** A node's current membership instance. */
   member(id: NodeId): Membership;
   /** Ends a node's process as SIGKILL does: its host stays, closes its connections and refuses new ones. */
   kill(id: NodeId): Promise<void>;
-  /** Cuts a node off from every other, both ways and without a sign. */
+  /** Silently drops all traffic to and from a node. */
   silence(id: NodeId): void;
-  /** Ends every silence. */
+  /** Reconnects all silenced nodes. */
   heal(): void;
   /** Starts a killed node, or one that has left, in a newer generation. */
   restart(id: NodeId): Promise<void>;
 }
 
-/** The cases, each over a fixture of its own. */
+/** Returns the contract's cases. Each runs with a fresh fixture. */
 export function membershipContract(create: () => Promise<MembershipFixture>): readonly ContractCase[] {
   return contractCases(create, { ...factCases, ...statusCases });
 }

@@ -23,7 +23,7 @@ export interface PodRuntimeFixture extends AsyncDisposable {
   readonly runtime: PodRuntime;
   /** A program that runs `script` with `sh -c`, as the runtime's default user. */
   shell(name: string, script: string): RunSpec;
-  /** A program that listens on the port in its variable `PORT` and sends back what it gets. */
+  /** An echo server that listens on the port in `PORT`. */
   echo(name: string): RunSpec;
   /** Disposes of `runtime` and opens another one over the same programs, as a restart of the node does. */
   reopen(): Promise<PodRuntime>;
@@ -31,7 +31,7 @@ export interface PodRuntimeFixture extends AsyncDisposable {
   processes(text: string): number;
 }
 
-/** The cases, each over a fixture of its own. */
+/** Returns the contract's cases. Each runs with a fresh fixture. */
 export function podRuntimeContract(create: () => Promise<PodRuntimeFixture>): readonly ContractCase[] {
   return contractCases(create, { ...runCases, ...logCases, ...callCases, ...restartCases });
 }

@@ -33,7 +33,7 @@ function first({ endpoints }: StartedFace): FaceEndpoint {
   return endpoint;
 }
 
-/** The cases, each over a fixture of its own. */
+/** Returns the contract's cases. Each runs with a fresh fixture. */
 export function servedFaceContract(create: () => Promise<ServedFaceFixture>): readonly ContractCase[] {
   return contractCases(create, {
     "the manifest names the face and its API": async (fixture) => {

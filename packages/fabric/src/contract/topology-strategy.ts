@@ -23,7 +23,7 @@ export interface TopologyContractOptions {
   readonly placeOf?: PlaceOf;
 }
 
-/** The cases, each over a strategy of its own. They wait for nothing: strategies are pure. */
+/** Returns the contract's cases, each with a fresh strategy. None waits, because strategies are pure. */
 export function topologyStrategyContract(
   create: () => TopologyStrategy,
   { placeOf = (index) => ({ zone: `zone-${index % 3}` }) }: TopologyContractOptions = {},

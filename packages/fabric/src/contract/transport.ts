@@ -20,7 +20,7 @@ export { type ContractCase, type ContractTime, ContractViolation, realTime, virt
 /** Three transports that have started. Disposing of the fixture shuts all of them down. */
 export interface TransportFixture extends AsyncDisposable {
   readonly time: ContractTime;
-  /** Knows the addresses of `right` and admits everybody on every channel, as do the others. */
+  /** Knows the addresses of `right`. All three transports admit every peer on every channel. */
   readonly left: Transport;
   /** Knows the addresses of `left`. */
   readonly right: Transport;
@@ -28,7 +28,7 @@ export interface TransportFixture extends AsyncDisposable {
   readonly stranger: Transport;
 }
 
-/** The cases, each over a fixture of its own. */
+/** Returns the contract's cases. Each runs with a fresh fixture. */
 export function transportContract(create: () => Promise<TransportFixture>): readonly ContractCase[] {
   return contractCases(create, { ...requestCases, ...streamCases, ...boundCases, ...peerCases });
 }

@@ -14,9 +14,9 @@ import {
   unsupportedError,
 } from "./transport-errors.ts";
 
-/** Every bound of a memory transport. */
+/** The limits of a memory transport. */
 export interface MemoryTransportLimits {
-  /** Output that waits for a peer on one channel; beyond it `TRANSPORT_BACKPRESSURE`. */
+  /** Queued output per peer and channel. Exceeding it causes `TRANSPORT_BACKPRESSURE`. */
   readonly queueBytes: number;
   /** Requests of a connection that wait for an answer, and those that are being handled. */
   readonly pendingRequests: number;
@@ -29,7 +29,7 @@ export interface MemoryTransportLimits {
   readonly silenceTimeoutMs: number;
 }
 
-/** Why an end of a connection is over. */
+/** The reason that a connection end closed. */
 export type EndReason = "closed" | "timeout" | "local" | "error";
 
 /** The transport that owns a connection end. */
@@ -131,7 +131,7 @@ export class ConnectionEnd implements StreamCarrier {
     return () => this.#opening.delete(id);
   }
 
-  /** Ends this side: everything that waits rejects, and the other side's kernel hears of it unless it was the one to say so. */
+  /** Closes this end and rejects pending calls. Notifies the peer's kernel unless the peer initiated the close. */
   end(reason: EndReason): void {
     if (!this.isOpen) return;
     if (reason !== "closed") this.#pipe?.push({ type: "fin" });
@@ -148,7 +148,7 @@ export class ConnectionEnd implements StreamCarrier {
 
   receive(frame: Frame): void {
     if (!this.isOpen) return;
-    // The other side may speak before word of its consent has arrived.
+    // The peer's data may arrive before its acceptance does.
     this.owner.attach(this);
     if ("payload" in frame) this.owner.received(this.peer, frame.payload.length);
     switch (frame.type) {
@@ -201,7 +201,7 @@ export class ConnectionEnd implements StreamCarrier {
     try {
       this.owner.handler(protocol)?.onMessage?.(payload, this.#context(protocol));
     } catch {
-      // A message has no answer that could carry the error, and one peer's bytes must not stop what comes after them.
+      // A one-way message has no response to carry the error, and bad input must not block later messages.
     }
   }
 

@@ -1,8 +1,8 @@
-/** A callback that waits for its moment. */
+/** A scheduled callback. */
 export interface QueuedEvent<Owner> {
   readonly owner: Owner;
   readonly kind: "timer" | "input" | "turn";
-  /** When it was due, which stays what it was where the owner's stall moves `atMs`. */
+  /** The original due time. Unlike `atMs`, it does not change when the owner stalls. */
   readonly dueMs: number;
   readonly sequence: number;
   readonly callback: () => void;
@@ -37,13 +37,13 @@ export class EventQueue<Owner> {
     return event;
   }
 
-  /** The next event, which stays where it is. */
+  /** Returns the next event without removing it. */
   peek(): QueuedEvent<Owner> | undefined {
     while (this.#heap[0]?.cancelled === true) this.#pop();
     return this.#heap[0];
   }
 
-  /** Takes the event that {@link peek} gave. */
+  /** Removes the event that {@link peek} returned. */
   take(): void {
     const event = this.#pop();
     // So that cancelling an event that has run changes no count.

@@ -1,6 +1,6 @@
 import type { Protocol } from "../seams/transport.ts";
 
-/** An error as it travels. */
+/** The wire form of an error. */
 export interface Failure {
   readonly code: string;
   readonly message: string;
@@ -20,7 +20,7 @@ export type Frame =
   | { readonly type: "stream-credit"; readonly id: number; readonly bytes: number }
   | { readonly type: "stream-end"; readonly id: number }
   | { readonly type: "stream-abort"; readonly id: number }
-  /** The kernel's own last word: no more comes from there. */
+  /** Sent by the kernel when the connection closes. No frames follow. */
   | { readonly type: "fin" };
 
 /** Per-message overhead, so that queues of empty messages are bounded too. */

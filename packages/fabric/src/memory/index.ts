@@ -1,6 +1,6 @@
 /**
- * The seams of the host in memory: time that is advanced by hand, seeded randomness, disks that crash, and a network that
- * can be cut. For tests, examples and simulations; nothing in here touches the outside.
+ * In-memory host interfaces: a manually advanced clock, seeded randomness, disks that crash, and a network that can be
+ * partitioned. For tests, examples and simulations. Performs no real I/O.
  *
  * @packageDocumentation
  */

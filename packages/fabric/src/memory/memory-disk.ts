@@ -53,16 +53,16 @@ export interface MemoryDiskStatistics {
 export interface MemoryDisk extends Disk {
   readonly name: string;
   /**
-   * Ends everything that has files open (their handles fail from here on) and leaves what a crash would leave.
+   * Simulates a crash. Open handles fail from then on.
    *
-   * `unsynced-lost` (the default): contents without `datasync` and names without `syncDirectory` are gone. `nothing-lost`: a killed
-   * process, the page cache stays. `random`: each unsynced sector survives or not, a new size may be kept without its bytes, and
-   * of the unsynced names a prefix survives, as on a journaling file system.
+   * `unsynced-lost` (the default): contents without `datasync` and names without `syncDirectory` are lost.
+   * `nothing-lost`: a killed process, so the page cache survives. `random`: each unsynced sector survives or not, a new
+   * size may be kept without its bytes, and a prefix of the unsynced names survives, as on a journaling file system.
    */
   crash(outcome?: CrashOutcome): void;
   /** A copy of this disk as a crash would leave it. */
   image(outcome?: CrashOutcome, options?: MemoryDiskOptions): MemoryDisk;
-  /** Makes the next `count` syncs of contents fail; what they should have covered is in limbo, as after a real `EIO`. */
+  /** Makes the next `count` content syncs fail. The durability of their data is then unknown, as after a real `EIO`. */
   failSyncs(count?: number): void;
   /** Makes the next `count` writes fail after having written a part. */
   failWrites(count?: number): void;
@@ -77,7 +77,7 @@ const defaultCapacityBytes = 2 ** 40;
 
 interface DiskState {
   readonly names: NameJournal;
-  /** Rises with each crash; handles of an older one are dead. */
+  /** Incremented by each crash, which invalidates older handles. */
   life: number;
 }
 
@@ -173,7 +173,7 @@ class InMemoryDisk implements MemoryDisk {
 
   crash(outcome: CrashOutcome = "unsynced-lost"): void {
     this.#state.life += 1;
-    // A killed process leaves the page cache as it is: what was not synced stays at risk.
+    // Killing a process leaves the page cache intact, so unsynced data stays at risk.
     if (outcome !== "nothing-lost") this.#state.names.crash(outcome, this.#random);
   }
 

@@ -12,7 +12,7 @@ import type { VirtualHost } from "./virtual-clock.ts";
 
 export interface MemoryNetworkOptions {
   readonly clock: Clock;
-  /** Decides channel bindings. */
+  /** Generates channel bindings. */
   readonly random?: Random;
   /** One-way latency per link. Default: 0. */
   readonly latencyMs?: number | ((from: NodeId, to: NodeId) => number);
@@ -32,15 +32,15 @@ export interface MemoryTransportOptions {
 export interface MemoryNetworkStatistics {
   readonly delivered: number;
   readonly dropped: number;
-  /** Frames whose moment came while their link was cut. */
+  /** Frames that became due while their link was cut. */
   readonly held: number;
 }
 
 /**
- * A network in memory: transports that speak as real ones do, over links that can be cut, delayed and thinned out.
+ * An in-memory network of transports, with links that can be cut, delayed and made lossy.
  *
- * A link that is cut holds what was sent on open connections, as TCP does, and both ends give up with `timeout` after the limit
- * `silenceTimeoutMs`; nothing can be dialled across it.
+ * Like TCP, a cut link buffers data sent on open connections, and both ends close with `timeout` after
+ * `silenceTimeoutMs`. Dials across it do not succeed.
  */
 export interface MemoryNetwork {
   /** A transport for this node; it listens from its `start` on. One at a time runs under an id and port. */
@@ -49,11 +49,11 @@ export interface MemoryNetwork {
   partition(...groups: readonly (readonly NodeId[])[]): void;
   /** Cuts one direction. */
   cut(from: NodeId, to: NodeId): void;
-  /** Makes every link whole again, or only the one between two nodes. */
+  /** Restores all links, or only the one between two nodes. */
   heal(one?: NodeId, other?: NodeId): void;
   /** Ends a node's process as SIGKILL does: its peers' kernels see its connections closed, and dials are refused. */
   down(id: NodeId, port?: number): void;
-  /** Replaces what decides over each frame; undefined lets everything pass. */
+  /** Sets the frame shaper. Undefined passes all frames. */
   shape(shaper: FrameShaper | undefined): void;
   statistics(): MemoryNetworkStatistics;
 }
@@ -81,7 +81,7 @@ class InMemoryNetwork implements MemoryNetwork, NetworkFabric, PipeDependencies 
   readonly #random: Random;
   readonly #listening = new Map<Address, Station>();
   readonly #connections = new Map<string, Connection>();
-  /** Every connection with an end that has not ended: a cut concerns the half-open ones too. */
+  /** All connections with an open end. Cuts affect half-open connections too. */
   readonly #all = new Set<Connection>();
   readonly #cuts = new Map<string, object>();
   #shaper: FrameShaper | undefined;
@@ -151,7 +151,7 @@ class InMemoryNetwork implements MemoryNetwork, NetworkFabric, PipeDependencies 
   unregister(transport: Station): void {
     const { address } = transport;
     if (this.#listening.get(address) === transport) this.#listening.delete(address);
-    // A kernel resets what a program that is gone had dialled, even where that has not heard of the answer yet.
+    // The kernel resets the connections that a dead process dialled, including unfinished dials.
     for (const { dialer } of this.#all) if (dialer.owner === transport && !dialer.attached) dialer.end("local");
   }
 
@@ -170,11 +170,11 @@ class InMemoryNetwork implements MemoryNetwork, NetworkFabric, PipeDependencies 
         if (machine === undefined || !this.isCut(machine, from.localId)) done(outcome);
       });
     };
-    // A name that nothing stands behind is refused at once.
+    // An unknown name is refused immediately.
     if (machine === undefined) return answer({ type: "refused" });
     const thereMs = this.latencyMs(from.localId, machine);
     if (target === undefined) {
-      // The other kernel refuses; its programs have no part in it.
+      // The remote kernel refuses without involving a process.
       this.arrive(from.clock, thereMs, () => {
         if (!this.isCut(from.localId, machine)) answer({ type: "refused" });
       });
@@ -232,7 +232,7 @@ class InMemoryNetwork implements MemoryNetwork, NetworkFabric, PipeDependencies 
     if (!target.admits(from.localId, channel)) return { type: "not-admitted" };
     const key = pairKey(from.localId, target.localId, channel);
     const existing = this.#connections.get(key);
-    // Two that dial each other at once settle on one connection, as do a dialler and the connection that it has missed.
+    // Simultaneous dials converge on one connection, as does a dial that races with an existing one.
     if (existing?.isOpen === true && existing.endOf(from.localId).owner === from) {
       return { type: "connected", end: existing.endOf(from.localId) };
     }
@@ -243,7 +243,7 @@ class InMemoryNetwork implements MemoryNetwork, NetworkFabric, PipeDependencies 
     this.#connections.set(key, connection);
     this.#all.add(connection);
     target.attach(connection.acceptor);
-    // Word of it may never get back: then this side is alone, and notices as it would later.
+    // The reply may be lost. This end is then half-open and detects that later.
     const back = linkKey(target.localId, from.localId);
     const cut = this.#cuts.get(back);
     if (cut !== undefined) this.#watchSilence(connection.acceptor, back, cut);

@@ -100,7 +100,7 @@ export class MemoryStream implements Duplex {
     this.#releaseIfOver();
   }
 
-  /** Ends both directions; what was received and not yet taken is dropped. */
+  /** Aborts both directions and drops unread messages. */
   break(error: FabricError): void {
     if (this.#broken !== undefined) return;
     this.#broken = error;
@@ -114,7 +114,7 @@ export class MemoryStream implements Duplex {
     const sent = new Promise<void>((resolve, reject) => {
       this.#outgoing.push({ message, resolve, reject });
     });
-    // A caller may look at the outcome later, or (of `close`) never.
+    // Callers may await the result late, or never in the case of `close`.
     sent.catch(() => {});
     this.#pump();
     return sent;

@@ -30,7 +30,7 @@ import {
   wrongPeerError,
 } from "./transport-errors.ts";
 
-/** Something that waits until a peer is connected. */
+/** A caller waiting for a connection to a peer. */
 interface Waiter {
   readonly bytes: number;
   /** False once cancelled. */
@@ -42,7 +42,7 @@ interface Waiter {
 /** The state for one peer and channel. */
 interface Lane {
   end: ConnectionEnd | undefined;
-  /** Stands for the dial that is under way. */
+  /** Identifies the dial in progress. */
   dial: object | undefined;
   waiters: Waiter[];
   waitingBytes: number;
@@ -60,7 +60,7 @@ interface PeerState {
 const defaultRequestTimeoutMs = 10_000;
 const defaultProbeTimeoutMs = 1000;
 
-/** Resolves or rejects once; what has been set up for the wait is taken down at that moment. */
+/** Settles a promise once and runs its cleanups. */
 class Settlement<T> {
   readonly promise: Promise<T>;
   isSettled = false;
@@ -317,7 +317,7 @@ export class MemoryTransport implements Transport, Station {
     return this.shutdown();
   }
 
-  /** Ends without a word to those who listen here: their process is gone. */
+  /** Simulates process death: stops without notifying local listeners. */
   kill(): void {
     this.#listeners.clear();
     this.#handlers.clear();
@@ -421,7 +421,7 @@ export class MemoryTransport implements Transport, Station {
     const outcomes: DialOutcome[] = [];
     const finish = (error: FabricError): void => {
       cancelTimeout();
-      // An inbound connection may have served those who waited, and others may wait for another dial by now.
+      // An inbound connection may have served the waiters, and new ones may be waiting on another dial.
       if (lane.dial !== dial) return;
       lane.dial = undefined;
       for (const waiter of takeWaiters(lane)) waiter.failed(error);
@@ -433,7 +433,7 @@ export class MemoryTransport implements Transport, Station {
     for (const address of addresses) {
       this.#network.dial(this, peer, address, channel, (outcome) => {
         if (outcome.type === "connected") {
-          // One that comes too late, or beside another, is taken all the same: both sides know of it.
+          // Accept late and duplicate connections too, because the peer already knows of them.
           cancelTimeout();
           this.attach(outcome.end);
           return;
@@ -478,7 +478,7 @@ export class MemoryTransport implements Transport, Station {
       try {
         listener(event);
       } catch {
-        // One listener's failure is not the transport's, nor the other listeners'.
+        // A throwing listener must not affect the transport or other listeners.
       }
     }
   }

@@ -4,10 +4,10 @@ import type { CrashOutcome, SectorFile } from "./sector-file.ts";
 /** The target of a path. */
 type Named = SectorFile | "directory";
 
-/** One change of names that no `syncDirectory` has covered: paths and what they name afterwards (undefined: nothing). */
+/** A directory change not yet covered by `syncDirectory`: paths and their new targets (undefined if removed). */
 type NameChange = ReadonlyMap<string, Named | undefined>;
 
-/** The names of a disk: those that programs see, those that are durable, and the changes in between, in order. */
+/** A disk's namespace: visible names, durable names, and the ordered changes between them. */
 export class NameJournal {
   #current: Map<string, Named> = new Map();
   #durable: Map<string, Named> = new Map();
@@ -103,7 +103,7 @@ export class NameJournal {
     return left;
   }
 
-  /** A journal keeps order: of the changes a prefix survives. */
+  /** The journal is ordered, so a prefix of the changes survives. */
   #survivors(outcome: CrashOutcome, random: Random): number {
     if (outcome === "nothing-lost") return this.#changes.length;
     if (outcome === "unsynced-lost") return 0;
@@ -123,7 +123,7 @@ function apply(names: Map<string, Named>, change: NameChange): void {
   }
 }
 
-/** A name whose directory did not survive leads nowhere. */
+/** Drops names whose directory did not survive. */
 function dropOrphans(names: Map<string, Named>): void {
   for (const path of [...names.keys()].toSorted()) {
     const directory = directoryOf(path);

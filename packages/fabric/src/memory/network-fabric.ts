@@ -7,7 +7,7 @@ export interface Station extends EndOwner {
   readonly isListening: boolean;
   readonly address: Address;
   admits(peer: NodeId, channel: TransportChannel): boolean;
-  /** Ends without a word to those who listen there: the process is gone. */
+  /** Simulates process death: stops without notifying local listeners. */
   kill(): void;
 }
 

@@ -9,24 +9,24 @@ export interface FramePassport {
   readonly to: NodeId;
   readonly channel: TransportChannel;
   readonly kind: "message" | "request" | "response" | "stream";
-  /** Name of the protocol, where the frame says it: messages, requests and the opening of streams. */
+  /** The protocol name. Present on messages, requests and stream openings. */
   readonly protocol?: string;
   readonly bytes: number;
 }
 
 /** A shaper's decision. An empty verdict passes the frame. */
 export interface FrameVerdict {
-  /** Lost. A request is then a timeout for its caller; a stream breaks off. */
+  /** Drops the frame. A request then times out, and a stream is aborted. */
   readonly drop?: boolean;
   /** Added to the link's latency. */
   readonly delayMs?: number;
   /** The number of deliveries, for messages only. Default: 1. */
   readonly copies?: number;
-  /** Messages only: may overtake what was sent before it. */
+  /** Messages only: may overtake earlier frames. */
   readonly unordered?: boolean;
 }
 
-/** Decides over each frame. */
+/** Decides how each frame is delivered. */
 export type FrameShaper = (frame: FramePassport) => FrameVerdict | undefined;
 
 /** A pipe's view of the network. */
@@ -59,7 +59,7 @@ const kinds: Readonly<Record<Frame["type"], FramePassport["kind"]>> = {
   fin: "stream",
 };
 
-/** One direction of a connection: in order, as late as the link is, and held as long as the link is cut. */
+/** One direction of a connection. Delivers in order after the link's latency, and buffers while the link is cut. */
 export class Pipe {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -68,7 +68,7 @@ export class Pipe {
   readonly #dependencies: PipeDependencies;
   readonly #deliver: (frame: Frame) => void;
   readonly #queue: Travelling[] = [];
-  /** Frames at the front whose moment came while the link was cut. */
+  /** Frames at the front of the queue that became due while the link was cut. */
   #overdue = 0;
   #lastArrivalMs = 0;
   queuedBytes = 0;
@@ -86,7 +86,7 @@ export class Pipe {
     this.#deliver = deliver;
   }
 
-  /** False where the frame was lost on its way. */
+  /** Returns false if the frame was dropped. */
   push(frame: Frame): boolean {
     const bytes = frameBytes(frame);
     const verdict = frame.type === "fin" ? {} : this.#dependencies.judge(this.#passport(frame, bytes));
@@ -104,14 +104,14 @@ export class Pipe {
     return true;
   }
 
-  /** The link is whole again: what was held leaves now. */
+  /** Sends the buffered frames after the link is restored. */
   resume(): void {
     const overdue = this.#overdue;
     this.#overdue = 0;
     for (let index = 0; index < overdue; index += 1) this.#schedule(0);
   }
 
-  /** Forgets what is under way. */
+  /** Discards frames in flight. */
   clear(): void {
     this.#queue.length = 0;
     this.#overdue = 0;
@@ -140,7 +140,7 @@ export class Pipe {
     this.#dependencies.arrive(this.#clock, delayMs, () => this.#arrived());
   }
 
-  /** One frame's moment has come. Whichever it is, the first in the queue goes first. */
+  /** Called when any frame is due. Delivers the head of the queue, to preserve order. */
   #arrived(): void {
     if (this.#queue.length === 0) return;
     if (this.#dependencies.isCut(this.from, this.to)) {

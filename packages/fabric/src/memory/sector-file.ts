@@ -1,6 +1,6 @@
 import type { Random } from "../seams/clock.ts";
 
-/** Bytes that are kept together; a page is a whole number of sectors. */
+/** The unit of storage: a whole number of sectors. */
 const pageBytes = 4096;
 
 /** The unit of atomic writes. */
@@ -18,7 +18,7 @@ interface DirtyPage {
 /** Writes between two syncs. Every page is a full copy, so reading needs the topmost layer that has it only. */
 interface Layer {
   readonly pages: Map<number, DirtyPage>;
-  /** A sync of it failed: it can be read until the power goes, and no later sync makes it durable. */
+  /** Its sync failed. It stays readable until a power cut, but no later sync makes it durable. */
   abandoned: boolean;
   size: number;
 }
@@ -27,9 +27,9 @@ interface Layer {
 export type CrashOutcome = "nothing-lost" | "unsynced-lost" | "random";
 
 /**
- * The contents of one file: what is durable, and in layers above it what only the page cache knows.
+ * The contents of one file: durable data, with layers of unsynced page cache above it.
  *
- * Pages of zeros take no memory, so that preallocated files are cheap.
+ * Zero pages take no memory, so preallocated files are cheap.
  */
 export class SectorFile {
   #durable: Map<number, Uint8Array> = new Map();
@@ -74,7 +74,7 @@ export class SectorFile {
     this.#top().size = size;
   }
 
-  /** Begins a sync: what is written from here on is not covered by it. The result commits or abandons it. */
+  /** Begins a sync that excludes later writes. The result commits or abandons it. */
   beginSync(): { commit(): void; fail(): void } {
     const covered = this.#top();
     this.#layers.push({ pages: new Map(), abandoned: false, size: covered.size });
@@ -86,7 +86,7 @@ export class SectorFile {
     };
   }
 
-  /** Flips bits of one byte as it is stored, everywhere that it is kept. */
+  /** Flips bits of one byte in every stored copy. */
   corrupt(offset: number, mask: number): void {
     const page = Math.floor(offset / pageBytes);
     const durable = this.#durable.get(page) ?? new Uint8Array(pageBytes);
@@ -120,7 +120,7 @@ export class SectorFile {
       }
       this.#merge(page, kept === wholePage ? dirty.bytes.slice() : dirty.bytes, kept);
     }
-    // The new size is metadata: it may be durable without the bytes that it promises, which then are zeros.
+    // The size is metadata and may become durable without the data, which then reads as zeros.
     if (isKept()) this.#setDurableSize(layer.size);
   }
 
@@ -135,7 +135,7 @@ export class SectorFile {
         continue;
       }
       for (const [page, dirty] of layer.pages) {
-        // An abandoned layer stays for reading, and must not hide what is committed above it.
+        // An abandoned layer stays readable, but must not shadow later commits.
         for (const { pages } of abandoned) {
           const held = pages.get(page);
           if (held !== undefined) copySectors(dirty.bytes, held.bytes, dirty.sectors);
@@ -143,7 +143,7 @@ export class SectorFile {
         this.#merge(page, dirty.bytes, dirty.sectors);
       }
       this.#setDurableSize(layer.size);
-      // Nor may its size come back, and cut off what was committed behind it.
+      // Nor may its size truncate data committed later.
       for (const held of abandoned) held.size = layer.size;
     }
     this.#layers = [...abandoned, ...this.#layers.slice(end + 1)];
@@ -166,7 +166,7 @@ export class SectorFile {
     this.#durableSize = size;
   }
 
-  /** What lies beyond the end reads as zeros once the file grows again. */
+  /** Zeroes data past the end, so that it does not reappear when the file grows. */
   #zeroDurable(size: number): void {
     const cut = Math.floor(size / pageBytes);
     for (const page of this.#durable.keys()) if (page > cut) this.#durable.delete(page);

@@ -1,7 +1,7 @@
 import { InvalidValueError } from "../errors.ts";
 import type { Random } from "../seams/clock.ts";
 
-/** A source of random values that one seed decides, with the draws that tests and simulations need. */
+/** A deterministic random source with helpers for tests and simulations. */
 export interface SeededRandom extends Random {
   /** Uniform integer in [0, bound). */
   below(bound: number): number;
@@ -12,8 +12,8 @@ export interface SeededRandom extends Random {
   /** A shuffled copy (Fisher–Yates). */
   shuffle<T>(items: readonly T[]): readonly T[];
   /**
-   * An independent stream that depends on the seed and on `label` only, not on what was drawn so far: adding a consumer
-   * leaves the draws of the others as they were.
+   * An independent stream derived from the seed and `label` only, so adding a consumer does not change the draws of
+   * others.
    */
   fork(label: string): SeededRandom;
 }

@@ -5,7 +5,7 @@ import type { TransportChannel } from "../seams/transport.ts";
 /** The largest payload, each way. */
 export const maxPayloadBytes: number = 16 * 1024 * 1024;
 
-/** The connection, the stream or the transport ended; what was under way may or may not have had its effect. */
+/** The connection, stream or transport closed. Calls in flight may or may not have taken effect. */
 export function closedError(what: string): FabricError {
   return new FabricError("TRANSPORT_CLOSED", what, { retryable: true });
 }
@@ -42,14 +42,14 @@ export function wrongPeerError(peer: NodeId, found: NodeId): FabricError {
   return new FabricError("TRANSPORT_WRONG_PEER", `${shortId(peer)} was dialled, ${shortId(found)} answered`);
 }
 
-/** One of the two sides does not let the other speak on this channel. */
+/** One side does not admit the other on this channel. */
 export function notAdmittedError(peer: NodeId, channel: TransportChannel, by: "local" | "remote"): FabricError {
   const text =
     by === "local" ? `${shortId(peer)} is not admitted here` : `this node is not admitted by ${shortId(peer)}`;
   return new FabricError("TRANSPORT_NOT_ADMITTED", `${text} on ${channel}`, { retryable: by === "remote" });
 }
 
-/** The other side does not offer the protocol, or not in this way. */
+/** The peer does not support the protocol or this kind of call. */
 export function unsupportedError(protocol: string, what: string): FabricError {
   return new FabricError("TRANSPORT_UNSUPPORTED", `${what} of protocol ${protocol} is not offered`);
 }
@@ -59,12 +59,12 @@ export function duplicateProtocolError(protocol: string): FabricError {
   return new FabricError("TRANSPORT_DUPLICATE_PROTOCOL", `protocol ${protocol} is already offered`);
 }
 
-/** A handler threw something that is no error of ours. */
+/** A handler threw something other than a `FabricError`. */
 export function handlerFailedError(protocol: string): FabricError {
   return new FabricError("TRANSPORT_HANDLER_FAILED", `the handler of ${protocol} failed`);
 }
 
-/** A node never talks to itself over the network. */
+/** A node tried to dial itself. */
 export function selfDialError(peer: NodeId): FabricError {
   return new FabricError("TRANSPORT_SELF_DIAL", `${shortId(peer)} is this node itself`);
 }

@@ -10,19 +10,19 @@ export class ConditionNotMetError extends FabricError {
 }
 
 /**
- * The event loop of one virtual host. As in Node, of what is due at one moment the timers run first, then the input that
- * has arrived, then the turns that were asked for; within a kind, by due time and then by the order of the calls.
+ * The event loop of one virtual host. As in Node, callbacks due at the same time run in phases: timers, input, then
+ * `nextTurn` callbacks. Within a phase they are ordered by due time, then by call order.
  */
 export interface VirtualHost extends Clock {
   readonly name: string;
-  /** Runs `callback` as input that arrives `delayMs` from now. The returned function takes it back. */
+  /** Runs `callback` as input that arrives `delayMs` from now. The returned function cancels it. */
   input(delayMs: number, callback: () => void): () => void;
   /**
    * Blocks this host's event loop for `durationMs`, like a long garbage collection or a SIGSTOP. Its monotonic time continues, and missed callbacks
    * run late, timers before input.
    */
   stall(durationMs: number): void;
-  /** Moves the wall clock, and only it. */
+  /** Moves the wall clock without affecting monotonic time. */
   jumpWall(deltaMs: number): void;
   /** Ends the host as SIGKILL does: nothing that it has scheduled, or will schedule, ever runs. */
   stop(): void;
@@ -36,27 +36,27 @@ export interface VirtualWait {
 
 /** A clock that advances only on demand, with any number of hosts on one time line. */
 export interface VirtualClock extends VirtualHost {
-  /** Another event loop under the same time. */
+  /** Creates another event loop on the same time line. */
   host(name: string): VirtualHost;
-  /** Runs all that is due within `durationMs`, in order, without giving promises a chance in between. */
+  /** Runs all callbacks due within `durationMs` in order, without draining microtasks between them. */
   advance(durationMs: number): void;
-  /** As `advance`, and after every single callback lets promises settle, as Node does between callbacks. */
+  /** Like `advance`, but drains microtasks after each callback, as Node does. */
   advanceAsync(durationMs: number): Promise<void>;
   /**
-   * Goes on until `condition` holds and resolves with the virtual milliseconds that took. Rejects with
+   * Advances until `condition` holds and resolves with the elapsed virtual milliseconds. Rejects with
    * `CLOCK_CONDITION_NOT_MET`.
    */
   runUntil(condition: () => boolean, wait?: VirtualWait): Promise<number>;
-  /** Goes on until `promise` settles, and settles alike. Rejects with `CLOCK_CONDITION_NOT_MET`. */
+  /** Advances until `promise` settles and returns its result. Rejects with `CLOCK_CONDITION_NOT_MET`. */
   run<T>(promise: Promise<T>, wait?: VirtualWait): Promise<T>;
   /** Callbacks that wait to run, on all hosts. */
   pending(): number;
 }
 
-/** More callbacks than this at one moment are a loop that never lets time pass. */
+/** More callbacks than this at one instant indicate a livelock. */
 const maxEventsAtOneMoment = 1_000_000;
 
-/** 1 January 2026, 00:00 UTC: a date that looks like one. */
+/** 1 January 2026, 00:00 UTC. */
 const defaultWallMs = 1_767_225_600_000;
 
 class Host implements VirtualHost {
@@ -164,7 +164,7 @@ function checkDuration(path: string, value: number): number {
   throw new InvalidValueError(path, value, "milliseconds, 0 or more");
 }
 
-/** Callbacks that are run at most between two looks at the real event loop. */
+/** Maximum callbacks per iteration of the real event loop. */
 const turnsPerRound = 64;
 
 /** Resolves after all pending promise reactions, which run before the next macrotask. */
@@ -241,7 +241,7 @@ class World extends Host implements VirtualClock {
           reject(error);
         }
       };
-      // Node lets promises settle between two immediates of one round too, and a round costs a look at the real world's events.
+      // Node also drains microtasks between the immediates of one iteration, and each iteration costs an I/O poll.
       const round = (turns: number): void => {
         for (let asked = 0; asked < turns; asked += 1) setImmediate(turn);
         setImmediate(() => {

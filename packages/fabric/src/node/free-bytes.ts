@@ -7,7 +7,7 @@ export interface FreeBlocks {
   readonly bavail: number;
   /** The preferred size of a transfer. On virtiofs and other FUSE file systems that is 1 MiB, while a block has 4 KiB. */
   readonly bsize: number;
-  /** The unit of `bavail`. Older versions of Node do not tell it. */
+  /** The unit of `bavail`. Missing in older versions of Node. */
   readonly frsize?: number;
 }
 

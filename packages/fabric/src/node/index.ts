@@ -1,6 +1,5 @@
 /**
- * The seams of the host on Node: its clocks, its random source, its disks, and the lock that keeps two processes out of one
- * directory.
+ * Node implementations of the host interfaces: clock, random source, disk, and an exclusive directory lock.
  *
  * @packageDocumentation
  */

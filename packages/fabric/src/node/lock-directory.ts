@@ -9,7 +9,7 @@ import { ownIdentity, type ProcessIdentity, stateOf } from "./process-identity.t
 /** Another process, or another part of this one, holds the directory. */
 export class DirectoryLockedError extends FabricError {
   readonly directory: string;
-  /** The process that holds it, in the numbering of its own container. */
+  /** The holder's process id, in its own PID namespace. */
   readonly pid: number;
 
   constructor(directory: string, pid: number) {
@@ -19,7 +19,7 @@ export class DirectoryLockedError extends FabricError {
   }
 }
 
-/** A directory that is ours until released. */
+/** An exclusive lock on a directory. */
 export interface DirectoryLock extends AsyncDisposable {
   readonly directory: string;
   /** May be called twice. */
@@ -33,16 +33,16 @@ interface Holder extends ProcessIdentity {
   readonly listens: boolean;
 }
 
-/** Stands for a record that cannot be read: no process has this number. */
+/** Placeholder for an unreadable record. No process has this id. */
 const nobody = 0;
 
-/** What fits into `sun_path` (unix(7)), with room to spare. */
+/** Safely below the size of `sun_path` (unix(7)). */
 const maxSocketPathBytes = 100;
 
 const lockName = "lock";
 const claimPrefix = "lock.successor-of.";
 
-/** Contenders that find the ground moving start again, this often at most. */
+/** Maximum attempts when the lock changes concurrently. */
 const maxAttempts = 100;
 
 const socketName = (nonce: string): string => `lock.${nonce}.socket`;
@@ -123,7 +123,7 @@ async function tryTake(place: string, record: string, own: Holder): Promise<bool
   return false;
 }
 
-/** Replaces a dead holder's lock, once it is sure that the claim was not for one whose successor has come and tidied up. */
+/** Replaces a dead holder's lock, after checking that no other claimant has already replaced it and cleaned up. */
 async function succeed(place: string, record: string, claim: string, line: readonly string[]): Promise<boolean> {
   const lock = join(place, lockName);
   const now = await readHolder(lock);
@@ -140,7 +140,7 @@ async function succeed(place: string, record: string, claim: string, line: reado
   return true;
 }
 
-/** Records of contenders that died before they were done. */
+/** Removes the records of contenders that died while acquiring the lock. */
 async function removeLeftRecords(place: string, line: readonly string[]): Promise<void> {
   const names = new Set(line.map((nonce) => `lock.${nonce}`));
   for (const name of await readdir(place)) if (names.has(name)) await rm(join(place, name), { force: true });
@@ -153,7 +153,7 @@ async function isAlive(place: string, holder: Holder, own: Holder): Promise<bool
   return holder.listens ? answers(join(place, socketName(holder.nonce))) : true;
 }
 
-/** False only where the kernel says that the socket has no listener. */
+/** False only if the kernel reports that the socket has no listener. */
 function answers(path: string): Promise<boolean> {
   return new Promise((done) => {
     const socket = connect(path);

@@ -1,13 +1,13 @@
 import { readFile, readlink } from "node:fs/promises";
 
-/** Which process, so exactly that a later one with the same number is not taken for it. */
+/** Identifies a process even if its pid is later reused. */
 export interface ProcessIdentity {
   readonly pid: number;
   /** Clock ticks from boot to the start of the process; undefined where unknown. */
   readonly startTicks?: string;
   /** Random for each boot of the machine. */
   readonly bootId?: string;
-  /** The namespace in which `pid` counts: a container has its own. */
+  /** The PID namespace of `pid`. */
   readonly pidNamespace?: string;
 }
 
@@ -41,7 +41,7 @@ export async function ownIdentity(): Promise<ProcessIdentity> {
   };
 }
 
-/** Whether a process runs. `unknown`: it counts in a namespace that cannot be seen from here. */
+/** Whether a process is running. `unknown` if its PID namespace is not visible from here. */
 export async function stateOf(other: ProcessIdentity, own: ProcessIdentity): Promise<"alive" | "dead" | "unknown"> {
   if (other.bootId !== undefined && own.bootId !== undefined && other.bootId !== own.bootId) return "dead";
   if (other.pidNamespace !== own.pidNamespace) return "unknown";

@@ -36,7 +36,7 @@ function scheduleNear(delayMs: number, callback: () => void): () => void {
 }
 
 function scheduleFar(delayMs: number, callback: () => void): () => void {
-  // For ever is longer than any process: nothing to wait for.
+  // An infinite delay never fires.
   if (delayMs === Number.POSITIVE_INFINITY) return () => {};
   let cancel = scheduleNear(longestTimerMs, () => {
     const leftMs = delayMs - longestTimerMs;

@@ -26,9 +26,9 @@ export interface ArchivedSegment {
 /** What to archive. */
 export interface ArchiveOrder {
   readonly sink: ArchiveSink;
-  /** So many of the newest sealed blocks stay; never fewer than 16 do. */
+  /** Number of newest sealed blocks to keep. At least 16 are always kept. */
   readonly keepBlocks: number;
-  /** Puts away what does not fill a segment, too. */
+  /** Also archives a partial segment. */
   readonly partial?: boolean;
   /** Only returns what would be archived. */
   readonly dryRun?: boolean;

@@ -198,7 +198,7 @@ export interface ChainBase {
   readonly head: ChainHead;
   /** The state there, with the seal over it. */
   readonly checkpoint: Uint8Array;
-  /** One for each change of who seals, in order of their heights. */
+  /** One hop per change of sealing voters, ordered by height. */
   readonly hops: readonly ChainHop[];
 }
 
@@ -207,7 +207,7 @@ export interface ChainHop {
   readonly bytes: Uint8Array;
 }
 
-/** Follows one cluster's chain from genesis on, taking only what is sealed. */
+/** Follows one cluster's chain from genesis, accepting only sealed blocks. */
 export interface ChainFollower {
   /** The last block taken; genesis where there is none. */
   head(): ChainHead;
@@ -252,7 +252,9 @@ export interface JoinToken {
 
 /** Roots of trust in addition to the cluster id. */
 export interface FollowOptions {
-  /** Says whether to trust a recovery block. By default none is: a single stolen key could make one. */
+  /**
+   * Decides whether to trust a recovery block. By default none is trusted, because a single stolen key could forge one.
+   */
   readonly believes?: (recovery: ChainHead) => boolean;
   /** A trusted checkpoint to start from instead of genesis. */
   readonly from?: Uint8Array;
@@ -295,7 +297,7 @@ export interface Attestor {
 
   /** The block of one transition. Deterministic: every replica makes the same bytes. */
   makeBlock(input: BlockInput): Block;
-  /** The hash of a block's bytes: what the next block and seals name it by. Throws `CHAIN_INVALID` for bytes that are no block. */
+  /** The hash by which the next block and seals refer to a block. Throws `CHAIN_INVALID` for a malformed block. */
   blockHash(bytes: Uint8Array): Hash;
 
   /** This identity's signature under a head. */
@@ -304,9 +306,9 @@ export interface Attestor {
   checkHead(clusterId: ClusterId, head: ChainHead, signature: SealSignature): boolean;
   /** Canonical bytes of a seal. */
   encodeSeal(seal: Seal): Uint8Array;
-  /** Decodes a seal without judging it. */
+  /** Decodes a seal without verifying it. */
   readSeal(bytes: Uint8Array): Seal;
-  /** Decodes a seal and checks it against the voters who must sign it: the leader and a majority of them did. */
+  /** Decodes a seal and checks that the leader and a majority of the voters signed it. */
   openSeal(bytes: Uint8Array, clusterId: ClusterId, voters: ReadonlySet<NodeId>): Seal;
 
   /** Encodes a chain file: genesis, blocks, seals and cosignatures in order. With a base, its hops and checkpoint replace the blocks below. */
@@ -333,11 +335,11 @@ export interface Attestor {
     readonly records: readonly ChainRecord[];
     readonly to: Uint8Array;
   }): Uint8Array;
-  /** The records of a chain file, in order. Judges its form alone. Throws `CHAIN_INVALID`. */
+  /** Parses the records of a chain file without verifying them. Throws `CHAIN_INVALID`. */
   readChain(file: Uint8Array): readonly ChainRecord[];
-  /** Which block a hop or a checkpoint is of. Judges their form alone. Throws `CHAIN_INVALID`. */
+  /** The block that a hop or checkpoint refers to. Checks only the encoding. Throws `CHAIN_INVALID`. */
   placeOf(record: ChainRecord): ChainHead;
-  /** Judges a chain file by its bytes and the cluster id alone. Never throws for any bytes. */
+  /** Verifies a chain file against the cluster id alone. Never throws on bad input. */
   verifyChain(bytes: Uint8Array, clusterId: ClusterId): ChainVerdict;
 
   /** A follower of the cluster that this genesis founded. Throws `CHAIN_INVALID`. */

@@ -82,7 +82,7 @@ export interface RangeResult {
   readonly revision: Revision;
   readonly entries: readonly CatalogEntry[];
   readonly more: boolean;
-  /** How many keys are in the range, whatever the limit. */
+  /** The number of keys in the range, ignoring the limit. */
   readonly count: number;
   /** Milliseconds since the answering replica last knew itself current; 0 for linearizable reads. */
   readonly ageMs: number;
@@ -103,7 +103,7 @@ export type CatalogEvent =
       readonly previous?: CatalogEntry;
     };
 
-/** What a watcher gets: all events of one revision together, or a reset that carries the whole state of its range. */
+/** A watch notification: all events of one revision, or a reset with the full state of the range. */
 export type WatchBatch =
   | { readonly type: "events"; readonly revision: Revision; readonly events: readonly CatalogEvent[] }
   | {

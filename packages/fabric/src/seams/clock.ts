@@ -1,4 +1,4 @@
-/** Time, as a component may see it. Cores get numbers; drivers get this. */
+/** A source of time and timers. Drivers use it; pure cores receive plain numbers. */
 export interface Clock {
   /** Milliseconds from an arbitrary start, never going back, fractional. Stops in suspend on some systems. */
   monotonicMs(): number;

@@ -73,7 +73,7 @@ export interface StateMachine<Command, Result> {
   restore(position: MachinePosition, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
-/** One record of an annex: at most 64 bytes of key. Without `value` the record goes. */
+/** One record of an annex, with a key of at most 64 bytes. Omitting `value` deletes the record. */
 export interface AnnexRecord {
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;

@@ -20,7 +20,7 @@ export interface AddressHint {
 export interface Discovery extends AsyncDisposable {
   /** The source's name in logs. */
   readonly name: string;
-  /** Begins to look. Rejects with what can never work, such as an address that is in use. A second start does nothing. */
+  /** Starts discovery. Rejects on permanent errors, such as an address in use. A second start does nothing. */
   start(): Promise<void>;
   /**
    * Every hint as it is found, starting with those found before, until `signal` aborts or the source shuts down.
@@ -28,6 +28,6 @@ export interface Discovery extends AsyncDisposable {
    * A hint that is found again is yielded again, because that confirms it. Bounded: a slow consumer gets only the last hint about each node.
    */
   hints(options: { readonly signal: AbortSignal }): AsyncIterable<AddressHint>;
-  /** Looks no more and ends every stream. May be called twice. */
+  /** Stops discovery and ends every stream. Idempotent. */
   shutdown(): Promise<void>;
 }

@@ -18,7 +18,7 @@ export interface Disk {
   /** Creates a directory and its parents. */
   makeDirectory(path: string): Promise<void>;
   syncDirectory(path: string): Promise<void>;
-  /** Bytes that can still be written, as the file system says. */
+  /** Free bytes, as reported by the file system. */
   freeBytes(): Promise<number>;
 }
 
@@ -27,7 +27,7 @@ export interface DiskFile {
   size(): Promise<number>;
   /** Reads up to `length` bytes; fewer only at the end of the file. */
   read(offset: number, length: number): Promise<Uint8Array>;
-  /** Writes all buffers one behind the other (one `writev`). A short write is continued, or rejects with `DISK_FULL`. */
+  /** Writes the buffers contiguously (one `writev`). A short write is continued, or rejects with `DISK_FULL`. */
   write(offset: number, buffers: readonly Uint8Array[]): Promise<void>;
   /** Makes contents and size durable (`fdatasync`). After a rejection the state of the file on the disk is unknown. */
   datasync(): Promise<void>;

@@ -19,7 +19,7 @@ export interface FaceManifest {
 export interface AppliedResource {
   readonly ref: ResourceRef;
   readonly revision: Revision;
-  /** `unchanged`: what was applied equals what was there, and no revision was made. */
+  /** `unchanged`: the applied resource equals the stored one, so no revision was created. */
   readonly outcome: "created" | "updated" | "unchanged";
 }
 
@@ -56,7 +56,7 @@ export interface LeasePage {
   readonly next?: LeaseId;
 }
 
-/** One page of what is attached to a lease. */
+/** One page of the resources attached to a lease. */
 export interface LeaseResourcePage {
   readonly resources: readonly ResourceRef[];
   /** Pass as `after` for the next page. Absent on the last page. */
@@ -66,8 +66,8 @@ export interface LeaseResourcePage {
 /**
  * Leases for users of a face: resources attached to a lease are deleted with it, in one revision.
  *
- * Calls reject like those of `Leases`, and with `FACE_NOT_RUNNING`. Pages have at most 1,000 entries or `limit`, sorted by id and by key. Each page
- * is read anew: what is granted, attached or ended between two pages may be missing or still listed.
+ * Calls reject like those of `Leases`, and with `FACE_NOT_RUNNING`. Pages have at most 1,000 entries or `limit`, sorted
+ * by id and by key. Pages do not share a snapshot, so changes between two pages may not be reflected.
  */
 export interface FaceLeases extends Pick<Leases, "grant" | "keepAlive" | "revoke" | "timeToLive"> {
   /** False where the face has no leases: every call, and every write with a lease or a fence, then rejects with `CATALOG_LEASES_UNSUPPORTED`. */

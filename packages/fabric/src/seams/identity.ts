@@ -1,6 +1,6 @@
 import type { NodeId } from "../ids.ts";
 
-/** A private key that can be used and not read. */
+/** Signs with a private key without exposing it. */
 export interface Identity {
   readonly id: NodeId;
   /** An ed25519 signature (RFC 8032), 64 bytes. */

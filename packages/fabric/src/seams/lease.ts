@@ -1,7 +1,7 @@
 import { FabricError, InvalidValueError } from "../errors.ts";
 import { type Branded, type LogIndex, parseLogIndex, parseTerm, type Revision, type Term } from "../ids.ts";
 
-/** A lease's name: a whole number that no other lease of the cluster has had or will have. */
+/** A lease id: an integer that is never reused within a cluster. */
 export type LeaseId = Branded<number, "LeaseId">;
 
 /**
@@ -57,18 +57,19 @@ export interface LeaseRequest {
   readonly holder?: string;
 }
 
-/** How to wait for an answer. */
+/** Options of a lease call. */
 export interface LeaseOptions {
   readonly signal?: AbortSignal;
   readonly timeoutMs?: number;
 }
 
 /**
- * Leases of a catalog, as etcd has them: keys that are attached to a lease go when it ends, all in one revision.
+ * Catalog leases, as in etcd: when a lease ends, its keys are deleted in one revision.
  *
- * Time is counted by one node, the leader, on its monotonic clock, and begins again from the full `ttlMs` with each new leader: a lease
- * may live longer than it was granted for and never ends sooner. It ends by a committed command alone. Calls reject as `Catalog.txn`
- * does, with `CATALOG_LEASE_NOT_FOUND` for a lease that has ended, and with `CATALOG_LEASE_LIMIT` beyond 65,536 leases or 16,384 keys of one.
+ * The leader tracks expiry on its monotonic clock, and each new leader restarts from the full `ttlMs`, so a lease may
+ * outlive its TTL but never expires early. Only a committed command ends a lease. Calls reject like `Catalog.txn`, with
+ * `CATALOG_LEASE_NOT_FOUND` for a lease that has ended, and with `CATALOG_LEASE_LIMIT` beyond 65,536 leases or 16,384
+ * keys per lease.
  */
 export interface Leases {
   /** False where this catalog has no leases: every other call then rejects with `CATALOG_LEASES_UNSUPPORTED`. */
@@ -99,7 +100,7 @@ export interface Leadership {
    * before is applied. Rejects with `RAFT_NOT_LEADER` or as a read barrier does.
    */
   confirm(options?: LeaseOptions): Promise<Term>;
-  /** Brings a request to the node that leads, and its answer back. */
+  /** Forwards a request to the leader and returns its response. */
   ask(request: Uint8Array, options?: LeaseOptions): Promise<Uint8Array>;
 }
 

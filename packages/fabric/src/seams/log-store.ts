@@ -16,7 +16,7 @@ export interface HardState {
   readonly commitIndex: LogIndex;
 }
 
-/** What precedes the first entry after a compaction or an installed snapshot. */
+/** The position before the first entry, after a compaction or an installed snapshot. */
 export interface LogBase {
   readonly index: LogIndex;
   readonly term: Term;

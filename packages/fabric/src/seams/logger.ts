@@ -1,7 +1,7 @@
-/** Facts that go with a log line. */
+/** The structured fields of a log line. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/** Structured logging. The message is constant text; what varies goes into the fields. */
+/** Structured logging. Messages are constant; variable data belongs in the fields. */
 export interface Logger {
   debug(message: string, fields?: LogFields): void;
   info(message: string, fields?: LogFields): void;

@@ -12,7 +12,7 @@ export interface StoreRange {
 export interface StoreReader {
   get(tree: string, key: Uint8Array): Uint8Array | undefined;
   range(tree: string, range?: StoreRange): Iterable<{ readonly key: Uint8Array; readonly value: Uint8Array }>;
-  /** How many keys there are in a range. Only of stores that need not look at each of them for that. */
+  /** Counts the keys in a range. Present only if the store can do so without a scan. */
   count?(tree: string, range?: Pick<StoreRange, "start" | "end">): number;
   /** Names of the trees that are not empty, sorted. */
   trees(): readonly string[];
@@ -21,19 +21,19 @@ export interface StoreReader {
 /** Reads see the transaction's own writes. Keys: 1–1,024 bytes. */
 export interface StoreTransaction extends StoreReader {
   put(tree: string, key: Uint8Array, value: Uint8Array): void;
-  /** True where the key was there. */
+  /** Returns true if the key existed. */
   delete(tree: string, key: Uint8Array): boolean;
   clear(tree: string): void;
 }
 
-/** A picture that later transactions do not change. */
+/** A read snapshot, isolated from later transactions. */
 export interface StoreView extends StoreReader {
   dispose(): void;
 }
 
 /** A replacement for the whole content of a store. It is invisible until `commit`, and a crash before that leaves nothing of it. */
 export interface StoreReplacement {
-  /** Takes an entry; of two with one key the later one counts. */
+  /** Adds an entry. The last write to a key wins. */
   put(tree: string, key: Uint8Array, value: Uint8Array): void;
   /** Resolves once more may be put. Keeps memory bounded. */
   drained(): Promise<void>;
@@ -42,7 +42,7 @@ export interface StoreReplacement {
    * steps.
    */
   commit(): Promise<void>;
-  /** Gives up; nothing has changed. After `commit` it does nothing. */
+  /** Discards the replacement. Does nothing after `commit`. */
   abandon(): Promise<void>;
 }
 
@@ -54,8 +54,8 @@ export interface MachineStore extends StoreReader, AsyncDisposable {
   transact<T>(body: (transaction: StoreTransaction) => T): T;
   view(): StoreView;
   /**
-   * Begins to replace everything, one replacement at a time. What transactions change until it is committed is replaced as well.
-   * Views that are open keep their picture.
+   * Begins replacing the whole content, one replacement at a time. The commit also overwrites transactions made
+   * meanwhile. Open views keep their snapshot.
    */
   replace(): Promise<StoreReplacement>;
   /** Makes every transaction that has returned durable. */
@@ -86,6 +86,6 @@ export interface SubMachine {
   apply(transaction: StoreTransaction, command: Uint8Array, context: ApplyContext): Uint8Array;
   /** Called once after the transaction that held the applied commands has committed: the moment to wake watchers. */
   committed(): void;
-  /** Called after the store was replaced by a snapshot, and once before the first apply: drop and rebuild what is cached. */
+  /** Called after a snapshot replaced the store, and once before the first apply. Must rebuild caches. */
   restored(store: StoreReader): void;
 }

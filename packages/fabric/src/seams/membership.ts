@@ -41,7 +41,7 @@ export type MembershipChange =
 
 /** How reliable this node is as an observer of others, by its own judgement. */
 export interface LocalHealth {
-  /** 0 healthy … 7 unfit to judge (Lifeguard's local health multiplier). */
+  /** Lifeguard's local health multiplier, from 0 (healthy) to 7 (unreliable). */
   readonly score: number;
   readonly lastStallMs: number;
   /** True while verdicts are withheld after a stall. */
@@ -63,7 +63,7 @@ export interface Membership extends AsyncDisposable {
   raiseIncarnation(): void;
   /** Announces to reachable members that this node leaves, for at most `timeoutMs`. A member that left does not count as failed. */
   leave(options: { readonly timeoutMs: number }): Promise<void>;
-  /** Drops a dead or departed member from views and keeps a grave, so that old news cannot revive it. */
+  /** Drops a dead or departed member from views and keeps a tombstone, so that stale gossip cannot revive it. */
   forget(id: NodeId): void;
   shutdown(): Promise<void>;
 }

@@ -1,7 +1,7 @@
 import type { Assignment, Candidate } from "../formation.ts";
 import type { NodeId } from "../ids.ts";
 
-/** A way in which an assignment is not the shape. */
+/** A mismatch between an assignment and the topology's shape. */
 export interface TopologyViolation {
   readonly code: string;
   readonly message: string;
@@ -36,7 +36,7 @@ export interface TopologyStrategy {
 export interface TopologyPackageOptions {
   /** The name of the topology in the declaration: that of the package, with its parameters as given. */
   readonly name: string;
-  /** How many eligible nodes the first shape needs; absent: as the topology sees fit. */
+  /** Number of eligible nodes that the first shape needs. If absent, the topology chooses. */
   readonly minNodes?: number;
   /** The parameters after the `?` of the name. They are part of the declaration, so joining nodes adopt them. */
   readonly parameters: ReadonlyMap<string, string>;

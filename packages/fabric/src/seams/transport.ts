@@ -58,7 +58,7 @@ export interface ProtocolHandler {
 /** Events of connections, for failure detection. */
 export type TransportEvent =
   | { readonly type: "connected"; readonly peer: NodeId; readonly channel: TransportChannel }
-  /** `closed`: the peer's kernel ended the connection; `timeout`: silence; `local`: we did; `error`: broken by what came. */
+  /** `closed`: by the peer's kernel; `timeout`: silence; `local`: by this node; `error`: invalid input. */
   | {
       readonly type: "disconnected";
       readonly peer: NodeId;
@@ -69,7 +69,10 @@ export type TransportEvent =
 /** The result of probing a peer's addresses. `refused`: every address answered that nothing listens there. */
 export type ProbeResult = "open" | "refused" | "unreachable";
 
-/** Decides who may speak on a channel. Asked at every new connection and, through {@link Transport.setAdmission}, again for open ones. */
+/**
+ * Decides which peers may use a channel. Called for each new connection, and for open ones by {@link
+ * Transport.setAdmission}.
+ */
 export type AdmissionPolicy = (peer: NodeId, channel: TransportChannel) => boolean;
 
 export interface PeerStatistics {
@@ -78,7 +81,7 @@ export interface PeerStatistics {
   readonly queuedBytes: number;
   readonly sentBytes: number;
   readonly receivedBytes: number;
-  /** Smoothed round trip of requests and of signs of life, or undefined before the first. */
+  /** Smoothed round-trip time of requests and keepalives, or undefined before the first sample. */
   readonly roundTripMs?: number;
 }
 
@@ -110,8 +113,8 @@ export interface Transport extends AsyncDisposable {
   /** Sets a peer's addresses. An empty list forgets them. Open connections stay. */
   setAddresses(peer: NodeId, addresses: readonly Address[]): void;
   /**
-   * Reconnects to a peer that is said to be back: ends the pause before the next dial, and dials channels whose connection was lost. Channels that
-   * were never used, or closed from this side, are not dialled. The caller does not learn the result.
+   * Reconnects to a peer that is reported to be back: cancels the dial backoff and redials channels whose connection
+   * was lost. Unused and locally closed channels are not dialled. The result is not reported.
    */
   redial(peer: NodeId): void;
   /** Replaces the policy and ends the open connections that it does not allow. */
@@ -121,6 +124,6 @@ export interface Transport extends AsyncDisposable {
   /** Calls `listener` for each event until the returned function is called. */
   onEvent(listener: (event: TransportEvent) => void): () => void;
   statistics(): readonly PeerStatistics[];
-  /** Ends every connection and rejects what waits with `TRANSPORT_CLOSED`. */
+  /** Closes all connections and rejects pending calls with `TRANSPORT_CLOSED`. */
   shutdown(): Promise<void>;
 }

@@ -108,7 +108,7 @@ export class Watcher {
     this.#done.catch(() => {});
   }
 
-  /** Everything but progress. */
+  /** All batches except progress notifications. */
   get news(): readonly Exclude<WatchBatch, { type: "progress" }>[] {
     return this.batches.filter((batch) => batch.type !== "progress");
   }
@@ -122,7 +122,7 @@ export class Watcher {
     );
   }
 
-  /** Waits for this much news. */
+  /** Waits for the given number of batches, excluding progress notifications. */
   async until(count: number): Promise<void> {
     await this.#time.until(() => this.news.length >= count || this.isOver);
   }

@@ -27,7 +27,7 @@ async function keysOf({ catalog, time }: CatalogFixture, lease: Lease): Promise<
   return (await time.run(catalog.leases.keys(lease.id))).map(textOf);
 }
 
-/** What a catalog with leases does; one without them has its own case. */
+/** Wraps a case that applies only to catalogs with leases. */
 function leased(body: Body): Body {
   return async (fixture) => {
     if (fixture.catalog.leases.supported) await body(fixture);
@@ -37,7 +37,7 @@ function leased(body: Body): Body {
 const noSuchLease = 4_503_599_627_370_495 as LeaseId;
 const stale: Fence = { duty: "contract", token: { term: 1 as never, index: 1 as never } };
 
-/** Grants, renewals and ends. */
+/** Cases for granting, renewing and ending leases. */
 const leaseLifeCases: Readonly<Record<string, Body>> = {
   "a catalog without leases refuses everything that needs them": async (fixture) => {
     const { catalog, time } = fixture;
@@ -155,7 +155,7 @@ const leaseLifeCases: Readonly<Record<string, Body>> = {
   }),
 };
 
-/** Who holds what, and what former holders cannot do. */
+/** Cases for duty ownership and the fencing of former holders. */
 const dutyCases: Readonly<Record<string, Body>> = {
   "a duty is held by one lease at a time, under tokens that strictly rise": leased(async (fixture) => {
     const { catalog, time } = fixture;
@@ -238,5 +238,5 @@ const dutyCases: Readonly<Record<string, Body>> = {
   }),
 };
 
-/** Leases and fences, or, where there are none, that they are refused. */
+/** Cases for leases and fences, and for their rejection if unsupported. */
 export const leaseCases: Readonly<Record<string, Body>> = { ...leaseLifeCases, ...dutyCases };

@@ -8,7 +8,7 @@ function range({ catalog, time }: CatalogFixture, request: RangeRequest): Promis
   return time.run(catalog.range(request));
 }
 
-/** Reading ranges, now and as they were. */
+/** Cases for current and historical range reads. */
 export const rangeCases: Readonly<Record<string, Body>> = {
   "a range gives its keys in byte order, end exclusive": async (fixture) => {
     await write(fixture, put("b", "2"), put("a", "1"), put("ab", "1.5"), put("c", "3"), put("B", "0"));
@@ -90,7 +90,7 @@ export const rangeCases: Readonly<Record<string, Body>> = {
     for (let page = 0; page < 10; page += 1) {
       const { entries, more } = await range(fixture, { start, end: bytesOf("l"), revision, limit: 4 });
       seen.push(...brief(entries));
-      // Ahead of the pages that were read: keys go, keys come, keys change.
+      // Delete, add and change keys beyond the pages read so far.
       await write(
         fixture,
         remove(names.at(-1 - page) ?? ""),

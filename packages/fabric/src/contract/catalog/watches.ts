@@ -2,7 +2,7 @@ import type { Revision } from "../../ids.ts";
 import { bytesOf, check, equal, textOf } from "../case.ts";
 import { type Body, brief, everything, put, remove, Watcher, write } from "./kit.ts";
 
-/** A fixture whose catalog has something in it from the start: a watch begins after it. */
+/** The first revision to watch, after any initial contents of the fixture's catalog. */
 const first = put("before", "x");
 
 /** Watching. */
@@ -163,7 +163,7 @@ export const watchCases: Readonly<Record<string, Body>> = {
       check(done !== true, "the watch ended");
       if (batch.type === "reset") resets += 1;
       check(batch.type === "progress" || batch.revision > last, `revision ${batch.revision} after ${last}`);
-      // History may be told from where it is kept anyway; what is not told needs a reset.
+      // A catalog may replay history that it still has. Any gap requires a reset.
       check(
         batch.type !== "events" || batch.revision === last + 1,
         `revision ${batch.revision} after ${last}, without a reset`,

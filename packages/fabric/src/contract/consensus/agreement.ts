@@ -1,10 +1,10 @@
 import { bytesOf, check, equal, rejects, started, textOf } from "../case.ts";
 import type { Body } from "./replicas.ts";
 
-/** Far beyond what any log takes as one command. */
+/** Far above any log's command size limit. */
 const oversizeBytes = 64 * 1024 * 1024;
 
-/** One log, one order. */
+/** Cases for agreement on one order of commands. */
 export const agreementCases: Readonly<Record<string, Body>> = {
   "three voters agree on one leader, and each of them says who it is": async (replicas) => {
     const leader = await replicas.leader();

@@ -2,7 +2,7 @@ import { bytesOf, check, ContractViolation, equal, rejects, started } from "../c
 import { ListMachine, poison } from "./list-machine.ts";
 import type { Body, Replicas } from "./replicas.ts";
 
-/** Every way in which a proposal may fail where there is no majority. */
+/** The errors that a proposal may fail with when there is no quorum. */
 const withoutQuorum = ["RAFT_NO_QUORUM", "RAFT_NOT_LEADER", "RAFT_OUTCOME_UNKNOWN"];
 
 /** Waits until one of the connected replicas leads. */

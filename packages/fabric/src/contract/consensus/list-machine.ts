@@ -8,10 +8,10 @@ import type {
 } from "../../seams/consensus.ts";
 import { bytesOf, collect, concatenated, ContractViolation, streamOf, textOf } from "../case.ts";
 
-/** A command that a machine with {@link ListMachine.isFragile} cannot bear. */
+/** A command that fails a machine with {@link ListMachine.isFragile} set. */
 export const poison = "poison";
 
-/** Keeps every command in order, and is strict about what it is given. */
+/** A state machine that records commands in order and validates its input. */
 export class ListMachine implements StateMachine<Uint8Array, Uint8Array> {
   readonly durable: boolean = false;
   readonly isFragile: boolean;

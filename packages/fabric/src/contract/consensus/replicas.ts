@@ -4,7 +4,7 @@ import { bytesOf, check, type ContractTime, ContractViolation, equal } from "../
 import type { ConsensusFixture } from "../consensus.ts";
 import { ListMachine } from "./list-machine.ts";
 
-/** One node's replica in its present life. */
+/** A node's currently running replica. */
 export interface Running {
   readonly member: ReplicaId;
   readonly consensus: Consensus<Uint8Array, Uint8Array>;
@@ -14,7 +14,7 @@ export interface Running {
 /** A test body over replicas that run. */
 export type Body = (replicas: Replicas) => Promise<void>;
 
-/** The replicas of a fixture, and a witness who has seen every leader. */
+/** The replicas of a fixture, and a record of all observed leaders. */
 export class Replicas implements AsyncDisposable {
   readonly fixture: ConsensusFixture;
   readonly time: ContractTime;
@@ -72,7 +72,7 @@ export class Replicas implements AsyncDisposable {
     return this.time.run(at.consensus.propose(bytesOf(command)));
   }
 
-  /** Proposes until it is taken, as a client does who knows that a refusal was definite. */
+  /** Proposes a command, retrying after definite refusals. */
   async insist(at: () => Promise<Running>, command: string): Promise<Committed<Uint8Array>> {
     for (let attempt = 0; attempt < 20; attempt += 1) {
       try {
@@ -102,7 +102,7 @@ export class Replicas implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const { consensus } of this.all) await this.time.run(consensus.shutdown());
     await this.fixture[Symbol.asyncDispose]();
-    // In every case: no term may have had two leaders.
+    // Election safety: at most one leader per term.
     check(this.#twoLeaders === undefined, this.#twoLeaders ?? "");
   }
 

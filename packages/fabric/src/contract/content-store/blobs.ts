@@ -14,7 +14,7 @@ const vectors: readonly (readonly [string, Uint8Array, string])[] = [
   ["102,400 bytes", pattern(102_400), "bc3e3d41a1146b069abffad3c0d44860cf664390afce4d9661f7902e7943e085"],
 ];
 
-/** One store by itself. */
+/** Cases for a single store. */
 export const blobCases: Readonly<Record<string, Body>> = {
   "a blob's hash is BLAKE3 over its bytes": async (fixture) => {
     for (const [what, bytes, hash] of vectors) {

@@ -1,7 +1,7 @@
 import { check, collect, equal, rejects } from "../case.ts";
 import { type Body, load, never, pattern, store } from "./kit.ts";
 
-/** Several stores together. */
+/** Cases for transfers between stores. */
 export const peerCases: Readonly<Record<string, Body>> = {
   "a blob that another store holds is fetched from there": async (fixture) => {
     const { left, right, time } = fixture;

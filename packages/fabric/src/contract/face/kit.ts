@@ -20,7 +20,7 @@ export async function running(fixture: FaceFixture): Promise<void> {
   await fixture.time.run(fixture.face.start());
 }
 
-/** Applies one sample and gives what became of it. */
+/** Applies one sample and returns the result. */
 export async function apply(
   fixture: FaceFixture,
   sample: Pick<SampleResource, "body">,

@@ -14,7 +14,7 @@ function grant({ face, time }: FaceFixture, request: Partial<LeaseRequest> = {})
   return time.run(face.leases.grant({ ttlMs: longMs, ...request }));
 }
 
-/** Applies one sample with what `terms` say. */
+/** Applies one sample with the options in `terms`. */
 async function applyWith(
   fixture: FaceFixture,
   name: string,

@@ -2,7 +2,7 @@ import { check, collect, equal, rejects, started, streamOf } from "../case.ts";
 import type { FaceFixture } from "../face.ts";
 import { apply, type Body, defaultFormat, FaceWatcher, get, namesOf, running } from "./kit.ts";
 
-/** Every verb, as it answers where the face does not run. */
+/** Expects every verb to be refused because the face is not running. */
 async function expectNotRunning(fixture: FaceFixture): Promise<void> {
   const { face, selector, time } = fixture;
   const { ref, body } = fixture.sample("a", 1);
@@ -20,7 +20,7 @@ async function expectNotRunning(fixture: FaceFixture): Promise<void> {
       : {}),
   };
   for (const [verb, call] of Object.entries(verbs)) {
-    // A verb may also throw at once: both are a refusal.
+    // A synchronous throw also counts as a refusal.
     const refusal = (async (): Promise<unknown> => call())();
     await rejects(time.run(started(refusal)), ["FACE_NOT_RUNNING"], verb);
   }

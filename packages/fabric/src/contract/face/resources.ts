@@ -43,7 +43,7 @@ export const resourceCases: Readonly<Record<string, Body>> = {
   },
 
   "a native body comes back byte for byte": async (fixture) => {
-    // A face whose samples are in another format keeps what they say, not their bytes.
+    // Samples in other formats keep their content, but not their exact bytes.
     if (defaultFormat(fixture) !== "native") return;
     await running(fixture);
     const sample = fixture.sample("a", 1);
@@ -128,7 +128,7 @@ export const resourceCases: Readonly<Record<string, Body>> = {
   },
 
   "a body of several resources is applied in order, in one revision": async (fixture) => {
-    // A format that holds one resource has nothing to show here.
+    // Not applicable to single-resource formats.
     if (fixture.bundle === undefined) return;
     await running(fixture);
     const samples = ["c", "a", "b"].map((name) => fixture.sample(name, 1));

@@ -131,7 +131,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
   },
 
   "a failed sync rejects with LOG_FAILED, and so does every append until the store is opened anew": async (fixture) => {
-    // A medium that cannot be made to fail has nothing to show here.
+    // Not applicable without fault injection.
     if (fixture.failNextSync === undefined) return;
     const store = await opened(fixture);
     await fixture.time.run(store.append({ entries: entries(1, 5, 1) }));

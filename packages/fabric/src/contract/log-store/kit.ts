@@ -12,7 +12,7 @@ export const at = (index: number): LogIndex => index as LogIndex;
 /** A plain number as a term. */
 export const inTerm = (term: number): Term => term as Term;
 
-/** A command entry; its payload says where it belongs. */
+/** A command entry whose payload identifies its position. */
 export function entry(
   index: number,
   term: number,
@@ -45,7 +45,7 @@ export async function reopened(
   return recoveredStore(fixture);
 }
 
-/** Opens a store over what a crash has left. */
+/** Opens a store after a crash. */
 export async function afterCrash(
   fixture: LogStoreFixture,
 ): Promise<{ readonly store: LogStore; readonly recovered: RecoveredLog }> {

@@ -4,7 +4,7 @@ import { type Body, ChangeReader, nodeAt, seenBy, untilAllAlive } from "./kit.ts
 
 const stranger = "f".repeat(64) as NodeId;
 
-/** How the facts that nodes publish reach the others. */
+/** Cases for the dissemination of gossip keys. */
 export const factCases: Readonly<Record<string, Body>> = {
   "everybody comes to see everybody alive, oneself included": async (fixture) => {
     await untilAllAlive(fixture);

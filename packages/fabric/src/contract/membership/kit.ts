@@ -59,7 +59,7 @@ export class ChangeReader {
     this.#done.catch(() => {});
   }
 
-  /** The statuses that a member was told to have, in order. */
+  /** The statuses reported for a member, in order. */
   statusesOf(id: NodeId): readonly MemberStatus[] {
     return this.changes.flatMap((change) =>
       change.type === "changed" && change.member.id === id ? [change.member.status] : [],

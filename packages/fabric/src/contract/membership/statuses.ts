@@ -1,7 +1,7 @@
 import { check, equal } from "../case.ts";
 import { type Body, ChangeReader, nodeAt, othersThan, seenBy, statusOf, untilAllAlive, untilStatus } from "./kit.ts";
 
-/** Life, death and leaving. */
+/** Cases for failure detection and leaving. */
 export const statusCases: Readonly<Record<string, Body>> = {
   "a killed node is dead on closed evidence everywhere, and nobody else is accused": async (fixture) => {
     await untilAllAlive(fixture);

@@ -14,7 +14,7 @@ export const pod: RunPod = {
   hostNetwork: false,
 };
 
-/** Starts a program and resolves with its end. */
+/** Starts a program and resolves when it exits. */
 export async function runToEnd(fixture: PodRuntimeFixture, spec: RunSpec): Promise<RunStatus> {
   const { runtime, time } = fixture;
   await runtime.prepare(pod);
@@ -34,7 +34,7 @@ export function endOf(runtime: PodRuntime, { name, run }: RunSpec): Promise<RunS
   });
 }
 
-/** What the frames of one channel say together. */
+/** The concatenated text of one channel's frames. */
 export function textOn(channel: AgentFrame["channel"], frames: readonly AgentFrame[]): string {
   return textOf(concatenated(frames.filter((frame) => frame.channel === channel).map(({ bytes }) => bytes)));
 }
@@ -52,7 +52,7 @@ export async function allFrames(
   return frames;
 }
 
-/** Reads until the frames have said `text`. */
+/** Reads frames until their output contains `text`. */
 export async function untilText(
   fixture: PodRuntimeFixture,
   source: AsyncIterable<AgentFrame>,

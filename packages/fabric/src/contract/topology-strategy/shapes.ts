@@ -16,7 +16,7 @@ const largest = 12;
 
 const roles: ReadonlySet<Role> = new Set(["master", "worker", "observer", "arbiter"]);
 
-/** Nodes without roles, each where `placeOf` says. */
+/** Nodes without roles, placed by `placeOf`. */
 export function nodesAt(placeOf: PlaceOf): MakeNodes {
   return (count) =>
     Array.from({ length: count }, (_, index) => ({
@@ -89,7 +89,7 @@ function eachLoss(
   }
 }
 
-/** Shapes and what becomes of them. */
+/** Cases for role assignment and node loss. */
 export const shapeCases: Readonly<Record<string, Body>> = {
   "it has a name and needs at least one node": (strategy) => {
     check(strategy.name.length > 0, "the name is empty");

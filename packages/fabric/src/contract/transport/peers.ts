@@ -10,7 +10,7 @@ const echo = async (payload: Uint8Array): Promise<Uint8Array> => payload;
 
 const nobody = "0".repeat(64) as NodeId;
 
-/** Identities, admission and the life of connections. */
+/** Cases for identities, admission and the connection lifecycle. */
 export const peerCases: Readonly<Record<string, Body>> = {
   "a transport that has started says where it listens": async ({ left, right, stranger }) => {
     const all = [left, right, stranger].flatMap((transport) => transport.listening());

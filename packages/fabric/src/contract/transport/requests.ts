@@ -4,7 +4,7 @@ import type { PeerContext, Protocol } from "../../seams/transport.ts";
 import { bytesOf, check, ContractViolation, equal, rejects, started, textOf, throws } from "../case.ts";
 import type { TransportFixture } from "../transport.ts";
 
-/** A protocol of the kit's own. */
+/** A test protocol. */
 export function kitProtocol(channel: Protocol["channel"] = "consensus", name = `/contract/${channel}/1`): Protocol {
   return { name, channel };
 }

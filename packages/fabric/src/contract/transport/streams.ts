@@ -115,7 +115,7 @@ export const streamCases: Readonly<Record<string, Body>> = {
       await ours.close();
     };
     const sending = started(send());
-    // Requests on another channel go back and forth meanwhile: time enough for a sender that nothing holds.
+    // Round trips on another channel give an unthrottled sender enough time to run ahead.
     for (let round = 0; round < 50; round += 1) await time.run(left.request(right.localId, barrier, bytesOf("")));
     await time.until(() => sent > 0);
     check(sent < count, `${sent} messages of 256 KiB were taken while nobody read`);
