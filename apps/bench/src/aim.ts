@@ -6,7 +6,7 @@ export interface Aim {
   readonly met: boolean | undefined;
 }
 
-/** An aim, held against what was measured. */
+/** Compares a measurement with its target. */
 export function aimOf(
   aim: string,
   value: number | undefined,

@@ -5,7 +5,7 @@ import { suites } from "./sections.ts";
 export interface Command {
   readonly sections: readonly string[];
   readonly quick: boolean;
-  /** The run is broken off after this long. */
+  /** Time limit of the run. */
   readonly limitMs: number;
   readonly json?: string;
   readonly plots?: string;

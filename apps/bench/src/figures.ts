@@ -32,7 +32,7 @@ export interface Conditions {
 
 /** The results of one or more runs. */
 export interface Figures {
-  /** By the name of the section. */
+  /** Keyed by section name. */
   readonly conditions: Readonly<Record<string, Conditions>>;
   /** Markdown of the sections that render their own table, by section name. */
   readonly tables?: Readonly<Record<string, string>>;
@@ -55,7 +55,7 @@ export interface Figures {
   readonly spread?: readonly SimulatedSize[];
 }
 
-/** Reads figures of earlier runs. Throws where `text` holds none. */
+/** Parses the figures of earlier runs. Throws on invalid input. */
 export function parseFigures(text: string): Figures {
   const figures: unknown = JSON.parse(text);
   const conditions = isRecord(figures) ? figures["conditions"] : undefined;

@@ -1,10 +1,10 @@
 /** Process statistics and clocks of the host. */
 import { readFileSync } from "node:fs";
 
-/** Linux counts in hundredths of a second towards programs, whatever its own tick is. */
+/** Linux reports CPU time to user space in hundredths of a second, regardless of the kernel tick. */
 const ticksPerSecond = 100;
 
-/** CPU seconds that a process has used since it began; not a number where the host does not say. */
+/** CPU seconds used by a process since it started, or NaN if unavailable. */
 export function cpuSecondsOf(pid: number): number {
   try {
     return cpuSecondsIn(readFileSync(`/proc/${pid}/stat`, "utf8"));
@@ -19,7 +19,7 @@ export function cpuSecondsIn(stat: string): number {
   return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
 }
 
-/** Resident bytes of a process; not a number where the host does not say. */
+/** Resident bytes of a process, or NaN if unavailable. */
 export function residentBytesOf(pid: number): number {
   try {
     return residentBytesIn(readFileSync(`/proc/${pid}/status`, "utf8"));
@@ -32,7 +32,7 @@ export function residentBytesIn(status: string): number {
   return Number(/^VmRSS:\s*(\d+) kB$/m.exec(status)?.[1] ?? Number.NaN) * 1024;
 }
 
-/** The most bytes that a process ever had resident; not a number where the host does not say. */
+/** Peak resident bytes of a process, or NaN if unavailable. */
 export function peakResidentBytesOf(pid: number): number {
   try {
     return peakResidentBytesIn(readFileSync(`/proc/${pid}/status`, "utf8"));
@@ -65,7 +65,7 @@ export function fileSystemOf(path: string): string {
   }
 }
 
-/** Of all mounts above `path` the lowest counts, and of several at one place the last. */
+/** Uses the deepest mount that contains `path`, and the last of several on one mount point. */
 export function fileSystemIn(mounts: string, path: string): string {
   let found = { place: "", kind: "a file system of unknown kind" };
   for (const line of mounts.split("\n")) {

@@ -18,7 +18,7 @@ export function noteProcess(pid: number): () => void {
   return noteEnding(() => void process.kill(pid, "SIGKILL"));
 }
 
-/** A directory of its own in the system's temporary one, removed on disposal. */
+/** A unique temporary directory, removed on disposal. */
 export class TemporaryDirectory implements AsyncDisposable {
   readonly path: string;
 
@@ -39,7 +39,7 @@ function clearLeftovers(): void {
     try {
       end();
     } catch {
-      // It has ended by itself.
+      // Already exited.
     }
   }
   endings.clear();

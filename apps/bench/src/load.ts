@@ -1,6 +1,6 @@
 import { percentile } from "./statistics.ts";
 
-/** What a run of callers measured. Latencies in milliseconds. */
+/** The result of a load run. Latencies are in milliseconds. */
 export interface LoadResult {
   readonly callers: number;
   /** Operations that succeeded within the measured interval. */
@@ -23,7 +23,7 @@ export interface LoadOptions {
 
 const partSamples = 65_536;
 
-/** Grows part by part: to copy a million samples into a larger array would hold up what is measured. */
+/** Grows in chunks, because copying a million samples would stall the measurement. */
 class Samples {
   readonly #parts: Float64Array[] = [];
   #used = partSamples;
@@ -70,7 +70,7 @@ export async function runCallers(
         await operate(payload, number);
       } catch {
         failed += 1;
-        // Refusals may come at once: others must get their turn.
+        // Yield, so that immediate refusals do not starve other callers.
         await new Promise((resolve) => setImmediate(resolve));
         continue;
       }

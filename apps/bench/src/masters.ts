@@ -6,7 +6,7 @@ import type { Rounds } from "./turns.ts";
 
 /** One loss of a master. */
 export interface MasterLoss {
-  /** Whether it led the log, too: then an election comes first. */
+  /** Whether it was also the leader, in which case an election comes first. */
   readonly led: boolean;
   /** Milliseconds from the signal until another master votes in its seat, in the formation and, once that is sealed, in the log. */
   readonly replacedMs: number;
@@ -15,7 +15,7 @@ export interface MasterLoss {
 export interface MasterFigures {
   readonly loss: Loss;
   readonly nodes: number;
-  /** Says which masters were drawn. */
+  /** Seeds the choice of masters. */
   readonly seed: number;
   readonly samples: readonly MasterLoss[];
   readonly acknowledged: number;
@@ -27,7 +27,7 @@ const writerCount = 2;
 const withinMs = 60_000;
 const seed = 7;
 
-/** Loses a master drawn at random among those of seven daemons, again and again, as long as there is time, while others write. */
+/** Repeatedly fails a random master of seven daemons under write load, until time runs out. */
 export async function measureMasters(
   loss: Loss,
   { rounds, withinMs: budgetMs }: Rounds,

@@ -1,6 +1,4 @@
-/**
- * Figures as pictures.
- */
+/** Renders the figures as plots. */
 import type { Figures } from "./figures.ts";
 import type { DetectionFigures } from "./gossip/detection.ts";
 import type { SimulatedSize } from "./gossip/spread.ts";
@@ -12,13 +10,13 @@ import { payloadName } from "./table.ts";
 import type { Comparison, Standing } from "./turns.ts";
 
 const callersAxis = { label: "callers, each with one operation out", kind: "log" } as const;
-/** Which mark a program has, in every picture. */
+/** Each program's mark, consistent across plots. */
 const kinds: Readonly<Record<string, number>> = {
   leader: 0,
   follower: 1,
   bare: 2,
   etcd: 3,
-  // Where there is a bare program there are no leases.
+  // Marks can be reused, because no plot shows both the bare baseline and leases.
   "leader, lease": 2,
   "follower, lease": 4,
 };
@@ -222,7 +220,7 @@ function spreadChart(sizes: readonly SimulatedSize[]): string {
   });
 }
 
-/** Every picture by file name; undefined where these figures do not fill it. */
+/** All plots by file name. Undefined for those without data. */
 export function plotsOf({
   commits,
   reads,

@@ -2,7 +2,7 @@ import { fork, type ChildProcess } from "node:child_process";
 import { cpuSecondsOf, peakResidentBytesOf, residentBytesOf } from "./host.ts";
 import { noteProcess } from "./leftovers.ts";
 
-/** An order is answered within this time, or its process has failed. */
+/** A process that does not answer within this time has failed. */
 const orderTimeoutMs = 180_000;
 
 interface Waiting {
@@ -55,7 +55,7 @@ export class Worker implements AsyncDisposable {
     return residentBytesOf(this.pid);
   }
 
-  /** The most that it ever had resident. */
+  /** Peak resident bytes. */
   get peakResidentBytes(): number {
     return peakResidentBytesOf(this.pid);
   }

@@ -1,6 +1,6 @@
 /** Options passed to every measurement. */
 export interface Scope {
-  /** Shorter and fewer runs, to see that it works. */
+  /** Fewer, shorter runs, as a smoke test. */
   readonly quick: boolean;
   /** The version of etcd on the path; undefined if there is none. */
   readonly etcd: string | undefined;

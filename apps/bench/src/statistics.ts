@@ -3,7 +3,7 @@ export function percentile(sorted: ArrayLike<number>, share: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;
 }
 
-/** The middle of a series; of an even number of samples the upper of the two in the middle. */
+/** The median. For an even number of samples, the upper of the middle two. */
 export function median(values: readonly number[]): number {
   return percentile(
     values.toSorted((a, b) => a - b),
@@ -11,7 +11,7 @@ export function median(values: readonly number[]): number {
   );
 }
 
-/** What a series of times looks like. */
+/** Summary statistics of a series of durations. */
 export interface Distribution {
   readonly samples: number;
   readonly p50: number;
@@ -20,7 +20,7 @@ export interface Distribution {
   readonly worst: number;
 }
 
-/** With few samples the high percentiles are the worst one. */
+/** Summarizes samples. With few of them, the high percentiles equal the maximum. */
 export function distribution(values: readonly number[]): Distribution {
   const sorted = values.toSorted((a, b) => a - b);
   return {

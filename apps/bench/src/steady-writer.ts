@@ -3,7 +3,7 @@ import { hostMs } from "./host.ts";
 /** Bounds the writes in flight while there is no leader. */
 const maxOut = 500;
 
-/** Begins a write at regular times, whatever became of those before, and remembers when each was acknowledged. */
+/** An open-loop writer: starts writes at a fixed interval and records when each is acknowledged. */
 export class SteadyWriter {
   readonly #write: (turn: number) => Promise<unknown>;
   readonly #timer: NodeJS.Timeout;
@@ -49,7 +49,7 @@ export class SteadyWriter {
     });
   }
 
-  /** Ends, and tells when writes were acknowledged. */
+  /** Stops and returns the acknowledgement times. */
   stop(): { readonly acknowledgedMs: readonly number[]; readonly failed: number } {
     clearInterval(this.#timer);
     return { acknowledgedMs: this.#acknowledged.map(({ endedMs }) => endedMs), failed: this.#failed };

@@ -12,7 +12,7 @@ export function markdownTable(columns: readonly Column[], rows: readonly (readon
   return lines.join("\n");
 }
 
-/** A figure with thousands set apart, or a dash where nothing was measured. */
+/** Formats a number with thousands separators, or a dash if it was not measured. */
 export function figure(value: number | undefined, digits = 0): string {
   if (value === undefined || !Number.isFinite(value)) return "–";
   return value.toLocaleString("en-US", { minimumFractionDigits: digits, maximumFractionDigits: digits });
@@ -24,13 +24,13 @@ export function milliseconds(value: number | undefined): string {
   return `${figure(value, value < 10 ? 2 : value < 100 ? 1 : 0)} ms`;
 }
 
-/** How many times as much as something else. */
+/** Formats a ratio. */
 export function ratio(value: number | undefined): string {
   if (value === undefined || !Number.isFinite(value)) return "–";
   return `${figure(value, value < 10 ? 2 : value < 100 ? 1 : 0)}×`;
 }
 
-/** The median of ratios that were measured round by round, and how far they lie apart. */
+/** Formats the median and spread of per-round ratios. */
 export function ratioOfRounds(rounds: readonly number[] | undefined): string {
   if (rounds === undefined || rounds.length <= 1) return ratio(rounds?.[0]);
   const apart = [Math.min(...rounds), Math.max(...rounds)].map((each) => ratio(each).replace("×", ""));
@@ -42,7 +42,7 @@ export function mebibytes(bytes: number | undefined): string {
   return bytes === undefined || !Number.isFinite(bytes) ? "–" : `${figure(bytes / 2 ** 20)} MiB`;
 }
 
-/** Bytes of a payload, as people name them. */
+/** Formats a payload size. */
 export function payloadName(bytes: number): string {
   return bytes % 1024 === 0 ? `${bytes / 1024} KiB` : `${bytes} B`;
 }

@@ -3,12 +3,12 @@ import type { Worker } from "./processes.ts";
 import type { LoadOptions, LoadResult } from "./load.ts";
 import { median } from "./statistics.ts";
 
-/** What is measured of one program in one turn. */
+/** The measurements of one program in one turn. */
 export interface Turn extends LoadResult {
   /** CPU seconds per 100,000 operations: of the leader, and of all members. */
   readonly leaderCpuSeconds: number;
   readonly allCpuSeconds: number;
-  /** Of the callers' own process, where it is not a member. */
+  /** CPU time of the client process, if it is not a member. */
   readonly callerCpuSeconds?: number;
   /** Resident bytes of the largest member, afterwards. */
   readonly residentBytes: number;

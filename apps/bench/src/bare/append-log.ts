@@ -1,9 +1,11 @@
 import { open, rm, type FileHandle } from "node:fs/promises";
 
-/** Bytes that are allocated ahead of what is written, so that a flush has no metadata to write. */
+/** Bytes preallocated past the write position, so that a flush has no metadata to write. */
 const aheadBytes = 64 * 1024 * 1024;
 
-/** The least that a durable log can be: one file, one `writev` and one `fdatasync` in flight, everything that queues is the next. */
+/**
+ * A minimal durable log: one file, with one `writev` and one `fdatasync` in flight. Queued appends form the next batch.
+ */
 export class AppendLog {
   readonly #path: string;
   readonly #file: FileHandle;
@@ -32,7 +34,7 @@ export class AppendLog {
     });
   }
 
-  /** Ends it, and removes what it wrote. */
+  /** Closes the log and deletes its data. */
   async discard(): Promise<void> {
     await this.#flushing;
     await this.#file.close();

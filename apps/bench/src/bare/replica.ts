@@ -1,6 +1,6 @@
 /**
- * One of the three processes of the bare program: append, `fdatasync`, majority. No terms, no elections, no checks: what is left
- * is what any replicated log has to pay. Driven over the channel of its parent.
+ * One of the three processes of the bare baseline: append, `fdatasync`, majority. It has no terms, elections or checks,
+ * so it measures the minimum cost of a replicated log. Controlled by its parent over IPC.
  */
 import { connect, createServer, type Socket } from "node:net";
 import { runCallers, type LoadOptions } from "../load.ts";
@@ -49,7 +49,9 @@ function serve(socket: Socket): void {
   });
 }
 
-/** The leader sends to both followers in parallel with its own flush, and commits what two of the three hold. */
+/**
+ * The leader sends to both followers in parallel with its own flush, and commits entries stored on two of three nodes.
+ */
 async function lead(ports: readonly number[]): Promise<(payload: Uint8Array) => Promise<void>> {
   const durable = [0, 0, 0];
   const waiting: { readonly sequence: number; readonly resolve: () => void }[] = [];

@@ -5,7 +5,7 @@ import type { SignatureVerifier } from "@revoada/fabric";
 /** One signature check. */
 export type Check = Parameters<SignatureVerifier["verify"]>;
 
-/** Threads that check signatures which they have been given before: the bare rate of several cores. */
+/** Threads that check preloaded signatures, as the multi-core baseline. */
 export class BareCheckers {
   readonly #workers: readonly Worker[];
 
@@ -14,18 +14,18 @@ export class BareCheckers {
     this.#workers = Array.from({ length: count }, () => new Worker(script));
   }
 
-  /** Shares the checks out, in turn, so that each thread has as many of each kind. */
+  /** Distributes the checks round robin, so that each thread gets the same mix. */
   async load(checks: readonly Check[]): Promise<void> {
     const count = this.#workers.length;
     await this.#ask((place) =>
       checks
         .filter((_, index) => index % count === place)
-        // A view would take the whole file along.
+        // Sending a view would copy the whole file.
         .map(([signer, message, signature]) => [signer, message.slice(), signature.slice()]),
     );
   }
 
-  /** Resolves once every thread has checked what it was given. */
+  /** Resolves once every thread has checked its share. */
   async checkAll(): Promise<void> {
     await this.#ask(() => "go");
   }

@@ -69,7 +69,7 @@ class Writer {
     return this.attestor(0).exportChain({ genesis: genesis.bytes, blocks, seals });
   }
 
-  /** Commits transitions, proposed by the first of those who then seal them. */
+  /** Commits transitions, proposed by the first of the sealers. */
   shift(transitions: readonly Transition[], sealers: readonly number[]): void {
     const proposer = this.attestor(sealers[0] as number);
     this.commands += 1;
@@ -110,14 +110,14 @@ class Writer {
 }
 
 export interface ChainShape {
-  /** How many vote, an odd number; one further node takes the seat of each in turn. */
+  /** An odd number of voters. One spare node replaces each in turn. */
   readonly voters: number;
   readonly blocks: number;
-  /** Blocks of one command, mostly: nodes without a vote that are marked and unmarked together. */
+  /** Typical blocks per command: the number of non-voters whose flag is toggled together. */
   readonly blocksPerCommand: number;
 }
 
-/** A chain of at least so many blocks, sealed at each command by a majority of the voters. */
+/** Builds a chain of at least the given length, with each command sealed by a majority of the voters. */
 export function makeChain({ voters, blocks, blocksPerCommand }: ChainShape): MadeChain {
   const writer = new Writer(voters + 1 + blocksPerCommand);
   const ids = writer.attestors.map(({ identity }) => identity.id);
@@ -145,7 +145,7 @@ export function makeChain({ voters, blocks, blocksPerCommand }: ChainShape): Mad
     })),
     [0],
   );
-  // Who votes, by number; the spare one takes the seat of each in turn.
+  // Voter indexes. The spare node replaces each voter in turn.
   let seated = Array.from({ length: voters }, (_, index) => index);
   let spare = voters;
   let [marked, turn] = [false, 0];

@@ -1,6 +1,4 @@
-/**
- * What verifying a chain takes beside the bare checks of the signatures in it, and how large proofs are.
- */
+/** Measures chain verification against bare signature checks, and proof sizes. */
 import { availableParallelism } from "node:os";
 import {
   blake3Attestor,
@@ -18,11 +16,11 @@ import { figure, markdownTable, ratio } from "../table.ts";
 import { BareCheckers, type Check } from "./bare-checkers.ts";
 import { makeChain, type ChainShape, type MadeChain } from "./build.ts";
 
-/** What verifying one chain took, beside the bare signatures in it. */
+/** Verification cost of one chain, and of its signatures alone. */
 export interface ChainFigures extends ChainShape {
   readonly fileBytes: number;
   readonly signatures: number;
-  /** The best of several runs, each of which follows upon one of the signatures alone. */
+  /** The best of several runs, interleaved with runs of the bare signature checks. */
   readonly verifyMs: number;
   readonly signaturesMs: number;
   /** Hashing the records of the file, and nothing else. */
@@ -45,7 +43,7 @@ function timed<T>(work: () => T): { readonly value: T; readonly ms: number } {
   return { value, ms: performance.now() - startMs };
 }
 
-/** Every signature that verifying the chain asks about. */
+/** All signatures checked when verifying the chain. */
 function signaturesOf({ file, clusterId }: MadeChain): { readonly checks: readonly Check[]; readonly blocks: number } {
   const checks: Check[] = [];
   const verdict = verifyChainWith(file, clusterId, {
@@ -71,7 +69,7 @@ function hashAll(file: Uint8Array): void {
 
 type Times = Pick<ChainFigures, "verifyMs" | "signaturesMs" | "hashesMs" | "parallelMs" | "parallelSignaturesMs">;
 
-/** The best of several rounds, in each of which everything takes its turn. */
+/** The best times of several interleaved rounds. */
 async function timesOf({ file, clusterId }: MadeChain, checks: readonly Check[], scope: Rounds): Promise<Times> {
   const never = Number.POSITIVE_INFINITY;
   const best = {
@@ -135,7 +133,7 @@ async function measureChain(shape: ChainShape, rounds: number): Promise<ChainFig
   };
 }
 
-/** Chains of one voter and of five, eight thousand blocks and thirty thousand: long enough that starting threads is little beside them. */
+/** Measures chains with 1 and 5 voters and 8,000 and 30,000 blocks, long enough to amortize thread startup. */
 export async function measureChains({ quick, say }: Scope): Promise<readonly ChainFigures[]> {
   const cases: readonly (readonly [ChainShape, number])[] = quick
     ? [[{ voters: 5, blocks: 300, blocksPerCommand: 1 }, 1]]

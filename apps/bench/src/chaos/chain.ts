@@ -2,7 +2,7 @@ import type { Daemon } from "@revoada/node/unstable/fleet";
 
 type Report = Awaited<ReturnType<Awaited<ReturnType<Daemon["client"]>>["chainShow"]>>;
 
-/** One block, as `chain show` tells it. */
+/** One block in the output of `chain show`. */
 export type Block = Report["blocks"][number];
 
 /** Role changes that damping applies to. */
@@ -43,7 +43,7 @@ export function hastyShifts(
   return findings;
 }
 
-/** Nodes that the chain says were taken for dead, from a height on. */
+/** Nodes that the chain records as evicted since a height. */
 export function evictedSince(blocks: readonly Block[], height: number): readonly string[] {
   return blocks.filter((block) => block.height > height && block.verb === "evict").map(({ node }) => node);
 }

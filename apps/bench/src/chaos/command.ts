@@ -12,11 +12,11 @@ export interface ChaosCommand {
   readonly seed: number;
   readonly maxMinutes: number;
   readonly json?: string;
-  /** Leaves directories and logs of scenarios with findings where they are. */
+  /** Keeps the directories and logs of scenarios with findings. */
   readonly keep: boolean;
 }
 
-/** A scenario and with how many nodes it is played. */
+/** A scenario and its cluster size. */
 export interface Choice {
   readonly scenario: Scenario;
   readonly nodes: number;
@@ -25,7 +25,7 @@ export interface Choice {
 const scenarios: readonly Scenario[] = [...membershipScenarios, ...formationScenarios];
 const defaultMaxMinutes = 45;
 
-/** Every scenario that is asked for, in order. */
+/** The selected scenarios, in order. */
 export function chosen({ only, nodes }: Pick<ChaosCommand, "only" | "nodes">): readonly Choice[] {
   return scenarios
     .filter(({ name }) => only?.includes(name) ?? true)
@@ -33,7 +33,7 @@ export function chosen({ only, nodes }: Pick<ChaosCommand, "only" | "nodes">): r
     .filter((choice) => nodes === undefined || choice.nodes === nodes);
 }
 
-/** What `--help` says. */
+/** The output of `--help`. */
 export function helpText(): string {
   const list = scenarios.map(({ name, sizes, about }) => `  ${name.padEnd(20)} ${sizes.join(", ").padEnd(5)} ${about}`);
   return [
@@ -60,7 +60,7 @@ function wholeNumber(text: string | undefined, from: number, to: number): number
   return text !== undefined && Number.isSafeInteger(value) && value >= from && value <= to ? value : undefined;
 }
 
-/** Reads the command line. Answers `help`, or with words that say what is wrong. */
+/** Parses the command line. Returns the command, `help`, or an error message. */
 export function parseChaosCommand(args: readonly string[], nowMs: number = Date.now()): ChaosCommand | string {
   let values;
   try {

@@ -5,7 +5,7 @@ import { rollingRestart } from "./membership-scenarios.ts";
 import type { Scenario } from "./scenario.ts";
 import { pause, type Expectation, type Stage } from "./stage.ts";
 
-/** Within this time every call ends, whatever happens to the cluster. */
+/** Upper bound on the duration of any call, under any fault. */
 const callBoundMs = 15_000;
 
 /** Large enough to exhaust the log's preallocated space within seconds. */
@@ -15,7 +15,7 @@ function names(stage: Stage, daemons: readonly Daemon[]): ReadonlySet<string> {
   return new Set(daemons.map((daemon) => stage.name(daemon)));
 }
 
-/** Fails where a call at these daemons, which answered all the time, took longer than it may. */
+/** Fails if a call on these daemons, which stayed responsive, exceeded its time bound. */
 function unended(stage: Stage, daemons: readonly Daemon[], sinceMs: number): readonly string[] {
   const longestMs = stage.ledger.longestCallMs(daemons, sinceMs);
   return longestMs > callBoundMs ? [`a call took ${Math.round(longestMs)} ms to end`] : [];
@@ -63,7 +63,7 @@ async function slowLinks(stage: Stage): Promise<Expectation> {
 
 async function clockSkew(stage: Stage): Promise<Expectation> {
   const gone = new Set<string>();
-  // Leadership wanders over clocks that are ten minutes apart.
+  // Move leadership between nodes whose clocks are ten minutes apart.
   for (let round = 0; round < 2; round += 1) {
     const { leader } = await stage.cast();
     gone.add(stage.name(leader));
@@ -104,7 +104,7 @@ async function diskFull(stage: Stage): Promise<Expectation> {
   const findings = unended(stage, stage.fleet.daemons, sinceMs);
   await removeFile(filler);
   stage.note("there is room again");
-  // Its disk is full and its process lives: nobody has a reason to take it for dead.
+  // The disk is full but the process is alive, so it must not be declared dead.
   return { mayDie: () => false, findings };
 }
 

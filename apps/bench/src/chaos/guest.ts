@@ -8,7 +8,7 @@ import { tlsTransport } from "@revoada/transport-tls";
 const channels: readonly TransportChannel[] = ["gossip", "consensus"];
 const deadlineMs = 15_000;
 
-/** A member of the cluster that is no daemon: it holds a connection on two channels to every node, and sees when each of them ends. */
+/** A non-daemon member that holds connections to every node on two channels and records when they close. */
 export class Guest implements AsyncDisposable {
   readonly id: NodeId;
   readonly #transport: Transport;

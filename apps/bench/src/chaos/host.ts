@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "n
 import { join } from "node:path";
 import { noteEnding } from "../leftovers.ts";
 
-/** No command here takes longer than this unless something is wrong. */
+/** Timeout for host commands. */
 const commandTimeoutMs = 10_000;
 
 /** A timeout or a failed host command. */
@@ -11,7 +11,7 @@ class ChaosError extends Error {
   override readonly name = "ChaosError";
 }
 
-/** Runs a program of the host to its end. Throws {@link ChaosError} with what it said. */
+/** Runs a host program to completion. Throws {@link ChaosError} with its output on failure. */
 export function command(program: string, args: readonly string[], input = ""): string {
   try {
     return execFileSync(program, args, { input, timeout: commandTimeoutMs, encoding: "utf8", stdio: "pipe" });
@@ -36,12 +36,12 @@ export function attempt(...steps: readonly (() => unknown)[]): void {
     try {
       step();
     } catch {
-      // It is gone, or was never there.
+      // Already removed, or never created.
     }
   }
 }
 
-/** What a scenario needs of the host. */
+/** A host capability that a scenario requires. */
 export type Need = "namespaces" | "cpu" | "clock" | "mounts";
 
 const isRoot = process.platform === "linux" && process.getuid?.() === 0;
@@ -51,7 +51,7 @@ const clockLibrary = ["x86_64-linux-gnu", "aarch64-linux-gnu"]
   .map((triplet) => `/usr/lib/${triplet}/faketime/libfaketimeMT.so.1`)
   .find((path) => existsSync(path));
 
-/** Why this host cannot play a scenario that needs this; undefined if it can. */
+/** The reason that this host lacks a capability, or undefined if it has it. */
 export function missing(need: Need): string | undefined {
   switch (need) {
     case "namespaces":
@@ -82,7 +82,7 @@ export class ToldClock {
     };
   }
 
-  /** From now on the clock is so much ahead of the host's, or behind it. */
+  /** Sets the clock's offset from the host clock. */
   jump(offsetSeconds: number): void {
     writeFileSync(this.#file, `${offsetSeconds < 0 ? "" : "+"}${offsetSeconds}\n`);
   }
@@ -92,7 +92,7 @@ const unified = "/sys/fs/cgroup/cgroup.controllers";
 const legacy = "/sys/fs/cgroup/cpu/cpu.cfs_quota_us";
 const periodMicroseconds = 100_000;
 
-/** Leaves a process a share of one core: by a control group where the host lets us, else by stopping and continuing it in turns. */
+/** Limits a process to a share of one core, with a cgroup if permitted and otherwise by repeatedly pausing it. */
 export class Starved implements Disposable {
   readonly how: string;
   readonly #release: () => void;
@@ -115,7 +115,7 @@ export class Starved implements Disposable {
 
 interface ControlGroup {
   readonly how: string;
-  /** Puts a process in; the answer takes it out again and removes the group. */
+  /** Adds a process to the cgroup. The returned function releases it and removes the group. */
   hold(pid: number): () => void;
 }
 

@@ -3,7 +3,7 @@ import { isDefiniteRefusal, readEntries, writtenNamespace, type Daemon } from "@
 import { checkLinearizable, type Operation } from "@revoada/simulation";
 
 const registerCount = 8;
-/** Between two operations of one caller, so that the daemons and not their callers are what is busy. */
+/** Pause between a caller's operations, which leaves the CPU to the daemons. */
 const thinkMs = 25;
 const maxFindings = 10;
 
@@ -48,17 +48,17 @@ export class Ledger {
     await Promise.all(this.#running);
   }
 
-  /** From now on callers do not pause between two operations, or do again. */
+  /** Disables or restores the pause between operations. */
   hurry(burst: boolean): void {
     this.#burst = burst;
   }
 
-  /** From now on every entry weighs so many bytes more. */
+  /** Pads all later entries by the given number of bytes. */
   burden(bytes: number): void {
     this.#padding = "x".repeat(bytes);
   }
 
-  /** The longest that a call took to its end among those that ended at these daemons since then. */
+  /** Duration of the longest call that completed on these daemons since the given time. */
   longestCallMs(daemons: readonly Daemon[], sinceMs: number): number {
     const calls = this.#endedInMs.filter(({ daemon, atMs }) => atMs >= sinceMs && daemons.includes(daemon));
     return Math.max(0, ...calls.map(({ tookMs }) => tookMs));
@@ -123,7 +123,7 @@ export class Ledger {
   }
 }
 
-/** Entries that were acknowledged and are not there, or not as they were written. */
+/** Acknowledged entries that are missing or altered. */
 export function lostEntries(
   acknowledged: ReadonlyMap<string, string>,
   held: ReadonlyMap<string, string>,

@@ -14,7 +14,7 @@ function say(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-/** What came of one scenario. */
+/** The result of one scenario. */
 interface Outcome {
   readonly name: string;
   readonly nodes: number;

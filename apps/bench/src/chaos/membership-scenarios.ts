@@ -45,7 +45,7 @@ async function starvedOfCpu(stage: Stage): Promise<Expectation> {
     await pause(15_000);
   }
   stage.note(`${name} has its core back`);
-  // Others may lose it, as it may stand still for longer than the suspicion; it may accuse nobody.
+  // It may stall past the suspicion timeout and be declared dead, but it must not accuse any peer.
   return { mayDie: (observer, subject) => subject === name && observer !== name };
 }
 
@@ -91,7 +91,7 @@ async function oneWay(stage: Stage): Promise<Expectation> {
 
 async function halves(stage: Stage): Promise<Expectation> {
   const { leader, voters, others } = await stage.cast();
-  // The leader is on the smaller side, so that the others have to get along without it.
+  // Put the leader in the minority, to force an election.
   const small = [leader, ...others.slice(0, 1)];
   const large = [...voters, ...others.slice(1)];
   stage.cut(small, large);
@@ -113,7 +113,7 @@ async function halves(stage: Stage): Promise<Expectation> {
   };
 }
 
-/** Stops every node in order and starts it again, one after the other, each time waiting until all is as declared. */
+/** Gracefully restarts each node in turn, waiting for the formation to recover in between. */
 export async function rollingRestart(stage: Stage): Promise<Expectation> {
   for (const daemon of stage.fleet.daemons) {
     const name = stage.name(daemon);
@@ -123,11 +123,11 @@ export async function rollingRestart(stage: Stage): Promise<Expectation> {
     stage.note(`${name} runs again`);
     await stage.whole();
   }
-  // A node that says that it will be back is dead meanwhile; its place is kept.
+  // A node that announces a restart is reported dead meanwhile, but keeps its place.
   return { mayDie: (observer, subject) => observer !== subject };
 }
 
-/** A removal holds everywhere within this time of its commit, where nothing is cut off. */
+/** Without a partition, a removal takes effect on all nodes within this time of its commit. */
 const removalMs = 1000;
 
 async function removedMember(stage: Stage): Promise<Expectation> {

@@ -5,10 +5,10 @@ import type { Expectation, Setting, Stage } from "./stage.ts";
 export interface Scenario {
   readonly name: string;
   readonly about: string;
-  /** With how many nodes it is played. */
+  /** The cluster sizes to run with. */
   readonly sizes: readonly number[];
   readonly needs: readonly Need[];
   readonly setting?: Omit<Setting, "nodes">;
-  /** Makes it happen, and heals it. What is expected is judged once everybody is back. */
+  /** Injects the fault and heals it. Expectations are checked once all nodes are back. */
   readonly play: (stage: Stage) => Promise<Expectation>;
 }

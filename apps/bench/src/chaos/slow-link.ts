@@ -6,7 +6,7 @@ export interface Delay {
   readonly jitterMs: number;
 }
 
-/** More than this in flight in one direction, and the sender waits, as on a link with a window. */
+/** The window size: the sender blocks when more bytes are in flight in one direction. */
 const inFlightBytes = 4 * 1024 * 1024;
 
 /** A TCP proxy in front of a daemon that delays both directions, preserving order. */
@@ -48,7 +48,7 @@ export class SlowLink implements Disposable {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** Where one side breaks, the other one does too, as the far end of a reset connection would see it. */
+  /** A failure on one side closes the other, like a connection reset. */
   #hold(near: Socket, far: Socket): void {
     for (const [one, other] of [
       [near, far],
@@ -66,7 +66,7 @@ function handOn(from: Socket, to: Socket, wait: () => number): void {
   const queue: (() => void)[] = [];
   let lastDueMs = 0;
   let inFlight = 0;
-  // Never before what was sent earlier: whichever timer fires, the oldest piece goes on.
+  // Preserve order: whichever timer fires, forward the oldest chunk.
   const later = (work: () => void): void => {
     const nowMs = performance.now();
     lastDueMs = Math.max(lastDueMs, nowMs + wait());

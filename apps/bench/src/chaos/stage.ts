@@ -17,25 +17,25 @@ export interface Setting {
   readonly nodes: number;
   readonly topology?: string;
   readonly strategy?: string;
-  /** As many masters and voters as topology and strategy ask for; 3 by default. */
+  /** Number of masters and voters in the topology and strategy. Default: 3. */
   readonly masters?: number;
   /** The clock of each node, in seconds ahead of the host's; the host's own by default. */
   readonly clocks?: (index: number) => number;
   /** The link delay of each node. */
   readonly delay?: Delay;
-  /** Every data directory is on a file system of its own in memory, of so many bytes. */
+  /** Puts each data directory on its own in-memory file system of this size. */
   readonly diskBytes?: number;
 }
 
 /** The outcome that a scenario expects. */
 export interface Expectation {
-  /** Whether the design lets `observer` take `subject` for dead. */
+  /** Whether `observer` may legitimately declare `subject` dead. */
   readonly mayDie: (observer: string, subject: string) => boolean;
   /** Nodes that must have been declared dead. */
   readonly mustDie?: readonly string[];
   /** No role may shift at all. */
   readonly noShift?: boolean;
-  /** What else is wrong. */
+  /** Other problems found. */
   readonly findings?: readonly string[];
 }
 
@@ -50,7 +50,7 @@ export function pause(forMs: number): Promise<void> {
   });
 }
 
-/** A cluster of real processes, its network, callers and timeline, for one scenario. Whatever it made is gone when it is disposed of. */
+/** The cluster of real processes, network, callers and timeline of one scenario. Disposal removes them all. */
 export class Stage implements AsyncDisposable {
   readonly setting: Setting;
   readonly fleet: Fleet;
@@ -84,7 +84,7 @@ export class Stage implements AsyncDisposable {
     this.ledger = new Ledger(this.fleet.daemons, parts.random);
   }
 
-  /** Makes a network, starts daemons in it and resolves once they stand as declared, with callers at work. */
+  /** Creates the network and daemons. Resolves once the cluster has formed and callers are running. */
   static async open(
     setting: Setting,
     { directory, seed }: { readonly directory: string; readonly seed: number },
@@ -133,7 +133,7 @@ export class Stage implements AsyncDisposable {
     return stage;
   }
 
-  /** How a daemon is called in what is printed. */
+  /** The display name of a daemon. */
   name(daemon: Daemon): string {
     return this.timeline.nameOf(daemon);
   }
@@ -142,12 +142,12 @@ export class Stage implements AsyncDisposable {
     return this.fleet.daemons.indexOf(daemon);
   }
 
-  /** Says what is being done, on the timeline. */
+  /** Records an action on the timeline. */
   note(deed: string): void {
     this.timeline.note(deed);
   }
 
-  /** Resolves once everybody lives and the formation is as declared. */
+  /** Resolves once all nodes are alive and the formation matches the declaration. */
   async whole(withinMs = 60_000): Promise<void> {
     await this.fleet.whole({ alive: this.setting.nodes, withinMs });
   }
@@ -180,7 +180,7 @@ export class Stage implements AsyncDisposable {
     };
   }
 
-  /** Cuts these groups off from each other; within a group all is well. */
+  /** Partitions the network into these groups. */
   cut(...groups: readonly (readonly Daemon[])[]): void {
     const sides = groups.map((group) => group.map((daemon) => this.index(daemon)));
     this.note(`cut: ${groups.map((group) => group.map((each) => this.name(each)).join(" ")).join(" | ")}`);
@@ -248,7 +248,7 @@ export class Stage implements AsyncDisposable {
     return reports.flat();
   }
 
-  /** State hashes compare at one index only: asks until all replicas stand at the same. */
+  /** Polls until all replicas are at the same index, since state hashes are only comparable there. */
   async #unequal(): Promise<readonly string[]> {
     const { status } = await this.fleet.leader();
     const holding = new Set<string>(status.members.filter(({ replica }) => replica !== "none").map(({ id }) => id));
@@ -286,7 +286,7 @@ export class Stage implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.timeline.stop();
     const ended = this.ledger.stop();
-    // Daemons that stand still would keep their callers waiting: they go first.
+    // Stop the daemons first, because paused ones would block their callers.
     await this.#cleanup.disposeAsync();
     await ended;
   }

@@ -5,7 +5,7 @@ type Status = Awaited<ReturnType<Daemon["status"]>>;
 /** An observed property: gossip status, committed role or local state. */
 export type Aspect = "liveness" | "place" | "leads" | "condition" | "answers";
 
-/** One observer saw one thing change. Times in milliseconds since the beginning of the scenario. */
+/** A change seen by one observer. Times are milliseconds since the scenario started. */
 export interface Change {
   readonly atMs: number;
   readonly observer: string;
@@ -15,17 +15,17 @@ export interface Change {
   readonly to: string;
 }
 
-/** What was done to the cluster, and when. */
+/** A timestamped action on the cluster. */
 export interface Deed {
   readonly atMs: number;
   readonly deed: string;
 }
 
 const pollMs = 100;
-/** The same change seen by several within this time is one line. */
+/** Identical changes seen by several nodes within this window are merged into one line. */
 const mergeWithinMs = 1500;
 
-/** Everything that one node says, as a flat list of aspects. */
+/** The state that one node reports, as a flat list of aspects. */
 type View = ReadonlyMap<string, string>;
 
 /** Polls all daemons and records changes. */
@@ -47,7 +47,7 @@ export class Timeline {
     return performance.now() - this.#beganMs;
   }
 
-  /** How a daemon is called in what is printed: `n1`, `n2`, and so on. */
+  /** The display name of a daemon: `n1`, `n2`, and so on. */
   nameOf(daemon: Daemon): string {
     return `n${this.#daemons.indexOf(daemon) + 1}`;
   }
@@ -57,7 +57,7 @@ export class Timeline {
     return daemon === undefined ? id.slice(0, 8) : this.nameOf(daemon);
   }
 
-  /** Says that something was done: now, or at a time by the host's clock. */
+  /** Records an action, now or at the given host time. */
   note(deed: string, wallMs?: number): void {
     this.deeds.push({ atMs: wallMs === undefined ? this.nowMs : wallMs - this.#beganWallMs, deed });
   }
@@ -71,7 +71,7 @@ export class Timeline {
     for (const timer of this.#timers) clearTimeout(timer);
   }
 
-  /** The last that a daemon was heard to say of a subject. */
+  /** A daemon's latest report about a subject. */
   last(daemon: Daemon, subject: string, aspect: Aspect): string | undefined {
     return this.#views.get(daemon)?.get(`${subject} ${aspect}`);
   }
@@ -89,7 +89,7 @@ export class Timeline {
         this.#put(daemon, this.#viewOf(daemon, status));
         again();
       },
-      // It has just ended, or starts: the next question tells.
+      // The daemon has just exited or is starting. The next poll will show which.
       () => again(),
     );
   }
@@ -126,7 +126,7 @@ export class Timeline {
   }
 }
 
-/** A line of the printed timeline: one change, by all who saw it at about the same time. */
+/** A line of the printed timeline: one change and the nodes that saw it at about the same time. */
 export interface Line {
   readonly fromMs: number;
   toMs: number;
@@ -142,7 +142,7 @@ const verbs: Readonly<Record<Aspect, string>> = {
   answers: "answers",
 };
 
-/** Merges changes that say the same into lines, in the order of time, what was done among them. */
+/** Merges identical changes into lines and interleaves them with the actions, in time order. */
 export function linesOf(changes: readonly Change[], deeds: readonly Deed[]): readonly Line[] {
   const lines: Line[] = deeds.map(({ atMs, deed }) => ({ fromMs: atMs, toMs: atMs, observers: [], text: `» ${deed}` }));
   const open = new Map<string, Line>();
@@ -161,7 +161,7 @@ export function linesOf(changes: readonly Change[], deeds: readonly Deed[]): rea
   return lines.toSorted((a, b) => a.fromMs - b.fromMs);
 }
 
-/** One line, as it is printed: when, who saw it, and what. */
+/** Formats a line: time, observers, change. */
 export function printed({ fromMs, toMs, observers, text }: Line): string {
   const seconds = (ms: number): string => (ms / 1000).toFixed(1);
   const span = seconds(fromMs) === seconds(toMs) ? seconds(fromMs) : `${seconds(fromMs)}–${seconds(toMs)}`;

@@ -1,12 +1,10 @@
-/**
- * The process of etcd's callers: a client for each endpoint. Driven over the channel of its parent.
- */
+/** The etcd load generator, with one client per endpoint. Controlled by its parent over IPC. */
 import { runCallers, type LoadOptions } from "../load.ts";
 import { takeOrders } from "../processes.ts";
 import { SteadyWriter } from "../steady-writer.ts";
 import { EtcdClient } from "./client.ts";
 
-/** What the callers' process can be told. Whoever is asked to load talks to the first endpoint. */
+/** Commands for the client process. Load is sent to the first endpoint. */
 export type EtcdOrder =
   | { readonly type: "connect"; readonly endpoints: readonly string[] }
   | { readonly type: "load"; readonly options: LoadOptions; readonly reads: boolean }
@@ -14,7 +12,7 @@ export type EtcdOrder =
   | { readonly type: "next-write"; readonly sinceMs: number }
   | { readonly type: "end-writes" };
 
-/** To each endpoint: of one and of ten no more came through. */
+/** Connections per endpoint. Neither one nor ten gave higher throughput. */
 const connections = 4;
 
 let clients: readonly EtcdClient[] = [];

@@ -1,7 +1,7 @@
 import { connect, constants, type ClientHttp2Session } from "node:http2";
 import { bytesOf, decodeMessage, encodeMessage, integerOf, type Fields } from "./protobuf.ts";
 
-/** What a member says of itself. */
+/** The status that a member reports. */
 export interface EtcdStatus {
   readonly memberId: bigint;
   readonly leaderId: bigint;
@@ -9,12 +9,12 @@ export interface EtcdStatus {
 }
 
 const callTimeoutMs = 30_000;
-/** What a connection may be sent before it has acknowledged: no answer waits for it. */
+/** Flow-control window, large enough never to delay a response. */
 const windowBytes = 4 * 2 ** 20;
-/** A message is led by a byte that says whether it is compressed, and by its length. */
+/** gRPC message prefix: a compression flag byte and the length. */
 const prefixBytes = 5;
 
-/** Bytes in the frame of gRPC: <https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md>. */
+/** Wraps bytes in a gRPC frame: <https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md>. */
 function frameOf(message: Uint8Array): Buffer {
   const frame = Buffer.alloc(prefixBytes + message.length);
   frame.writeUInt32BE(message.length, 1);
@@ -29,15 +29,16 @@ function messageIn(frame: Buffer): Fields {
 }
 
 /**
- * As much of etcd's v3 API as is measured: `Put`, `Range` and `Status`, by the field numbers of its `rpc.proto`. Calls go over HTTP/2
- * itself, because the common client for gRPC takes more than twice the CPU time for each, and takes it from the members beside it.
+ * The measured subset of etcd's v3 API: `Put`, `Range` and `Status`, with the field numbers of `rpc.proto`. Uses HTTP/2
+ * directly, because the common gRPC client needs more than twice the CPU time per call and competes with the members on
+ * the same host.
  */
 export class EtcdClient implements Disposable {
   readonly #address: string;
-  /** Of one caller's calls all go over the same connection. */
+  /** Each caller always uses the same connection. */
   readonly #sessions: (ClientHttp2Session | undefined)[];
 
-  /** `address` is a host and a port. With several connections no window or lock of one holds all callers up. */
+  /** `address` is a host and port. Several connections keep one window or lock from blocking all callers. */
   constructor(address: string, connections = 1) {
     this.#address = address;
     this.#sessions = Array.from({ length: connections }, () => undefined);
@@ -68,7 +69,7 @@ export class EtcdClient implements Disposable {
     };
   }
 
-  /** The connection of a caller, made anew where the last one has ended. */
+  /** Returns a caller's connection, reconnecting if it has closed. */
   #session(caller: number): ClientHttp2Session {
     const at = caller % this.#sessions.length;
     const standing = this.#sessions[at];
@@ -77,7 +78,7 @@ export class EtcdClient implements Disposable {
       settings: { enablePush: false, initialWindowSize: windowBytes },
     });
     session.once("connect", () => session.setLocalWindowSize(windowBytes));
-    // Its calls are told, each by itself.
+    // Each call reports the error itself.
     session.on("error", () => {});
     this.#sessions[at] = session;
     return session;

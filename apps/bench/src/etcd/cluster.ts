@@ -11,7 +11,7 @@ import type { EtcdOrder } from "./caller.ts";
 
 const patienceMs = 60_000;
 
-/** The version of the `etcd` on the path; undefined where there is none. */
+/** The version of the `etcd` on the path, or undefined if it is not installed. */
 export function etcdVersion(): string | undefined {
   try {
     const said = execFileSync("etcd", ["--version"], { encoding: "utf8", timeout: 10_000 });
@@ -36,7 +36,7 @@ async function freePorts(count: number): Promise<readonly number[]> {
   return ports;
 }
 
-/** One member: its process, which is replaced where it is restarted. */
+/** One member. A restart replaces its process. */
 export class EtcdMember implements Member {
   readonly name: string;
   readonly endpoint: string;
@@ -57,7 +57,7 @@ export class EtcdMember implements Member {
         `http://127.0.0.1:${peer}`,
       ],
       ...["--initial-cluster", cluster, "--initial-cluster-state", "new", "--initial-cluster-token", "revoada-bench"],
-      // The only settings beside addresses: room for all that is written, and silence.
+      // Apart from addresses, only the storage quota and logging differ from the defaults.
       ...["--quota-backend-bytes", String(8 * 2 ** 30), "--logger", "zap", "--log-level", "error"],
     ];
   }

@@ -1,6 +1,6 @@
 /**
- * As much of the encoding of Protocol Buffers as the few messages of etcd need: fields that hold bytes, and variable-length
- * integers (https://protobuf.dev/programming-guides/encoding/).
+ * The subset of Protocol Buffers that the etcd messages need: length-delimited fields and varints
+ * (https://protobuf.dev/programming-guides/encoding/).
  */
 
 /** A field of a message: its number, and bytes or an integer. */
@@ -46,7 +46,7 @@ function readVarint(bytes: Uint8Array, from: number): readonly [value: bigint, e
   throw new Error(`a variable-length integer at ${from} has no end`);
 }
 
-/** Decodes a message. Throws where bytes are none. */
+/** Decodes a message. Throws on malformed input. */
 export function decodeMessage(bytes: Uint8Array): Fields {
   const fields = new Map<number, Uint8Array | bigint>();
   let at = 0;
@@ -72,13 +72,13 @@ export function decodeMessage(bytes: Uint8Array): Fields {
   return fields;
 }
 
-/** The bytes of a field; none where it is missing, as the encoding has it. */
+/** The bytes of a field. A missing field is empty, as in protobuf. */
 export function bytesOf(fields: Fields, number: number): Uint8Array {
   const value = fields.get(number);
   return value instanceof Uint8Array ? value : new Uint8Array(0);
 }
 
-/** The integer of a field; 0 where it is missing, as the encoding has it. */
+/** The integer of a field. A missing field is 0, as in protobuf. */
 export function integerOf(fields: Fields, number: number): bigint {
   const value = fields.get(number);
   return typeof value === "bigint" ? value : 0n;

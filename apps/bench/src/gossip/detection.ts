@@ -5,17 +5,17 @@ import type { Scope } from "../scope.ts";
 import type { GossipOrder, Opened, Seen } from "./orders.ts";
 import { measureSerf, type SerfFigures } from "./serf.ts";
 
-/** Times in milliseconds, one for each time that it was done. */
+/** Times in milliseconds, one per trial. */
 export interface DetectionFigures {
-  /** SIGKILL of one of five → the last of the other four knows it dead. */
+  /** SIGKILL of one of five → all four others report it dead. */
   readonly killedMs: readonly number[];
-  /** SIGSTOP → the last of the other four knows it dead. */
+  /** SIGSTOP → all four others report it dead. */
   readonly silentMs: readonly number[];
-  /** SIGCONT of a member that was taken for dead → everybody knows it alive. */
+  /** SIGCONT of a member declared dead → all nodes report it alive. */
   readonly backMs: readonly number[];
   /** A new value of a key → the last of the others has it. */
   readonly newsMs: readonly number[];
-  /** At rest, each node: the share of a core, and what gossip sends. */
+  /** Idle cost per node: share of a core, and gossip traffic. */
   readonly restCoreShare: number;
   readonly restBytesPerSecond: number;
   readonly serf?: SerfFigures;
@@ -108,7 +108,7 @@ function last(seen: readonly Seen[], sinceMs: number, evidence?: Seen["evidence"
   return Math.max(...seen.map(({ atMs }) => atMs)) - sinceMs;
 }
 
-/** Not in step with rounds, so that the times differ. */
+/** The delay is out of phase with gossip rounds, so that samples differ. */
 async function settle(): Promise<void> {
   await pause(400 + Math.random() * 200);
 }
@@ -173,7 +173,10 @@ function told(values: readonly number[]): string {
   return values.map((each) => Math.round(each)).join(", ");
 }
 
-/** Five real processes: losses of both kinds, news, and rest; with a `serf` on the path, three agents of it. */
+/**
+ * Measures failure detection, dissemination and idle cost with five processes, and with three Serf agents if `serf` is
+ * installed.
+ */
 export async function measureDetection({ quick, serf, say }: Scope): Promise<DetectionFigures> {
   const ours = await measureOurs(quick, say);
   if (serf === undefined) return ours;

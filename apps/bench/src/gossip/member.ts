@@ -1,6 +1,4 @@
-/**
- * One of five processes that run `@revoada/membership-gossip` over TLS. Driven over the channel of its parent.
- */
+/** One of five processes that run `@revoada/membership-gossip` over TLS. Controlled by its parent over IPC. */
 import { ed25519Verifier, identityFromSeed } from "@revoada/attest-blake3";
 import { type Member, type Membership, prescribedHomelab } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";

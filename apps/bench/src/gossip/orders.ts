@@ -9,7 +9,7 @@ export type GossipOrder =
       readonly generation: number;
       readonly peers: readonly (readonly [NodeId, readonly string[]])[];
     }
-  /** Answered with the moment at which the member was, or came to be, seen so. */
+  /** Returns the time at which the member was seen in this state, waiting if necessary. */
   | {
       readonly type: "seen";
       readonly member: NodeId;

@@ -5,16 +5,16 @@ import { hostMs, pause } from "../host.ts";
 import { noteProcess } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";
 
-/** Of three agents with the profile `local`. Milliseconds. */
+/** Timings of three agents with the `local` profile, in milliseconds. */
 export interface SerfFigures {
   readonly version: string;
-  /** SIGKILL → the last of the other two says that the member has failed. */
+  /** SIGKILL → both other agents report the member as failed. */
   readonly killedMs: readonly number[];
 }
 
 const patienceMs = 60_000;
 
-/** The version of the `serf` on the path; undefined where there is none. */
+/** The version of the `serf` on the path, or undefined if it is not installed. */
 export function serfVersion(): string | undefined {
   try {
     const said = execFileSync("serf", ["version"], { encoding: "utf8", timeout: 10_000 });
@@ -33,7 +33,7 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-/** An agent, and what it says. */
+/** A Serf agent and its output. */
 class SerfAgent {
   readonly name: string;
   readonly address: string;
@@ -77,7 +77,7 @@ class SerfAgent {
     this.#waiting.delete(name);
   }
 
-  /** When it says next that a member has failed, joined, … */
+  /** Resolves with the time at which the agent next reports a member event, such as a failure or a join. */
   says(event: "Failed" | "Join", name: string): Promise<number> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(

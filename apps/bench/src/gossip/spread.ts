@@ -10,7 +10,7 @@ export interface SimulatedSize {
 
 const losses = [0, 0.1, 0.3];
 
-/** Simulates gossip among ever more nodes: the core as it is published, over a virtual network. */
+/** Simulates the production gossip core over a virtual network at increasing cluster sizes. */
 export async function measureSpreads({ quick, say }: Scope): Promise<readonly SimulatedSize[]> {
   const sizes: SimulatedSize[] = [];
   for (const nodes of quick ? [10, 100] : [10, 100, 1_000]) {

@@ -8,7 +8,7 @@ import { Worker } from "../processes.ts";
 import type { FleetKind, GroupStatus, Order, Usage } from "./orders.ts";
 
 const script = new URL("./member.ts", import.meta.url);
-/** How long anything of a fleet may take before the run is given up. */
+/** Timeout for any fleet operation. */
 const patienceMs = 150_000;
 
 interface Place {
@@ -92,7 +92,7 @@ export class Fleet implements AsyncDisposable {
     throw new Error(`${this.name}: the groups were not whole within ${patienceMs} ms`);
   }
 
-  /** What all three have used since they began. */
+  /** Total resource usage of the three processes since they started. */
   async usage(): Promise<Usage> {
     const used = (await this.#askAll(() => ({ type: "usage" }))) as readonly Usage[];
     const sum = (pick: (usage: Usage) => number): number => used.reduce((total, usage) => total + pick(usage), 0);
@@ -103,7 +103,7 @@ export class Fleet implements AsyncDisposable {
     };
   }
 
-  /** Callers in the processes of the leaders, each on a group of its own as long as there are enough of them. */
+  /** Runs callers in the leaders' processes, one per group if there are enough groups. */
   async load(options: LoadOptions): Promise<readonly LoadResult[]> {
     const members = (await this.#askAll(() => ({ type: "statuses" }))) as readonly (readonly GroupStatus[])[];
     const led = members.map((groups) => groups.filter(({ role }) => role === "leader").length);
@@ -116,7 +116,7 @@ export class Fleet implements AsyncDisposable {
     return (await Promise.all(results)).flat();
   }
 
-  /** What the three hold in memory now. */
+  /** Current resident memory of the three processes. */
   get residentBytes(): number {
     return this.#workers.reduce((sum, worker) => sum + worker.residentBytes, 0);
   }

@@ -12,7 +12,7 @@ const payloadBytes = 256;
 /** Time for groups to quiesce, and for the JIT and garbage collector to settle. */
 const settleMs = 3000;
 
-/** What three idle processes use per second, all together. */
+/** Total resource usage per second of three idle processes. */
 export interface IdleCost {
   /** CPU seconds per second. */
   readonly cpu: number;
@@ -20,17 +20,17 @@ export interface IdleCost {
   readonly bytes: number;
 }
 
-/** What three processes commit, callers in the processes of the leaders. */
+/** Commit throughput of three processes, with callers in the leaders' processes. */
 export interface FleetLoad {
   readonly perSecond: number;
-  /** Of the process where it is longest. */
+  /** The highest value among the processes. */
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly failed: number;
   readonly cpuSecondsPer100k: number;
 }
 
-/** How one fleet stood: the median of each figure over all turns. */
+/** One fleet's medians over all turns. */
 export interface FleetFigures {
   readonly name: string;
   readonly groups: number;
@@ -101,8 +101,8 @@ function figuresOf(fleet: Fleet, { idle, load }: Taken, reference: readonly Idle
 }
 
 /**
- * What 1 and 100 groups cost that idle, beside one group of `raft`, and what 100 callers commit on each: three fleets of three processes
- * at the same time, taking turns.
+ * Measures the idle cost of 1 and 100 groups against one `raft` group, and the throughput of 100 callers on each. The
+ * three fleets of three processes run side by side and are measured in turn.
  */
 export async function measureGroups({ quick, say }: Pick<Scope, "quick" | "say">): Promise<readonly FleetFigures[]> {
   await using stack = new AsyncDisposableStack();

@@ -1,6 +1,6 @@
 /**
- * One of three processes that run a group alone or many groups on one host, over TLS, with the log on a real disk and machines that
- * count. Driven over the channel of its parent.
+ * One of three processes that run one or many groups over TLS, with an on-disk log and counting state machines.
+ * Controlled by its parent over IPC.
  */
 import { identityFromSeed } from "@revoada/attest-blake3";
 import { raft, raftHost, type RaftCodec } from "@revoada/consensus-raft";

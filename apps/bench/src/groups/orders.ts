@@ -1,7 +1,7 @@
 import type { ConsensusRole, NodeId, ReplicaId } from "@revoada/fabric";
 import type { LoadOptions } from "../load.ts";
 
-/** What a process runs: one replica as `raft` makes it, or so many groups on a host of `raftHost`. */
+/** A process runs either one `raft` replica or a number of groups on a `raftHost`. */
 export type FleetKind = { readonly alone: true } | { readonly groups: number };
 
 /** A command for a member process. */
@@ -33,7 +33,7 @@ export interface GroupStatus {
   readonly appliedIndex: number;
 }
 
-/** What a process has used since it began. */
+/** Resource usage of a process since it started. */
 export interface Usage {
   readonly cpuSeconds: number;
   readonly sentBytes: number;

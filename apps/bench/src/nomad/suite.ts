@@ -11,7 +11,7 @@ import type { Scope } from "../scope.ts";
 import { figure, markdownTable, ratio } from "../table.ts";
 
 const jobs = 20;
-/** Time for a wrong wake-up to show, and for the server to come to rest. */
+/** Time for a spurious wake-up to show, and for the server to become idle. */
 const quietMs = 2000;
 
 /** Blocking queries on their own connections, spread evenly over the jobs. */

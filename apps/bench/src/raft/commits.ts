@@ -22,7 +22,7 @@ function commitLoads(quick: boolean): readonly LoadOptions[] {
   return payloads.flatMap((payloadBytes) => callers.map((count) => ({ callers: count, payloadBytes, ...timing })));
 }
 
-/** Commits per second and what they cost: the bare program, this package, and etcd where it is there, taking turns. */
+/** Measures commit throughput and cost of the bare baseline, this package, and etcd if installed, in turn. */
 export async function measureCommits({ quick, etcd, say }: Scope): Promise<readonly Comparison[]> {
   await using stack = new AsyncDisposableStack();
   const bare = stack.use(await BareProgram.open());

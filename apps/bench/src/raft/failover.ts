@@ -14,7 +14,7 @@ export interface FailoverFigures {
   readonly transferGapMs: readonly number[];
   /** The same as `killedMs`, of etcd at its default timings. */
   readonly etcdKilledMs?: readonly number[];
-  /** Transfers that the leader gave up, because the other one did not take over in time; they were asked for again. */
+  /** Transfers that timed out and were retried. */
   readonly transfersRefused: number;
 }
 
@@ -22,7 +22,7 @@ const failoverElectionTimeoutMs = 150;
 /** How often each writer begins a write. */
 const writeEveryMs = 5;
 const writes = { type: "begin-writes", payloadBytes: 256, everyMs: writeEveryMs } as const;
-/** Writers are at their pace before anything is lost. */
+/** Time for writers to reach a steady rate before the fault. */
 const settleMs = 300;
 
 type Stopped = { readonly acknowledgedMs: readonly number[] };
@@ -30,7 +30,7 @@ type Stopped = { readonly acknowledgedMs: readonly number[] };
 async function killOnce(group: RaftGroup): Promise<number> {
   const { leader, followers } = await group.whole();
   for (const follower of followers) await ask(follower, writes);
-  // Not in step with heartbeats, so that rounds differ.
+  // Out of phase with heartbeats, so that rounds differ.
   await pause(settleMs + Math.random() * failoverElectionTimeoutMs);
   const killedMs = hostMs();
   const gone = leader.worker.kill();
@@ -51,7 +51,7 @@ interface Transfer {
   readonly gapMs: number;
 }
 
-/** Undefined where the leader gave it up, as it may. */
+/** Returns undefined if the leader aborted the transfer. */
 async function transferOnce(group: RaftGroup, say: Scope["say"]): Promise<Transfer | undefined> {
   const { leader, followers } = await group.whole();
   for (const member of group.members) await ask(member, writes);
@@ -87,7 +87,7 @@ async function killEtcdOnce(cluster: EtcdCluster): Promise<number> {
   return acknowledgedMs - killedMs;
 }
 
-/** As many transfers as are wanted, and how many more were given up. */
+/** Completes the requested number of transfers and counts the aborted ones. */
 async function transferOften(
   group: RaftGroup,
   times: number,
@@ -117,7 +117,7 @@ async function repeat(
   return all;
 }
 
-/** Takes the leader away under load, by force and by plan, again and again. */
+/** Repeatedly kills the leader and transfers leadership under load. */
 export async function measureFailover({ quick, etcd, say }: Scope): Promise<FailoverFigures> {
   await using stack = new AsyncDisposableStack();
   const group = stack.use(await RaftGroup.open({ electionTimeoutMs: failoverElectionTimeoutMs }));

@@ -9,11 +9,11 @@ import type { Member, Program } from "../turns.ts";
 import type { GroupTiming, Order, ReplicaStatus } from "./orders.ts";
 
 const script = new URL("./replica.ts", import.meta.url);
-/** How long anything of a group may take before the run is given up. */
+/** Timeout for any group operation. */
 const patienceMs = 60_000;
 const maxFormAttempts = 10;
 
-/** One of three: its process, which is replaced where it is restarted, and what stays of it. */
+/** One of three members: its current process and the state that survives a restart. */
 export interface GroupMember {
   readonly seed: Uint8Array;
   readonly path: string;
@@ -22,7 +22,7 @@ export interface GroupMember {
   addresses: readonly string[];
 }
 
-/** What a restart took, from the moment that the process had loaded its code. */
+/** Restart timings, measured from when the process had loaded its code. */
 export interface Restart {
   /** Until the log was open: read, and checked. */
   readonly openMs: number;
@@ -103,12 +103,12 @@ export class RaftGroup implements AsyncDisposable {
     };
   }
 
-  /** The member that leads, once one does. */
+  /** Waits for a leader and returns it. */
   async leader(): Promise<GroupMember> {
     return (await this.#statuses((statuses) => statuses.some(({ status }) => status.role === "leader"))).leader;
   }
 
-  /** Resolves once all members follow one leader and have applied what it has committed. */
+  /** Resolves once all members follow one leader and have applied up to its commit index. */
   async whole(): Promise<{ readonly leader: GroupMember; readonly followers: readonly GroupMember[] }> {
     const { leader } = await this.#statuses((statuses) => {
       const leading = statuses.find(({ status }) => status.role === "leader");
@@ -131,7 +131,7 @@ export class RaftGroup implements AsyncDisposable {
       const statuses = await Promise.all(
         alive.map(async (member) => ({ member, status: (await ask(member, { type: "status" })) as ReplicaStatus })),
       );
-      // Of two that believe to lead, the one in the later term does.
+      // If two members claim to lead, the higher term wins.
       statuses.sort((a, b) => b.status.term - a.status.term);
       const leader = statuses.find(({ status }) => status.role === "leader")?.member;
       if (leader !== undefined && enough(statuses)) return { leader };
@@ -157,7 +157,7 @@ export class RaftGroup implements AsyncDisposable {
   }
 }
 
-/** Tells a member's process what to do. */
+/** Sends a command to a member's process. */
 export function ask(member: GroupMember, order: Order): Promise<unknown> {
   return member.worker.ask(order);
 }

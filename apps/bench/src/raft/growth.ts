@@ -4,16 +4,16 @@ import { ask, RaftGroup, type GroupMember, type Restart } from "./group.ts";
 import type { Held } from "./orders.ts";
 
 const growthPayloadBytes = 256;
-/** Entries between two compactions, where the log is compacted: the package's default. */
+/** Entries between compactions, if compaction is on. Equals the package default. */
 const compactedIntervalEntries = 10_000;
 const callers = 1000;
 const partEntries = 100_000;
 
 /** A member's memory use, in bytes. */
 export interface Weight extends Held {
-  /** The most that was ever resident. */
+  /** Peak resident memory. */
   readonly peakBytes: number;
-  /** A second after the load, as it is. */
+  /** One second after the load, without forced collection. */
   readonly residentBytes: number;
   /** At rest, after forced collections. */
   readonly steadyBytes: number;
@@ -24,14 +24,14 @@ export interface Growth {
   readonly entries: number;
   readonly compacted: boolean;
   readonly leader: Weight;
-  /** Of both followers the larger figure each. */
+  /** Each figure is the maximum of the two followers. */
   readonly follower: Weight;
   /** A follower that was killed and started again, its own resident bytes afterwards. */
   readonly restart: Restart;
   readonly restartedResidentBytes: number;
 }
 
-/** A follower that missed everything takes it from the leader's log. */
+/** The catch-up of a follower that missed the whole log. */
 export interface CatchUp {
   readonly entries: number;
   readonly payloadBytes: number;
@@ -39,7 +39,7 @@ export interface CatchUp {
   readonly entriesPerSecond: number;
 }
 
-/** In parts, each of which is answered in time on a busy machine too. */
+/** Fills in batches, so that no request times out on a busy machine. */
 async function fill(leader: GroupMember, entries: number): Promise<void> {
   for (let left = entries; left > 0; left -= partEntries) {
     const part = Math.min(left, partEntries);
@@ -65,7 +65,7 @@ async function growOnce(entries: number, compacted: boolean): Promise<Growth> {
   };
   await using group = await RaftGroup.open(timing, ["--expose-gc"]);
   await fill((await group.whole()).leader, entries);
-  // Garbage of the load goes, as far as the runtime lets it go by itself.
+  // Give the runtime time to collect garbage on its own.
   await pause(1000);
   const { leader, followers } = await group.whole();
   const weights = await Promise.all([leader, ...followers].map(weigh));
@@ -93,7 +93,7 @@ export async function measureGrowth({ quick, say }: Scope): Promise<readonly Gro
   return grown;
 }
 
-/** How fast a follower that was away takes what it missed. */
+/** Measures how fast a follower catches up after downtime. */
 export async function measureCatchUp({ quick, say }: Scope): Promise<CatchUp> {
   const entries = quick ? 20_000 : 500_000;
   await using group = await RaftGroup.open({ electionTimeoutMs: 1000, snapshotIntervalEntries: 100_000_000 });

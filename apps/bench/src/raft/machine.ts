@@ -9,7 +9,7 @@ export class CountingMachine implements StateMachine<Uint8Array, Uint8Array> {
   #commands = 0;
   #waiting: { readonly index: number; readonly resolve: () => void }[] = [];
 
-  /** What a local read reads. */
+  /** The value returned by local reads. */
   get commands(): number {
     return this.#commands;
   }

@@ -4,7 +4,7 @@ import type { LoadOptions } from "../load.ts";
 /** How a group is run. */
 export interface GroupTiming {
   readonly electionTimeoutMs: number;
-  /** The package's default by default. */
+  /** Defaults to the package's value. */
   readonly snapshotIntervalEntries?: number;
   readonly leaseReads?: boolean;
 }
@@ -23,7 +23,7 @@ export type Order =
   | { readonly type: "load"; readonly options: LoadOptions; readonly reads: boolean }
   | { readonly type: "fill"; readonly entries: number; readonly payloadBytes: number; readonly callers: number }
   | { readonly type: "reached"; readonly index: number }
-  /** Collects garbage until no more comes of it, and tells what is left. */
+  /** Collects garbage until memory stops shrinking, and reports the remainder. */
   | { readonly type: "collect" }
   | { readonly type: "transfer"; readonly to: NodeId }
   | { readonly type: "begin-writes"; readonly payloadBytes: number; readonly everyMs: number }
@@ -41,9 +41,9 @@ export interface ReplicaStatus {
   readonly voters: number;
 }
 
-/** What a replica's process holds after collections, in bytes. */
+/** Memory retained by a replica's process after garbage collection, in bytes. */
 export interface Held {
   readonly heapBytes: number;
-  /** Outside the heap: buffers, and what native code holds for objects. */
+  /** Off-heap memory: buffers and native allocations. */
   readonly externalBytes: number;
 }

@@ -1,6 +1,6 @@
 /**
- * One of three processes that run `@revoada/consensus-raft` over TLS, with the WAL on a real disk and a machine that counts. Driven
- * over the channel of its parent.
+ * One of three processes that run `@revoada/consensus-raft` over TLS, with an on-disk WAL and a counting state machine.
+ * Controlled by its parent over IPC.
  */
 import { identityFromSeed } from "@revoada/attest-blake3";
 import { raft, type RaftCodec } from "@revoada/consensus-raft";
@@ -73,7 +73,7 @@ function status(): ReplicaStatus {
   return { role, term, ...indexes, voters, ...(leader === undefined ? {} : { leader }) };
 }
 
-/** Appends so many commands as fast as many callers can. */
+/** Appends the given number of commands with many concurrent callers. */
 async function fill({ entries, payloadBytes, callers }: Extract<Order, { type: "fill" }>): Promise<void> {
   let left = entries;
   const caller = async (): Promise<void> => {
@@ -86,7 +86,7 @@ async function fill({ entries, payloadBytes, callers }: Extract<Order, { type: "
   await Promise.all(Array.from({ length: callers }, caller));
 }
 
-/** Twice, because what the first one sees die may hold what only the second one can take. */
+/** Collects twice, because objects freed by the first pass may retain memory until the second. */
 async function collect(): Promise<Held> {
   if (globalThis.gc === undefined) throw new Error("this process was not started with --expose-gc");
   for (let time = 1; time <= 2; time += 1) {

@@ -1,6 +1,6 @@
 /**
- * One of two processes that run the one machine, filled with a catalog, over `@revoada/consensus-raft` and TLS, and watch how long
- * their event loop stands still. Driven over the channel of its parent.
+ * One of two processes that replicate the cluster state machine with a filled catalog over `@revoada/consensus-raft`
+ * and TLS, and measure event loop stalls. Controlled by its parent over IPC.
  */
 import { PerformanceObserver } from "node:perf_hooks";
 import { blake3Attestor, identityFromSeed } from "@revoada/attest-blake3";
@@ -23,7 +23,7 @@ import { tlsTransport } from "@revoada/transport-tls";
 
 export type StoreKind = "memory" | "file";
 
-/** What a replica is told to do. */
+/** A command for a replica process. */
 export type Order =
   | { readonly type: "open"; readonly path: string; readonly seed: Uint8Array; readonly store: StoreKind }
   | { readonly type: "fill"; readonly from: number; readonly to: number }
@@ -39,14 +39,14 @@ export type Order =
   | { readonly type: "phases" }
   | { readonly type: "status" };
 
-/** How long a phase took, and for how long the event loop stood still at most. */
+/** The duration of a phase and its longest event loop stall. */
 export interface Phase {
   readonly name: string;
   readonly ms: number;
-  /** The longest time between two turns of the event loop, and what lay beneath it in 99 of 100 turns that a timer asked for. */
+  /** Event loop delay, sampled with a timer: the maximum and the 99th percentile. */
   readonly longestStallMs: number;
   readonly p99StallMs: number;
-  /** CPU time of the main thread alone in one turn: what the host gave to others meanwhile is not in it. */
+  /** Main-thread CPU time of one turn. Excludes time spent descheduled. */
   readonly longestTurnCpuMs: number;
   /** The longest pause of the garbage collector, part of a turn. */
   readonly longestCollectionMs: number;
@@ -61,7 +61,7 @@ const codec: RaftCodec<Uint8Array, Uint8Array> = {
   encodeResult: (result) => result,
   decodeResult: (bytes) => bytes,
 };
-/** A command for the catalog that is refused while nothing is formed: an entry that costs the machine little. */
+/** A cheap entry: a catalog command that is refused because the cluster has not formed. */
 const small = Uint8Array.of(1, 5, 0);
 const intervalEntries = 2000;
 
@@ -115,7 +115,7 @@ function beginPhase(name: string): void {
   phaseSinceMs = performance.now();
 }
 
-/** On the receiving side the driver's own counters tell where one phase ends. */
+/** On the receiver, the driver's counters mark the phase boundaries. */
 const metrics: Metrics = {
   ...silentMetrics,
   count(name, _value, labels) {
@@ -171,7 +171,7 @@ async function fill(from: number, to: number): Promise<void> {
   await store.flush();
 }
 
-/** The catalog without a cluster flushes at each write, which filling need not. */
+/** Skips the standalone catalog's flush after each write, which filling does not need. */
 function withoutFlush(inner: MachineStore): MachineStore {
   return {
     durable: false,

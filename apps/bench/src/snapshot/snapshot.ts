@@ -6,7 +6,7 @@ import { Worker } from "../processes.ts";
 import type { Scope } from "../scope.ts";
 import type { Order, Phase, StoreKind } from "./replica.ts";
 
-/** The phases that two replicas went through while one got the other's state. */
+/** The phases of a snapshot transfer between two replicas. */
 export interface SnapshotFigures {
   readonly store: StoreKind;
   readonly keys: number;
@@ -51,7 +51,7 @@ async function measure(store: StoreKind, keys: number): Promise<SnapshotFigures>
     const { id, addresses } = opened as { readonly id: NodeId; readonly addresses: readonly string[] };
     peers.push([id, addresses]);
   }
-  // In portions: an order is answered within a bounded time, however busy the host is.
+  // Use batches, so that no command times out on a busy host.
   for (let from = 0; from < keys; from += keysPerOrder)
     await tell(0, { type: "fill", from, to: Math.min(keys, from + keysPerOrder) });
   const first = (await tell(0, { type: "start", founding: true, peers })) as ReplicaId;
@@ -86,7 +86,7 @@ async function measure(store: StoreKind, keys: number): Promise<SnapshotFigures>
   };
 }
 
-/** How long event loops stand still while the state of a million keys is saved, sent, received and installed under a small load. */
+/** Measures event loop stalls while a million keys are saved, sent, received and installed under light load. */
 export async function measureSnapshots({ quick, say }: Scope): Promise<readonly SnapshotFigures[]> {
   const keys = quick ? 100_000 : 1_000_000;
   const figures: SnapshotFigures[] = [];

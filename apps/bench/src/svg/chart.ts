@@ -3,13 +3,13 @@ import { mark } from "./marks.ts";
 import { decades, fromZero, place, tickLabel, ticksOf, type Scale } from "./scale.ts";
 import { styleSheet } from "./style.ts";
 
-/** An axis: what it measures, with its unit. */
+/** An axis, with its quantity and unit. */
 export interface Axis {
   readonly label: string;
   readonly kind: Scale["kind"];
 }
 
-/** Points of one program, in order. `kind` tells it apart in every panel of a picture. */
+/** The points of one program, in order. `kind` identifies it across the panels of a chart. */
 export interface Series {
   readonly name: string;
   readonly kind: number;
@@ -184,7 +184,7 @@ export function stripChart(chart: StripChart): string {
     return [
       label(name, { x: rowLeft - 14, y: y + 4, "text-anchor": "end" }),
       element("line", { class: "middle", x1: middle, x2: middle, y1: y - 19, y2: y + 19 }),
-      // Marks of like samples would hide one another: they are set a little apart, by their order.
+      // Offset marks by index, so that similar samples do not overlap.
       ...sorted.map((sample, order) => mark(kind, place(x, sample), y + ((order % 3) - 1) * 8, 3.5)),
       label(`p50 ${tickLabel(median)}`, { class: "tick", x: rowLeft + rowWidth + 12, y: y + 4 }),
     ];

@@ -5,12 +5,12 @@ export function escapeText(text: string): string {
   return text.replaceAll(/[&<>"]/g, (each) => escapes[each] as string);
 }
 
-/** Coordinates need no more than a tenth. */
+/** Rounds coordinates to one decimal. */
 function attributeText(value: string | number): string {
   return typeof value === "number" ? String(Math.round(value * 10) / 10) : escapeText(value);
 }
 
-/** An element with attributes and what is inside of it, which is markup already. */
+/** Renders an element. Its content must already be markup. */
 export function element(
   name: string,
   attributes: Readonly<Record<string, string | number>>,

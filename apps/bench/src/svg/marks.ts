@@ -1,7 +1,7 @@
 import { element } from "./element.ts";
 import { markCount } from "./style.ts";
 
-/** A mark whose shape, not its colour alone, says which series it belongs to. */
+/** Renders a mark that identifies its series by shape as well as colour. */
 export function mark(kind: number, x: number, y: number, size = 4): string {
   const which = kind % markCount;
   const attributes = { class: `f${which}`, "stroke-width": 1 };

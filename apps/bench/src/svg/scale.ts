@@ -3,11 +3,11 @@ export interface Scale {
   readonly kind: "linear" | "log";
   /** The smallest and the largest value. */
   readonly domain: readonly [number, number];
-  /** Where the two are drawn. */
+  /** The coordinates of the two ends. */
   readonly range: readonly [number, number];
 }
 
-/** Where a value is drawn. */
+/** Maps a value to its coordinate. */
 export function place({ kind, domain, range }: Scale, value: number): number {
   const along = kind === "log" ? Math.log10 : (each: number): number => each;
   const [from, to] = [along(domain[0]), along(domain[1])];

@@ -1,4 +1,4 @@
-/** How many kinds of marks can be told apart. */
+/** Number of distinct marks. */
 export const markCount = 5;
 
 interface Theme {
@@ -25,7 +25,7 @@ const dark: Theme = {
   series: ["#6ea0ff", "#ff8a5c", "#3ecf9b", "#c08cf0", "#a3adba"],
 };
 
-// Spelt out for each theme: not every program that draws pictures knows variables in a style sheet.
+// Repeated for each theme, because some SVG renderers do not support CSS variables.
 function rulesOf({ back, text, soft, rule, series }: Theme): string {
   const rules = [
     `.back{fill:${back}}text{fill:${text}}.soft,.tick{fill:${soft}}`,
@@ -35,7 +35,7 @@ function rulesOf({ back, text, soft, rule, series }: Theme): string {
   return rules.join("");
 }
 
-/** One sheet for light and dark pages: pictures follow what the reader's system prefers. */
+/** One style sheet that follows the reader's light or dark colour scheme. */
 export const styleSheet: string = [
   "text{font-family:system-ui,-apple-system,'Segoe UI',Helvetica,Arial,'DejaVu Sans',sans-serif;font-size:12px}",
   ".title{font-size:15px;font-weight:600}.panel{font-size:13px;font-weight:600}.tick{font-size:11px}",

@@ -32,7 +32,7 @@ function closed(socket: Socket): Promise<void> {
   });
 }
 
-/** Goes on until it is told to stop. */
+/** Attacks until stopped. */
 export class Attacker {
   readonly #seed: Uint8Array;
   #credentials: Credentials | undefined;
@@ -68,7 +68,7 @@ export class Attacker {
     return { connections: this.#connections, frames: this.#frames };
   }
 
-  /** A proven key, admitted or not: hello, and frames without waiting for the answer. */
+  /** Authenticates, then sends a hello and frames without waiting for admission. */
   async #babble(port: number): Promise<void> {
     const socket = this.#secure(port);
     socket.once("secureConnect", () => {
@@ -86,7 +86,7 @@ export class Attacker {
     await closed(socket);
   }
 
-  /** Bytes that are no TLS. */
+  /** Sends non-TLS bytes. */
   async #mumble(port: number): Promise<void> {
     const socket = connectTcp(port, "127.0.0.1");
     socket.write(randomBytes(4096));

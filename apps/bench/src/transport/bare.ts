@@ -12,7 +12,7 @@ import type { Place } from "./orders.ts";
 
 const headerBytes = 8;
 
-/** Cuts what comes into frames and hands each out with its number. */
+/** Splits the input into frames and emits each with its number. */
 class Frames {
   #rest: Buffer | undefined;
 
@@ -74,7 +74,7 @@ function takeIn(socket: TLSSocket): void {
   });
 }
 
-/** Two programs over `node:tls`, on one port, told apart by ALPN: an echo and a sink. */
+/** An echo and a sink over `node:tls` on one port, selected by ALPN. */
 export class BareEndpoint implements Endpoint {
   readonly #seed: Uint8Array;
   readonly #pending = new Map<number, (payload: Buffer) => void>();

@@ -4,19 +4,19 @@ import { Pair } from "./pair.ts";
 
 const messages = [65_536, 1_048_576] as const;
 
-/** How one program carried bytes one way: the median of each figure over all rounds. */
+/** One program's one-way throughput, as medians over all rounds. */
 export interface BulkStanding {
   readonly bytesPerSecond: number;
   /** CPU seconds of both processes per GiB. */
   readonly cpuSecondsPerGiB: number;
 }
 
-/** Bytes one way in messages of one size. */
+/** One-way throughput for one message size. */
 export interface BulkFigures {
   readonly messageBytes: number;
   readonly transport: BulkStanding;
   readonly bare: BulkStanding;
-  /** The transport's rate to the bare program's in the same round, round by round. */
+  /** Per-round ratios of the transport's rate to the baseline's. */
   readonly ratios: readonly number[];
 }
 
@@ -36,7 +36,7 @@ function standing(turns: readonly BulkStanding[]): BulkStanding {
   };
 }
 
-/** Bytes per second from one process to another beside the bare program. */
+/** Measures throughput between two processes against the baseline. */
 export async function measureBulk({ quick, say }: Scope): Promise<readonly BulkFigures[]> {
   await using transport = await Pair.open("transport");
   await using bare = await Pair.open("bare");

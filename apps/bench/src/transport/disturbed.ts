@@ -5,14 +5,14 @@ import { Member, Pair } from "./pair.ts";
 
 const everyMs = 2;
 
-/** The same steady requests with and without something going on beside them: the median of each figure over all rounds. */
+/** Steady requests with and without background activity, as medians over all rounds. */
 export interface DisturbedFigures {
   readonly what: string;
   readonly idle: PaceResult;
   readonly during: PaceResult;
-  /** The p99 during to the idle one in the same round, round by round. */
+  /** Per-round ratios of the disturbed p99 to the idle p99. */
   readonly p99Ratios: readonly number[];
-  /** What went on, in words and figures. */
+  /** Describes the concurrent activity, with figures. */
   readonly beside: string;
 }
 
@@ -42,14 +42,16 @@ interface BulkRound extends Round {
   readonly bytesPerSecond: number;
 }
 
-/** One round beside a bulk transfer, and how fast that went. */
+/** Runs one round during a bulk transfer, and also returns the transfer's rate. */
 async function besideBulk(pair: Pair, forMs: number): Promise<BulkRound> {
   const idle = await pair.pace(everyMs, forMs);
   const [during, { bytes, tookMs }] = await Promise.all([pair.pace(everyMs, forMs), pair.bulk(1_048_576, forMs + 100)]);
   return { idle, during, bytesPerSecond: (bytes * 1000) / tookMs };
 }
 
-/** Requests of one channel while another carries all that it can, in the same two processes; the programs take turns. */
+/**
+ * Measures requests on one channel while another is saturated between the same two processes. The programs take turns.
+ */
 export async function measureChannels({ quick, say }: Scope): Promise<readonly DisturbedFigures[]> {
   await using transport = await Pair.open("transport");
   await using bare = await Pair.open("bare");
@@ -78,11 +80,11 @@ const attacks: Readonly<Record<Attack, string>> = {
   member: "an admitted peer: random frames, connection after connection",
 };
 
-/** What attackers did to a listener, and what it did to a good peer. */
+/** The effect of attacks on a listener and on a well-behaved peer. */
 export interface HostileFigures extends DisturbedFigures {
   readonly attack: Attack;
   readonly attempts: AttackResult;
-  /** By how much the resident memory of the listener grew from before the first attack to after the last. */
+  /** Growth of the listener's resident memory over all attacks. */
   readonly grownBytes: number;
 }
 
@@ -112,7 +114,7 @@ async function underAttack(pair: Pair, attacker: Member, attack: Attack, scope: 
   return { ...figuresOf(attacks[attack], beside, rounds), attack, attempts: total, grownBytes };
 }
 
-/** A good peer's requests while others attack its listener as fast as a process of their own can. */
+/** Measures a well-behaved peer's requests while a separate process attacks the listener at full speed. */
 export async function measureHostile(scope: Scope): Promise<readonly HostileFigures[]> {
   await using attacker = new Member();
   const seed = new Uint8Array(32).fill(3);

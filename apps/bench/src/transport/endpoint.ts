@@ -1,17 +1,20 @@
 import { distribution } from "../statistics.ts";
 import type { BulkResult, PaceResult, Place } from "./orders.ts";
 
-/** One end of a program: answers requests with what it was asked, takes in what is sent in bulk, and does both to its peer. */
+/** One end of a program. Echoes requests, consumes bulk data, and sends both to its peer. */
 export interface Endpoint {
   open(): Promise<Place>;
   meet(peers: readonly Place[]): Promise<void>;
-  /** Asks the first peer, which answers with the same bytes. */
+  /** Sends an echo request to the first peer. */
   request(payload: Uint8Array): Promise<Uint8Array>;
-  /** Sends messages of so many bytes to the first peer for a time; resolves with what the peer says that it got. */
+  /**
+   * Sends messages of the given size to the first peer for a fixed time. Resolves with the amount that the peer
+   * reports.
+   */
   bulk(messageBytes: number, forMs: number): Promise<number>;
 }
 
-/** The time until the peer has said that it holds every byte counts. */
+/** Times a bulk transfer until the peer has acknowledged every byte. */
 export async function timedBulk(endpoint: Endpoint, messageBytes: number, forMs: number): Promise<BulkResult> {
   const beganMs = performance.now();
   const bytes = await endpoint.bulk(messageBytes, forMs);

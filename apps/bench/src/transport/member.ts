@@ -1,6 +1,4 @@
-/**
- * A process that is one end of either program, or attacks. Driven over the channel of its parent.
- */
+/** A process that runs an endpoint of either program, or an attacker. Controlled by its parent over IPC. */
 import { runCallers } from "../load.ts";
 import { takeOrders } from "../processes.ts";
 import { Attacker } from "./attacker.ts";

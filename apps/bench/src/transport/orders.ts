@@ -4,7 +4,7 @@ import type { LoadOptions } from "../load.ts";
 /** Which of the two programs a process runs. */
 export type ProgramName = "transport" | "bare";
 
-/** Where an endpoint is found, and who answers there. */
+/** The address and identity of an endpoint. */
 export interface Place {
   readonly id: NodeId;
   readonly addresses: readonly Address[];
@@ -25,7 +25,7 @@ export interface PaceResult {
   readonly worstMs: number;
 }
 
-/** What a process is told to do. */
+/** A command for a member process. */
 export type Order =
   | { readonly type: "open"; readonly program: ProgramName; readonly seed: Uint8Array }
   /** The admitted peers and their addresses. */
@@ -37,8 +37,8 @@ export type Order =
   | { readonly type: "end-attack" };
 
 /**
- * `strangers`: keys that are not admitted, hello by hello, and bytes that are no TLS. `member`: a key that is admitted sends
- * random frames, connection after connection.
+ * `strangers`: hellos from unadmitted keys, and non-TLS bytes. `member`: an admitted key sends random frames over
+ * repeated connections.
  */
 export type Attack = "strangers" | "member";
 

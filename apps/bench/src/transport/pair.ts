@@ -36,7 +36,7 @@ export class Pair implements AsyncDisposable {
     this.place = place;
   }
 
-  /** `others` may speak to the server as well. */
+  /** The server also admits `others`. */
   static async open(name: ProgramName, others: readonly Place[] = []): Promise<Pair> {
     const members = [new Member(), new Member()] as const;
     try {
@@ -53,7 +53,7 @@ export class Pair implements AsyncDisposable {
     }
   }
 
-  /** As one of the programs that take turns. */
+  /** Wraps the pair as a program for interleaved measurement. */
   program(): Program {
     return {
       name: this.name,

@@ -5,7 +5,7 @@ import { Pair } from "./pair.ts";
 const sizes = [64, 1024, 16_384] as const;
 const concurrencies = [1, 16, 64, 256] as const;
 
-/** Requests per second and their latencies beside the bare program, for sizes of payload and callers. */
+/** Measures request rate and latency against the baseline, by payload size and number of callers. */
 export async function measureRequests({ quick, say }: Scope): Promise<readonly Comparison[]> {
   await using transport = await Pair.open("transport");
   await using bare = await Pair.open("bare");

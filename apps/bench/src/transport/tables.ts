@@ -9,7 +9,7 @@ import type { Comparison } from "../turns.ts";
 import type { BulkFigures } from "./bulk.ts";
 import type { DisturbedFigures, HostileFigures } from "./disturbed.ts";
 
-/** Round by round, or of the medians where an earlier run kept no more. */
+/** Per-round ratios, or the ratio of medians for older results without them. */
 function p99Ratios({ standings: { bare, transport } }: Comparison): readonly number[] {
   return transport?.p99Ratios?.["bare"] ?? [(transport?.p99Ms ?? Number.NaN) / (bare?.p99Ms ?? Number.NaN)];
 }

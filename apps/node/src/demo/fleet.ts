@@ -14,12 +14,12 @@ export interface FleetOptions {
   readonly directory: string;
   readonly size: number;
   readonly topology?: string;
-  /** A strategy by name or file; homelab unless told. */
+  /** A strategy name or file. Default: homelab. */
   readonly strategy?: string;
-  /** How many masters, and as many voters, the topology and the strategy ask for; 3 unless told. */
+  /** Number of masters and voters in the topology and strategy. Default: 3. */
   readonly masters?: number;
   readonly extraArguments?: readonly string[];
-  /** Where each daemon runs, by its place in the fleet; on loopback unless told. */
+  /** The host of each daemon, by index. Default: loopback. */
   readonly hostOf?: (index: number) => DaemonHost;
 }
 
@@ -33,12 +33,12 @@ export interface Observed {
   readonly status: NodeStatus;
 }
 
-/** What a formation is waited for with. */
+/** Options for waiting on a formation. */
 export interface ShapeOptions {
   /** How many members should be alive and in a role. */
   readonly alive: number;
   readonly withinMs?: number;
-  /** Is not asked, because it is known not to answer. */
+  /** A daemon to skip, because it is known to be unresponsive. */
   readonly without?: Daemon;
 }
 
@@ -63,7 +63,7 @@ export class Fleet implements AsyncDisposable {
     return this.daemons[0] as Daemon;
   }
 
-  /** Starts everybody and resolves once each answers on its control socket. */
+  /** Starts all daemons and resolves once each answers on its control socket. */
   async form(): Promise<void> {
     const { directory, topology = "cluster_3m_nw", strategy = "homelab" } = this.#options;
     await mkdir(directory, { recursive: true });
@@ -108,7 +108,7 @@ export class Fleet implements AsyncDisposable {
     return daemon;
   }
 
-  /** The status of whoever leads in the highest term; `without` is not asked, because it is known not to answer. */
+  /** The status of the leader with the highest term. Skips `without`, which is known to be unresponsive. */
   async leader(options: { readonly withinMs?: number; readonly without?: Daemon } = {}): Promise<Observed> {
     const { withinMs = formWithinMs, without } = options;
     const asked = this.running().filter((daemon) => daemon !== without);
@@ -124,12 +124,12 @@ export class Fleet implements AsyncDisposable {
     });
   }
 
-  /** Waits until the leader says that the formation is as declared: see {@link isWhole}. */
+  /** Waits until the leader's status satisfies {@link isWhole}. */
   async whole(options: ShapeOptions): Promise<Observed> {
     return this.#until(`a whole formation of ${options.alive}`, isWhole, options);
   }
 
-  /** Waits until the leader says that every seat is taken: see {@link isManned}. */
+  /** Waits until the leader's status satisfies {@link isManned}. */
   async manned(options: ShapeOptions): Promise<Observed> {
     return this.#until(`a manned formation of ${options.alive}`, isManned, options);
   }
@@ -151,7 +151,7 @@ export class Fleet implements AsyncDisposable {
     );
   }
 
-  /** What a daemon is told at every start. */
+  /** Arguments passed to a daemon at every start. */
   #standing(daemon: Daemon): readonly string[] {
     const extra = [...(this.#options.extraArguments ?? []), ...(daemon.host.extraArguments ?? [])];
     return ["--name", daemon.name, "--zone", `zone-${(this.daemons.indexOf(daemon) % 3) + 1}`, ...extra];
@@ -166,7 +166,7 @@ export class Fleet implements AsyncDisposable {
 
   async #untilUp(daemon: Daemon, attempt: () => Promise<true>): Promise<void> {
     const ended = await until(daemon.name, formWithinMs, async () => {
-      // A daemon that ended by itself will not come any more: say so at once instead of at the deadline.
+      // Fail early if a daemon has exited, instead of waiting for the deadline.
       const failure = await daemon.failure();
       return failure ?? (await attempt());
     });
@@ -183,8 +183,9 @@ function serves(member: MemberStatusLine): boolean {
 }
 
 /**
- * So many living masters hold as many votes, in the formation and in the log's configuration, and everybody else who lives has a role.
- * The log's configuration follows a change of voters only once that is sealed; other blocks may still wait for their seal.
+ * True if the given number of live masters vote, in both the formation and the log's configuration, and every other
+ * live node has a role. The configuration follows a voter change only once it is sealed; other blocks may still be
+ * unsealed.
  */
 export function isManned(status: NodeStatus, alive: number, wanted = 3): boolean {
   const masters = status.members.filter((member) => member.role === "master" && serves(member));
@@ -199,7 +200,7 @@ export function isManned(status: NodeStatus, alive: number, wanted = 3): boolean
   );
 }
 
-/** As declared for masters and workers: manned, and every block is sealed. */
+/** True if {@link isManned} holds and every block is sealed. */
 export function isWhole(status: NodeStatus, alive: number, wanted = 3): boolean {
   return isManned(status, alive, wanted) && status.chain.sealedHeight === status.chain.height;
 }

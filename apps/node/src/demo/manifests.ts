@@ -8,7 +8,7 @@ const withinMs = 30_000;
 
 const manifestDirectory = new URL("./manifests/", import.meta.url).pathname;
 
-/** Applies every manifest of the directory through one daemon; resolves with what was applied. */
+/** Applies every manifest in the directory through one daemon, and returns the applied resources. */
 export async function applyManifests(daemon: Daemon): Promise<readonly ResourceRef[]> {
   const refs: ResourceRef[] = [];
   for (const file of (await readdir(manifestDirectory)).toSorted()) {

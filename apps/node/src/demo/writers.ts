@@ -15,7 +15,7 @@ const definite = [
   "NODE_UNREACHABLE",
 ];
 
-/** True if an error says for certain that nothing was written and nothing will be. */
+/** True if the error guarantees that the write did not and will not take effect. */
 export function isDefiniteRefusal(error: unknown): boolean {
   return isFabricError(error, ...definite);
 }
