@@ -26,7 +26,7 @@ export interface PlantedBug {
   readonly patches: readonly Patch[];
 }
 
-/** What the command line and the worker pool need to know about a simulator. */
+/** A simulator's interface to the command line and the worker pool. */
 export interface Simulator<R extends Run = Run, O extends Outcome = Outcome> {
   readonly name: string;
   readonly summary: string;

@@ -1,10 +1,10 @@
 import type { Patch } from "../consensus/mutations.ts";
 
-/** A bug that is planted into a layer at its own line, to see that whole nodes find it. */
+/** A bug patched into one layer, which the cluster simulator must detect. */
 export interface ClusterBug {
   readonly number: number;
   readonly title: string;
-  /** The promises that it breaks: a run that fails for anything else has not found it. */
+  /** The invariants it violates. Other failures do not count as detection. */
   readonly breaks: readonly string[];
   /** Files are below `packages`. */
   readonly patches: readonly Patch[];

@@ -24,7 +24,7 @@ const stubbornWrites = 20;
 
 /** A fenced write's token and unique number. */
 export interface FencedWrite {
-  /** Where in the log the lease was granted. */
+  /** Log index of the lease grant. */
   readonly grantedAt: number;
   readonly number: number;
 }
@@ -73,7 +73,7 @@ export function checkFencedWrites(
 
 /** Runs the writing duty on all nodes. */
 export class DutyWorkload {
-  /** Where in the log the duty was granted, in the order in which holders began. */
+  /** Log indexes of the duty's grants, in the order in which the holders started. */
   readonly grants: number[] = [];
   readonly #totals: Totals;
   readonly #onViolation: (error: unknown) => void;

@@ -6,7 +6,7 @@ export interface WriteRecord {
   readonly key: string;
   readonly value: string;
   outcome: "pending" | "acknowledged" | "refused" | "unknown";
-  /** The revision that was told, for acknowledged ones. */
+  /** The returned revision, if acknowledged. */
   revision?: number;
 }
 
@@ -39,7 +39,10 @@ export function readHistory(node: string, batches: readonly WatchBatch[]): Writt
   return { revisionOf, last };
 }
 
-/** Acknowledged writes exactly once at the revision that was told, refused ones never, unknown ones at most once. */
+/**
+ * Checks that acknowledged writes apply exactly once at the returned revision, refused ones never, and unknown ones at
+ * most once.
+ */
 export function checkWrites(node: string, writes: readonly WriteRecord[], history: WrittenHistory): void {
   for (const write of writes) {
     const revision = history.revisionOf.get(write.value);

@@ -27,7 +27,7 @@ interface NodeHistory {
   term: number;
   commitIndex: number;
   appliedIndex: number;
-  /** What is durable in its log, whether or not the process lives: index → term, above the base. */
+  /** Durable log entries above the base, as index → term. Outlives the process. */
   readonly durable: Map<number, number>;
   /** Everything up to here is in a snapshot that is durable. */
   baseIndex: number;
@@ -46,10 +46,10 @@ export class Monitor {
   readonly #committed = new Map<number, Committed>();
   readonly #hashes = new Map<number, string>();
   readonly #votersAt = new Map<number, string>();
-  /** From which generation on a node has a tombstone, as far as that was seen. */
+  /** The generation at which each node's tombstone was first observed. */
   readonly #removedAt = new Map<NodeId, number>();
   readonly #nodes = new Map<NodeId, NodeHistory>();
-  /** Number of a fenced write → where it stands in the log. */
+  /** Number of a fenced write → its log index. */
   readonly #fencedAt = new Map<number, number>();
   #highest = 0;
 
@@ -110,7 +110,7 @@ export class Monitor {
       `${node} leads with ${status.lastIndex}, ${this.#highest} is committed`);
   }
 
-  /** Called with what a replica is about to apply. */
+  /** Called before a replica applies entries. */
   applying(node: NodeId, entries: readonly AppliedEntry<Uint8Array>[], status: ConsensusStatus | undefined): void {
     for (const entry of entries) {
       const digest = digestOf(entry);
@@ -135,12 +135,12 @@ export class Monitor {
     if (write !== undefined) this.#fencedAt.set(write.number, index);
   }
 
-  /** Where in the log a fenced write stands, accepted or not. */
+  /** Log index of a fenced write, accepted or not. */
   fencedAt(number: number): number | undefined {
     return this.#fencedAt.get(number);
   }
 
-  /** What is committed must be durable on a majority, wherever it is first applied. */
+  /** A committed entry must be durable on a majority when it is first applied. */
   #requireQuorum(
     node: NodeId,
     { index, term }: { readonly index: number; readonly term: number },
@@ -212,7 +212,7 @@ export class Monitor {
       this.#removedAt.set(id, Math.min(generation, this.#removedAt.get(id) ?? Number.POSITIVE_INFINITY));
   }
 
-  /** Counts what a crash had left half written. */
+  /** Counts writes torn by a crash. */
   logTorn(): void {
     this.#totals.tornWrites += 1;
   }
@@ -270,7 +270,7 @@ export class Monitor {
     this.#totals.snapshotInstalls += 1;
   }
 
-  /** Compares a replica's state at an index with what others had there. */
+  /** Compares a replica's state with that of other replicas at the same index. */
   observeState(node: NodeId, index: number, store: StoreReader, trees: readonly string[]): void {
     const hash = hashOf(store, trees);
     const known = this.#hashes.get(index);

@@ -47,7 +47,7 @@ import { observedLog } from "./observed-log.ts";
 import { observedMachine } from "./observed-machine.ts";
 import type { Trace } from "../trace.ts";
 
-/** What the nodes of one run share. */
+/** State shared by the nodes of one run. */
 export interface SimulatedWorld {
   readonly clock: VirtualClock;
   readonly network: MemoryNetwork;
@@ -60,7 +60,7 @@ export interface SimulatedWorld {
   readonly logger?: (node: string) => Logger;
 }
 
-/** What a node keeps in its data directory beside the log. */
+/** The contents of a node's data directory, apart from the log. */
 interface Saved {
   readonly genesis: Genesis;
   readonly chain?: Uint8Array;
@@ -70,7 +70,7 @@ interface Saved {
 
 const version = "simulated";
 
-/** One life of the process before its cluster runs. */
+/** A process incarnation before its cluster has started. */
 interface Boot {
   readonly host: VirtualHost;
   readonly storeId: StoreId;
@@ -120,7 +120,7 @@ export class SimulatedNode {
     this.zone = `zone-${index % 3}`;
   }
 
-  /** The key that it is known under now; see {@link rotate}. */
+  /** The current key; see {@link rotate}. */
   get id(): NodeId {
     return this.#identity.id;
   }
@@ -139,7 +139,7 @@ export class SimulatedNode {
     return this.#next !== undefined;
   }
 
-  /** Peers that the node may look for, as a discovery would tell. */
+  /** Supplies peers to the node, in place of discovery. */
   knowPeers(peers: readonly NodeId[]): void {
     this.#peers = peers.filter((id) => id !== this.id);
   }
@@ -279,7 +279,7 @@ export class SimulatedNode {
     await this.#run(await this.#boot());
   }
 
-  /** Calls `strike` right before the next sync of the disk, when what was written is not durable yet. */
+  /** Calls `strike` just before the next disk sync, while writes are not yet durable. */
   atNextSync(strike: () => void): void {
     this.#atNextSync = strike;
   }

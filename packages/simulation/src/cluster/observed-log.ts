@@ -2,7 +2,7 @@ import type { LogBase, LogBatch, LogStore, NodeId } from "@revoada/fabric";
 import type { WalLogStore } from "@revoada/consensus-raft";
 import type { Monitor } from "./monitor.ts";
 
-/** The same log store, telling the monitor what is durable in it as soon as it is. */
+/** Wraps a log store to report writes to the monitor as they become durable. */
 export function observedLog(inner: WalLogStore, node: NodeId, monitor: Monitor): WalLogStore {
   const observed: Pick<LogStore, "open" | "append" | "reset"> = {
     async open() {

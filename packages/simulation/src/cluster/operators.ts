@@ -9,7 +9,7 @@ export interface OperatorsOptions {
   readonly totals: Totals;
   /** Nodes by slot. A replacement takes the slot of a removed machine. */
   readonly nodes: SimulatedNode[];
-  /** Another machine for a place. */
+  /** Creates a replacement machine for a slot. */
   readonly replace: (index: number) => SimulatedNode;
   readonly note: (node: string, event: string) => void;
   readonly restart: (node: SimulatedNode) => void;
@@ -26,7 +26,7 @@ const tokenLifeMs = 3_600_000;
 /** Simulated operators. They rotate keys and replace machines during faults, retrying until they succeed. */
 export class Operators {
   readonly #options: OperatorsOptions;
-  /** Places where something is under way. */
+  /** Slots with an operation in progress. */
   readonly #busy = new Set<number>();
   readonly #ghosts: SimulatedNode[] = [];
 
@@ -52,7 +52,7 @@ export class Operators {
     });
   }
 
-  /** Machines that were removed are taken away. */
+  /** Shuts down removed machines. */
   clear(): void {
     for (const ghost of this.#ghosts) if (ghost.isUp()) ghost.crash("nothing-lost");
   }
@@ -116,7 +116,7 @@ export class Operators {
     if (!node.isUp()) restart(node);
   }
 
-  /** True if it is over: the node has another key, or was refused one. */
+  /** Returns true once the rotation has succeeded or was refused. */
   async #tryToRotate(node: SimulatedNode, before: NodeId): Promise<boolean> {
     let isOver = false;
     if (node.isUp())
@@ -124,7 +124,7 @@ export class Operators {
         async () => {
           isOver = await node.rotate({ timeoutMs: commandTimeoutMs });
         },
-        // The process died: the next one goes on.
+        // The process died. Retry on its successor.
         () => undefined,
       );
     return isOver || node.id !== before;
@@ -159,7 +159,7 @@ export class Operators {
         isOver = true;
       },
       (error) => {
-        // By an earlier attempt whose answer was lost.
+        // Already done by an earlier attempt whose response was lost.
         if (isFabricError(error, "CLUSTER_UNKNOWN_NODE")) isOver = true;
       },
     );

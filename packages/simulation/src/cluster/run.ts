@@ -41,7 +41,7 @@ export interface RunResult {
   readonly violation?: { readonly invariant: string; readonly message: string; readonly latest: readonly string[] };
 }
 
-/** How long a healed cluster may take to be whole again. */
+/** Deadline for a healed cluster to recover. */
 const healWithinMs = 60_000;
 
 /** Small limits, so that short runs compact, install snapshots and change roles. */
@@ -56,7 +56,10 @@ function strategyOf(random: SeededRandom): FabricStrategy {
   return { ...homelab, name: "simulated", consensus };
 }
 
-/** One run from one seed: form, break things while clients work, heal, and check that nothing was lost. Never throws for a broken invariant. */
+/**
+ * Runs one seed: forms a cluster, injects faults under load, heals, and checks that nothing was lost. Violations are
+ * returned, not thrown.
+ */
 export async function runSeed(options: RunOptions): Promise<RunResult> {
   const run = new Run(options);
   try {
@@ -246,7 +249,7 @@ class Run {
         this.#totals.clockJumps += 1;
         return this.#node(fault.node).host().jumpWall(fault.byMs);
       case "sync-failure": {
-        // A failed sync ends trust in the log until it is opened again: the process is restarted, as an operator's supervisor does.
+        // After a failed sync the log must be reopened, so restart the process as a supervisor would.
         const node = this.#node(fault.node);
         if (!node.isUp()) return;
         this.#totals.syncFailures += 1;
@@ -309,7 +312,7 @@ class Run {
     this.#duties.stop();
     this.#operators.clear();
     this.#note("world", "healed");
-    // Restarts that are under way finish first; what is still down afterwards is started.
+    // Let pending restarts finish, then start the nodes that are still down.
     await this.#clock.advanceAsync(12_000);
     for (const node of this.#nodes) if (!node.isUp()) this.#revive(node);
     this.#observeAll();
@@ -325,7 +328,10 @@ class Run {
     this.#note("world", "whole");
   }
 
-  /** Every replica holds what was acknowledged, all hold the same, and their chain verifies. Resolves with the revision. */
+  /**
+   * Checks that all replicas are equal, hold every acknowledged write, and have a valid chain. Resolves with the
+   * revision.
+   */
   async #compare(): Promise<number> {
     const leader = this.#leader();
     const revision = leader.catalog().revision();

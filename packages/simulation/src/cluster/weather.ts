@@ -7,7 +7,7 @@ export interface Weather {
   readonly delayMs: number;
 }
 
-/** A shaper that loses, repeats, delays and reorders what crosses the network. Streams only arrive late: they are TCP's. */
+/** A shaper that drops, duplicates, delays and reorders messages. Streams model TCP and are only delayed. */
 export function badWeather(weather: Weather, random: SeededRandom, totals: Totals): FrameShaper {
   return (frame) => {
     const delayMs = random.float() * weather.delayMs;

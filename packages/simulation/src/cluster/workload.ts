@@ -22,7 +22,7 @@ export interface WorkloadOptions {
   readonly clients: number;
   readonly keys: number;
   readonly thinkMs: number;
-  /** Told of a broken invariant that a client saw. */
+  /** Called when a client observes a violation. */
   readonly onViolation: (error: unknown) => void;
 }
 
@@ -59,7 +59,7 @@ export class Workload {
     this.#stopped = true;
   }
 
-  /** True if no operation waits for its end on a process that lives. */
+  /** True if no operation is pending on a live process. */
   isQuiet(): boolean {
     return this.writes.every((write) => write.outcome !== "pending");
   }

@@ -171,7 +171,7 @@ export class Chaos {
     if (!target.isUp) target.start();
   }
 
-  /** Flips some bits of what is written in the log. */
+  /** Flips bits in the stored log. */
   async #flipBits(target: SimulatedReplica, random: SeededRandom): Promise<void> {
     const { disk } = target;
     const names = (await disk.list("wal")).filter((name) => !name.endsWith(".tmp"));
@@ -216,7 +216,7 @@ export class Chaos {
     }
   }
 
-  /** A node that is deaf, or mute, or one link that works in one direction only. */
+  /** Cuts a node's inbound or outbound traffic, or one direction of one link. */
   #cutOneWay(target: SimulatedReplica, forMs: number, random: SeededRandom): void {
     const { network } = this.#dependencies;
     const others = this.#others(target);
@@ -289,7 +289,7 @@ export class Chaos {
     });
   }
 
-  /** A write through `target`, or through whoever leads then. */
+  /** Writes through `target`, or through the current leader. */
   #press(target: SimulatedReplica | undefined, afterMs: number, random: SeededRandom): void {
     const { clock, clients } = this.#dependencies;
     clock.schedule(afterMs, () => {
@@ -317,7 +317,7 @@ export class Chaos {
     };
   }
 
-  /** Called in the very step in which `replica` has won an election, before anybody hears of it. */
+  /** Called in the step in which `replica` wins an election, before any peer learns of it. */
   elected(replica: SimulatedReplica): void {
     const { random: all, clock, clients, operator, setup, totals } = this.#dependencies;
     this.#elections += 1;

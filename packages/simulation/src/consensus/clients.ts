@@ -28,7 +28,7 @@ export interface Batch {
 
 const batchSize = 25;
 const keysRemembered = 4;
-/** Operations beyond the plan have ids of their own. */
+/** Unplanned operations use a separate id range. */
 const firstUnplanned = 1_000_000;
 
 /** Plans the operations of the chaos phase, in bursts and in trickles. */
@@ -45,7 +45,7 @@ export function planBatches(setup: Setup, random: SeededRandom): readonly Batch[
 
 type Outcome = "pending" | "acknowledged" | "refused" | "unknown";
 
-/** One call and what its client knows of it. */
+/** One call and its outcome as seen by the client. */
 export interface CallRecord {
   readonly id: number;
   readonly key: string;
@@ -89,7 +89,7 @@ export class Clients {
     this.#sessions = new SessionClients(dependencies);
   }
 
-  /** Operations that wait for an answer of a process that lives. */
+  /** Operations pending on live processes. */
   get pending(): number {
     return this.#pending;
   }
@@ -113,7 +113,7 @@ export class Clients {
     }
   }
 
-  /** One write through `replica`; the result tells what became of it, and `acknowledged` is called at once where it went well. */
+  /** Writes through `replica` and returns the outcome. Calls `acknowledged` immediately on success. */
   write(replica: SimulatedReplica, random: SeededRandom, acknowledged?: () => void): CallRecord {
     const id = this.#take();
     return this.#call(id, replica, this.#key(random), { kind: "put", value: `p${id};` }, false, acknowledged);
@@ -246,7 +246,7 @@ export class Clients {
     this.#dependencies.totals[record.outcome] += 1;
   }
 
-  /** What the clients saw, as a history: refused calls did not happen, and a read that failed says nothing. */
+  /** The client-visible history, without refused calls and failed reads. */
   history(): readonly Operation[] {
     const operations: Operation[] = [];
     for (const { id, key, call, invokedAt, respondedAt, answer, outcome } of this.records) {

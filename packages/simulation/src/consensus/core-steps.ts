@@ -1,6 +1,6 @@
 import type { Configuration, LogEntry, NodeId } from "@revoada/fabric";
 
-/** What a watcher may ask of a core after each of its steps. */
+/** The part of a core that a watcher may inspect after each step. */
 export interface WatchedCore {
   readonly term: number;
   readonly leader: NodeId | undefined;
@@ -17,7 +17,7 @@ export interface WatchedCore {
   configurationAt(index: number): Configuration | undefined;
 }
 
-/** A message as far as a watcher reads it. */
+/** The message fields that a watcher reads. */
 export interface WatchedMessage {
   readonly type: string;
   readonly from: NodeId;
@@ -29,7 +29,7 @@ export interface WatchedMessage {
   readonly index?: number;
 }
 
-/** Events and effects as far as a watcher reads them. */
+/** The event and effect fields that a watcher reads. */
 export interface WatchedEvent {
   readonly type: string;
   readonly seq?: number;

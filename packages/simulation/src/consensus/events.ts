@@ -1,4 +1,4 @@
-/** Reads a list of planned events as people write it: `3,7,12-20`. Undefined where it is none. */
+/** Parses a list of planned events such as `3,7,12-20`. Returns undefined if it is malformed. */
 export function parseEvents(text: string): readonly number[] | undefined {
   const events: number[] = [];
   if (text === "") return events;

@@ -41,7 +41,7 @@ const needOthers: readonly FaultKind[] = [
 ];
 const needMajority: readonly FaultKind[] = ["bit-flip", "wipe", "failing-write"];
 
-/** The kinds that make sense among so many nodes. */
+/** The fault kinds that apply to a cluster of this size. */
 export function faultKindsFor(nodes: number): readonly FaultKind[] {
   return everyFaultKind.filter(
     (kind) => (nodes > 1 || !needOthers.includes(kind)) && (nodes > 2 || !needMajority.includes(kind)),
@@ -86,7 +86,7 @@ export interface TimedFault {
   readonly fault: Fault;
 }
 
-/** These are no faults: voters change and leadership moves in every run. */
+/** Operator actions that occur in every run: voter changes and leadership transfers. */
 const operations: readonly FaultKind[] = ["reconfigure", "transfer"];
 
 function lengthOf(kind: FaultKind, random: SeededRandom, electionTimeoutMs: number): number {
@@ -117,7 +117,7 @@ function lengthOf(kind: FaultKind, random: SeededRandom, electionTimeoutMs: numb
   }
 }
 
-/** In some seeds machines are copied while they run, and the copies started beside them. */
+/** Some seeds clone running machines and start the clones beside them. */
 function planCopies(
   { chaosMs, electionTimeoutMs }: { readonly chaosMs: number; readonly electionTimeoutMs: number },
   random: SeededRandom,
@@ -148,7 +148,7 @@ export function planFaults(
   const planned: TimedFault[] = [];
   for (let number = 0; number < plan.faults; number += 1) {
     const own = random.fork(`fault-${number}`);
-    // Every kind once, then whatever comes.
+    // Use every kind once, then draw at random.
     const kind = plan.kinds[number] ?? (own.chance(0.3) ? own.pick(operations) : own.pick(plan.kinds));
     const fault: Fault = {
       kind,

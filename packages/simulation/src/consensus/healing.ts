@@ -26,7 +26,7 @@ export interface HealingDependencies {
   readonly until: (condition: () => boolean, withinMs: number) => Promise<boolean>;
 }
 
-/** Bounds of what a healed group may take, in election timeouts. */
+/** Recovery deadlines for a healed group, in election timeouts. */
 const serveWithin = 40;
 const convergeWithin = 80;
 
@@ -86,14 +86,14 @@ export class Healing {
     require(totals.shortReigns > before, "majority-elects", () =>
       `nobody was elected although only ${leader.name} is cut off: ${this.#describe()}`);
     totals.unsettledLeaders += 1;
-    // What the others sent it meanwhile is lost with its connections: it has heard of none of their terms.
+    // Messages sent to it meanwhile are lost with its connections, so it has seen none of the newer terms.
     leader.crash("nothing-lost");
     network.heal();
     await this.#startAll();
     await this.#serveWithout(excluded, "gone", leader);
   }
 
-  /** All processes end at once, with their power, and come back. */
+  /** Cuts the power of all processes at once and restarts them. */
   async restartAll(): Promise<void> {
     this.#note("stops and starts everything");
     for (const replica of this.#dependencies.replicas) replica.crash("unsynced-lost");
@@ -114,7 +114,7 @@ export class Healing {
 
   #bound(timeouts: number): number {
     const { electionTimeoutMs, limits } = this.#dependencies.setup;
-    // A write that was asked of a disk that hung, and a transfer that was broken off, take their own time to be given up.
+    // Allow time for writes to a hung disk and interrupted transfers to time out.
     return (
       timeouts * electionTimeoutMs + 2 * (limits["storageStallMs"] ?? 0) + 2 * (limits["snapshotStallMs"] ?? 0) + 5000
     );
@@ -200,7 +200,7 @@ export class Healing {
     await this.#startAll();
   }
 
-  /** Writes through one of `replicas` after another; the result tells whether one was acknowledged. */
+  /** Writes through each of `replicas` in turn. Returns whether a write was acknowledged. */
   #probe(replicas: readonly SimulatedReplica[]): () => boolean {
     const { random, clients, clock, setup } = this.#dependencies;
     const writes: CallRecord[] = [];

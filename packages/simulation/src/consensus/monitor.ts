@@ -14,7 +14,7 @@ import { InvariantViolation } from "../violation.ts";
 import type { WatchedCore, WatchedEffect, WatchedEvent, WatchedMessage } from "./core-steps.ts";
 import type { ConsensusTotals } from "./totals.ts";
 
-/** What is known of one store, whether or not a process has it open. */
+/** The tracked state of one store, whether or not it is open. */
 interface StoreRecord {
   readonly node: NodeId;
   readonly storeId: string;
@@ -25,14 +25,14 @@ interface StoreRecord {
   lastDurable: number;
   term: number;
   vote: string | undefined;
-  /** Bits of it were flipped, so that what it holds may be gone. */
+  /** Bits were flipped, so its contents may be lost. */
   damaged: boolean;
   /** An in-flight write may truncate the log from this index. */
   cutUnderWay: number;
   resetUnderWay: boolean;
 }
 
-/** What a core was seen to be after its last step. */
+/** A core's state after its last step. */
 interface CoreRecord {
   readonly core: WatchedCore;
   term: number;
@@ -50,7 +50,7 @@ interface NodeRecord {
   core: CoreRecord | undefined;
 }
 
-/** The order of members means nothing. */
+/** The description is independent of member order. */
 export function describeConfiguration(configuration: Configuration | undefined): string {
   if (configuration === undefined) return "none";
   const list = (replicas: readonly ReplicaId[]): string =>
@@ -108,7 +108,7 @@ export class ConsensusMonitor {
     return this.#committed.length - 1;
   }
 
-  /** True if every configuration that has committed was applied by somebody. */
+  /** True if every committed configuration has been applied by some replica. */
   get knowsConfiguration(): boolean {
     return this.#configurationIndex <= (this.#configurations.at(-1)?.index ?? 0);
   }
@@ -155,7 +155,7 @@ export class ConsensusMonitor {
     if (store !== undefined) store.damaged = true;
   }
 
-  /** It is durable that this node's log was refilled: until then it may open as corrupt again. */
+  /** Records that the refill of this node's log is durable. Until then the log may reopen as corrupt. */
   refilled(node: NodeId): void {
     const { store } = this.#node(node);
     if (store !== undefined) store.damaged = false;
@@ -242,14 +242,14 @@ export class ConsensusMonitor {
     }
   }
 
-  /** A write begins: from now on its cut may have happened. */
+  /** Records the start of a write, whose truncation may take effect from now on. */
   appendBegins(node: NodeId, batch: LogBatch): void {
     const { store } = this.#node(node);
     if (store !== undefined && batch.truncateFrom !== undefined)
       store.cutUnderWay = Math.min(store.cutUnderWay, batch.truncateFrom);
   }
 
-  /** A write is durable, whatever happens from now on. */
+  /** Records that a write is durable. */
   appendEnds(node: NodeId, batch: LogBatch): void {
     const { store } = this.#node(node);
     if (store === undefined) return;
@@ -266,7 +266,7 @@ export class ConsensusMonitor {
       () => `${node.slice(0, 4)} stores term ${term} after ${store.term}`,
     );
     const voted = term > store.term ? undefined : store.vote;
-    // A refilled log records a vote for its term's leader, whatever it voted before.
+    // A refilled log records a vote for its term's leader, regardless of its earlier vote.
     const follows = this.#leaders.get(term) === vote;
     this.check(
       voted === undefined || vote === voted || follows,
@@ -522,10 +522,10 @@ export class ConsensusMonitor {
     }
   }
 
-  /** What commits is durable on a majority of each half of the configuration that counts it. */
+  /** A committed entry must be durable on a majority of each half of the configuration that committed it. */
   #checkQuorum(node: NodeId, core: WatchedCore, index: number, term: number): void {
     const now = core.configuration;
-    // Where the commit went on to change the configuration in the same step, the one before it has counted.
+    // If the commit also changed the configuration in this step, the previous configuration applies.
     const before = core.configurationAt(core.configurationIndex - 1);
     if (this.#isOnQuorum(now, index, term) || this.#isOnQuorum(before, index, term)) return;
     this.check(
@@ -598,7 +598,7 @@ export class ConsensusMonitor {
     }
   }
 
-  /** A machine has applied an entry and hashes to this. */
+  /** Records a machine's state hash after it applied an entry. */
   applied(node: NodeId, index: number, term: number, hash: number): void {
     this.check(
       this.#committed[index] === term,
@@ -608,7 +608,7 @@ export class ConsensusMonitor {
     this.#compareState(node, index, hash);
   }
 
-  /** A configuration was applied: it is the one that was asked for. */
+  /** Checks that an applied configuration is the proposed one. */
   configurationApplied(node: NodeId, index: number, configuration: Configuration): void {
     const last = this.#configurations.at(-1);
     if (last !== undefined && index <= last.index) return;
@@ -643,7 +643,7 @@ export class ConsensusMonitor {
     if (learners.length > (last?.learners.length ?? 0)) this.#totals.learnersAdded += 1;
   }
 
-  /** A machine was handed an entry that is not the next one. */
+  /** Reports an entry applied out of sequence. */
   applicationGap(node: NodeId, index: number, after: number): void {
     this.check(false, "applied-in-order", () => `${node.slice(0, 4)} was to apply entry ${index} after ${after}`);
   }

@@ -1,4 +1,4 @@
-/** One place of a planted bug: this exact text, which stands in the file once, becomes that. */
+/** A text replacement for a planted bug. The original text must occur exactly once in the file. */
 export interface Patch {
   /** Below `packages/consensus-raft/src`. */
   readonly file: string;
@@ -6,12 +6,12 @@ export interface Patch {
   readonly replacement: string;
 }
 
-/** A bug that others have shipped, planted into the production path at its own line. */
+/** A bug known from other implementations, patched into the production code. */
 export interface Mutation {
   readonly number: number;
   readonly title: string;
   readonly origin: string;
-  /** The promises that it breaks: a run that fails for anything else has not found it. */
+  /** The invariants it violates. Other failures do not count as detection. */
   readonly breaks: readonly string[];
   readonly patches: readonly Patch[];
 }
@@ -34,8 +34,8 @@ export const mutations: readonly Mutation[] = [
   },
   {
     number: 2,
-    // What was appended before the election is flushed by then: the own vote counts once it is durable, and writes are in order.
-    // What a new leader can take for flushed too early is what it appends itself.
+    // Entries from before the election are already flushed: a candidate's own vote counts only once durable, and writes
+    // are ordered. So a new leader can only count its own appends as flushed too early.
     title: "the tail is taken for flushed when an election is won",
     origin: "openraft#2118",
     breaks: ["durable-is-durable", "committed-on-quorum"],
@@ -246,7 +246,7 @@ export const mutations: readonly Mutation[] = [
   },
 ];
 
-/** Plants one place of a bug. Throws where its text does not stand in the source exactly once. */
+/** Applies one patch. Throws unless its text occurs exactly once in the source. */
 export function plant(source: string, patch: Patch): string {
   const parts = source.split(patch.text);
   if (parts.length !== 2)

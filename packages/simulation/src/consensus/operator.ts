@@ -116,7 +116,7 @@ export class Operator {
     }
   }
 
-  /** A disk that is damaged and that nobody refills, because its replica is no member, is replaced. */
+  /** Replaces the damaged disk of a non-member, which no leader would refill. */
   #discard(replica: SimulatedReplica): void {
     const configuration = this.settled();
     if (configuration === undefined || !replica.isRunning) return;

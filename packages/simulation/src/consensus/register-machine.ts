@@ -10,7 +10,7 @@ import type {
 import type { RaftCodec } from "@revoada/consensus-raft";
 import { applyCall, emptyValue, type Call } from "../linearizability/operation.ts";
 
-/** What goes through the log: one call of one client on one register. */
+/** A log command: one client call on one register. */
 export interface RegisterCommand {
   readonly id: number;
   readonly key: string;
@@ -71,11 +71,11 @@ export class Registers {
   readonly #values = new Map<string, string>();
   /** Operation id → index at which it took effect. */
   readonly applied: Map<number, number> = new Map();
-  /** What the log asks a durable machine to keep beside them. */
+  /** Data that the log stores with a durable machine's state. */
   readonly #annex = new Map<string, KeptRecord>();
   #hash = 0;
 
-  /** Equal for equal states, and kept up to date change by change. */
+  /** An incrementally maintained hash of the state. */
   get hash(): number {
     return this.#hash;
   }
@@ -173,7 +173,7 @@ export class MachineDisk {
   #flushed: Saved = { registers: new Registers(), position: nothing };
   #latest: Saved = this.#flushed;
 
-  /** What the next process finds. */
+  /** Returns the state that a restarted process sees. */
   load(): Saved {
     return { registers: this.#flushed.registers.copy(), position: this.#flushed.position };
   }
@@ -192,7 +192,7 @@ export class MachineDisk {
     this.#latest = this.#flushed;
   }
 
-  /** Ends the process: what was not flushed is kept or lost, whole transactions at a time. */
+  /** Simulates a crash. Each unflushed transaction is kept or lost as a whole. */
   crash(keepsUnflushed: boolean): void {
     if (keepsUnflushed) this.flush();
     else this.#latest = this.#flushed;
@@ -201,14 +201,14 @@ export class MachineDisk {
 
 /** Hooks between a state machine and the simulation. */
 export interface MachineDependencies {
-  /** Where its state survives restarts; undefined for a machine that does not. */
+  /** Durable storage, or undefined for a volatile machine. */
   readonly disk: MachineDisk | undefined;
   /** How long applying takes now; undefined for an answer in the same turn. */
   applyDelayMs(): number | undefined;
   /** Between two chunks of a snapshot. */
   chunkDelayMs(): number | undefined;
   wait(delayMs: number): Promise<void>;
-  /** An entry came that is not the one after `position`. */
+  /** Called for an entry that does not directly follow `position`. */
   onGap(index: number, position: number): void;
   onApplied(entry: AppliedEntry<RegisterCommand>, hash: number): void;
   onRestored(position: MachinePosition, hash: number): void;
@@ -219,7 +219,7 @@ const chunkBytes = 512;
 type Entries = readonly AppliedEntry<RegisterCommand>[];
 type Results = readonly (string | undefined)[];
 
-/** A machine of registers whose every step is told to the world. */
+/** A register state machine that reports every step to the world. */
 export class RegisterMachine implements AnnexStateMachine<RegisterCommand, string> {
   readonly durable: boolean;
   readonly keepsAnnex = true;

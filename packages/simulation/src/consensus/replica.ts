@@ -37,7 +37,7 @@ import type { Setup } from "./setup.ts";
 import type { ConsensusTotals } from "./totals.ts";
 import { watchedLog } from "./watched-log.ts";
 
-/** What the replicas of one run share. */
+/** State shared by the replicas of one run. */
 export interface ReplicaWorld {
   readonly clock: VirtualClock;
   readonly network: MemoryNetwork;
@@ -85,17 +85,17 @@ const unwatchedMachine: MachineDependencies = {
 };
 const timerSlackMs = 1e-6;
 
-/** A host that can be suspended as a laptop is: its monotonic clock stands still meanwhile, its wall clock goes on. */
+/** A host that can be suspended like a laptop: the monotonic clock stops while the wall clock advances. */
 interface SuspendableHost extends VirtualHost {
   suspend(durationMs: number): void;
 }
 
-/** One life of a process. */
+/** One incarnation of a process. */
 interface Life {
   readonly host: SuspendableHost;
   readonly consensus: Consensus<RegisterCommand, string>;
   readonly machine: RegisterMachine;
-  /** The same log, where its clients may open sessions. */
+  /** The same log, if it supports client sessions. */
   readonly sessions: SessionedConsensus<RegisterCommand, string> | undefined;
 }
 
@@ -152,12 +152,11 @@ export class SimulatedReplica {
     return this.#life !== undefined;
   }
 
-  /** Where the configuration stands that this replica follows, or followed when it ended. */
+  /** Log index of this replica's current configuration, or of its last one if it has stopped. */
   get configurationIndex(): number {
     return this.#life?.consensus.status().configurationIndex ?? this.#lastConfigurationIndex;
   }
 
-  /** It takes part. */
   get isRunning(): boolean {
     return this.#running;
   }
@@ -206,7 +205,7 @@ export class SimulatedReplica {
     });
   }
 
-  /** Calls `strike` right before the next sync, when what was written is not durable yet. */
+  /** Calls `strike` just before the next sync, while writes are not yet durable. */
   atNextSync(strike: () => void): void {
     this.#atNextWrite = strike;
   }
@@ -225,12 +224,12 @@ export class SimulatedReplica {
     };
   }
 
-  /** Syncs take up to so much longer. */
+  /** Delays each sync by up to the given time. */
   slowDown(slowMs: number): void {
     this.#slowMs = slowMs;
   }
 
-  /** Makes the log, so that its store id is known before anybody is founded with it. */
+  /** Creates the log, so that its store id is known before the group is founded. */
   async prepare(): Promise<StoreId> {
     const log = walLogStore({ disk: this.#disk, directory: "wal", random: this.#random.fork("first") });
     const { storeId } = await log.open();
@@ -422,7 +421,7 @@ export class SimulatedReplica {
     };
   }
 
-  /** Tells the world who runs, whenever anything of this host does. */
+  /** Wraps the host so that the world attributes its callbacks to this replica. */
   #watchedHost(host: VirtualHost, who: SimulatedReplica | "copy" = this): SuspendableHost {
     const entered = (callback: () => void) => (): void => {
       this.#world.entered(who);
@@ -443,7 +442,7 @@ export class SimulatedReplica {
         return nowMs < frozen.untilMs ? frozen.atMs : nowMs - suspendedMs;
       },
       wallMs: () => host.wallMs(),
-      // A clock that was suspended differs from the world's by a fraction that is rounded off: a timer must not come before its time.
+      // After a suspend the clock differs from the world's by a rounding error, which must not make timers fire early.
       schedule: (delayMs, callback) =>
         host.schedule(suspendedMs > 0 && delayMs > 0 ? delayMs + timerSlackMs : delayMs, entered(callback)),
       input: (delayMs, callback) => host.input(delayMs, entered(callback)),
@@ -465,7 +464,7 @@ export class SimulatedReplica {
     this.#ended();
   }
 
-  /** Ends the process in order. */
+  /** Stops the process gracefully. */
   async stop(): Promise<void> {
     const life = this.#life;
     if (life === undefined || !this.#running) return;
@@ -501,7 +500,7 @@ export class SimulatedReplica {
     this.damage = "wiped";
   }
 
-  /** Settles as `work` does; where the process dies meanwhile, it rejects as for a client that lost its connection. */
+  /** Returns the result of `work`, or rejects like a lost connection if the process dies first. */
   whileUp<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const end = (error: ProcessDiedError): void => reject(error);
@@ -545,7 +544,7 @@ export class SimulatedReplica {
       ended = true;
       host.stop();
       network.down(this.id, copyPort);
-      // What it did may have cost the original its place: then that one starts again, and is refilled.
+      // The clone may have displaced the original, which then restarts and is refilled.
       this.damage = "flipped";
       this.settleDamage();
     };

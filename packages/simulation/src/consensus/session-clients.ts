@@ -26,7 +26,7 @@ function processDied(): ProcessDiedError {
   return new ProcessDiedError("the process died");
 }
 
-/** Proposes through sessions: what is sent again must take effect once. */
+/** Clients that propose through sessions. A retried command must take effect once. */
 export class SessionClients {
   readonly #dependencies: SessionDependencies;
   /** A session ends with the process that opened it. */

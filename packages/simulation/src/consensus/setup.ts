@@ -5,7 +5,7 @@ import { chooseKinds, faultKindsFor, type FaultKind } from "./faults.ts";
 /** The parameters drawn from a seed. */
 export interface Setup {
   readonly nodes: number;
-  /** How many of them found the group; the others wait to be let in. */
+  /** Number of founding nodes. The others are added later. */
   readonly founders: number;
   readonly electionTimeoutMs: number;
   readonly chaosMs: number;
@@ -25,13 +25,13 @@ export interface Setup {
   readonly operations: number;
   /** Share of local linearizable reads among the operations. */
   readonly readShare: number;
-  /** Clients prefer a node that believes to lead. */
+  /** Clients prefer a node that claims to be the leader. */
   readonly leaderBias: number;
   /** Clients read from each new leader immediately. */
   readonly eagerReaders: boolean;
   /** The operator reconfigures through each new leader immediately. */
   readonly hastyOperator: boolean;
-  /** What the group is healed from. */
+  /** The state from which healing starts. */
   readonly healsFrom: "anything" | "half-heard-leader" | "unsettled-leaders";
   readonly limits: Readonly<Record<string, number>>;
   /** Tables that are small enough for sessions to expire; undefined for a log without sessions. */
@@ -46,10 +46,10 @@ export interface SetupOptions {
 /** How many kinds of fault a run must have seen. */
 export const leastFaultKinds = 5;
 
-/** What is left of each run for healing and for judging. */
+/** Time reserved in each run for healing and final checks. */
 const healMs = 14_000;
 
-/** Draws a setup: each seed tries a random subset of faults, of a size and at timings of its own (swarm testing). */
+/** Draws a setup. Each seed gets a random subset of faults, a size and timings (swarm testing). */
 export function drawSetup(random: SeededRandom, options: SetupOptions = {}): Setup {
   const nodes = options.nodes ?? random.pick([1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7]);
   const minutes = options.minutes ?? 1;
@@ -66,7 +66,7 @@ export function drawSetup(random: SeededRandom, options: SetupOptions = {}): Set
     electionTimeoutMs,
     chaosMs,
     kinds,
-    // A pair loses its quorum with either of the two, so that it bears less.
+    // Two nodes lose their quorum if either fails, so they tolerate fewer faults.
     faults: Math.round((nodes === 2 ? 8 + random.below(6) : 14 + random.below(14)) * minutes),
     latencyMs: random.pick([0.2, 1, 5, electionTimeoutMs / 12]),
     syncMs: random.pick([0.2, 1, 4, electionTimeoutMs / 6]),
@@ -91,7 +91,7 @@ export function drawSetup(random: SeededRandom, options: SetupOptions = {}): Set
   return { ...setup, ...bearable(setup) };
 }
 
-/** What an entry takes of a message, about. */
+/** Approximate size of an entry in a message. */
 const entryBytes = 64;
 
 /**
@@ -109,7 +109,7 @@ function bearable({ limits, latencyMs, syncMs, chaosMs, operations }: Setup): Pi
 function drawSessions(random: SeededRandom): SessionLimits | undefined {
   if (!random.chance(0.35)) return undefined;
   const [maxInFlight, maxResultBytes] = [random.pick([1, 2, 16]), random.pick([64, 4096])];
-  // One window of largest results is the least.
+  // The minimum is one window of maximum-size results.
   const maxBytes = 64 + maxInFlight * (maxResultBytes + 40);
   return {
     maxSessions: random.pick([3, 6, 20]),
@@ -119,7 +119,7 @@ function drawSessions(random: SeededRandom): SessionLimits | undefined {
   };
 }
 
-/** Bounds that are tiny or large, so that every path around them is taken. */
+/** Draws tiny or large limits, to cover the paths on both sides of each. */
 function drawLimits(random: SeededRandom, electionTimeoutMs: number): Readonly<Record<string, number>> {
   return {
     maxMessageBytes: random.pick([64, 1024, 1024 * 1024]),

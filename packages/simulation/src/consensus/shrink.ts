@@ -1,7 +1,7 @@
 export interface ShrinkOptions {
-  /** How often `fails` may be asked; 200 unless told. */
+  /** Maximum number of calls to `fails`. Default: 200. */
   readonly attempts?: number;
-  /** Asked before each attempt: true ends the search, with what it has. */
+  /** Called before each attempt. True ends the search with the best result so far. */
   readonly isLate?: () => boolean;
 }
 
@@ -11,8 +11,9 @@ export interface Shrunk {
 }
 
 /**
- * Finds a small part of `events` for which `fails` still holds: delta debugging (Zeller and Hildebrandt, *Simplifying and isolating
- * failure-inducing input*, 2002). What comes back fails, and where the search ran to its end, no single event of it can be left out.
+ * Finds a small subset of `events` for which `fails` still holds, by delta debugging (Zeller and Hildebrandt,
+ * *Simplifying and isolating failure-inducing input*, 2002). The result always fails. If the search completed, no
+ * single event can be removed from it.
  */
 export async function shrinkEvents(
   events: readonly number[],

@@ -2,7 +2,7 @@ import type { LogBase, LogBatch, LogIndex, HardState, NodeId } from "@revoada/fa
 import type { WalLogStore } from "@revoada/consensus-raft";
 import type { ConsensusMonitor } from "./monitor.ts";
 
-/** The same log store, telling the monitor what is durable in it as soon as it is. */
+/** Wraps a log store to report writes to the monitor as they become durable. */
 export function watchedLog(inner: WalLogStore, node: NodeId, monitor: ConsensusMonitor): WalLogStore {
   const watched: Partial<WalLogStore> = {
     async open() {

@@ -31,13 +31,13 @@ export interface ConsensusRunResult {
   readonly totals: ConsensusTotals;
   readonly virtualMs: number;
   readonly faultKinds: number;
-  /** What was planned, a line for each event; its place is its number. */
+  /** One line per planned event, indexed by event number. */
   readonly plan: readonly string[];
   /** The violated invariant, if any. */
   readonly violation?: { readonly invariant: string; readonly message: string; readonly latest: readonly string[] };
 }
 
-/** One run from one seed: chaos while clients work, then healing, then judgement. Never throws for a broken invariant. */
+/** Runs one seed: injects faults under load, heals, and checks the results. Violations are returned, not thrown. */
 export async function runConsensusSeed(options: ConsensusRunOptions): Promise<ConsensusRunResult> {
   const world = new ConsensusWorld(options);
   return await world.run();
@@ -68,7 +68,7 @@ class ConsensusWorld {
   readonly #chaos: Chaos;
   readonly #faults: readonly TimedFault[];
   readonly #batches: readonly Batch[];
-  /** Where each operation stands in the log. */
+  /** The log position of each operation. */
   readonly #placed = new Map<number, number>();
   #current: SimulatedReplica | "copy" | undefined;
   readonly #owners = new WeakMap<WatchedCore, CoreOwner | "copy">();
@@ -268,7 +268,10 @@ class ConsensusWorld {
     );
   }
 
-  /** Acknowledged writes exactly once at the index that was told, refused ones never, unknown ones at most once; on every replica. */
+  /**
+   * Checks on every replica that acknowledged writes apply exactly once at the returned index, refused ones never, and
+   * unknown ones at most once.
+   */
   #judgeWrites(): void {
     const check = this.#monitor.check.bind(this.#monitor);
     const members = this.#replicas.filter((replica) => this.#isMember(replica));

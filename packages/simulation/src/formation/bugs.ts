@@ -1,6 +1,6 @@
 import type { Patch } from "../consensus/mutations.ts";
 
-/** A bug that is planted at its own line, to see that the world finds it. */
+/** A source patch that the simulator must detect. */
 export interface FormationBug {
   readonly number: number;
   readonly title: string;

@@ -25,7 +25,7 @@ const blows = [
 
 type Blow = (typeof blows)[number];
 
-/** Something that is to happen at a time. */
+/** A scheduled action. */
 interface Planned {
   readonly atMs: number;
   readonly happens: () => void;
@@ -44,7 +44,7 @@ export class Chaos {
     this.#random = random;
   }
 
-  /** What is due at this moment. */
+  /** Injects the faults that are due. */
   strike(): void {
     const { nowMs } = this.#world;
     const due = this.#planned.filter(({ atMs }) => atMs <= nowMs);

@@ -15,7 +15,7 @@ export class Judge {
     return this.#inForce();
   }
 
-  /** What must hold at every moment. */
+  /** Checks the invariants that must always hold. */
   observed(formation: Formation, most: number): void {
     const voters = replicasOf(formation, "voter");
     require(voters.length % 2 === 1, "odd-voters", () => `${voters.length} voters`);
@@ -51,7 +51,7 @@ export class Judge {
     const isPlain = this.#topology.mayVote === undefined && eligible.length >= quorumSize;
     require(!isPlain || voters.length === quorumSize, "whole-quorum", () => `${voters.length} of ${quorumSize} voters`);
     const holders = new Map(eligible.flatMap(([id, { role }]) => (role === undefined ? [] : [[id, role] as const])));
-    // An arbiter of an earlier shape gives its vote away before it can be a master, and nobody may be there to take it.
+    // An arbiter of an earlier shape must hand over its vote to become a master, and there may be no node to take it.
     const isKept = switched && eligible.length === voters.length && [...holders.values()].includes("arbiter");
     const isJudged = eligible.length >= this.#topology.minNodes && !isKept;
     const violations = isJudged ? this.#topology.validate(holders) : [];
@@ -59,7 +59,7 @@ export class Judge {
     if (this.#topology.mayVote === undefined) this.#checkPlaces(observation, quorumSize);
   }
 
-  /** Zones are even, spares are hot, and an upgrade that can be finished is. */
+  /** Checks that zones are balanced, spares are hot, and feasible upgrades are complete. */
   #checkPlaces({ formation, view, strategy }: Observation, quorumSize: number): void {
     const limits = reactorLimits(strategy);
     const version = (id: NodeId): string => view.members.get(id)?.keys.get(memberKeys.version) ?? "";

@@ -49,7 +49,7 @@ export interface LoopParts {
   readonly machines: readonly SimulatedMachine[];
   /** The active declaration. */
   readonly declaration: () => ClusterDeclaration;
-  /** What is declared has changed. */
+  /** Called when the declaration changes. */
   readonly switched: (verb: Transition["verb"] | undefined, before: Formation, after: Formation) => void;
   readonly totals: FormationTotals;
   /** Called after each significant entry. It may kill the leader. */
@@ -67,9 +67,9 @@ export class LeaderLoop {
   readonly #promises = new ReactorPromises();
   readonly #decisions: ShiftDecision[] = [];
   readonly #replication = new ReplicationObserver();
-  /** Since when the leader of now has had a quorum. */
+  /** When the current leader gained its quorum. */
   quorumSinceMs = 0;
-  /** In which term the formation's voters were decided last. */
+  /** The term of the last voter change. */
   #votersTerm = -1;
   #jointTerm = -1;
 
@@ -85,7 +85,7 @@ export class LeaderLoop {
     this.#switches = new SwitchWatch({ monotonicMs: () => this.#nowMs }, inForce);
   }
 
-  /** As in production, another topology has another reactor. */
+  /** As in production, each topology gets its own reactor. */
   #reactor(): TopologyReactor {
     const { topology } = this.#parts.declaration();
     if (this.#made?.topology !== topology) this.#made = { topology, reactor: topologyReactor({ topology }) };
@@ -96,12 +96,12 @@ export class LeaderLoop {
     for (let round = 0; round < maxActionsPerTick; round += 1) if (!this.#round(leader, nowMs)) return;
   }
 
-  /** Commits an order, or what an operator's command comes to. False if it was refused or not taken in. */
+  /** Commits an order, or the transitions of an operator's command. Returns false if refused or not committed. */
   order(leader: SimulatedMachine, nowMs: number, transitions: readonly Transition[]): boolean {
     return this.#commit(leader, nowMs, { kind: "order", transitions, reason: "an operator", inputs: {} });
   }
 
-  /** What the leader sees. */
+  /** The leader's view of the cluster. */
   observation(leader: SimulatedMachine, nowMs: number): Observation {
     const { log } = this.#parts;
     const { strategy } = this.#parts.declaration();
@@ -262,7 +262,7 @@ export class LeaderLoop {
     if (kind === "forget" && inputs["state"] === "failed") totals.forgotten += 1;
   }
 
-  /** What the leader's log would tell of its replicas. */
+  /** The replication status that the leader's log would report. */
   #status(leader: SimulatedMachine, nowMs: number): ReplicationStatus {
     const { log, machines } = this.#parts;
     const progress = new Map(
@@ -281,7 +281,7 @@ export class LeaderLoop {
   }
 }
 
-/** The leader's clock is as wrong as clocks are. */
+/** The leader's wall clock, including its skew. */
 function wallMs({ skewMs }: SimulatedMachine, nowMs: number): number {
   return 1_000_000_000 + nowMs + skewMs;
 }

@@ -36,15 +36,15 @@ export class SimulatedMachine {
   incarnation = 0;
   version = "1.0";
   isUp = false;
-  /** It was let into the formation, and has not left. */
+  /** True if it was admitted to the formation and has not left. */
   isMember = false;
   stalledUntilMs = 0;
   downSinceMs = 0;
-  /** Machines hear each other within one island. */
+  /** Network partition. Only machines on the same island can communicate. */
   island = 0;
-  /** Its replica takes nothing in. */
+  /** True while its replica accepts no entries. */
   isSlow = false;
-  /** How far its copy of the log is. */
+  /** Its match index. */
   match = 0;
 
   constructor(zone: string, random: SeededRandom) {
@@ -78,7 +78,7 @@ export class SimulatedMachine {
     this.match = 0;
   }
 
-  /** True if it does anything at this moment. */
+  /** True if it is currently running. */
   acts(nowMs: number): boolean {
     return this.isUp && nowMs >= this.stalledUntilMs;
   }
@@ -93,7 +93,7 @@ export class SimulatedMachine {
     for (const sight of this.#seen.values()) sight.heardMs = this.stalledUntilMs;
   }
 
-  /** Hears of another, or does not. */
+  /** Updates this machine's view of a peer. */
   listen(other: SimulatedMachine, nowMs: number, detection: Detection): void {
     const sight = this.#seen.get(other.id);
     if (this.reaches(other, nowMs)) {
@@ -127,7 +127,7 @@ export class SimulatedMachine {
     return nowMs - (this.#seen.get(id)?.heardMs ?? nowMs);
   }
 
-  /** Everybody as this machine sees them, itself included. */
+  /** This machine's view of all members, including itself. */
   members(nowMs: number): ReadonlyMap<NodeId, Member> {
     const members = new Map<NodeId, Member>();
     const own: Sight = { ...this.#own(), status: "alive", evidence: "silent", sinceMs: 0, heardMs: nowMs };

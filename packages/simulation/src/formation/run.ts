@@ -22,7 +22,10 @@ export interface FormationRunResult {
   readonly violation?: { readonly invariant: string; readonly message: string; readonly latest: readonly string[] };
 }
 
-/** One run from one seed: found, break things, heal, and see that the shape stands again. Never throws for a broken promise. */
+/**
+ * Runs one seed: forms a cluster, injects faults, heals, and checks that the shape recovers. Violations are returned,
+ * not thrown.
+ */
 export function runFormationSeed({ seed, chaosMs = 60_000 }: FormationRunOptions): FormationRunResult {
   const totals = noFormationTotals();
   const world = new FormationWorld(seed, seededRandom(seed), totals);

@@ -10,14 +10,14 @@ import {
 import type { SeededRandom } from "@revoada/fabric/memory";
 import { cluster3mnw, meshAllPeers, pair, phalanx, quorum, quorum3m, solo } from "@revoada/topology";
 
-/** What a seed is about: a declaration, and the nodes that it is for. */
+/** The declaration and nodes of one seed. */
 export interface Scenario {
   readonly declaration: ClusterDeclaration;
-  /** Where each node stands; the first founds the cluster. 1 to 9. */
+  /** The zone of each of the 1 to 9 nodes. The first node founds the cluster. */
   readonly zones: readonly string[];
 }
 
-/** The topologies, by turns, with the number of voters that goes with each. */
+/** The topologies to cycle through, each with its number of voters. */
 export const shapes: readonly (() => { readonly topology: TopologyStrategy; readonly voters: number })[] = [
   () => ({ topology: solo(), voters: 1 }),
   () => ({ topology: pair({ minNodes: 3 }), voters: 3 }),
@@ -34,7 +34,7 @@ function regions(shares: Readonly<Record<string, string>>): TopologyStrategy {
   return threeRegions({ name: "@example/three-regions", parameters: new Map(Object.entries(shares)) });
 }
 
-/** Every topology with every number of nodes from 1 to 9, by turns; the rest is drawn. */
+/** Cycles through every topology at 1 to 9 nodes. Other parameters are random. */
 export function scenarioOf(seed: number, random: SeededRandom): Scenario {
   const { topology, voters } = (shapes[seed % shapes.length] as (typeof shapes)[number])();
   const nodes = 1 + (Math.floor(seed / shapes.length) % 9);

@@ -24,8 +24,8 @@ import { require } from "../violation.ts";
 import type { SimulatedMachine } from "./machine.ts";
 
 /**
- * The log of the world, reduced to what a formation depends on: who may commit, how far each copy is, and which configuration is in force.
- * What is committed goes through the production machine.
+ * A minimal model of the log: commit quorums, replica progress and the active configuration. Committed commands are
+ * applied by the production state machine.
  */
 export class SharedLog {
   readonly machine: ClusterMachine;
@@ -36,13 +36,13 @@ export class SharedLog {
   /** The archived segments, in order. */
   readonly archives: Uint8Array[] = [];
   readonly #archiver: ChainArchiver;
-  /** The token that lets everybody in. */
+  /** The join token used by all nodes. */
   readonly tokenId: string;
   readonly #genesis: Genesis;
   readonly #machines: readonly SimulatedMachine[];
   configuration: Configuration;
   term = 1 as Term;
-  /** Entries of clients and of the formation alike. */
+  /** Counts both client and formation entries. */
   commitIndex = 1;
   #index = 0;
 
@@ -97,7 +97,7 @@ export class SharedLog {
     });
   }
 
-  /** True if a leader hears majorities, whether or not they keep up. */
+  /** True if a leader can reach the required majorities, even if they lag. */
   hears(leader: SimulatedMachine, nowMs: number): boolean {
     return this.#majorities().every((voters) => {
       const heard = this.#present(voters).filter((voter) => voter === leader || leader.reaches(voter, nowMs));
@@ -110,14 +110,14 @@ export class SharedLog {
     return this.#present(this.#majorities().flat());
   }
 
-  /** Commits a command; false, and nothing happened, where no majority takes it in. */
+  /** Commits a command. Returns false, with no effect, if no majority accepts it. */
   commit(leader: SimulatedMachine, nowMs: number, kind: CommandKind, body: Uint8Array): boolean {
     if (!this.#append(leader, nowMs)) return false;
     this.#apply({ kind: "command", command: sealEnvelope(kind, body) });
     return true;
   }
 
-  /** One entry of a joint change. Both majorities must take it in. */
+  /** Commits one entry of a joint change, which needs both majorities. */
   configure(leader: SimulatedMachine, nowMs: number, configuration: Configuration): boolean {
     const before = this.configuration;
     this.configuration = configuration;
@@ -129,7 +129,7 @@ export class SharedLog {
     return true;
   }
 
-  /** Entries of clients. */
+  /** Commits client entries. */
   work(leader: SimulatedMachine, nowMs: number, entries: number): void {
     if (!this.canCommit(leader, nowMs)) return;
     const before = this.commitIndex;
@@ -138,7 +138,7 @@ export class SharedLog {
       if (machine.match === before && this.#keepsUp(machine, leader, nowMs)) machine.match = this.commitIndex;
   }
 
-  /** Copies that are behind take in what they can. */
+  /** Advances lagging replicas as far as possible. */
   catchUp(leader: SimulatedMachine, nowMs: number, entries: number): void {
     for (const machine of this.#machines)
       if (this.#keepsUp(machine, leader, nowMs)) machine.match = Math.min(this.commitIndex, machine.match + entries);
@@ -211,7 +211,7 @@ export class SharedLog {
       `entry ${this.#index} is answered otherwise where nothing was dropped`);
   }
 
-  /** A configuration that is about to be in force is the formation's, at the generation that it carries. */
+  /** Checks that a new configuration matches the formation at its generation. */
   checkFollows(configuration: Configuration): void {
     const { formation } = this.state;
     const text = (replicas: readonly ReplicaId[]): string =>

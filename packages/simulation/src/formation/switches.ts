@@ -60,7 +60,7 @@ export class Switches {
     return { verb: "declare", node: node as NodeId, declaration: declaration.encode(), withinMs };
   }
 
-  /** What was declared changed from one to the other. */
+  /** Records a change of declaration. */
   changed(
     verb: Transition["verb"] | undefined,
     before: Formation,
@@ -122,7 +122,7 @@ export class Switches {
   }
 }
 
-/** The strategy with so many seats. */
+/** The strategy with the given number of voters. */
 function withVoters(strategy: FabricStrategy, voters: number): FabricStrategy {
   const { autopilot } = strategy;
   const consensus = { ...strategy.consensus, quorumSize: voters } as FabricStrategy["consensus"];

@@ -27,13 +27,13 @@ import type { FormationTotals } from "./totals.ts";
 const stepMs = 100;
 /** Entries that clients write in a step. */
 const workPerStep = 20;
-/** Entries that a copy which is behind takes in within a step. */
+/** Entries that a lagging replica catches up per step. */
 const catchUpPerStep = 400;
 /** Longer than an election with its timeouts. */
 const electionMs = 400;
-/** How long a healed formation may take to come to rest. */
+/** Deadline for a healed formation to converge. */
 const healWithinMs = 180_000;
-/** Rest: nothing was decided for this long. */
+/** The formation has converged after this long without a decision. */
 const quietMs = 30_000;
 
 /** The machines, their log and the current leader. */
@@ -58,7 +58,7 @@ export class FormationWorld {
   leader: SimulatedMachine | undefined;
   #leaderlessSinceMs = 0;
   #lastTickMs = 0;
-  /** What happens right after the leader has committed that many entries more. */
+  /** A fault to inject after the leader has committed a number of further entries. */
   #strike: { readonly happens: () => void; entries: number } | undefined;
 
   constructor(seed: number, random: SeededRandom, totals: FormationTotals) {
@@ -105,7 +105,7 @@ export class FormationWorld {
     this.#chaos = new Chaos(this, random.fork("chaos"));
   }
 
-  /** Everybody comes, one after the other or all at once. */
+  /** Joins all nodes, sequentially or all at once. */
   found(): void {
     for (const machine of this.machines.slice(1)) {
       machine.start(this.nowMs);
@@ -115,7 +115,7 @@ export class FormationWorld {
     this.pass(5000);
   }
 
-  /** Breaks things for a while. */
+  /** Injects faults for the given time. */
   chaos(forMs: number): void {
     const endMs = this.nowMs + forMs;
     while (this.nowMs < endMs) {
@@ -125,7 +125,7 @@ export class FormationWorld {
     }
   }
 
-  /** Nothing breaks any more: within its bound the formation is whole, and stays as it is. */
+  /** Stops the faults and checks that the formation converges in time and stays stable. */
   heal(): void {
     this.#chaos.end();
     const endMs = this.nowMs + healWithinMs;
@@ -169,7 +169,7 @@ export class FormationWorld {
     this.trace.record(this.nowMs, node.slice(0, 6), event);
   }
 
-  /** Lets time pass, step by step. */
+  /** Advances time in steps. */
   pass(forMs: number): void {
     const endMs = this.nowMs + forMs;
     while (this.nowMs < endMs) {
@@ -197,7 +197,7 @@ export class FormationWorld {
     return this.#loop.order(leader, this.nowMs, transitions);
   }
 
-  /** True if a majority of seats would still be held by living nodes that may go on, if this one gave its own up. */
+  /** True if live, eligible nodes would still hold a majority of seats after this node gave up its own. */
   hasHeir(id: NodeId): boolean {
     const nodes = [...this.log.state.formation.nodes];
     const seats = nodes.filter(([, { replica }]) => replica === "voter").length;
@@ -216,7 +216,7 @@ export class FormationWorld {
     return this.#switches.inForce(this.log.state.formation);
   }
 
-  /** An operator has the cluster be of another shape. */
+  /** Switches the declaration, as an operator would. */
   #declare(): void {
     const transition = this.#switches.next(this.log.state.formation);
     if (transition !== undefined && this.order([transition])) this.note("operator", "declares another shape");
@@ -226,7 +226,7 @@ export class FormationWorld {
     return machine.isMember && machine.isUp && !this.log.state.formation.nodes.has(machine.id);
   }
 
-  /** Lets a machine in through whoever leads. One that was forgotten while it was away comes in anew. */
+  /** Admits a machine through the current leader. A machine that was forgotten while down joins again. */
   #admit(machine: SimulatedMachine): void {
     const { id, storeId, generation, incarnation, zone, version } = machine;
     const admission = { storeId, generation, incarnation, zone, version, tokenId: this.log.tokenId };

@@ -24,7 +24,7 @@ export class Calendar {
     else list.push(happen);
   }
 
-  /** Lets one millisecond pass. */
+  /** Advances time by one millisecond. */
   step(): void {
     this.#nowMs += 1;
     const day = this.#nowMs % horizonMs;

@@ -1,14 +1,14 @@
 import type { SeededRandom } from "@revoada/fabric/memory";
 import { fanOut } from "@revoada/membership-gossip/unstable/core";
 
-/** Rounds until everybody knows; see {@link idealSpread}. */
+/** Rounds until all nodes are informed; see {@link idealSpread}. */
 export function idealRounds(nodes: number, loss: number, random: SeededRandom): number {
   return idealSpread(nodes, loss, random).length;
 }
 
 /**
- * The share of those who know after each round until everybody does, in the model that theory reasons about: rounds are in step, each node speaks with `fanOut` others
- * drawn at random, both tell the other what they know, and each of the two messages is lost by itself.
+ * The share of informed nodes after each round in the theoretical push-pull model: rounds are synchronous, each node
+ * contacts `fanOut` random peers, and each of the two messages is lost independently.
  */
 export function idealSpread(nodes: number, loss: number, random: SeededRandom): readonly number[] {
   const shares: number[] = [];

@@ -12,7 +12,7 @@ import type { GossipWorld } from "./world.ts";
 /** The duration of the two port probes. */
 const knocksMs = 60;
 
-/** One node of a world: the production core, and around it what the production driver does, on the world's time. */
+/** A simulated node: the production core with a model of the production driver, on virtual time. */
 export class GossipNode {
   readonly number: number;
   readonly id: NodeId;
@@ -66,7 +66,7 @@ export class GossipNode {
     this.#world.calendar.after(phaseMs, () => this.#round());
   }
 
-  /** The event loop stands still: what arrives waits, and the first timer afterwards runs before any of it is read. */
+  /** Stalls the event loop. Incoming frames queue up, and the first timer afterwards fires before they are read. */
   stall(durationMs: number): void {
     this.#inbox ??= [];
     this.#world.calendar.after(durationMs, () => this.#wake());
@@ -78,7 +78,7 @@ export class GossipNode {
     if (!this.isUp) return;
     let draining = this.core.tick(this.now());
     this.#perform();
-    // A hundred of those that wait are read in each turn.
+    // Each turn reads 100 queued frames.
     for (let turn = 0; inbox.length > 0 || draining; turn++) {
       this.#received = false;
       for (const happen of inbox.splice(0, 100)) happen();
@@ -86,7 +86,7 @@ export class GossipNode {
     }
   }
 
-  /** What arrives here, now or once the event loop goes on. */
+  /** Delivers a frame now, or when the event loop resumes. */
   deliver(happen: () => void): void {
     if (!this.isUp) return;
     if (this.#inbox === undefined) {

@@ -5,20 +5,20 @@ import type { GossipTotals } from "./totals.ts";
 import { fairWeather, GossipWorld, type GossipWorldOptions } from "./world.ts";
 
 export interface GossipRunOptions extends GossipWorldOptions {
-  /** Shares of frames that are lost while it is measured how news spreads; 0, 0.1 and 0.3 by default. */
+  /** Frame loss rates at which dissemination is measured. Default: 0, 0.1 and 0.3. */
   readonly losses?: readonly number[];
-  /** How many keys are set at each of them; 5 by default. */
+  /** Keys set per loss rate. Default: 5. */
   readonly keys?: number;
   /** Measure only idle traffic and dissemination. */
   readonly spreadOnly?: boolean;
 }
 
-/** How news of one key spread while a share of the frames was lost. */
+/** The dissemination of one key at a given loss rate. */
 export interface Spread {
   readonly loss: number;
-  /** Gossip rounds until everybody knew, one for each key. */
+  /** For each key, the gossip rounds until all nodes had it. */
   readonly rounds: readonly number[];
-  /** The same in the model of the theory, as often. */
+  /** The same number of samples from the theoretical model. */
   readonly idealRounds: readonly number[];
   /** Mean share of the nodes that knew, at the end of each tenth of a round. */
   readonly curve: readonly number[];
@@ -26,7 +26,7 @@ export interface Spread {
   readonly idealCurve: readonly number[];
 }
 
-/** Bytes that a node sends in a second where nothing happens. */
+/** Bytes per second sent by an idle node. */
 export interface GossipIdle {
   readonly livenessBytes: number;
   readonly stateBytes: number;
@@ -37,7 +37,7 @@ export interface GossipRunResult {
   readonly nodes: number;
   readonly spreads: readonly Spread[];
   readonly idle: GossipIdle;
-  /** From a kill until everybody living knew, and from the beginning of a silence. */
+  /** Time until all live nodes detected a failure, after a kill and after the start of a silence. */
   readonly closedMs: number | undefined;
   readonly silentMs: number | undefined;
   readonly totals: GossipTotals;
@@ -48,7 +48,7 @@ export interface GossipRunResult {
 
 /** The allowed ratio of mean rounds to the ideal. */
 const idealFactor = 1.5;
-/** How many are cut off at most: as many as share a rack. */
+/** The maximum number of partitioned nodes: one rack. */
 const cutOffMax = 20;
 const heavyWeather = { loss: 0.3, duplication: 0.05, latencyMs: [1, 60] } as const;
 
@@ -56,7 +56,7 @@ export function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length);
 }
 
-/** One key is set somewhere, and it is watched how it spreads. */
+/** Sets one key and tracks its dissemination. */
 function spreadOnce(
   world: GossipWorld,
   serial: number,
@@ -78,13 +78,13 @@ function spreadOnce(
   return { rounds: (world.calendar.nowMs - beganMs) / gossipCadenceMs, curve };
 }
 
-/** Of several that end at one, at different times. */
+/** Averages curves that reach 1 at different times. */
 function meanCurve(curves: readonly (readonly number[])[]): readonly number[] {
   const longest = Math.max(...curves.map(({ length }) => length));
   return Array.from({ length: longest }, (_, step) => mean(curves.map((curve) => curve[step] ?? 1)));
 }
 
-/** A world in which everybody knows everybody, and has for a while. */
+/** A world whose membership has converged and been stable for a while. */
 export function settledWorld(options: GossipWorldOptions, settleMs = 2_000): GossipWorld {
   const world = new GossipWorld(options);
   settle(world, settleMs);
@@ -123,7 +123,7 @@ export function measureSpread(world: GossipWorld, loss: number, keys: number): S
   return { loss, rounds, idealRounds, curve: meanCurve(curves), idealCurve: meanCurve(idealCurves) };
 }
 
-/** What a node sends where nothing happens. */
+/** Measures the traffic of an idle node. */
 export function measureIdle(world: GossipWorld): GossipIdle {
   const before = { ...world.traffic };
   const seconds = 2;
@@ -164,7 +164,7 @@ function stallSome(world: GossipWorld): void {
   require(world.until(() => world.isWhole, 20_000) !== undefined, "a stall heals", () => "somebody is not alive");
 }
 
-/** Some are killed: everybody learns of it, by closed connections; then they come back. */
+/** Kills some nodes, waits until all others detect it from closed connections, then restarts them. */
 function killSome(world: GossipWorld): number {
   const victims = world.random
     .shuffle(world.nodes)
@@ -180,7 +180,7 @@ function killSome(world: GossipWorld): number {
   return tookMs ?? Number.NaN;
 }
 
-/** One falls silent for longer than a suspicion takes: it is evicted, and comes back by itself. */
+/** Silences one node past the suspicion timeout. It must be evicted and then recover unaided. */
 function silenceOne(world: GossipWorld): number {
   const { number } = world.random.pick(world.nodes.slice(1));
   world.stall(number, 5_000);
@@ -239,8 +239,8 @@ function letSomeLeave(world: GossipWorld): void {
 }
 
 /**
- * Runs one world from one seed: idle, news under loss, stalls, kills and restarts, a long silence, a partition, leaving and being back.
- * Whatever it breaks is in the result.
+ * Runs one seed: idle, updates under loss, stalls, kills and restarts, a long silence, a partition, leaving and
+ * rejoining. Violations are returned in the result.
  */
 export function runGossipSeed(options: GossipRunOptions): GossipRunResult {
   const { seed, nodes, losses = [0, 0.1, 0.3], keys = 5 } = options;

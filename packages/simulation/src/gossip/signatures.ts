@@ -18,7 +18,7 @@ interface NotedBytes extends Uint8Array {
   [asFrame]?: Frame;
 }
 
-/** Who signs in a world, and how signatures are checked there. */
+/** The signers and signature verifier of a world. */
 export interface Signatures {
   readonly verifier: SignatureVerifier;
   identity(number: number): Identity;
@@ -36,7 +36,7 @@ export function realSignatures(): Signatures {
   };
 }
 
-/** 64 bytes that depend on every bit of the signer and of the message, in a millionth of a second. */
+/** A 64-byte digest of signer and message that takes about a microsecond. */
 function paperSignature(signer: NodeId, message: Uint8Array): Uint8Array {
   let high = Number.parseInt(signer.slice(0, 8), 16) | 0;
   let low = Number.parseInt(signer.slice(8, 16), 16) | 0;

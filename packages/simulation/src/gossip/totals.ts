@@ -25,7 +25,7 @@ export function noGossipTotals(): GossipTotals {
   return emptyCounts(gossipEvents);
 }
 
-/** Bytes of frames, by what they are for: signs of life, and state. */
+/** Frame bytes by purpose: heartbeats and state. */
 export interface GossipTraffic {
   liveness: number;
   state: number;

@@ -17,7 +17,7 @@ export interface Weather {
   readonly loss: number;
   /** Probability that a one-way frame arrives twice. */
   readonly duplication: number;
-  /** One way, drawn anew for each frame, so that frames overtake each other. */
+  /** One-way latency, drawn per frame so that frames are reordered. */
   readonly latencyMs: readonly [least: number, most: number];
 }
 
@@ -34,7 +34,7 @@ export interface GossipWorldOptions {
   readonly readsEvery?: number;
 }
 
-/** A status that one node came to see of another. */
+/** A status change that one node observed for another. */
 export interface GossipSighting {
   readonly atMs: number;
   readonly observer: number;
@@ -53,9 +53,9 @@ export class GossipWorld {
   readonly traffic: GossipTraffic = { liveness: 0, state: 0 };
   readonly trace: Trace = new Trace();
   readonly nodes: GossipNode[] = [];
-  /** Suspicions and deaths, as they were seen; cleared by whoever reads them. */
+  /** Observed suspicions and deaths. The reader clears them. */
   readonly sightings: GossipSighting[] = [];
-  /** Whom a node itself came to suspect or was told to knock at, and when; cleared by whoever reads them. */
+  /** Timestamped suspicions that a node raised itself or was asked to probe. The reader clears them. */
   readonly accusations: Omit<GossipSighting, "status">[] = [];
   readonly refusals: Map<string, number> = new Map();
   readonly common: Pick<GossipCoreOptions, "verifier" | "clusterId" | "strategy" | "isKnown" | "reader">;
@@ -114,7 +114,7 @@ export class GossipWorld {
     return this.#byId.get(id)?.isUp === true;
   }
 
-  /** True if its process has gone, so that its host answers dials with a refusal. */
+  /** True if its process has exited, so that its host refuses dials. */
   refuses(id: NodeId): boolean {
     return this.#byId.get(id)?.isUp === false;
   }
@@ -127,7 +127,10 @@ export class GossipWorld {
     for (const endMs = this.calendar.nowMs + byMs; this.calendar.nowMs < endMs;) this.calendar.step();
   }
 
-  /** Lets time pass until it is so, looking every `everyMs`. How long that took, or undefined if it was not so in time. */
+  /**
+   * Advances time until the condition holds, checking every `everyMs`. Returns the elapsed time, or undefined on
+   * timeout.
+   */
   until(isSo: () => boolean, withinMs: number, everyMs = 10): number | undefined {
     const beganMs = this.calendar.nowMs;
     while (!isSo()) {
@@ -137,7 +140,7 @@ export class GossipWorld {
     return this.calendar.nowMs - beganMs;
   }
 
-  /** Starts everybody at their own moment of the first cadence. */
+  /** Starts all nodes, staggered over the first gossip interval. */
   startAll(): void {
     for (const node of this.nodes) node.start(1 + this.random.below(this.strategy.gossipCadenceMs));
   }
@@ -197,7 +200,7 @@ export class GossipWorld {
     this.node(number).stall(durationMs);
   }
 
-  /** Nothing gets from one to the other any more. */
+  /** Drops all traffic from one node to the other. */
   cut(from: number, to: number): void {
     this.#cut.add(`${from}>${to}`);
   }
@@ -247,7 +250,7 @@ export class GossipWorld {
     }
   }
 
-  /** A request; where either way is lost nobody ever answers, and where nobody is there neither. */
+  /** Sends a request. It is never answered if either message is lost or the target is down. */
   request(from: GossipNode, peer: NodeId, frame: Uint8Array, answered: (answer: Uint8Array) => void): void {
     const to = this.#byId.get(peer);
     if (to === undefined) return;
@@ -278,12 +281,12 @@ export class GossipWorld {
     this.refusals.set(reason, (this.refusals.get(reason) ?? 0) + 1);
   }
 
-  /** A node has come to suspect another itself, whatever others say. */
+  /** Records a first-hand suspicion. */
   suspected(observer: GossipNode, id: NodeId): void {
     this.accusations.push({ atMs: this.calendar.nowMs, observer: observer.number, member: this.numberOf(id) });
   }
 
-  /** What `observer` sees of `member`. */
+  /** `observer`'s view of `member`. */
   sees(observer: number, member: number): MemberStatus | "unknown" {
     return this.node(observer).core.statusOf(this.node(member).id) ?? "unknown";
   }

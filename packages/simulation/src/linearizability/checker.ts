@@ -1,6 +1,6 @@
 import { applyCall, emptyValue, type Operation } from "./operation.ts";
 
-/** What a check came to. `undecided` says that the budget ran out, which proves nothing. */
+/** The result of a check. `undecided` means that the budget ran out, which proves nothing. */
 export type Verdict =
   | { readonly verdict: "linearizable" }
   | {
@@ -86,7 +86,7 @@ class KeySearch {
   readonly #taken: Taken[] = [];
   #definiteTaken = 0;
   #state: string = emptyValue;
-  /** The deepest point that the search reached, to be shown where there is no order. */
+  /** The deepest point of the search, reported if no linearization exists. */
   #deepest = { taken: -1, stuckAt: [] as readonly Operation[] };
 
   constructor(operations: readonly Operation[], budget: number) {
@@ -104,7 +104,7 @@ class KeySearch {
       moments.push({ at: invokedAt, operation, isCall: true });
       if (respondedAt !== Infinity) moments.push({ at: respondedAt, operation, isCall: false });
     });
-    // At one moment calls come first: what touches may overlap.
+    // At equal times invocations sort first, so operations that touch count as concurrent.
     moments.sort((left, right) => left.at - right.at || Number(right.isCall) - Number(left.isCall));
     const head = { operation: -1, isCall: false } as Mark;
     let last = head;
@@ -122,7 +122,7 @@ class KeySearch {
     let mark = this.#advance();
     while (this.#definiteTaken < this.#definite) {
       if (mark === undefined || !mark.isCall) {
-        // A response that is met says that its operation had to come earlier: one of those before it was taken too soon.
+        // Reaching a response means that its operation had to be linearized earlier, so backtrack.
         this.#noteDeepest();
         const back = this.#backtrack();
         if (back === undefined) return { verdict: "not-linearizable", stuckAt: this.#deepest.stuckAt };
@@ -135,7 +135,7 @@ class KeySearch {
     return undefined;
   }
 
-  /** Takes all that can be taken without a choice, and returns the first call among which there is one. */
+  /** Linearizes all forced operations and returns the first call that involves a choice. */
   #advance(): Mark | undefined {
     for (let mark = this.#head.next; mark?.isCall === true;) {
       const { call, answer } = this.#operations[mark.operation] as Operation;
@@ -143,7 +143,7 @@ class KeySearch {
       const onlyReads = call.kind === "get" || answer?.startsWith("false:") === true;
       if (!onlyReads || applyCall(this.#state, call).answer !== answer) mark = mark.next;
       else if (this.#take(mark, true)) mark = this.#head.next;
-      // What follows was tried before and led nowhere.
+      // This state was already explored without success.
       else return undefined;
     }
     return this.#head.next;
@@ -159,7 +159,7 @@ class KeySearch {
     }
   }
 
-  /** Takes the operation of `call` next, where its answer fits and nothing new would be tried twice. */
+  /** Linearizes `call` next if its answer matches and the resulting state is unexplored. */
   #take(call: Mark, isForced: boolean): boolean {
     const { operation } = call;
     const { call: asked, answer } = this.#operations[operation] as Operation;

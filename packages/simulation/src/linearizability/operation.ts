@@ -7,23 +7,23 @@ export interface Operation {
   readonly invokedAt: number;
   /** When it was answered; Infinity where its fate is unknown. */
   readonly respondedAt: number;
-  /** What was answered; undefined where that is unknown. */
+  /** The response, or undefined if unknown. */
   readonly answer?: string;
 }
 
-/** What a client may ask of a register. A value is text; a register that was never written holds none. */
+/** An operation on a register. Values are strings; an unwritten register has no value. */
 export type Call =
   | { readonly kind: "get" }
   | { readonly kind: "put"; readonly value: string }
-  /** Answers `true`, or `false:` and the value that stood in the way. */
+  /** Returns `true`, or `false:` and the conflicting value. */
   | { readonly kind: "compare-and-swap"; readonly expected: string; readonly value: string }
   /** Answers the whole new value. */
   | { readonly kind: "append"; readonly value: string };
 
-/** How a register that holds nothing reads. */
+/** The value read from an empty register. */
 export const emptyValue = "";
 
-/** What becomes of a register that holds `state`, and what the caller is told: the sequential specification. */
+/** The sequential specification: returns the next state and the response for a call on `state`. */
 export function applyCall(state: string, call: Call): { readonly state: string; readonly answer: string } {
   switch (call.kind) {
     case "get":

@@ -26,7 +26,7 @@ export interface MachineDependencies {
   readonly random: SeededRandom;
   /** True after fault injection has ended. */
   readonly isCalm: () => boolean;
-  /** Volumes of pods are made below it. */
+  /** Parent directory of pod volumes. */
   readonly directory: string;
   readonly logger?: Logger;
 }
@@ -185,7 +185,7 @@ export class Machine {
     time.schedule(durationMs + thawMs, () => monitor.check());
   }
 
-  /** Stops the daemon alone for a while: the supervisor goes on. */
+  /** Pauses the daemon while the supervisor keeps running. */
   freezeDaemon(durationMs: number): void {
     this.#deafUntilMs = this.#dependencies.time.monotonicMs() + durationMs;
     this.#daemon?.host.stall(durationMs);

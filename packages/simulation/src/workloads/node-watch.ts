@@ -15,9 +15,9 @@ import type { Network } from "./network.ts";
 export interface Peers {
   readonly names: () => readonly string[];
   readonly idOf: (name: string) => NodeId;
-  /** True if a machine's daemon answers: it neither stands still nor is it gone. */
+  /** True if a machine's daemon is running and not paused. */
   readonly isResponsive: (name: string) => boolean;
-  /** True if the machine's kernel says that the daemon has gone. */
+  /** True if the machine's kernel reports that the daemon has exited. */
   readonly isClosed: (name: string) => boolean;
   /** True while the machine is falsely suspected. */
   readonly isMistaken: (name: string) => boolean;

@@ -37,7 +37,7 @@ export class SharedLog {
   #leader: Leader | undefined;
   #index = 0;
   #term = 0 as Term;
-  /** Reads and watches; it writes nothing. */
+  /** A read-only catalog. */
   readonly reader: CatalogFront;
 
   constructor(network: Network, time: Clock) {
@@ -100,7 +100,7 @@ export class SharedLog {
     });
   }
 
-  /** Another master leads from now on. */
+  /** Makes another master the leader. */
   elect(leader: Leader): void {
     this.#term = (this.#term + 1) as Term;
     this.#leader = leader;
@@ -108,7 +108,7 @@ export class SharedLog {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Masters that hear the leader learn who leads. */
+  /** Announces the leader to the masters that can reach it. */
   spread(isListening: (name: string) => boolean): void {
     const leader = this.#leader;
     for (const name of this.#believed.keys()) {

@@ -60,7 +60,7 @@ export class SimulatedRun implements SupervisedRun {
   }
 
   async input(): Promise<void> {
-    // It reads nothing.
+    // Simulated programs ignore their input.
   }
 
   #endIn(delayMs: number, exitCode: number): void {
