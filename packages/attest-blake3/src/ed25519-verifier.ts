@@ -11,8 +11,8 @@ const maxCachedKeys = 4096;
 const nodeIdPattern = /^[0-9a-f]{64}$/;
 
 /**
- * The y coordinates of the points of small order. Under such a key, signatures that nobody made are valid for every message or for one in eight, and
- * OpenSSL accepts them.
+ * The y coordinates of the small-order points. Under such a key a forged signature is valid for every message or for
+ * one in eight, and OpenSSL accepts it.
  */
 const smallOrderKeys: ReadonlySet<string> = new Set([
   "0000000000000000000000000000000000000000000000000000000000000000",
@@ -33,7 +33,7 @@ function isUnreduced(y: Buffer): boolean {
  */
 export function ed25519Verifier(): SignatureVerifier {
   const keys = new Map<NodeId, KeyObject>();
-  // A signature of 64 bytes lies on V8's heap, and would be given memory of its own for each look that OpenSSL takes at it.
+  // A 64-byte signature lives on V8's heap, so passing each one to OpenSSL would allocate a backing store.
   const looked = new Uint8Array(new ArrayBuffer(signatureLength));
   return {
     verify(signer: NodeId, message: Uint8Array, signature: Uint8Array): boolean {

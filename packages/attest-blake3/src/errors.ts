@@ -1,7 +1,7 @@
 import type { ChainFault } from "@revoada/fabric";
 import { FabricError } from "@revoada/fabric";
 
-/** Bytes are not the one canonical encoding of what they should hold, or a value has none. */
+/** Bytes are not canonically encoded, or a value has no canonical encoding. */
 export class NotCanonicalError extends FabricError {
   constructor(message: string, options: { readonly cause?: unknown } = {}) {
     super("ATTEST_NOT_CANONICAL", message, options);
@@ -15,7 +15,7 @@ export class UnknownVersionError extends FabricError {
   }
 }
 
-/** A genesis, command, block, seal or chain that is refused; `fault` says why and at which height. */
+/** An invalid genesis, command, block, seal or chain. `fault` gives the reason and height. */
 export class ChainInvalidError extends FabricError {
   readonly fault: ChainFault;
 

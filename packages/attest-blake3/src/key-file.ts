@@ -16,7 +16,7 @@ const headerLength = magic.length + 2;
 const checksumLength = 8;
 const fileLength = headerLength + seedLength + checksumLength;
 
-/** An identity and the seed that it was made from: the seed is what a TLS transport needs, and a secret. */
+/** An identity and its secret seed, which a TLS transport needs. */
 export interface StoredIdentity {
   readonly identity: Identity;
   /** The ed25519 seed, 32 bytes. */
@@ -75,7 +75,7 @@ function decodeKeyFile(path: string, bytes: Uint8Array): StoredIdentity {
   return { identity: identityFromSeed(seed), seed };
 }
 
-/** The bytes of the file, at most one more than a key file has; undefined where there is none. */
+/** Reads at most one byte more than the length of a key file. Returns undefined if the file does not exist. */
 async function readKeyFile(path: string): Promise<Uint8Array | undefined> {
   let file: FileHandle;
   try {
@@ -108,7 +108,7 @@ async function readKeyFile(path: string): Promise<Uint8Array | undefined> {
   }
 }
 
-/** As far as it was read, which is as long as a key file is. */
+/** Checks only the prefix that was read, which is the length of a key file. */
 function isPublicKey(bytes: Uint8Array): boolean {
   return /^[0-9a-f]{32,}\s?$/.test(Buffer.from(bytes).toString("latin1"));
 }

@@ -5,7 +5,7 @@ import { CheckFailedError } from "./errors.ts";
 /** Checks on their way to a thread. */
 export interface SignatureBatch {
   readonly signers: readonly string[];
-  /** Where each check ends in `bytes`: a signature of 64 bytes, then the message. */
+  /** End offset of each check in `bytes`. A check is a 64-byte signature followed by the message. */
   readonly ends: readonly number[];
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
@@ -18,7 +18,7 @@ const threadUrl = import.meta.url.endsWith(".ts")
 const signatureLength = 64;
 const batchChecks = 128;
 const batchBytes = 256 * 1024;
-/** So that a thread need not wait for the next one when it has done one. */
+/** Batches are queued ahead so that threads do not idle between them. */
 const batchesPerThread = 3;
 /** A batch takes some ten milliseconds. */
 const answerTimeoutMs = 60_000;
@@ -49,7 +49,7 @@ export class SignatureThreads implements SignatureVerifier {
   #failure: CheckFailedError | undefined;
   #wake: (() => void) | undefined;
 
-  /** `script` is what a thread runs; something else only to see what becomes of a thread that fails. */
+  /** `script` is the worker's entry point. Tests override it to make a thread fail. */
   constructor(count: number, script: URL = threadUrl) {
     this.#threads = Array.from({ length: count }, () => this.#start(script));
   }

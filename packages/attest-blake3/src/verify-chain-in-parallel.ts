@@ -10,7 +10,7 @@ import { SignatureThreads } from "./signature-threads.ts";
 const maxJobs = 256;
 
 export interface ParallelOptions extends VerifyOptions {
-  /** How many threads check signatures, 1 to 256; with one, no thread is made and everything happens here. */
+  /** Number of threads that check signatures, 1 to 256. With 1, checks run on the calling thread. */
   readonly jobs: number;
   /** Rejects with its reason when it fires. */
   readonly signal?: AbortSignal;

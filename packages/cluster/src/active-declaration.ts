@@ -101,13 +101,13 @@ export class ActiveDeclaration {
     void this.#adopt(declared.declaration);
   }
 
-  /** Tries once more what was refused before: something may have been installed, or allowed, since. */
+  /** Retries a refused declaration, since its requirements may have been installed or allowed meanwhile. */
   async again(): Promise<void> {
     const wanted = this.#wanted;
     if (wanted !== undefined && this.#refusal !== undefined) await this.#adopt(wanted);
   }
 
-  /** As the layers of this node would understand it. */
+  /** Resolves a declaration against this node's layers. */
   understand(bytes: Uint8Array): Promise<ClusterDeclaration> {
     return this.#options.understand(bytes);
   }

@@ -127,7 +127,7 @@ export class Cluster implements AsyncDisposable {
       this.#running = await RunningCluster.start(this.declaration, this.#layers, factory, stack);
       this.#stack = stack;
     } catch (error) {
-      // The cause matters more than what went wrong while cleaning up after it.
+      // Report the original error rather than a cleanup failure.
       await stack.release().catch(() => undefined);
       throw error;
     }
@@ -209,7 +209,7 @@ export class Cluster implements AsyncDisposable {
     return this.#require().formationView.formation();
   }
 
-  /** The duties of this cluster's masters as this node sees them: what it does itself, and who does the others. Empty where none are configured. */
+  /** This node's view of the masters' duties and their holders. Empty if none are configured. */
   duties(): readonly DutyReport[] {
     return this.#require().duties?.report() ?? [];
   }
@@ -278,7 +278,7 @@ export class Cluster implements AsyncDisposable {
     return readTokens(this.#require(), options);
   }
 
-  /** Revokes a token: from the commit on it admits nobody. Rejects with `TOKEN_REFUSED` where no token has this id. */
+  /** Revokes a token, effective from the commit. Rejects with `TOKEN_REFUSED` if the id is unknown. */
   async revokeToken(tokenId: string, options: { readonly signal?: AbortSignal } = {}): Promise<void> {
     await revokeToken(this.#require(), tokenId, options.signal);
   }
@@ -481,7 +481,7 @@ export class Cluster implements AsyncDisposable {
     }
   }
 
-  /** So that a call on a stopped cluster rejects, as every other failure does. */
+  /** Makes calls on a stopped cluster reject instead of throwing synchronously. */
   async #on<T>(call: (face: Face) => Promise<T>): Promise<T> {
     return call(this.face());
   }

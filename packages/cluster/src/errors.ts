@@ -113,14 +113,14 @@ export class JoinUnreachableError extends FabricError {
 /** A replicated command that was committed and refused by the machine; nothing changed. The code is the machine's. */
 export class CommandRefusedError extends FabricError {}
 
-/** An archived segment that is not what was written, or does not verify. Nothing was dropped. */
+/** An archived segment that reads back differently or does not verify. No blocks were dropped. */
 export class ArchiveBrokenError extends FabricError {
   constructor(place: string, name: string, why: string) {
     super("CHAIN_ARCHIVE_BROKEN", `${name} in ${place}: ${why}`);
   }
 }
 
-/** A name of an archive that is taken by something else, or is none. Nothing was written. */
+/** An archive name that is invalid or already holds other content. Nothing was written. */
 export class ArchiveExistsError extends FabricError {
   constructor(place: string, name: string, why: string) {
     super("CHAIN_ARCHIVE_EXISTS", `${name} in ${place} ${why}`);

@@ -8,7 +8,9 @@ import {
   type NodeId,
 } from "@revoada/fabric";
 
-/** Publishes a value in gossip if it has changed. A node that has left publishes nothing more, and that is no error during its shutdown. */
+/**
+ * Publishes a value in gossip if it has changed. Does nothing once the node has left, which is normal during shutdown.
+ */
 export function publishKey(membership: Pick<Membership, "view" | "set">, key: string, value: string): void {
   const { self, members } = membership.view();
   if ((members.get(self)?.keys.get(key) ?? "") === value) return;
@@ -33,7 +35,7 @@ export function gossipedLeadership({
 }: MembershipView): { readonly leader: NodeId; readonly term: number } | undefined {
   let likely: { readonly leader: NodeId; readonly term: number } | undefined;
   for (const { id, status, keys } of members.values()) {
-    // `Number("")` is 0, which is no term.
+    // `Number("")` is 0, which is not a valid term.
     const term = Number(keys.get(leadsKey) ?? "");
     if (id === self || status !== "alive" || !Number.isSafeInteger(term) || term <= (likely?.term ?? 0)) continue;
     likely = { leader: id, term };

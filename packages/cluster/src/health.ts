@@ -38,10 +38,10 @@ export interface ClusterHealth {
     readonly from: string;
     readonly to: string;
     readonly withinMs: number;
-    /** What the new shape still lacks, as far as this node sees. */
+    /** The unmet requirements of the new shape, in this node's view. */
     readonly missing?: string;
   };
-  /** How this node's wall clock compares with the voters', where it leads and they have answered. */
+  /** This node's wall clock compared with the voters'. Present on the leader once they have answered. */
   readonly clock?: ClockVerdict;
   /** Settings of the active strategy that take effect at this node's next start; usually none. */
   readonly unadopted: readonly string[];
@@ -55,7 +55,7 @@ export interface ClusterHealth {
   readonly state: NodeState | "removed";
   /** The disk that holds this node's log and store; absent where the layers do not report it. */
   readonly disk?: DiskReport;
-  /** What a forming cluster waits for; absent once there are enough nodes. */
+  /** The condition that a forming cluster waits for. Absent once there are enough nodes. */
   readonly awaits?: string;
   readonly resources: number;
   readonly subscribers: number;
@@ -140,7 +140,7 @@ export function conditionOf(input: ConditionInput): ClusterCondition {
   if (input.isRemoved === true) return "degraded";
   const formed = state?.formed ?? [...formation.nodes.values()].some((record) => record.role === "master");
   if (!formed) return "forming";
-  // A node without a place in the log cannot know of a quorum; it is as healthy as what it follows.
+  // A node without a replica cannot observe the quorum, so its health is that of its upstream.
   if (!status.quorum && hasPlace(status, formation)) return "no-quorum";
   return degradedBy(input) === undefined ? "healthy" : "degraded";
 }

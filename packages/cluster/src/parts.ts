@@ -69,14 +69,14 @@ export interface CatalogParts {
 
 /** A catalog that a cluster serves. */
 export interface ServedCatalog extends Catalog, Disposable {
-  /** Answers what another replica asks this one as the leader, about a lease: bytes of its own `Leadership.ask`. */
+  /** On the leader, answers a lease request that another replica sent with `Leadership.ask`. */
   answerLease(
     request: Uint8Array,
     options: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
   ): Promise<Uint8Array>;
 }
 
-/** The deterministic half of a catalog and its front. They meet in the store. */
+/** A catalog's deterministic state machine and its front end, which share the store. */
 export interface CatalogLayer {
   readonly machine: SubMachine;
   /** Disposed of when the cluster shuts down. */

@@ -41,7 +41,7 @@ export const protocols: Readonly<
   operator: { name: "/revoada/operator/1", channel: "gossip" },
   /** A replica → leader: renew this lease, or return its remaining time. */
   lease: { name: "/revoada/lease/1", channel: "gossip" },
-  /** A member → leader: what waits for an operator's signature, and such signatures. */
+  /** Member → leader: lists changes that await an operator's signature, and submits signatures. */
   approval: { name: "/revoada/approval/1", channel: "gossip" },
   /** Leader → voter: return your wall clock. */
   clock: { name: "/revoada/clock/1", channel: "consensus" },

@@ -42,7 +42,7 @@ function readHead(
   if (minor < 24) return { major, argument: minor, end: offset + 1 };
   const width = 2 ** (minor - 24);
   if (offset + 1 + width > bytes.length) throw new PlainFault("the bytes end in the middle of an item");
-  // Beyond 2^53 it is inexact, and larger than any body all the same.
+  // Inexact beyond 2^53, but still larger than any body.
   let argument = 0;
   for (let index = 1; index <= width; index += 1) argument = argument * 256 + (bytes[offset + index] as number);
   return { major, argument, end: offset + 1 + width };

@@ -8,7 +8,7 @@ export interface TextPosition {
 
 /** A body that cannot be read, or a value that a format cannot represent. */
 export class FormatInvalidError extends FabricError {
-  /** What the caller calls the body, such as a file name. */
+  /** The caller's name for the body, such as a file name. */
   readonly source: string;
   readonly line?: number;
   readonly column?: number;

@@ -140,7 +140,7 @@ export class JsonReader {
     return fault === undefined ? text : this.#refuse(fault, start);
   }
 
-  /** Not a regular expression: one that repeats a choice needs memory for each character of a long text. */
+  /** Avoids a regular expression, whose repeated alternation would use memory for each character. */
   #endOfString(start: number): number {
     for (let offset = start + 1; offset < this.#text.length; offset += 1) {
       const character = this.#text[offset];

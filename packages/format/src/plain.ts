@@ -93,7 +93,7 @@ function checked<T>(value: T, fault: string | undefined): T {
   return value;
 }
 
-/** True for what JSON calls an object. */
+/** True for a JSON object. */
 export function isPlainObject(value: PlainValue | undefined): value is Readonly<Record<string, PlainValue>> {
   return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
 }

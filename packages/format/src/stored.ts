@@ -13,12 +13,12 @@ import { FormatInvalidError, StoredEncryptedError, StoredInvalidError, StoredNew
 import { maxDocumentBytes, setField } from "./plain.ts";
 
 const storedVersion = 1;
-/** A version of its own, so that older releases know that they cannot read it. */
+/** A separate version, so that older releases detect that they cannot read it. */
 const compressedVersion = 2;
 const encryptedMagic = new TextEncoder().encode("RVDE");
 const valueContent = 0;
 const exactContent = 1;
-/** From this size on resources are compressed: the catalog takes values of 1 MiB. */
+/** Compression threshold. The catalog limits values to 1 MiB. */
 const compressedFromBytes = 1_000_000;
 /** Most bytes that a compressed resource may grow to. */
 const maxInflatedBytes = 2 * maxDocumentBytes;

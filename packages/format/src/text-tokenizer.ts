@@ -4,7 +4,7 @@ import { type DecodeOptions, type Token, Tokenizer } from "cborg";
 /** Reads texts whole: cborg drops a U+FEFF at their start. */
 export class TextTokenizer extends Tokenizer {
   constructor(bytes: Uint8Array, options: DecodeOptions) {
-    // `slice` of a Buffer would share its memory with what is decoded.
+    // `Buffer.slice` would alias the input.
     super(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), options);
   }
 

@@ -30,7 +30,7 @@ export interface GossipMembershipOptions {
   readonly strategy: MembershipStrategy;
   /** Counts this node's starts: max(last persisted + 1, seconds since the epoch), persisted by the caller before it starts. */
   readonly generation: number;
-  /** Where this node can be reached, asked again before each round. */
+  /** Returns this node's addresses. Called before each round. */
   readonly addresses: () => readonly Address[];
   /** Asked again in each round for as long as the membership runs, so that islands merge. */
   readonly seeds?: readonly SeedHint[] | (() => readonly SeedHint[]);

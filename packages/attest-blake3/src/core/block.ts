@@ -57,7 +57,7 @@ export function blockMaker(): BlockMaker {
   let last: { readonly bytes: Uint8Array; readonly hash: Hash; readonly command: FormationCommand } | undefined;
   return {
     make(input: BlockInput): Block {
-      // By content: a caller may reuse one buffer for another command.
+      // Compare by content, because a caller may reuse the buffer for another command.
       if (last === undefined || !equalBytes(last.bytes, input.command)) {
         const bytes = copyBytes(input.command);
         last = { bytes, hash: hashOf(bytes), command: readCommand(bytes, input.previous.height + 1) };

@@ -13,7 +13,7 @@ export type CanonicalValue =
   | readonly CanonicalValue[]
   | { readonly [key: string]: CanonicalValue };
 
-/** Bounds on what is decoded; both are inclusive. */
+/** Inclusive decoding limits. */
 export interface CanonicalLimits {
   readonly maxBytes: number;
   /** Nested lists and maps; 16 where absent. */
@@ -25,8 +25,8 @@ const defaultMaxDepth = 16;
 /**
  * The deterministic CBOR encoding of a value (RFC 8949 §4.2: shortest integers, definite lengths, sorted keys).
  *
- * Throws `ATTEST_NOT_CANONICAL` for what has none: floats, integers beyond 2^53 - 1, `undefined`, lone surrogates, class
- * instances, more than 16 levels.
+ * Throws `ATTEST_NOT_CANONICAL` for floats, integers beyond 2^53 - 1, `undefined`, lone surrogates, class instances,
+ * and nesting deeper than 16 levels.
  */
 export function encodeCanonical(value: CanonicalValue): Uint8Array {
   checkValue(value, defaultMaxDepth);
@@ -71,12 +71,12 @@ function decodeBounded(
   return decodeStrictly(bytes, limits.maxDepth ?? defaultMaxDepth, keep);
 }
 
-/** A copy in memory of its own, also of a `Buffer`, whose `slice` is a view and whose memory may be a shared pool. */
+/** Copies into new memory. `Buffer.slice` would return a view, possibly of a shared pool. */
 export function copyBytes(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
 }
 
-/** True where both hold the same bytes. Not for secrets: it stops at the first difference. */
+/** Compares bytes. Not constant-time, so do not use it for secrets. */
 export function equalBytes(left: Uint8Array, right: Uint8Array): boolean {
   if (left.length !== right.length) return false;
   for (let index = 0; index < left.length; index += 1) {

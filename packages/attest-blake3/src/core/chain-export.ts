@@ -18,9 +18,9 @@ import { signatureLength } from "./signed.ts";
 export interface ChainExport {
   readonly clusterId: ClusterId;
   readonly exporter: NodeId;
-  /** By the exporter's own clock, milliseconds since the epoch. */
+  /** Milliseconds since the epoch, on the exporter's clock. */
   readonly exportedMs: number;
-  /** Heights of the first and the last block; where there is none, `to` is one less than `from`. */
+  /** Heights of the first and last block. Without blocks, `to` is `from - 1`. */
   readonly from: number;
   readonly to: number;
   readonly records: readonly ChainRecord[];
@@ -32,7 +32,7 @@ export const recordKinds: readonly ChainRecordKind[] = ["genesis", "block", "sea
 /** The signature is the last item: a head of two bytes and 64 more. */
 const signatureItemLength = 2 + signatureLength;
 
-/** What the exporter signs: domain, and the hash of all bytes before the signature. */
+/** The statement that the exporter signs: the domain and the hash of all bytes before the signature. */
 function exportStatement(file: Uint8Array): Uint8Array {
   return encodeCanonical([
     domainOf("export-statement"),

@@ -154,7 +154,7 @@ export class ChainFileReader {
   }
 }
 
-/** The records of a chain file, in order; who signed what is not judged. Refuses with `CHAIN_INVALID` what has another form. */
+/** Parses the records of a chain file without verifying signatures. Throws `CHAIN_INVALID` if it is malformed. */
 export function readChainFile(file: Uint8Array): readonly ChainRecord[] {
   const reader = new ChainFileReader(file);
   const records: ChainRecord[] = [];

@@ -16,7 +16,7 @@ export interface CommittedState {
   readonly tombstones: IdTree;
 }
 
-/** Commits to one state after another; what did not change between them is not hashed again. */
+/** Computes commitments to successive states, rehashing only the parts that changed. */
 export interface StateCommitter {
   commit(state: ChainState): CommittedState;
 }

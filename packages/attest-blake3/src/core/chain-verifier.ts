@@ -132,7 +132,7 @@ export class ChainVerifier {
     return this.#sealers.set;
   }
 
-  /** True while a command that changes voters awaits the seal of those before it. */
+  /** True while a voter change awaits the seal of the previous voters. */
   awaitsVoterSeal(): boolean {
     return this.#state.rules.sealing.pending !== undefined;
   }
@@ -327,7 +327,7 @@ export class ChainVerifier {
     return { height: head.height, hash: head.hash };
   }
 
-  /** Where blocks may be omitted from: the sealed head, or the last hop above it. */
+  /** The point after which blocks may be omitted: the sealed head, or the last hop above it. */
   #leapFrom(): { readonly voters: ReadonlySet<NodeId>; readonly height: number } {
     const { leap, rules, sealed } = this.#state;
     if (leap !== undefined) return { voters: leap.voters, height: leap.head.height };
@@ -356,7 +356,7 @@ export class ChainVerifier {
     }
   }
 
-  /** Hops that start below those already taken are another complete way, which need not lead through the same blocks. */
+  /** Hops that start below the accepted ones form a separate complete path, possibly through other blocks. */
   #beginAnew([first]: readonly ChainRecord[]): void {
     const { leap } = this.#state;
     if (first === undefined || leap === undefined || (first.kind !== "hop" && first.kind !== "checkpoint")) return;
@@ -371,7 +371,7 @@ export class ChainVerifier {
     else if (record.kind === "genesis")
       refuse("malformed", this.#state.rules.head.height, "a genesis in the middle of a chain");
     else {
-      // With the blocks themselves the hops are not needed.
+      // The full blocks supersede the hops.
       this.#state.leap = undefined;
       if (record.kind === "block") this.addBlock(record.bytes);
       else if (record.kind === "seal") this.addSeal(record.bytes);

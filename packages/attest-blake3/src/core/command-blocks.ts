@@ -19,7 +19,7 @@ import { hashOf } from "./hash.ts";
 import { historyRoot } from "./history.ts";
 import type { OpenedCommand, VerifierState } from "./verifier-state.ts";
 
-/** How a verifier names what the shared rules refuse. */
+/** Maps the error codes of the shared rules to verifier faults. */
 const faultOfCode: Readonly<Record<string, ChainFault["reason"]>> = {
   CLUSTER_OTHER_COMMAND: "wrong-cluster",
   CLUSTER_NOT_A_VOTER: "not-a-voter",

@@ -29,7 +29,7 @@ export function encodeCosignature(cosignature: Cosignature): Uint8Array {
   return bytes;
 }
 
-/** Decodes a cosignature; who made it is not judged. Throws `CHAIN_INVALID`. */
+/** Decodes a cosignature without verifying it. Throws `CHAIN_INVALID`. */
 export function readCosignature(bytes: Uint8Array, height = 0): Cosignature {
   return decodingAt(height, "malformed", () => readFields(bytes));
 }

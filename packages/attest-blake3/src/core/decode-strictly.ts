@@ -86,7 +86,7 @@ function readMap(
     if (before !== undefined && !rises(before, encoded)) throw new NotCanonicalError("the keys of a map do not rise");
     before = encoded;
     const value = readItem(cursor, depthLeft - 1, maxDepth);
-    // Not by assignment: one key would reach for the prototype.
+    // Assigning to `__proto__` would set the prototype.
     Object.defineProperty(map, key, { value, enumerable: true, configurable: true, writable: true });
   }
   return map;

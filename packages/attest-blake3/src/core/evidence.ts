@@ -18,7 +18,7 @@ import type { VerifyOptions } from "./verify-options.ts";
 /** The types of self-contained, verifiable files. */
 export type EvidenceKind = "chain" | "proof" | "checkpoint";
 
-/** Detects by the first bytes what a file claims to be; a chain if nothing else fits. */
+/** Detects a file's kind from its first bytes. Defaults to a chain. */
 export function evidenceKind(bytes: Uint8Array): EvidenceKind {
   // An export may be larger than anything else that is CBOR here.
   if (beginsAsExport(bytes) || beginsAsJson(bytes)) return "chain";
@@ -71,8 +71,9 @@ export type CheckpointVerdict =
   | { readonly ok: false; readonly fault: ChainFault };
 
 /**
- * Verifies a checkpoint: its parts must be consistent and of the cluster, and with trusted keys a majority of them must have sealed it. Without such
- * keys anybody could have made it with invented voters, so it is only as good as its source. Never throws for any bytes.
+ * Verifies that a checkpoint is consistent and belongs to the cluster and, given trusted keys, that a majority of them
+ * sealed it. Without trusted keys it could be forged with invented voters, so it is only as trustworthy as its source.
+ * Never throws on bad input.
  */
 export function checkpointVerdict(
   bytes: Uint8Array,

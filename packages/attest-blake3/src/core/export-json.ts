@@ -205,7 +205,7 @@ function bytesAt(fields: JsonObject, key: string, path: string): Uint8Array {
   );
 }
 
-/** Walks along what is expected, whose depth is known, and never deeper into what was given. */
+/** Recurses over the expected value, so the input cannot control the depth. */
 function checkSame(given: Json | undefined, expected: Json, path: string): void {
   if (typeof expected !== "object" || expected === null) {
     if (!Object.is(given, expected)) wrong(path, describeValue(expected), describeValue(given));

@@ -55,7 +55,7 @@ export function openRecord(bytes: Uint8Array, kind: RecordKind, limits: Canonica
   return new FieldList((value as readonly CanonicalValue[]).slice(1), kind);
 }
 
-/** Takes the items of a decoded list one by one, each checked; what is missing or left over is refused. */
+/** Reads and validates the items of a decoded list in order. Rejects missing and extra items. */
 export class FieldList {
   readonly #items: readonly CanonicalValue[];
   readonly #what: string;
@@ -87,11 +87,11 @@ export class FieldList {
   }
 
   bytes(name: string, length: { readonly least: number; readonly most: number }): Uint8Array {
-    // A copy: what is kept must not change with, or keep alive, the buffer that it came in.
+    // Copy, so that the result neither aliases nor retains the input buffer.
     return copyBytes(this.view(name, length));
   }
 
-  /** As {@link FieldList.bytes}, without a copy: for what is read on and not kept. */
+  /** Like {@link FieldList.bytes}, but returns a view. The caller must not retain it. */
   view(name: string, length: { readonly least: number; readonly most: number }): Uint8Array {
     const value = this.#items[this.#next];
     if (!(value instanceof Uint8Array) || value.length < length.least || value.length > length.most)

@@ -57,7 +57,7 @@ export function hexOf(bytes: Uint8Array): Hash {
   return bytesToHex(bytes) as Hash;
 }
 
-/** Caches ids, which recur in block after block. Bounded, because they may come from a stranger. */
+/** Caches ids, which recur across blocks. Bounded, because the input is untrusted. */
 const maxKnownIds = 1024;
 const knownIds = new Map<string, Uint8Array>();
 

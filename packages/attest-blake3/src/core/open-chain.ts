@@ -24,7 +24,7 @@ export function openChain(bytes: Uint8Array): ChainReader {
   };
 }
 
-/** The records of a chain in any form, in order; who signed what is not judged. Throws `CHAIN_INVALID`. */
+/** Parses the records of a chain in any format without verifying signatures. Throws `CHAIN_INVALID`. */
 export function readChain(bytes: Uint8Array): readonly ChainRecord[] {
   return openChain(bytes).exported?.parts.records ?? readChainFile(bytes);
 }

@@ -35,8 +35,8 @@ export type ProvenWay =
   | undefined;
 
 /**
- * A proof of what one node was at one moment. Between the end of one command and the first block of the next there is nothing: the state
- * after the one holds until the time of the other.
+ * A proof of one node's state at a given time. The state after a command holds until the time of the next command's
+ * first block.
  */
 export interface ProofParts {
   readonly genesis: Uint8Array;
@@ -80,7 +80,7 @@ export function encodeProof(parts: ProofParts): Uint8Array {
   ]);
 }
 
-/** Decodes a proof; what it claims is judged apart. Throws `CHAIN_INVALID`. */
+/** Decodes a proof without verifying it. Throws `CHAIN_INVALID`. */
 export function readProof(bytes: Uint8Array): ProofParts {
   return decodingAt(0, "malformed", () => {
     const fields = openRecord(bytes, "proof", { maxBytes: maxProofBytes });
@@ -194,7 +194,10 @@ export type ProofVerdict =
       readonly sealed: ChainHead;
       /** The root of trust: genesis, trusted keys or a checkpoint. */
       readonly rests: "genesis" | "keys" | "checkpoint";
-      /** The change that made the node what it was, if the proof contains it: the last one, if the author of the proof was honest. */
+      /**
+       * The change that produced the node's state, if the proof contains it. It is the latest one if the prover was
+       * honest.
+       */
       readonly shift?: ProvenShift;
     }
   | { readonly ok: false; readonly fault: ChainFault };

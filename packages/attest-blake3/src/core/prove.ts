@@ -69,9 +69,9 @@ const maxShownCommand = 16 * 1024;
 const anySignature: SignatureVerifier = { verify: () => true };
 
 /**
- * Makes a proof of what a node was at a moment, from a chain file that begins with genesis. Throws `CHAIN_INVALID`: with `unproven` where the moment
- * is before the founding, nothing is sealed, or a recovery prevents it; with `archived` where the file omits the blocks of that time. Signatures are
- * not checked here but when the proof is verified.
+ * Proves a node's state at a given time, from a chain file that begins with genesis. Throws `CHAIN_INVALID`: with
+ * `unproven` if the time precedes the founding, nothing is sealed, or a recovery prevents it; with `archived` if the
+ * file omits the blocks of that time. Signatures are checked only when the proof is verified.
  */
 export function proveNode(file: Uint8Array, clusterId: ClusterId, request: ProofRequest): Uint8Array {
   const progress = { height: 0 };
@@ -205,7 +205,7 @@ function survey(
   return seen;
 }
 
-/** Goes over blocks that the file leaves out. What was before them cannot be proven from it; what comes after can. */
+/** Skips blocks that the file omits. Only states after the gap can be proven. */
 function noteLeap(
   seen: Survey,
   { atMs }: ProofRequest,

@@ -34,7 +34,7 @@ interface Piece extends ChainSpan {
   /** The position in the caller's list. */
   readonly file: number;
   readonly clusterId: ClusterId;
-  /** What comes before the first block: genesis, or a checkpoint, or genesis, hops and a checkpoint. */
+  /** The records before the first block: genesis, or a checkpoint, or genesis, hops and a checkpoint. */
   readonly lead: readonly ChainRecord[];
   readonly rest: readonly ChainRecord[];
 }
@@ -163,7 +163,7 @@ function inOrder(pieces: readonly Piece[]): readonly Piece[] {
   return sorted;
 }
 
-/** Checks how files lead over what they leave out, each by itself; gives back the highest checkpoint that follows from genesis. */
+/** Verifies each file's hops over its omitted blocks. Returns the highest checkpoint that follows from genesis. */
 function anchorOf(pieces: readonly Piece[], clusterId: ClusterId, verifier: SignatureVerifier): Uint8Array | undefined {
   let anchor: Uint8Array | undefined;
   for (const { lead, file } of pieces) {

@@ -75,7 +75,7 @@ export function readStateRecord(bytes: Uint8Array): StateFields {
   return state;
 }
 
-/** Decodes what is declared. Throws `ATTEST_NOT_CANONICAL`. */
+/** Decodes the declaration record. Throws `ATTEST_NOT_CANONICAL`. */
 export function readDeclared(bytes: Uint8Array): Declared {
   const fields = new FieldList(decodeViews(bytes, { maxBytes: 2 * maxDeclarationBytes + 64 }), "declared");
   const declaration = fields.bytes("declaration", { least: 0, most: maxDeclarationBytes });

@@ -36,7 +36,7 @@ export interface Leap {
   readonly head: ChainHead;
   /** The voters that must sign the next seal. */
   readonly voters: ReadonlySet<NodeId>;
-  /** Who had to sign the last hop; only they can have sealed its checkpoint. */
+  /** The required signers of the last hop. Only they can have sealed its checkpoint. */
   readonly sealers: ReadonlySet<NodeId>;
 }
 
@@ -49,7 +49,7 @@ export interface VerifierState {
   committed: CommittedState | undefined;
   /** The header of the last block; undefined for genesis. */
   header: Uint8Array | undefined;
-  /** The last sealed head from which another verifier could go on. */
+  /** The last sealed head from which another verifier could resume. */
   mark: CheckpointParts | undefined;
   /** Log position of the last command. */
   term: number;

@@ -47,11 +47,11 @@ export function verifyChainWith(
   }
 }
 
-/** What is replayed, and how signatures are checked. */
+/** The records to replay and the signature checker. */
 export interface ReplayInput {
   readonly bytes: Uint8Array;
   readonly clusterId: ClusterId;
-  /** For the few answers that are needed at once: whether a checkpoint holds, and who of the trusted keys signed. */
+  /** For checks whose result is needed immediately: checkpoint validity, and which trusted keys signed. */
   readonly now: SignatureVerifier;
   /**
    * Checks the signatures along the chain, always in the same order. A `false` ends the replay. Answers may therefore be given before they are known:
@@ -224,7 +224,7 @@ function verdictOf(verifier: ChainVerifier, base: number, earlier: readonly Chai
   };
 }
 
-/** Checks the header and signature of an export after its records, whose faults say more. */
+/** Checks an export's header and signature. Runs after the records, whose faults are more informative. */
 function exportOf(
   { exported }: ChainReader,
   verifier: ChainVerifier,

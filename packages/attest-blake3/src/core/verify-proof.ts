@@ -27,8 +27,8 @@ interface Anchor {
 }
 
 /**
- * Judges a proof of what a node was at a moment by its bytes and the cluster id, or by keys or a checkpoint that the verifier trusts. Never
- * throws for any bytes.
+ * Verifies a proof of a node's state against the cluster id, trusted keys or a trusted checkpoint. Never throws on bad
+ * input.
  */
 export function verifyProofWith(
   bytes: Uint8Array,

@@ -28,7 +28,7 @@ export interface ProofOptions {
   readonly logger: Logger;
   /** How often this node looks for a member that may not know it. */
   readonly cadenceMs: () => number;
-  /** Members of the formation that gossip does not hear. Some may have been away while other nodes joined. */
+  /** Members of the formation that gossip cannot reach. Some may have been down while other nodes joined. */
   readonly unheard: () => readonly NodeId[];
   /** True where this node should send proofs: only nodes that hold a replica do. */
   readonly shows: () => boolean;
@@ -82,7 +82,7 @@ export class AdmissionProofs {
         for await (const message of stream.receive()) {
           const stretch = formationView.prove(knownOf(message));
           await stream.send(stretch);
-          // An empty list of blocks and seals is one byte long: there is no more.
+          // An empty list of blocks and seals encodes as one byte and marks the end.
           if (stretch.length <= 1) break;
           shown += 1;
         }

@@ -34,7 +34,7 @@ export interface ArchiverOptions {
 /** A segment that could be archived now, with the command that drops its blocks afterwards. */
 export interface PlannedSegment extends Omit<ArchivedSegment, "dropped" | "bytes"> {
   readonly file: Uint8Array;
-  /** For the log: an envelope. */
+  /** The envelope to propose to the log. */
   readonly command: Uint8Array;
 }
 
@@ -154,7 +154,7 @@ export class ChainArchiver implements DutyChain {
     }
   }
 
-  /** Reads the segment back and verifies it as a stranger would who trusts what it begins with. */
+  /** Reads the segment back and verifies it, trusting only its starting point. */
   async #verify(
     { from, end }: Segment,
     sink: ArchiveSink,

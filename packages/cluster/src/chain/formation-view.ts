@@ -58,7 +58,7 @@ export class FormationView {
   readonly #follower: ChainFollower;
   readonly #withdrawals: (() => void)[] = [];
   readonly #condensedChain: CondensedChain;
-  /** Records from other nodes, above what this node's own store has. */
+  /** Records from other nodes, above the head of the local store. */
   #records: ShownRecord[] = [];
   #recordsAfter = 0;
   #ownRefused = false;
@@ -71,7 +71,7 @@ export class FormationView {
     this.#options = options;
     const told = new Set(options.recoveries);
     this.#follower = options.attestor.follow(options.genesis.bytes, options.genesis.clusterId, {
-      // A node's own log is no stranger: what it has applied it was led to by voters, or by its operator.
+      // The local log is trusted: its applied entries came from voters or from the operator.
       believes: ({ hash }) =>
         told.has(hash) || options.machine.formation.state?.recoveries.some((known) => known.hash === hash) === true,
     });
@@ -101,7 +101,7 @@ export class FormationView {
     return this.formation().nodes.has(id);
   }
 
-  /** The sealed chain above what a node has, encoded as an answer of about `maxBytes` at most. */
+  /** Encodes the sealed chain above a node's head, up to about `maxBytes`. */
   prove(known: KnownUpTo, maxBytes: number = maxAnswerBytes): Uint8Array {
     return encodeAnswer(this.#recordsAbove(known, maxBytes));
   }
@@ -115,7 +115,7 @@ export class FormationView {
     return encodeAnswer(await this.#condensedChain.upTo(sealedHeight, maxBytes));
   }
 
-  /** Takes what the local log has sealed; if that is nothing new, asks `from`, or a random node, for the rest. */
+  /** Adopts the local log's sealed blocks. If none are new, fetches from `from` or a random node. */
   refresh(from?: NodeId): Promise<void> {
     // One at a time: two answers to one question overlap, and the second is refused.
     this.#refreshing ??= this.#refresh(from).finally(() => {
@@ -333,7 +333,9 @@ interface ShownRecord {
   readonly height: number;
 }
 
-/** As many records as fit, ending with a seal, a hop or a checkpoint, so that the receiver can take what it gets; no more of them are read. */
+/**
+ * Reads only as many records as fit, ending with a seal, hop or checkpoint so that the receiver can accept them all.
+ */
 function bounded(records: Iterable<ChainRecord>, maxBytes: number): readonly ChainRecord[] {
   const taken: ChainRecord[] = [];
   let bytes = 0;

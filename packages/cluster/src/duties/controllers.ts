@@ -10,7 +10,7 @@ import {
   type Revision,
 } from "@revoada/fabric";
 
-/** How much of its history the catalog keeps. What either of the two keeps is kept. */
+/** Retention of catalog history. A revision is kept while either limit covers it. */
 export interface HistoryLimits {
   /** The number of newest revisions to keep; 10,000 by default. */
   readonly keepRevisions?: number;
@@ -31,7 +31,7 @@ export const defaultHistoryLimits: Required<HistoryLimits> = { keepRevisions: 10
 /** How often the chain is looked at, and how long it is left alone after an archive failed. */
 const chainLookMs = 5_000;
 const chainRetryMs = 60_000;
-/** How often history is looked at: a tenth of what is kept, within bounds. */
+/** Bounds on the check interval, which is a tenth of the retention time. */
 const minLookMs = 1_000;
 const maxLookMs = 60_000;
 

@@ -1,7 +1,7 @@
 import type { Catalog, DutyCatalog } from "@revoada/fabric";
 import type { HeldLease } from "./held-lease.ts";
 
-/** The catalog as a duty may use it: what it writes as a singleton carries the fence of its hold. */
+/** Wraps the catalog for a duty, so that a singleton's writes carry its lease's fence. */
 export function dutyCatalog(catalog: Catalog, duty: string, hold: HeldLease | undefined): DutyCatalog {
   const shared: Omit<DutyCatalog, "txn" | "compact"> = {
     revision: () => catalog.revision(),

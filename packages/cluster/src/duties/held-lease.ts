@@ -80,7 +80,7 @@ export class HeldLease {
     try {
       await leases.revoke(this.#lease.id, { timeoutMs: Math.min(ttlMs, releaseTimeoutMs) });
     } catch (error) {
-      // It ends by itself all the same.
+      // The lease expires anyway.
       logger.debug("duty lease not revoked", { duty, error: String(error) });
     }
   }

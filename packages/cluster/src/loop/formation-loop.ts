@@ -148,7 +148,9 @@ export class FormationLoop {
     return this.#propose(state, transitions, short, why);
   }
 
-  /** Leader only. Commits what an operator has approved of, upon the head that the statement names. Rejects as {@link commit} does. */
+  /**
+   * Leader only. Commits an operator-approved change on the head that the statement names. Rejects like {@link commit}.
+   */
   async approved({ transitions, reason, head }: ApprovalStatement, approval: OperatorSignature): Promise<number> {
     const state = this.#state();
     if (!this.#options.time.isReady()) await this.#options.time.ready(this.#abort.signal);
@@ -156,7 +158,7 @@ export class FormationLoop {
     return this.#propose(state, transitions, reason, why, approval);
   }
 
-  /** Leader only. What waits for an operator's approval, as it would follow upon this state. */
+  /** Leader only. The changes that await operator approval, evaluated against this state. */
   waiting(state: FormationState): readonly WaitingShift[] {
     return this.#waiting.list(state);
   }
@@ -235,8 +237,8 @@ export class FormationLoop {
   }
 
   /**
-   * As {@link commit}, repeated where another command was committed first. For transitions that are valid after any other command; `check` runs
-   * before each attempt and throws where they are not.
+   * Like {@link commit}, but retries if another command commits first. For transitions that stay valid after other
+   * commands; `check` runs before each attempt and throws if they do not.
    */
   async commitAfterOthers(
     transitions: readonly Transition[],

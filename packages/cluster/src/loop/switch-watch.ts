@@ -22,8 +22,8 @@ export interface SwitchEnd extends ShiftDecision {
 }
 
 /**
- * What the formation still lacks for the declaration, in one line; undefined where it is complete: formed, with the strategy's number of voters, all
- * of them active and in the log, and roles as the topology assigns them.
+ * Describes in one line how the formation falls short of the declaration. Undefined if it is complete: formed, with the
+ * strategy's number of voters, all active and in the log, and roles as the topology assigns them.
  */
 export function missingOf(
   { topology, strategy }: Pick<ClusterDeclaration, "topology" | "strategy">,

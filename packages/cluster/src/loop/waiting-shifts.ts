@@ -12,7 +12,7 @@ import { CommandRefusedError } from "../errors.ts";
 import type { FormationState } from "../machine/formation-state.ts";
 import { orderId, stepsOf, type WaitingOrder } from "../machine/orders.ts";
 
-/** A shift that no failure forces, and what an operator would have to sign for it. */
+/** A voluntary shift and the statement that an operator must sign to approve it. */
 export interface WaitingShift {
   readonly statement: ApprovalStatement;
   /** The kind of the decision; `order` where an operator asked for it. */
@@ -103,7 +103,7 @@ export class WaitingShifts {
     return state.formation.operators !== undefined && this.#held.has(this.#idOf(state, shift));
   }
 
-  /** Drops what the reactor decided earlier and no longer does. */
+  /** Drops earlier decisions that the reactor no longer makes. */
   keepDecided(state: FormationState, decisions: readonly ShiftDecision[]): void {
     if (this.#held.size === 0) return;
     const kept = new Set(decisions.map((decision) => this.#idOf(state, decision)));

@@ -18,7 +18,7 @@ export interface Decision {
   readonly inputs: ShiftDecision["inputs"];
 }
 
-/** A decision longer than this is not kept; its hash is in the chain all the same. */
+/** Longer decisions are not stored. The chain still records their hash. */
 const maxDecisionBytes = 16_384;
 /** How many generations of the formation back decisions are kept. */
 const keptGenerations = 4096;
@@ -73,7 +73,7 @@ export function decisionOf(
   return readDecision(bytes);
 }
 
-/** The decisions that are kept from a generation on, in order. What cannot be read, as from a build to come, is passed over. */
+/** The stored decisions since a generation, in order. Skips undecodable ones, such as those of a newer release. */
 export function recentDecisions(store: StoreReader, fromGeneration: number): readonly Decision[] {
   const start = orderedKey(Math.max(0, fromGeneration));
   return [...store.range(trees.decisions, { start })].flatMap(({ value }) => {

@@ -55,10 +55,10 @@ function kindOf(bytes: Uint8Array): CommandKind {
 }
 
 /**
- * How commands and results of the machine become the bytes of a log: they are bytes already.
+ * The log codec for the machine's commands and results, which are already bytes.
  *
- * `decodeCommand` throws `RAFT_NEWER_COMMAND`, as {@link openEnvelope} does. A log that asks it before it takes what another node hands
- * it never holds what would stop every replica.
+ * `decodeCommand` throws `RAFT_NEWER_COMMAND`, like {@link openEnvelope}. A log that calls it on forwarded proposals
+ * never appends a command that would halt every replica.
  */
 export const commandCodec: {
   encodeCommand(command: Uint8Array): Uint8Array;

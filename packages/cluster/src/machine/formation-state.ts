@@ -70,7 +70,10 @@ export function writeFounded(transaction: StoreTransaction, state: FormationStat
   transaction.put(trees.meta, keys.timeMs, encodeCanonical(timeMs));
 }
 
-/** Writes what a formation command changed. Some keys are written even if unchanged, because all replicas must hold the same keys. */
+/**
+ * Writes the changes of a formation command. Some keys are written even if unchanged, because all replicas must hold
+ * the same keys.
+ */
 export function writeCommanded(transaction: StoreTransaction, before: FormationState, after: FormationState): void {
   writeFormation(transaction, before.formation, after.formation);
   writeHead(transaction, keys.head, after.head);

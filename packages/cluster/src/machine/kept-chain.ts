@@ -2,9 +2,9 @@ import type { ChainBase, ChainHead, ChainHop, ChainRecord, StoreReader, StoreTra
 import { decodeCanonical, encodeCanonical, numberOfKey, orderedKey, textKey } from "../codec.ts";
 import { trees } from "./trees.ts";
 
-/*
- * What stands in the place of dropped blocks is kept among the machine's scalars and not in trees of its own: a cluster that drops nothing has the
- * same state, and the same snapshots, as one of before there was dropping.
+/**
+ * The base that replaces dropped blocks is stored in the machine's scalars, not in separate trees. A cluster that drops
+ * nothing thus has the same state and snapshots as under releases without dropping.
  */
 const keys = { base: textKey("base"), checkpoint: textKey("base-checkpoint"), dropped: textKey("dropped") } as const;
 const hopPrefix = textKey("hop/");
@@ -20,7 +20,7 @@ export function baseHead(store: StoreReader): ChainHead | undefined {
   return bytes === undefined ? undefined : (decodeCanonical(bytes, "base") as ChainHead);
 }
 
-/** What replaces the dropped blocks; undefined where none were dropped. */
+/** The base that replaces the dropped blocks, or undefined if none were dropped. */
 export function keptBase(store: StoreReader): ChainBase | undefined {
   const head = baseHead(store);
   const checkpoint = store.get(trees.meta, keys.checkpoint);
@@ -87,8 +87,8 @@ export interface KnownUpTo {
 }
 
 /**
- * The sealed chain above what a node has, read lazily, each seal right after the block that it covers. Where blocks above that were dropped, hops and
- * the checkpoint replace them.
+ * Lazily reads the sealed chain above a node's head, each seal right after its block. Hops and the checkpoint replace
+ * dropped blocks.
  */
 export function* sealedRecords(
   store: StoreReader,

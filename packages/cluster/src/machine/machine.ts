@@ -64,7 +64,7 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
     this.formation = new FormationMachine(options.attestor);
     this.#reload();
     this.#refuseOtherCluster();
-    // What a durable store gives back after a start has been flushed before.
+    // State loaded from a durable store at startup is already flushed.
     if (this.durable) this.#flushed = this.#position.index;
   }
 

@@ -46,7 +46,7 @@ export const noOrders: Orders = { waiting: [], dropped: [] };
 export const maxOrders = 64;
 /** How many orders that were dropped are remembered. */
 const maxDropped = 16;
-/** What all that waits may take together. */
+/** Limit on the total size of pending orders. */
 const maxBytes = 262_144;
 const maxWhyLength = 256;
 
@@ -65,7 +65,7 @@ export function stepsOf(
   });
 }
 
-/** What an order would have approved, upon genesis. */
+/** The approval statement of an order, computed against genesis. */
 function statementOf(clusterId: ClusterId, transitions: readonly Transition[], reason: string): ApprovalStatement {
   return { clusterId, head: { height: 0, hash: clusterId as string as Hash }, transitions, reason };
 }
@@ -79,7 +79,7 @@ export function orderId(
   return attestor.hash(attestor.encodeApproval(statementOf(clusterId, transitions, "")));
 }
 
-/** Has an order wait; the same again is no second one. It holds in its term only. */
+/** Encodes a command that queues an order. Idempotent, and valid only in its term. */
 export function encodeKeepOrder(
   attestor: Pick<Approvals, "encodeApproval">,
   order: {
@@ -105,7 +105,7 @@ export function encodeDropOrder(drop: {
   return encodeCanonical({ version: 1, type: "drop", ...drop, why: drop.why.slice(0, maxWhyLength).toWellFormed() });
 }
 
-/** The orders after a command. Throws what refuses it. */
+/** Returns the orders after a command. Throws if the command is refused. */
 export function ordersAfter(
   attestor: Approvals,
   state: { readonly formation: Formation; readonly timeMs: number; readonly orders: Orders },

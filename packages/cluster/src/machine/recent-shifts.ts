@@ -18,7 +18,7 @@ export class RecentShifts {
   #committed: readonly CommittedShift[] = [];
   #fresh: CommittedShift[] = [];
 
-  /** Notes what a transaction has written that may still be thrown away. */
+  /** Records the writes of a transaction that may still be rolled back. */
   note(steps: readonly FormationStep[], { reason, timeMs }: Pick<FormationCommand, "reason" | "timeMs">): void {
     for (const { transition, formation } of steps)
       this.#fresh.push({ generation: formation.generation, transition, reason, timeMs });

@@ -10,7 +10,10 @@ export type CommandResult =
 /** A refusal that the machine itself pronounces: it follows from the command and the committed state alone. */
 export class MachineRefusal extends FabricError {}
 
-/** What reading a command's bytes and judging it by the chain's and the table's rules may throw: the same on every replica. */
+/**
+ * Errors from decoding a command and checking it against the chain and transition rules. They are the same on every
+ * replica.
+ */
 const deterministicCodes = [
   "CHAIN_INVALID",
   "CHAIN_OTHER_APPROVAL",
@@ -25,7 +28,7 @@ const deterministicCodes = [
   "TOPOLOGY_UNAPPROVED_SHIFT",
 ] as const;
 
-/** A command that was checked in full: what it answers, and its writes, which nothing may refuse any more. */
+/** A fully validated command: its result, and writes that can no longer be refused. */
 export interface CheckedCommand {
   readonly result: CommandResult;
   write(): void;
@@ -42,8 +45,8 @@ export interface StateChange<State> {
 /**
  * Checks a command and then writes. A refusal writes nothing.
  *
- * Only what every replica decides alike may be a refusal. Other errors, such as a failing store, are thrown: a replica that refuses what the others
- * accept would diverge from them.
+ * Only deterministic errors may become refusals. Others, such as a store failure, are thrown: a replica that refused a
+ * command that its peers accept would diverge.
  */
 export function settle(check: () => CheckedCommand): Uint8Array {
   let checked: CheckedCommand;
@@ -56,7 +59,7 @@ export function settle(check: () => CheckedCommand): Uint8Array {
   return encodeResult(checked.result);
 }
 
-/** Reads what this replica itself has stored. That it cannot be read is no refusal: this replica's state is broken. */
+/** Decodes this replica's stored state. A failure means local corruption and must not become a refusal. */
 export function readStored<T>(what: string, read: () => T): T {
   try {
     return read();

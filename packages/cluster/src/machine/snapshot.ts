@@ -112,7 +112,7 @@ export class SnapshotReader {
   readonly #trees: readonly string[];
   readonly #hash = createHash("sha256");
   #next: "header" | "records" | "hash" | "nothing" = "header";
-  /** What came and was not enough to go on with; `#needed` bytes will be. */
+  /** Buffered input. Parsing resumes once there are `#needed` bytes. */
   #held: Uint8Array[] = [];
   #heldBytes = 0;
   #needed = 1;
@@ -141,7 +141,7 @@ export class SnapshotReader {
     if (this.#next !== "nothing" || this.#heldBytes > 0) throw new SnapshotInvalidError("the snapshot is cut off");
   }
 
-  /** Takes what is whole and returns how much that was. */
+  /** Consumes the complete records and returns their length. */
   #take(bytes: Buffer): number {
     let at = 0;
     for (;;) {

@@ -55,7 +55,7 @@ export function decodeRecord(bytes: Uint8Array): NodeRecord {
   return record;
 }
 
-/** Where the machine stands in the log, stored with its data in one transaction. */
+/** The machine's log position, stored in the same transaction as its data. */
 export interface StoredPosition {
   readonly index: number;
   readonly term: number;

@@ -13,7 +13,7 @@ import { decodeCanonical, encodeCanonical, textKey, textOfKey } from "../codec.t
 import { MachineRefusal, readStored, settle, type CheckedCommand } from "./result.ts";
 import { trees } from "./trees.ts";
 
-/** A token that admits nobody: unknown, expired, or used up. The joining node only sees `JOIN_REFUSED`. */
+/** A token is unknown, expired, or used up. The joining node only sees `JOIN_REFUSED`. */
 export class TokenRefusedError extends MachineRefusal {
   constructor(why: string) {
     super("TOKEN_REFUSED", why);
@@ -21,7 +21,7 @@ export class TokenRefusedError extends MachineRefusal {
 }
 
 const tokenId = /^[0-9a-f]{32}$/;
-/** One line that a terminal shows as it is, as far as this version of Node knows: not for what all replicas have to judge alike. */
+/** Matches one line of printable text. It depends on the Node version, so replicated decisions must not use it. */
 const printable = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]{1,64}$/u;
 /** Characters that a label may not contain: control characters, line breaks, changes of direction. */
 const oneLine = /^[^\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]{1,64}$/u;
@@ -66,7 +66,7 @@ function parseToken(value: unknown): TokenRecord {
   };
 }
 
-/** Why a token admits nobody at this committed time; undefined where it does. */
+/** The reason that a token is unusable at this committed time, or undefined if it is valid. */
 export function tokenFault(record: TokenRecord | undefined, timeMs: number): string | undefined {
   if (record === undefined) return "the token is unknown";
   if (timeMs >= record.expiresMs) return `the token expired at ${record.expiresMs}`;
@@ -113,7 +113,7 @@ export function dropTokens(transaction: StoreTransaction): void {
   for (const { key } of [...transaction.range(trees.tokens)]) transaction.delete(trees.tokens, key);
 }
 
-/** What the token sub-machine takes: a new token's public half, or the end of one. */
+/** A command of the token sub-machine: register a token's public half, or revoke a token. */
 export type TokenCommand =
   | { readonly version: 1; readonly type: "create"; readonly record: TokenRecord }
   | { readonly version: 1; readonly type: "revoke"; readonly tokenId: string };
@@ -145,7 +145,7 @@ export class TokenMachine implements SubMachine {
     return () => void transaction.delete(trees.tokens, textKey(id));
   }
 
-  /** When there are too many tokens, those that admit nobody any more are deleted first. */
+  /** At the token limit, unusable tokens are deleted first. */
   #checkCreate(transaction: StoreTransaction, record: TokenRecord, timeMs: number): CheckedCommand["write"] {
     if (readToken(transaction, record.tokenId) !== undefined) throw new TokenRefusedError("the token id is taken");
     const ids = [...transaction.range(trees.tokens)].map(({ key }) => textOfKey(key));

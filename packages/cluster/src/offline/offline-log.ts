@@ -38,8 +38,8 @@ export interface OfflineOptions {
 const readBytes = 4 * 1024 * 1024;
 
 /**
- * Entries for the end of a stopped node's log, tried out on a copy of its state first: what they will do is known before they are
- * written. They go into the log as one batch, all or none, in a term of their own.
+ * Entries to append to a stopped node's log, validated first on a copy of its state. They are appended as one atomic
+ * batch in a new term.
  */
 export class OfflineLog {
   readonly #options: OfflineOptions;
@@ -73,7 +73,7 @@ export class OfflineLog {
     return offline;
   }
 
-  /** Formation, chain and seals at the end of the log, what was added here included. */
+  /** Formation, chain and seals at the end of the log, including the added entries. */
   get state(): FormationState {
     const { state } = this.#machine.formation;
     if (state === undefined) throw refusal("it has applied no genesis");
@@ -88,7 +88,7 @@ export class OfflineLog {
     return known;
   }
 
-  /** Adds a command. Throws what the machine refuses it with; nothing was added then. */
+  /** Adds a command. If the machine refuses it, throws the refusal and adds nothing. */
   addCommand(kind: CommandKind, body: Uint8Array): void {
     openResult(this.#add("command", sealEnvelope(kind, body)) as Uint8Array);
   }

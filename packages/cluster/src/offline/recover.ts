@@ -15,7 +15,7 @@ export interface RecoveryPlan {
   readonly node: NodeId;
   /** The formation at the end of this node's log. */
   readonly formation: Formation;
-  /** The log's configuration there: who could agree without this act. */
+  /** The log's configuration at that point: the voters that could commit without this recovery. */
   readonly configuration: Configuration;
   /** The voters before the recovery. */
   readonly voters: readonly NodeId[];
@@ -25,7 +25,7 @@ export interface RecoveryPlan {
   readonly lastIndex: number;
   /** The last entry that this node knew to be committed; later ones may have been lost elsewhere. */
   readonly commitIndex: number;
-  /** For the end of this node's log, as one batch. */
+  /** The batch to append to this node's log. */
   readonly batch: LogBatch;
 }
 

@@ -24,7 +24,7 @@ export interface PendingApprovals {
   /** The highest head that an operator has signed. */
   readonly signed: ChainHead;
   readonly waiting: readonly WaitingShift[];
-  /** The last orders that were dropped, oldest first: they became impossible, or nobody signed in time. */
+  /** Recently dropped orders, oldest first. They became invalid or were not signed in time. */
   readonly dropped: readonly DroppedShift[];
 }
 
@@ -37,8 +37,8 @@ type Request =
 const serveTimeoutMs = 20_000;
 
 /**
- * Lists what awaits an operator's signature, and commits what an operator has approved. Any member may forward a signature to the leader, because the
- * signature itself is the authority.
+ * Lists changes that await an operator's signature and commits approved ones. Any member may forward a signature to the
+ * leader, because the signature itself is the authority.
  */
 export class ApprovalServer {
   readonly #options: LeaderTools;
@@ -129,7 +129,7 @@ export class ApprovalServer {
     }
   }
 
-  /** Judged here as in the machine, so that what is refused does not reach the log. */
+  /** Runs the machine's checks first, so that refused commands do not reach the log. */
   async #commit({ statement: bytes, approval }: Extract<Request, { type: "approve" }>): Promise<number> {
     const { attestor, loop } = this.#options;
     const state = formationOf(this.#options);
@@ -210,7 +210,7 @@ export class ApprovalServer {
   }
 }
 
-/** Throws `FABRIC_INVALID_VALUE` for anything that is no request. */
+/** Throws `FABRIC_INVALID_VALUE` for a malformed request. */
 function decodeRequest(payload: Uint8Array): Request {
   const fields = new FieldReader(decodeCanonical(payload, "approval"), "approval");
   if (fields.number("version") !== 1) throw new InvalidValueError("approval.version", payload, "version 1");

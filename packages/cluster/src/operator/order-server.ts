@@ -119,7 +119,7 @@ export class OrderServer {
   }
 }
 
-/** Throws `FABRIC_INVALID_VALUE` for anything that is no order. */
+/** Throws `FABRIC_INVALID_VALUE` for a malformed order. */
 function decodeOrder(payload: Uint8Array): OperatorOrder {
   const fields = new FieldReader(decodeCanonical(payload, "order"), "order");
   if (fields.number("version") !== 1) throw new InvalidValueError("order.version", payload, "version 1");

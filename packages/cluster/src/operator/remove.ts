@@ -26,7 +26,7 @@ export async function removeNode(tools: OperatorTools, node: NodeId, signal: Abo
   logger.info("node removed", { node: shortId(node) });
 }
 
-/** By the formation, or still by the log: its configuration follows the formation. */
+/** Checks both the formation and the log's configuration, which lags behind it. */
 function votes({ consensus }: OperatorTools, node: NodeId, { formation }: FormationState): boolean {
   const { voters, outgoing } = consensus.status().configuration;
   const inLog = [...voters, ...(outgoing ?? [])].some(({ id }) => id === node);

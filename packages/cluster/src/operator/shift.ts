@@ -31,7 +31,7 @@ export interface ShiftOrder {
 
 /** The result of an order. */
 export interface ShiftOutcome {
-  /** What was committed, or would be; empty where nothing changes. */
+  /** The transitions that were or would be committed. Empty if nothing changes. */
   readonly transitions: readonly Transition[];
   /** The formation's generation after it; that of now for a dry run. */
   readonly generation: number;

@@ -19,7 +19,7 @@ export function variadic(minArguments: number, call: HclFunction["call"]): HclFu
   return { minArguments, maxArguments: Infinity, call };
 }
 
-/** What an expression can refer to. */
+/** The names available to an expression. */
 export interface HclScope {
   readonly variables: ReadonlyMap<string, PlainValue>;
   readonly functions: ReadonlyMap<string, HclFunction>;

@@ -6,7 +6,7 @@ import type { Standing } from "./subject.ts";
 /** An action for the driver. Effects are performed in order. */
 export type Effect =
   | { readonly type: "send"; readonly peer: NodeId; readonly frame: Uint8Array }
-  /** A member is new or differs from before; `status` is present where that is what changed. */
+  /** A member was added or changed. `status` is present if the status changed. */
   | {
       readonly type: "member";
       readonly id: NodeId;

@@ -1,7 +1,7 @@
 import { Refusal } from "./refusal.ts";
 
-// The part of CBOR (RFC 8949) that frames consist of: counters, byte strings and lists of known length, each in its shortest form.
-// Frames are most of what a node reads and writes; that they need nothing else makes this ten times as fast as a general codec.
+// The subset of CBOR (RFC 8949) used by frames: unsigned integers, byte strings and definite-length lists, each in its
+// shortest form. Frames dominate a node's traffic, and this is ten times as fast as a general codec.
 const counterType = 0;
 const bytesType = 2;
 const listType = 4;
@@ -66,7 +66,7 @@ export class FrameReader {
 
   /** Copies a range, so that keeping it does not retain the frame. */
   copyOf(start: number, end: number): Uint8Array {
-    // Of a Buffer, `slice` would be a view.
+    // `Buffer.slice` would return a view.
     return Uint8Array.prototype.slice.call(this.#bytes, start, end);
   }
 

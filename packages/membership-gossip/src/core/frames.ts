@@ -37,7 +37,7 @@ export interface Wish {
 export type Frame =
   /** Opens a round: fingerprints of all that the sender holds, by bucket, and its news. Answered by `digest`. */
   | { readonly type: "open"; readonly buckets: Uint8Array; readonly items: readonly SignedItem[] }
-  /** Lists what the answerer holds in the buckets that differ. A bucket not in `complete` is listed in part. */
+  /** Lists the responder's items in the differing buckets. Buckets not in `complete` are partial. */
   | {
       readonly type: "digest";
       readonly complete: readonly number[];
@@ -45,7 +45,7 @@ export type Frame =
       readonly graves: readonly GraveEntry[];
       readonly items: readonly SignedItem[];
     }
-  /** Hands over what the other lacks and asks for what the sender lacks. Answered by `news`. */
+  /** Pushes items that the peer lacks and requests those that the sender lacks. Answered by `news`. */
   | { readonly type: "exchange"; readonly items: readonly SignedItem[]; readonly wants: readonly Wish[] }
   | { readonly type: "news"; readonly items: readonly SignedItem[] }
   /** A verdict sent only to the subject and its observers. One way. */

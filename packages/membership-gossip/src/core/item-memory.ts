@@ -21,7 +21,7 @@ export class KnownItem implements SignedItem {
   }
 }
 
-/** Where an item lies in a frame: its payload up to `payloadEnd`, and 64 bytes of signature. */
+/** An item's position in a frame: the payload up to `payloadEnd`, then a 64-byte signature. */
 export interface ItemSpan {
   readonly payloadAt: number;
   readonly payloadEnd: number;

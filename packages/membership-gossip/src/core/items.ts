@@ -5,7 +5,7 @@ import { limits } from "./limits.ts";
 import { Refusal } from "./refusal.ts";
 import { asBytes, asCounter, asList, asNodeId, asText, asTuple, decodeStrictly } from "./shape.ts";
 
-/** Exact bytes as their origin signed them. They are relayed as they came: nothing is encoded again to be verified. */
+/** The exact bytes that the origin signed. They are relayed and verified without re-encoding. */
 export interface SignedItem {
   readonly payload: Uint8Array;
   /** ed25519 over `payload`, 64 bytes. */
@@ -33,11 +33,11 @@ export interface GossipRecord {
   readonly pages: readonly number[];
 }
 
-/** Further keys of a node. It counts only where the head names exactly its version. */
+/** Additional keys of a node. A page is valid only if the head names its exact version. */
 export interface Page {
   readonly id: NodeId;
   readonly generation: number;
-  /** From 1 on; the first page, 0, lies in the head. */
+  /** Starts at 1. Page 0 is part of the head. */
   readonly number: number;
   /** The version of the head that it came with. */
   readonly version: number;
@@ -45,8 +45,9 @@ export interface Page {
 }
 
 /**
- * What an observer says of a subject. `none` takes back; `heard` vouches for a subject that others accuse; `suspect` is silence
- * beyond the threshold; `silent` is a suspect past `suspicionMs`; `closed` is a closed connection and a refused redial.
+ * An observer's opinion of a subject. `none` retracts; `heard` vouches for a subject that others accuse; `suspect` is
+ * silence beyond the threshold; `silent` is a suspect past `suspicionMs`; `closed` is a closed connection and a refused
+ * redial.
  */
 export type Opinion = "none" | "heard" | "suspect" | "silent" | "closed";
 

@@ -353,7 +353,10 @@ export class Judge {
     return count;
   }
 
-  /** A vouching observer counts only while nobody else needs vouching for it, so that two dead members cannot keep each other alive. */
+  /**
+   * An observer's vouching counts only while it needs none itself, so that two dead members cannot keep each other
+   * alive.
+   */
   #trusts(observer: NodeId): boolean {
     if (observer === this.#options.self) return true;
     const subject = this.#options.store.subjects.get(observer);

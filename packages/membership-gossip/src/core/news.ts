@@ -6,7 +6,7 @@ import { tagHighOf } from "./tags.ts";
 interface Entry {
   readonly item: SignedItem;
   readonly bucket: number;
-  /** A page counts only once its head is there, so heads go first. */
+  /** Heads go first, because a page is valid only with its head. */
   readonly afterHeads: boolean;
   roundsLeft: number;
 }
@@ -33,7 +33,7 @@ export class News {
   /** Indexed by the first 32 signature bits. A collision only retires an update early. */
   readonly #bySignature = new Map<number, Entry>();
 
-  /** `key` names what the item is about: a newer one replaces an older one. */
+  /** Queues an item, replacing any older one with the same `key`. */
   add(key: string, entry: Pick<Entry, "item" | "bucket" | "afterHeads">, population: number): void {
     this.#drop(key);
     const added = { ...entry, roundsLeft: newsRounds(population) };

@@ -64,7 +64,7 @@ export class KeyPages {
     for (let page = 1; page < this.count; page++) this.#dirty.add(page);
   }
 
-  /** The further pages that differ from what was signed last, in order. */
+  /** The additional pages that changed since the last signing, in order. */
   takeChanged(): readonly number[] {
     const changed = [...this.#dirty].filter((page) => page > 0).sort((left, right) => left - right);
     this.#dirty.clear();

@@ -31,7 +31,7 @@ export class ItemBasket {
     return true;
   }
 
-  /** The head first, then the pages, the latest changed first; what does not fit is asked for in a later round. */
+  /** Adds the head, then the pages, most recently changed first. Any overflow is requested in a later round. */
   addSubject(subject: Subject): boolean {
     for (const item of subject.items()) if (!this.add(item)) return false;
     return true;
@@ -71,10 +71,10 @@ function entryOf(subject: Subject): DigestEntry {
 }
 
 /**
- * Lists what is held in the buckets that differ.
+ * Lists the local items in the differing buckets.
  *
- * What does not fit is left to later rounds: the buckets are visited from a random one on, and a bucket that does not fit whole
- * is listed in part, from a random subject on.
+ * Any overflow is left to later rounds: listing starts at a random bucket, and a bucket that does not fit is listed in
+ * part, starting at a random subject.
  */
 export function makeDigest(
   store: GossipStore,
@@ -123,7 +123,7 @@ export interface ExchangePlan {
   readonly wants: readonly Wish[];
 }
 
-/** Compares a digest with what is held here. */
+/** Compares a digest with the local store. */
 export function planExchange(
   store: GossipStore,
   digest: Extract<Frame, { type: "digest" }>,
@@ -142,7 +142,7 @@ export function planExchange(
     listed[bucketOf(entry.prefix)] = (listed[bucketOf(entry.prefix)] ?? 0) + 1;
     const order = compareRecords(entry, subject.record);
     if (order === 0 && entry.tagHigh === subject.tagHigh && entry.tagLow === subject.tagLow) continue;
-    // With the same head it is pages or verdicts that differ: missing pages are asked for by number.
+    // The heads match, so pages or verdicts differ. Request missing pages by number.
     if (order >= 0) wants.push({ prefix: entry.prefix, pages: order === 0 ? subject.missingPages() : [] });
     if (order <= 0) push.push(subject);
   }

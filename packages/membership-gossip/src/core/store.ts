@@ -163,7 +163,7 @@ export class GossipStore {
     return { type: "record", subject: this.put(record, item), previous: undefined };
   }
 
-  /** Of two conflicting contents all members keep the greater one, so that they converge. */
+  /** On a conflict all members keep the greater content, so that they converge. */
   #settleTie(held: Subject, record: GossipRecord, item: SignedItem): Outcome {
     const kept = compareBytes(item.payload, held.item.payload) > 0;
     const subject = kept ? this.#replace(held, record, item) : held;
@@ -283,7 +283,7 @@ export class GossipStore {
     this.#setVerdicts(subject, [...kept, before?.shared === true ? { ...held, shared: true } : held]);
   }
 
-  /** From now on it is gossiped to all members. */
+  /** Starts gossiping it to all members. */
   share(subject: MutableSubject, held: HeldVerdict): void {
     const shared: HeldVerdict = { ...held, shared: true };
     this.#setVerdicts(

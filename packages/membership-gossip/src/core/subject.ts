@@ -52,11 +52,11 @@ export class Subject {
   readonly hash: number;
   readonly record: GossipRecord;
   readonly item: SignedItem;
-  /** Further pages by number less one; the head says which versions count. */
+  /** Additional pages, indexed by number minus one. The head lists the valid versions. */
   readonly pages: readonly (HeldPage | undefined)[] = noPages;
   /** The latest verdict of each observer, all about the record's (generation, incarnation), the latest to come in last. */
   readonly verdicts: readonly HeldVerdict[] = noVerdicts;
-  /** The fingerprint, in two halves, of exactly what {@link items} gives. */
+  /** The two halves of the fingerprint of {@link items}. */
   readonly tagHigh: number;
   readonly tagLow: number;
   /** False until it has been judged for the first time. */
@@ -79,7 +79,7 @@ export class Subject {
     return this.record.keys.get(zoneKey) ?? this.keys.get(zoneKey) ?? "";
   }
 
-  /** All keys. Where a page has not arrived yet, those of the page that it replaces; of two pages the newer one counts. */
+  /** All keys. Until a page arrives its predecessor is used. If two pages hold a key, the newer wins. */
   get keys(): ReadonlyMap<string, string> {
     if (this.pages.length === 0) return this.record.keys;
     const held = this.pages.flatMap((each) => (each === undefined ? [] : [each.page]));

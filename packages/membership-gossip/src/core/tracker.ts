@@ -14,7 +14,7 @@ export interface Circumstances {
   readonly frozen: boolean;
 }
 
-/** How one observer hears one subject. `silent` is a suspect past `suspicionMs`. */
+/** One observer's state for one subject. `silent` is a suspect past `suspicionMs`. */
 export type Hearing = "heard" | "suspect" | "silent";
 
 /** Tracks the heartbeats of one generation of a subject. */

@@ -205,7 +205,7 @@ function stepBack(context: PolicyContext, id: NodeId, candidates: readonly Candi
   });
 }
 
-/** Finishes what was begun: demoted nodes settle, and departed ones are forgotten. */
+/** Completes pending transitions: demoted nodes settle, and departed ones are forgotten. */
 function finishLeavers({ draft }: PolicyContext): void {
   for (const [id, { state, replica }] of draft.formation.nodes) {
     if (state === "demoting" && replica !== "voter") {

@@ -62,9 +62,10 @@ function swap(context: PolicyContext, { assignment }: SeatPlan, from: NodeId, to
 }
 
 /**
- * Forces out a demoting voter whose seat nobody took in time; the time counts only while there is a quorum. Any node that has caught up takes the
- * seat, however unsteady. If there is none, the quorum shrinks by two. If that would leave too few voters, the node loses its role and keeps its vote
- * until a replacement comes. A leader gets here only if it could not transfer its leadership.
+ * Forces out a demoting voter whose seat was not taken over in time; the timer runs only while there is a quorum. Any
+ * caught-up node takes the seat, however unstable. If there is none, the quorum shrinks by two. If that would leave too
+ * few voters, the node loses its role and keeps its vote until a replacement arrives. A leader gets here only if it
+ * could not transfer its leadership.
  */
 function forceOut(context: PolicyContext, plan: SeatPlan): boolean {
   const { draft, observation, limits, topology } = context;

@@ -25,7 +25,7 @@ export type LeaderAction =
   | { readonly kind: "configure"; readonly configuration: Configuration }
   | { readonly kind: "transfer"; readonly to: NodeId }
   | { readonly kind: "end-switch"; readonly decision: ShiftDecision }
-  /** Commit what the reactor decided, in order; may be empty. */
+  /** Commit the reactor's decisions in order. May be empty. */
   | { readonly kind: "commit"; readonly decisions: readonly ShiftDecision[] };
 
 /**
@@ -66,7 +66,7 @@ function successorOf({ observation, declaration, declaredMark }: LeaderSituation
     })
     .toSorted(
       ([one, a], [other, b]) =>
-        // Of two equal voters, the one heard last; otherwise a dead one would be chosen again and again.
+        // Break ties by most recent contact. Otherwise a dead voter would be chosen repeatedly.
         Number(follows(other)) - Number(follows(one)) || b - a || silentMs(one) - silentMs(other),
     )[0]?.[0];
 }

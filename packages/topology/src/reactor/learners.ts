@@ -91,7 +91,7 @@ function wantedReplicas(context: PolicyContext, plan: SeatPlan): Set<NodeId> {
   for (const [id, record] of draft.formation.nodes) {
     if (record.state === "active" && record.role === "master" && isReachable(id, observation, limits)) wanted.add(id);
     const { succeeds } = record;
-    // It is the same disk under its next key: it replicates as long as the key before it has a copy to pass on.
+    // The same disk under its next key. It replicates while the previous key has a replica to pass on.
     if (succeeds !== undefined && draft.record(succeeds)?.replica !== "none" && isServing(record)) wanted.add(id);
   }
   return wanted;

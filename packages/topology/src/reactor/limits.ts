@@ -26,7 +26,7 @@ export interface ReactorLimits {
   readonly catchUpMs: number;
   /** How long a node that was given up is passed over. */
   readonly retryMs: number;
-  /** How long a demoting node keeps a vote that nobody takes over. */
+  /** How long a demoting node keeps its vote without a successor. */
   readonly demotingMs: number;
   /** Most decisions of one policy in one observation. */
   readonly maxDecisions: number;

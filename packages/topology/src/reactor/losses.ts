@@ -45,7 +45,7 @@ function hasOtherDisk(member: Member, record: NodeRecord): boolean {
   return storeId !== undefined && storeId !== record.storeId;
 }
 
-/** Marks nodes that said in gossip that they leave; they give up their seat once another node can take it. */
+/** Marks nodes that announced their departure in gossip. They give up their seat once another node can take it. */
 export function departLeft({ draft, observation }: PolicyContext): void {
   for (const [id, record] of draft.formation.nodes) {
     const member = observation.view.members.get(id);

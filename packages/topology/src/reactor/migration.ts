@@ -20,7 +20,7 @@ export function versionOf(id: NodeId, formation: Formation, { view }: Observatio
   );
 }
 
-/** The numbers of a version: `1.10.2-rc.1` is 1, 10, 2; what begins with no number is 0. */
+/** The numeric parts of a version: `1.10.2-rc.1` gives 1, 10, 2. Non-numeric parts count as 0. */
 function numbersOf(version: string): readonly number[] {
   const match = /^v?(\d{1,9}(?:\.\d{1,9}){0,3})/.exec(version);
   return (match?.[1] ?? "0").split(".").map(Number);

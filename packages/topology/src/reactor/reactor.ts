@@ -25,7 +25,7 @@ export interface TopologyReactor {
 /** Options of {@link topologyReactor}. */
 export interface ReactorOptions {
   readonly topology: TopologyStrategy;
-  /** In the order in which they decide; {@link defaultPolicies} if absent. */
+  /** Policies in evaluation order. Default: {@link defaultPolicies}. */
   readonly policies?: readonly Policy[];
   /** Overrides the limits of the strategy; see {@link reactorLimits}. */
   readonly limits?: Partial<ReactorLimits>;

@@ -17,7 +17,7 @@ export interface ReplicationStatus extends Pick<
   readonly progress: ReadonlyMap<NodeId, Pick<ReplicaProgress, "matchIndex" | "silentMs">>;
 }
 
-/** Turns the status of a leader's log into what the reactor reads, and measures how long each replica has been behind in this term. */
+/** Converts the leader's log status into reactor input, and measures how long each replica has lagged in this term. */
 export class ReplicationObserver {
   readonly #behindSinceMs = new Map<NodeId, number>();
   #term = -1;

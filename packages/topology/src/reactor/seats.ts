@@ -69,7 +69,7 @@ function leavesRoom(
   return leastDomains(strategy, seats) - domains.size <= seats - chosen.length - 1;
 }
 
-/** As {@link chooseVoters}, and never an even number. */
+/** Like {@link chooseVoters}, but never returns an even number of voters. */
 export function planVoters(plan: SeatPlan): readonly Candidate[] {
   const chosen = chooseVoters(plan);
   return chosen.length % 2 === 0 ? chosen.slice(0, Math.max(chosen.length - 1, 0)) : chosen;

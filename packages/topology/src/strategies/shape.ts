@@ -84,7 +84,7 @@ function countPlace(masters: Map<string, number>, candidate: Candidate): void {
   for (const place of [candidate.zone, rackKey(candidate)]) masters.set(place, (masters.get(place) ?? 0) + 1);
 }
 
-/** In the caller's order; by id where there is none. */
+/** Sorts in the caller's order, or by id if none is given. */
 function byPreference(a: Candidate, b: Candidate): number {
   return (a.preference ?? 0) - (b.preference ?? 0) || byId(a, b);
 }

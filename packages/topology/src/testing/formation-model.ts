@@ -183,7 +183,7 @@ export class FormationModel {
     this.#nowMs += ms;
   }
 
-  /** It starts again; `wiped` with an empty disk. */
+  /** Restarts a node, with an empty disk if `wiped`. */
   revive(id: NodeId, options: { readonly wiped?: boolean } = {}): void {
     const machine = this.#machine(id);
     this.#become(id, "alive");
@@ -242,7 +242,7 @@ export class FormationModel {
     return this.#reactor.observe(observation);
   }
 
-  /** Commits decisions as they are. Throws what the formation refuses. */
+  /** Commits decisions unchanged. Throws if the formation refuses one. */
   commit(decisions: readonly ShiftDecision[]): void {
     for (const decision of decisions) {
       const steps = applyFormationCommand(this.#formation, {

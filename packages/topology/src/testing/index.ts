@@ -1,5 +1,5 @@
 /**
- * For the tests of topologies and policies: a model of a cluster around the reactor, and what every reactor promises.
+ * Test support for topologies and policies: a cluster model around the reactor, and the reactor's invariants.
  *
  * @packageDocumentation
  */

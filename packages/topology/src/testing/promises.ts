@@ -27,22 +27,23 @@ function require(holds: boolean, promise: string, what: () => string): void {
 }
 
 /**
- * Holds what a reactor decides against what it promises: one change at a time, an odd number of voters and a living majority of them,
- * votes only for who is settled and caught up, bounded, damped, and never below the minimum. For the tests of topologies and policies.
+ * Checks a reactor's decisions against its invariants: one change at a time, an odd number of voters with a live
+ * majority, votes only for settled and caught-up nodes, bounded, damped, and never below the minimum. For tests of
+ * topologies and policies.
  */
 export class ReactorPromises {
   readonly #limits: Partial<ReactorLimits>;
   /** When each node was shifted of the reactor's own will for the last time, by the log's time. */
   readonly #voluntaryMs = new Map<NodeId, number>();
 
-  /** `limits`: what the reactor was given beside its strategy. */
+  /** `limits` must be those passed to the reactor. */
   constructor(limits: Partial<ReactorLimits> = {}) {
     this.#limits = limits;
   }
 
   /**
-   * Judges what was decided in one observation, and what was decided when it was asked again. Throws `TOPOLOGY_PROMISE_BROKEN`, and what
-   * the transition table refuses.
+   * Checks the decisions of one observation and of its repetition. Throws `TOPOLOGY_PROMISE_BROKEN`, or the transition
+   * table's error.
    */
   decided(observation: Observation, decisions: readonly ShiftDecision[], again: readonly ShiftDecision[]): void {
     require(JSON.stringify(decisions) === JSON.stringify(again), "idempotent", () => "one observation, two answers");
