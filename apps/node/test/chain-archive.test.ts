@@ -27,7 +27,7 @@ async function cli(
   return { code, text: io.out() + io.err() };
 }
 
-/** So many shifts of the only node, and then all of them sealed. */
+/** Shifts the only node the given number of times and waits until all are sealed. */
 async function shifts(client: NodeClient, node: string, count: number): Promise<void> {
   for (let shift = 0; shift < count; shift += 1)
     await client.propose({ verb: shift % 2 === 0 ? "cordon" : "restore", node });
@@ -39,7 +39,7 @@ async function shifts(client: NodeClient, node: string, count: number): Promise<
     .toBe(0);
 }
 
-/** Everything that shows the chain says where it begins. */
+/** Expects every view of the chain to report its base. */
 async function expectTold(
   folder: string,
   at: readonly string[],
@@ -55,7 +55,7 @@ async function expectTold(
 }
 
 test(
-  "an operator archives the chain of a node, which goes on, comes back, and verifies with the files",
+  "an archived chain survives a restart and verifies with the archive files",
   { timeout: 60_000 },
   async () => {
     const folder = temporaryDirectory();
@@ -71,7 +71,7 @@ test(
     const client = await connectNode(directory);
     await shifts(client, id, 6);
     await shifts(client, id, 24);
-    // Of a block that goes, whichever the last one will be.
+    // From a block that is dropped wherever the archive ends.
     const early = new Date((await client.chainShow()).blocks[1]?.timeMs ?? 0).toISOString();
     const none = await cli(folder, "chain", "archive", ...at);
     expect([none.code, none.text]).toEqual([2, expect.stringContaining("by the setting chainArchiveDir")]);

@@ -13,7 +13,7 @@ describe("leases on the command line", () => {
     return { id, token: `${token.term}/${token.index}` };
   }
 
-  test("take what was applied with them along when they are revoked", async () => {
+  test("delete their attached resources when revoked", async () => {
     const { folder, run } = await desk();
     writeFileSync(join(folder, "settings.yaml"), settings);
     const { id } = await grantedBy(run, "lease grant 10m --holder me");
@@ -34,7 +34,7 @@ describe("leases on the command line", () => {
     expect((await run(`apply -f settings.yaml --lease ${id}`)).code).toBe(4);
   });
 
-  test("are renewed until the user interrupts, which is no failure", async () => {
+  test("are renewed until interrupted, which exits successfully", async () => {
     const { run } = await desk();
     const { id } = await grantedBy(run, "lease grant 1s");
     const interrupt = new AbortController();
@@ -53,7 +53,7 @@ describe("leases on the command line", () => {
     ).toEqual(Array.from({ length: 3 }, () => ({ lease: id, ttlMs: 1_000 })));
   });
 
-  test("hold a duty under a token, which later writes and deletions are judged by", async () => {
+  test("hold a duty under a token that fences later writes and deletions", async () => {
     const { folder, run } = await desk();
     writeFileSync(join(folder, "settings.yaml"), settings);
     const former = await grantedBy(run, "lease grant 10m --duty reports");
@@ -67,7 +67,7 @@ describe("leases on the command line", () => {
     expect((await run(`delete ConfigMap settings --fence reports=${token}`)).code).toBe(0);
   });
 
-  test("are refused where what is asked cannot be understood", async () => {
+  test("are refused with invalid arguments", async () => {
     const { run } = await desk();
     const lines = ["lease grant soon", "lease revoke -", "lease timetolive 0", "lease keep-alive 1 -o yaml"];
     for (const line of [...lines, "delete Host a --fence reports=1"])
@@ -77,7 +77,7 @@ describe("leases on the command line", () => {
 });
 
 describe("a node on the command line", () => {
-  test("shows itself to people and to programs", async () => {
+  test("prints its status in human- and machine-readable form", async () => {
     const { run } = await desk();
     const shown = await Promise.all(
       ["status", "health", "formation", "chain show", "identity"].map(async (line) => [
@@ -91,7 +91,7 @@ describe("a node on the command line", () => {
     }
   });
 
-  test("explains the place of a node by its shifts and the facts that they rested on", async () => {
+  test("explains a node's role by its shifts and their inputs", async () => {
     const { run } = await desk();
     const { node } = JSON.parse((await run("identity -o json")).out) as { readonly node: string };
     expect((await run(`formation propose cordon ${node}`)).code).toBe(0);
@@ -110,7 +110,7 @@ describe("a node on the command line", () => {
     expect((await run("token create --ttl 9999d")).err).toContain("FABRIC_INVALID_VALUE");
   });
 
-  test("lists tokens without their secrets, and ends one by a beginning of its id", async () => {
+  test("lists tokens without their secrets, and revokes one by id prefix", async () => {
     const { run } = await desk();
     const secret = (await run("token create --uses 1 --label rack-7")).out.trim();
     const shown = await run("token list -o json");
@@ -128,7 +128,7 @@ describe("a node on the command line", () => {
     expect((await run("token create --label \u001b[31m")).err).toContain("error TOKEN_REFUSED");
   });
 
-  test("shifts nodes by an operator's word, within what the cluster can bear", async () => {
+  test("shifts nodes on an operator's order, unless that is unsafe", async () => {
     const { run } = await desk();
     const { node } = JSON.parse((await run("identity -o json")).out) as { readonly node: string };
     expect((await run(`formation propose cordon ${node.slice(0, 8)} --dry-run`)).out).toMatch(/would cordon/);
@@ -152,14 +152,14 @@ describe("a node on the command line", () => {
     expect([unknown.code, unknown.err.split(":")[0]]).toEqual([4, "error NODE_UNKNOWN_ID"]);
   });
 
-  test("does not leave a cluster that would be without a vote", async () => {
+  test("refuses to leave as the last voter", async () => {
     const { run } = await desk();
     const refused = await run("leave");
     expect([refused.code, refused.err.split(":")[0]]).toEqual([1, "error CLUSTER_LEAVE_REFUSED"]);
     expect((await run("status")).code).toBe(0);
   });
 
-  test("keeps its log from being judged while it writes it", async () => {
+  test("refuses an inspection of its log while it is running", async () => {
     const { run } = await desk();
     expect((await run("wal verify")).err).toContain("error DISK_LOCKED");
   });
@@ -177,7 +177,7 @@ describe("a node on the command line", () => {
     expect((await run("chain verify proof.chain")).err).toContain("CLI_MISSING_FLAG");
   });
 
-  test("hands its chain over signed, in CBOR and in JSON, each made of the other", async () => {
+  test("exports its signed chain as CBOR and JSON, which convert into each other", async () => {
     const { folder, run } = await desk();
     const { node, cluster } = JSON.parse((await run("identity -o json")).out) as Record<"node" | "cluster", string>;
     await run(`formation propose cordon ${node}`);
@@ -204,7 +204,7 @@ describe("a node on the command line", () => {
     expect([forged.code, forged.out]).toEqual([1, expect.stringContaining("bad-export")]);
   });
 
-  test("refuses an export without a place to write it to, with two, or of what is not there", async () => {
+  test("refuses an export with no destination, two destinations, or a nonexistent range", async () => {
     const { folder, run } = await desk();
     expect((await run("chain export")).err).toContain("CLI_MISSING_FLAG");
     expect((await run("chain export a.chain -o b.chain")).err).toContain("CLI_INVALID_VALUE");

@@ -6,7 +6,7 @@ import { runCli } from "../src/cli/run.ts";
 import { version } from "../src/version.ts";
 import { captureIo } from "./helpers.ts";
 
-/** What bash offers for a line that ends where the cursor stands. */
+/** The completions that bash offers with the cursor at the end of the line. */
 function offered(line: string): readonly string[] {
   const words = line.split(" ");
   const script = [
@@ -22,7 +22,7 @@ function offered(line: string): readonly string[] {
 }
 
 describe("completion in bash", () => {
-  test("offers commands, then what stands below them", () => {
+  test("offers commands, then subcommands", () => {
     expect(offered("revoada sta")).toEqual(["status"]);
     expect(offered("revoada ")).toContain("apply");
     const below = ["show", "export", "convert", "archive", "verify", "prove", "checkpoint", "pending", "cosign"];
@@ -36,11 +36,11 @@ describe("completion in bash", () => {
     expect(offered("revoada completion f")).toEqual(["fish"]);
   });
 
-  test("offers kinds where a kind is meant", () => {
+  test("offers kinds for a kind argument", () => {
     expect(offered("revoada get deplo")).toEqual(["deployments"]);
   });
 
-  test("offers files where a file is meant, and only there", () => {
+  test("offers files only for file arguments", () => {
     expect(offered("revoada chain export et")).toEqual(["etc"]);
     expect(offered("revoada apply -f et")).toEqual(["etc"]);
     expect(offered("revoada status et")).toEqual([]);
@@ -71,7 +71,7 @@ describe("help", () => {
     }
   });
 
-  test("and the examples are lines that the parser takes", async () => {
+  test("has examples that parse", async () => {
     const { parseCommandLine } = await import("../src/cli/parse.ts");
     const lines = commands.flatMap(({ examples }) => examples.map(({ command }) => command));
     for (const line of lines.filter((candidate) => candidate.startsWith("revoada "))) {

@@ -23,7 +23,7 @@ async function run(
 }
 
 describe("config show", () => {
-  test("tells which layer set each value, and the exact place", async () => {
+  test("reports the layer and location that set each value", async () => {
     const { out, folder } = await run("config show --config revoada.yaml --zone eu-1 -o json", {
       file: "logLevel: warn\nlisten: 127.0.0.1:7400\nzone: file\n",
       environment: { REVOADA_LISTEN: "127.0.0.1:7401" },
@@ -55,7 +55,7 @@ describe("config show", () => {
     expect(shown.settings).toContainEqual({ name: "discover", value: ["mdns"], layer: "flag", source: "--discover" });
   });
 
-  test("shows origins to people where they are asked for, and never a token", async () => {
+  test("shows origins on request, and never a token", async () => {
     const token = "rvd1AAAA_secret";
     const { out } = await run(`config show --origin --join ${token}`);
     expect(out).not.toContain("secret");
@@ -65,13 +65,13 @@ describe("config show", () => {
 });
 
 describe("config validate", () => {
-  test("says what a founder would declare, and makes nothing", async () => {
+  test("prints a founder's declaration without creating anything", async () => {
     const { code, out, folder } = await run("config validate --topology quorum_3m");
     expect([code, out]).toEqual([0, "valid; a founder would declare raw/homelab-3node/quorum_3m\n"]);
     expect(() => readFileSync(join(folder, "revoada-data"))).toThrow("ENOENT");
   });
 
-  test("says where a topology or strategy stands that there is not", async () => {
+  test("reports the location of an unknown topology or strategy", async () => {
     const topology = await run("config validate --config revoada.yaml", { file: "zone: a\ntopology: Cluster3MNW\n" });
     expect(topology.code).toBe(2);
     expect(topology.err).toMatch(/^error TOPOLOGY_UNKNOWN: revoada\.yaml:2:11: unknown topology "Cluster3MNW"/);
@@ -111,13 +111,13 @@ describe("the schema of revoada.yaml", () => {
   const validate = new Ajv2020({ strict: true, strictRequired: false }).compile(configSchema() as object);
   const accepts = (value: unknown): boolean => validate(value);
 
-  test("is shipped as the code makes it, and printed by config schema", async () => {
+  test("matches the generated schema and the output of config schema", async () => {
     const made = `${JSON.stringify(configSchema(), undefined, 2)}\n`;
     expect(JSON.parse(readFileSync(schemaFile, "utf8"))).toEqual(JSON.parse(made));
     expect((await run("config schema")).out).toBe(made);
   });
 
-  test("takes what the node takes", () => {
+  test("accepts settings that the node accepts", () => {
     for (const strategy of [prescribedHomelab(), prescribedSolo(), prescribedDatacenter(), "homelab", "own.yaml"])
       expect(accepts({ strategy })).toBe(true);
     expect(accepts({})).toBe(true);
@@ -136,7 +136,7 @@ describe("the schema of revoada.yaml", () => {
     expect(accepts(all)).toBe(true);
   });
 
-  test("refuses what the node refuses", () => {
+  test("rejects settings that the node rejects", () => {
     const { consensus } = prescribedHomelab();
     const wrong: readonly unknown[] = [
       { zones: "a" },
@@ -154,7 +154,7 @@ describe("the schema of revoada.yaml", () => {
 });
 
 describe("strategy show with a name", () => {
-  test("needs no daemon, and gives a file that is a strategy of one's own once it has another name", async () => {
+  test("needs no daemon, and its output is a valid custom strategy once renamed", async () => {
     const shown = await run("strategy show homelab -o yaml");
     expect([shown.code, shown.err]).toEqual([0, ""]);
     const file = join(temporaryDirectory(), "strategy.yaml");
@@ -163,7 +163,7 @@ describe("strategy show with a name", () => {
     expect((await run(`config validate --strategy ${file}`)).out).toContain("would declare raw/ours/cluster_3m_nw");
   });
 
-  test("says where a strategy is wrong, and which there are", async () => {
+  test("reports the location of a strategy error, and lists the known strategies", async () => {
     const file = join(temporaryDirectory(), "strategy.yaml");
     writeFileSync(file, "name: ours\nconsensus: 3\n");
     const wrong = await run(`strategy show ${file}`);

@@ -85,7 +85,7 @@ describe("a configuration", () => {
     });
   });
 
-  test("may hold an autopilot, and a flag says the same in one text", async () => {
+  test("may set the autopilot, equivalently to the flag", async () => {
     const autopilot = { minQuorum: 3, stabilizationMs: 30_000, upgradeMigration: false };
     const file = "autopilot:\n  minQuorum: 3\n  stabilizationMs: 30000\n  upgradeMigration: false\n";
     expect((await load({ file }).config).autopilot).toEqual(autopilot);
@@ -97,18 +97,18 @@ describe("a configuration", () => {
     expect(await refusal({ file: "autopilot:\n  minQuorum: three\n" })).toContain("CONFIG_INVALID revoada.yaml:");
   });
 
-  test("may hold the strategy itself, and remembers where it stood", async () => {
+  test("may hold an inline strategy, and records its location", async () => {
     const { config } = load({ file: "zone: a\nstrategy:\n  name: own\n" });
     expect((await config).strategy).toMatchObject({ source: "revoada.yaml:3:3", value: { name: "own" } });
   });
 
-  test("takes a token as it is and a file that holds one as a path", async () => {
+  test("accepts a literal token or the path of a token file", async () => {
     expect((await load({ flags: { join: "rvd1AbCd" } }).config).join).toBe("rvd1AbCd");
     const { config, directory } = load({ flags: { join: "join-token" } });
     expect((await config).join).toBe(join(directory, "join-token"));
   });
 
-  test("treats an empty variable as one that is not there", async () => {
+  test("treats an empty variable as unset", async () => {
     expect((await load({ environment: { REVOADA_ZONE: "" } }).config).zone).toBeUndefined();
   });
 });
@@ -126,7 +126,7 @@ describe("a mistake in a configuration", () => {
     expect(await refusal({ file: "- a\n" })).toBe("CONFIG_INVALID revoada.yaml:1:1: expected an object of settings");
   });
 
-  test("tells how an IPv6 address is written where one has no brackets", async () => {
+  test("explains the syntax if an IPv6 address lacks brackets", async () => {
     expect(await refusal({ flags: { listen: "::1:7400" } })).toBe(
       'CONFIG_INVALID --listen: expected [host]:port for an IPv6 address, got "::1:7400"',
     );
@@ -149,7 +149,7 @@ describe("a mistake in a configuration", () => {
     );
   });
 
-  test("in the file's very bytes is told without guessing", async () => {
+  test("in the file's raw bytes is reported precisely", async () => {
     expect(await refusal({ flags: { config: "absent.yaml" } })).toContain(
       "CLI_FILE_UNAVAILABLE cannot read absent.yaml",
     );
@@ -171,7 +171,7 @@ test("a client finds the data directory by flag, then variable, then default", (
   expect(of(undefined, {})).toBe("/srv/revoada-data");
 });
 
-describe("what others are found by", () => {
+describe("the discovery setting", () => {
   test("comes from flags that are given several times, from a variable with commas, or from a list in a file", async () => {
     const flags = {
       seed: ["10.0.0.1:7400", "10.0.0.2:7400,10.0.0.3:7400"],

@@ -20,12 +20,12 @@ const file: NodeFile = {
 const golden = readFileSync(new URL("testdata/node-1.hex", import.meta.url), "utf8").replaceAll(/\s/g, "");
 
 describe("a node file", () => {
-  test("of format 1 is these bytes for ever", () => {
+  test("of format 1 matches its golden bytes", () => {
     expect(Buffer.from(encodeNodeFile(file)).toString("hex")).toBe(golden);
     expect(decodeNodeFile(Buffer.from(golden, "hex"), "node.rvd")).toEqual(file);
   });
 
-  test("comes back as it was written, with and without what may be missing", () => {
+  test("round-trips with and without optional fields", () => {
     const { chain: _chain, listen: _listen, ...least } = file;
     expect(decodeNodeFile(encodeNodeFile(least), "node.rvd")).toEqual(least);
     const most = { ...file, declaration: new Uint8Array([6]), zone: "eu-1", rack: "r7", left: true };
@@ -43,7 +43,7 @@ describe("a node file", () => {
     expect(() => decodeNodeFile(Buffer.concat([bytes, Buffer.alloc(1)]), "node.rvd")).toThrow(/is corrupt/);
   });
 
-  test("of a later format says so", () => {
+  test("of a newer format is reported as such", () => {
     const bytes = Buffer.from(encodeNodeFile(file));
     bytes.writeUInt16BE(2, 8);
     expect(() => decodeNodeFile(bytes, "node.rvd")).toThrow(
@@ -56,7 +56,7 @@ describe("a node file", () => {
 });
 
 describe("a peers file", () => {
-  test("comes back as it was written", () => {
+  test("round-trips", () => {
     const peers = new Map([[file.node, ["127.0.0.1:1", "[::1]:2"]]]);
     expect(decodePeers(encodePeers(peers))).toEqual(peers);
   });
@@ -74,7 +74,7 @@ describe("a peers file", () => {
 });
 
 describe("a data directory", () => {
-  test("is made for its owner alone, also where it was open to others", async () => {
+  test("is restricted to its owner, even if it was open to others", async () => {
     const directory = join(temporaryDirectory(), "data");
     const data = await DataDirectory.open(directory);
     expect(statSync(directory).mode & 0o777).toBe(0o700);
@@ -84,7 +84,7 @@ describe("a data directory", () => {
     expect(statSync(directory).mode & 0o777).toBe(0o700);
   });
 
-  test("is held by one at a time", async () => {
+  test("is locked exclusively", async () => {
     const directory = temporaryDirectory();
     const first = await DataDirectory.open(directory);
     await expect(DataDirectory.open(directory)).rejects.toMatchObject({
@@ -95,7 +95,7 @@ describe("a data directory", () => {
     await (await DataDirectory.open(directory))[Symbol.asyncDispose]();
   });
 
-  test("keeps the node file and the join token from others", async () => {
+  test("keeps the node file and the join token private", async () => {
     const directory = temporaryDirectory();
     const data = await DataDirectory.open(directory);
     expect(await data.readNode()).toBeUndefined();
@@ -107,7 +107,7 @@ describe("a data directory", () => {
     await data[Symbol.asyncDispose]();
   });
 
-  test("is not made of a directory that holds other things, nor of a file", async () => {
+  test("is refused if the path is a file or holds unrelated files", async () => {
     const directory = temporaryDirectory();
     writeFileSync(join(directory, "thesis.txt"), "");
     await expect(DataDirectory.open(directory)).rejects.toMatchObject({ code: "NODE_FOREIGN_DIRECTORY" });

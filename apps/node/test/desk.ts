@@ -18,7 +18,10 @@ export interface Desk {
   run(line: string | readonly string[], options?: CaptureOptions): Promise<Done>;
 }
 
-/** A node of its own, and a folder from which it is asked. Both are gone when `release` runs what it was given; unless told, that is when the test ends. */
+/**
+ * A private node and a working directory for commands. Cleanup is registered with `release`, by default for the end of
+ * the test.
+ */
 export async function desk(
   config: Partial<NodeConfig> = {},
   release: (undo: () => void | Promise<void>) => void = onTestFinished,

@@ -34,7 +34,7 @@ describe("an expectation", () => {
     expect(() => expectation({ nodes: [], count: 0 })).toThrow(invalid);
   });
 
-  test("opens what another one of the same keys and secret has sealed, on that connection and from that side", () => {
+  test("opens a message sealed with the same keys and secret, for that connection and direction", () => {
     const word = expectation().seal("founder", binding, { genesis: new Uint8Array(9) });
     const other = expectation({ self: ids[1] as NodeId });
     expect(other.open("founder", binding, word)?.take("genesis")).toEqual(new Uint8Array(9));
@@ -54,7 +54,7 @@ describe("an expectation", () => {
     expect([group.length, Buffer.compare(group, other) === 0]).toEqual([32, false]);
   });
 
-  test("opens nothing that was changed on the way, and nothing that is no word", () => {
+  test("rejects altered and malformed messages", () => {
     const word = expectation().seal("founder", binding, { genesis: new Uint8Array(9) });
     for (let at = 0; at < word.length; at += 1) {
       const changed = Uint8Array.from(word);
@@ -65,7 +65,7 @@ describe("an expectation", () => {
       expect(expectation().open("founder", binding, randomBytes(length))).toBeUndefined();
   });
 
-  test("gives the same token to all of them, and another to those of another secret or other keys", () => {
+  test("derives one token for all members, and another for a different secret or keys", () => {
     const of = (made: Expectation): string => Buffer.from(made.tokenMaterial()).toString("hex");
     expect(of(expectation({ self: ids[2] as NodeId }))).toBe(of(expectation()));
     expect(of(expectation({ secret: Buffer.from("another secret of all three") }))).not.toBe(of(expectation()));
@@ -89,7 +89,7 @@ describe("a list of expected nodes", () => {
     ]);
   });
 
-  test("is refused with the line that is wrong", () => {
+  test("is refused with the offending line", () => {
     for (const line of [`${ids[1]} nowhere`, `abc 10.0.0.1:1`, `${ids[1]} 10.0.0.1:1 more`])
       expect(() => parseExpectedNodes(`${ids[0]} 10.0.0.1:1\n${line}\n`, "peers")).toThrow(/^peers:2: /);
   });

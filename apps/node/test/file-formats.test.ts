@@ -75,7 +75,7 @@ test("a directory of manifests does not start the programs of a configuration fi
   expect(err).toContain("skipped image/supervisord.conf");
 });
 
-test("a job that cannot run says why, and nothing is applied", async () => {
+test("a job that cannot run is refused with the reason, and nothing is applied", async () => {
   write({ "bad/a.conf": program, "bad/b.nomad": job.replace("raw_exec", "qemu") });
   expect((await run("apply -f bad")).err).toMatch(/bad\/b\.nomad: [^]*qemu/);
   expect((await run("get program queue")).code).toBe(4);

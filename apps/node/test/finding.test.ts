@@ -32,7 +32,7 @@ async function transportOf(name: number): Promise<Transport> {
   return transport;
 }
 
-/** What a node finds, and what its transport is told of it. */
+/** A node's discovery, and the addresses that it passes to the transport. */
 async function finding(
   name: number,
   more: Partial<NodeConfig>,
@@ -73,7 +73,7 @@ async function finding(
 }
 
 describe("finding others", () => {
-  test("asks a seed without a node who is there, and tells the transport, what was found before what is known", async () => {
+  test("probes the id of a seed without one, and lists discovered addresses before known ones", async () => {
     const [address = ""] = (await transportOf(2)).listening();
     const { finding: made, told } = await finding(1, { seeds: [address] }, (id) => (id === idOf(2) ? ["old:1"] : []));
     expect(made.isLooking).toBe(true);
@@ -82,13 +82,13 @@ describe("finding others", () => {
     expect(made.addressesOf(idOf(2))).toEqual([address, "old:1"]);
   });
 
-  test("takes a seed with a node at its word, which is only where to knock", async () => {
+  test("uses a seed's stated id as a dialling hint", async () => {
     const { finding: made, told } = await finding(1, { seeds: [`${idOf(3)}@127.0.0.1:1`] });
     await made.meet(group);
     expect(await told(idOf(3))).toEqual(["127.0.0.1:1"]);
   });
 
-  test("goes on where it already looks, and looks elsewhere for another group", async () => {
+  test("keeps running for the same group, and restarts for another", async () => {
     const first = await finding(1, { libp2pListen: "127.0.0.1:0" });
     await first.finding.meet(group);
     await first.finding.meet(Uint8Array.from(group));
@@ -96,7 +96,7 @@ describe("finding others", () => {
     expect(first.finding.addressesOf(idOf(2))).toEqual([]);
   });
 
-  test("looks by what new settings name, and as before where these can never work", async () => {
+  test("adopts new settings, and keeps the old ones if the new ones cannot work", async () => {
     const { finding: made, told } = await finding(1, {});
     await made.meet(group);
     expect(made.isLooking).toBe(false);
@@ -109,7 +109,7 @@ describe("finding others", () => {
     expect(made.isLooking).toBe(false);
   });
 
-  test("leaves those alone who are alive, or do not belong here, or were removed", async () => {
+  test("skips live, foreign and removed nodes", async () => {
     const seeds = [2, 3, 4, 5].map((name) => `${idOf(name)}@127.0.0.1:${name}`);
     const { finding: made, told, all } = await finding(1, { seeds });
     const members = new Map([[idOf(2), { status: "alive" }]]);
@@ -120,7 +120,7 @@ describe("finding others", () => {
     expect([...all.keys()]).toEqual([idOf(5)]);
   });
 
-  test("starts nothing where the configuration names nothing", async () => {
+  test("starts nothing if no source is configured", async () => {
     const clock = virtualClock();
     const network = memoryNetwork({ clock, random: seededRandom("none"), directory: false });
     const quiet = new Finding({
@@ -138,7 +138,7 @@ describe("finding others", () => {
     await quiet[Symbol.asyncDispose]();
   });
 
-  test("warns who looks on the network from an address that only this host reaches", async () => {
+  test("warns about network discovery from a host-local address", async () => {
     const warnings: string[] = [];
     const logger: Logger = { ...silentLogger, warn: (message) => void warnings.push(message), child: () => logger };
     const transport = await transportOf(1);
@@ -152,14 +152,14 @@ describe("finding others", () => {
       logger,
       metrics: silentMetrics,
     });
-    // A key that is none ends the start before anything is said to the machine's own network.
+    // An invalid key fails the start before anything is sent on the host's network.
     await expect(made.meet(group)).rejects.toMatchObject({ code: "FABRIC_INVALID_VALUE" });
     expect(warnings).toHaveLength(1);
     await made[Symbol.asyncDispose]();
   });
 });
 
-describe("a newcomer whose token does not tell where its cluster is", () => {
+describe("a new node whose token does not locate its cluster", () => {
   async function start(name: string, more: Partial<NodeConfig>, logger = silentLogger): Promise<RunningNode> {
     const config = configOf({ dataDir: join(temporaryDirectory(), name), listen: "127.0.0.1:0", ...more });
     const node = await startNode({ config, logger, signal: new AbortController().signal });
@@ -174,7 +174,7 @@ describe("a newcomer whose token does not tell where its cluster is", () => {
     return attestor.encodeToken({ ...attestor.decodeToken(text), ...change });
   }
 
-  test("is let in where a seed tells where its cluster is", async () => {
+  test("joins a cluster found through a seed", async () => {
     const founder = await start("a", { bootstrap: true });
     const { advertise, cluster } = founder.status();
     const stale = tokenOf(founder, { addresses: ["127.0.0.1:1"] });
@@ -182,7 +182,7 @@ describe("a newcomer whose token does not tell where its cluster is", () => {
     expect(newcomer.status().cluster).toBe(cluster);
   });
 
-  test("is let in where it finds its cluster by libp2p, with a token that names no address at all", async () => {
+  test("joins a cluster found through libp2p, with a token that has no address", async () => {
     const places: string[] = [];
     const logger: Logger = {
       ...silentLogger,

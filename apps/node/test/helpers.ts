@@ -8,7 +8,7 @@ import type { CliIo } from "../src/cli/io.ts";
 export interface CapturedIo extends CliIo {
   readonly out: () => string;
   readonly err: () => string;
-  /** What SIGHUP does. */
+  /** Simulates SIGHUP. */
   readonly hangUp: () => void;
 }
 
@@ -17,7 +17,7 @@ export interface CaptureOptions {
   readonly environment?: Readonly<Record<string, string>>;
   readonly stdin?: readonly Uint8Array[];
   readonly workingDirectory?: string;
-  /** Aborts when the user interrupts; never unless told. */
+  /** Simulates a user interrupt. By default it never aborts. */
   readonly signal?: AbortSignal;
   /** Told all that the command writes to stdout, as it writes it. */
   readonly onOutput?: (text: string) => void;
@@ -58,7 +58,7 @@ export function captureIo(options: CaptureOptions = {}): CapturedIo {
   };
 }
 
-/** A directory that is gone when the test is, unless `release` runs what it is given at another time. */
+/** A temporary directory. Its removal is registered with `release`, by default for the end of the test. */
 export function temporaryDirectory(release: (undo: () => void) => void = onTestFinished): string {
   const directory = mkdtempSync(join(tmpdir(), "revoada-test-"));
   release(() => rmSync(directory, { recursive: true, force: true }));

@@ -11,15 +11,15 @@ import type { Paint } from "../src/cli/commands/common.ts";
 import { renderStatus } from "../src/cli/commands/status.ts";
 import { temporaryDirectory } from "./helpers.ts";
 
-describe("what a node tells others of its addresses", () => {
+describe("a node's advertised address", () => {
   const hosts = (): readonly string[] => ["10.0.0.7", "[2001:db8::7]"];
 
-  test("is where it listens, unless it was told", () => {
+  test("defaults to the listen address", () => {
     expect(advertisedAddresses(undefined, ["127.0.0.1:7400"], hosts)).toEqual(["127.0.0.1:7400"]);
     expect(advertisedAddresses("node.example:7400", ["0.0.0.0:7400"], hosts)).toEqual(["node.example:7400"]);
   });
 
-  test("has the real port where any was asked for", () => {
+  test("has the bound port if any port was requested", () => {
     expect(advertisedAddresses("node.example:0", ["127.0.0.1:41234"], hosts)).toEqual(["node.example:41234"]);
     expect(advertisedAddresses("node.example:7000", ["127.0.0.1:41234"], hosts)).toEqual(["node.example:7000"]);
   });
@@ -32,7 +32,7 @@ describe("what a node tells others of its addresses", () => {
 });
 
 describe("a declaration", () => {
-  test("is homelab on three masters and workers unless told, and comes back from its bytes", async () => {
+  test("defaults to homelab with three masters and workers, and round-trips", async () => {
     const declaration = await declare({});
     expect(declaration.id()).toBe("raw/homelab-3node/cluster_3m_nw");
     expect(
@@ -40,7 +40,7 @@ describe("a declaration", () => {
     ).toEqual(declaration.toJSON());
   });
 
-  test("takes a strategy from a file, and says what is wrong with it", async () => {
+  test("reads a strategy from a file and reports its errors", async () => {
     const directory = temporaryDirectory();
     const path = join(directory, "slow.json");
     writeFileSync(path, JSON.stringify({ ...prescribedHomelab(), name: "slow" }));
@@ -63,7 +63,7 @@ describe("a declaration", () => {
     });
   });
 
-  test("that cannot hold together is refused with its reason", async () => {
+  test("that is inconsistent is refused with the reason", async () => {
     await expect(declare({ topology: "solo" })).rejects.toMatchObject({ code: "TOPOLOGY_TOO_SMALL_FOR_QUORUM" });
     await expect(declare({ strategy: "solo", topology: "quorum_3m" })).rejects.toMatchObject({
       code: "CLUSTER_STANDALONE_TOPOLOGY",
@@ -71,7 +71,7 @@ describe("a declaration", () => {
     expect((await declare({ topology: "pair", minNodes: 3 })).topology.minNodes).toBe(3);
   });
 
-  test("has as many masters as its strategy has voters unless told", async () => {
+  test("defaults to as many masters as its strategy has voters", async () => {
     expect((await declare({})).topology.name).toBe("cluster_3m_nw");
     expect((await declare({ strategy: "datacenter" })).topology.name).toBe("cluster_5m_nw");
     expect((await declare({ strategy: "solo" })).topology.name).toBe("solo");
@@ -92,7 +92,7 @@ describe("a declaration", () => {
     });
   });
 
-  test("that was committed is held against what a node is told, and only that", async () => {
+  test("that was committed is compared only with explicit settings", async () => {
     const committed = await declare({});
     await checkDeclaration({}, committed);
     await checkDeclaration({ topology: "cluster_3m_nw", strategy: "homelab" }, committed);
@@ -106,7 +106,7 @@ describe("a declaration", () => {
   });
 });
 
-test("a release stack gives everything back, the last first, and tells the first failure", async () => {
+test("a release stack releases everything in reverse order and reports the first failure", async () => {
   const stack = new ReleaseStack();
   const released: number[] = [];
   for (const number of [1, 2, 3]) {
@@ -121,7 +121,7 @@ test("a release stack gives everything back, the last first, and tells the first
   expect(released).toEqual([3, 2, 1]);
 });
 
-test("plain values leave out what is not there and keep bytes", () => {
+test("plain values omit absent fields and keep bytes", () => {
   const bytes = new Uint8Array([1]);
   expect(toPlain({ a: undefined, b: [null, bytes], c: { d: 1 } })).toEqual({ b: [null, bytes], c: { d: 1 } });
 });

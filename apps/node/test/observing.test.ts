@@ -35,7 +35,7 @@ describe("metrics", () => {
     expect(page).toContain("revoada_flush_ms_sum 100005.1\nrevoada_flush_ms_count 4\n");
   });
 
-  test("drop names that are none, values that are none, and series without end", () => {
+  test("drop invalid names, invalid values and excess series", () => {
     const metrics = createMetrics();
     metrics.count("no name");
     metrics.count("revoada_x_total", -1);
@@ -80,7 +80,7 @@ describe("the admin server", () => {
     expect((await ask("/"))[0]).toBe(404);
   });
 
-  test("on a port that is in use says so by code", async () => {
+  test("on a port in use fails with an error code", async () => {
     const options = { renderMetrics: () => "", health: () => ({ ok: true, facts: {} }) };
     const first = await startAdminServer({ ...options, address: "127.0.0.1:0" });
     onTestFinished(() => first[Symbol.asyncDispose]());
@@ -109,7 +109,7 @@ describe("logs", () => {
     });
   });
 
-  test("say more or less once that is asked for, those of children too", () => {
+  test("follow a change of level, including child loggers", () => {
     const io = captureIo();
     const logger = createLogger(io, "info");
     const child = logger.child({ layer: "raft" }).child({ group: 1 });

@@ -48,7 +48,7 @@ async function idOf(dataDir: string): Promise<string> {
   return (await loadIdentity(join(dataDir, "identity.key"))).identity.id;
 }
 
-/** The former key held its place until the next one inherited it, and a file says so that needs nothing else. */
+/** Expects self-contained proofs that the old key held its place until the next key inherited it. */
 async function expectProofs(dataDir: string, former: string, cluster: string): Promise<void> {
   const client = await connectNode(dataDir);
   const { createdMs, blocks } = await client.chainShow();
@@ -103,7 +103,7 @@ describe("the key of the only voter", () => {
     await client[Symbol.asyncDispose]();
   });
 
-  test("is rotated to the end by doing it again, wherever it was cut short", async () => {
+  test("completes an interrupted rotation on retry", async () => {
     const dataDir = await stopped();
     const from = await idOf(dataDir);
     // Up to the log, and no further.
@@ -154,7 +154,7 @@ describe("recovering from a lost majority", () => {
     expect([busy.code, busy.err.split(":")[0]]).toEqual([1, "error DISK_LOCKED"]);
   });
 
-  test("takes no notice of the locks that a killed daemon left", async () => {
+  test("ignores the stale locks of a killed daemon", async () => {
     const dataDir = await stopped();
     const left = createServer().listen(join(dataDir, "store", "lock.0123456789abcdef0123456789abcdef.socket"));
     onTestFinished(() => void left.close());
@@ -164,7 +164,7 @@ describe("recovering from a lost majority", () => {
     expect((await run(dataDir, "key rotate")).code).toBe(0);
   });
 
-  test("says what it is for, and is asked for by name", async () => {
+  test("explains its purpose and must be requested explicitly", async () => {
     const { code, err } = await run(temporaryDirectory(), "recover");
     expect([code, err.split(":")[0]]).toEqual([2, "error CLI_MISSING_FLAG"]);
     await expect(openStoppedNode(join(temporaryDirectory(), "nothing"))).rejects.toSatisfy((error) =>
@@ -172,7 +172,7 @@ describe("recovering from a lost majority", () => {
     );
   });
 
-  test("asks whether a majority could agree in each half of a change of voters", () => {
+  test("checks for a quorum in each half of a joint configuration", () => {
     const replicas = (...ids: readonly string[]) => ids.map((id) => ({ id, storeId: id }) as never);
     const there = new Set(["a", "b"] as never[]);
     expect(couldAgree({ voters: replicas("a", "b", "c") }, there)).toBe(true);

@@ -8,7 +8,7 @@ import { connectNode, type NodeClient } from "../src/client.ts";
 import { startNode } from "../src/daemon/daemon.ts";
 import { temporaryDirectory } from "./helpers.ts";
 
-/** The data directory of a stopped node as the first promised version left it, and what that version answered before it stopped. */
+/** A stopped node's data directory from the first supported version, and that version's last responses. */
 interface OldNode {
   readonly expected: {
     readonly id: string;

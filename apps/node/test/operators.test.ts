@@ -69,7 +69,7 @@ function publicKey(folder: string, name: string): string {
 }
 
 describe("an operator's key", () => {
-  test("is made once, for its owner alone, with its public half beside it", async () => {
+  test("is created once, owner-only, with its public key beside it", async () => {
     const folder = temporaryDirectory();
     const run = commandLine(folder);
     const made = await run("operator create op.key");
@@ -80,7 +80,7 @@ describe("an operator's key", () => {
     expect((await loadOrCreateIdentity(join(folder, "op.key"))).identity.id).toBe(made.out.trim());
   });
 
-  test("is needed where a cluster's strategy asks for it, and only there, before anything is made", async () => {
+  test("is required up front if and only if the strategy asks for it", async () => {
     const folder = temporaryDirectory();
     await commandLine(folder)("operator create op.key");
     const key = join(folder, "op.key.pub");
@@ -95,13 +95,13 @@ describe("an operator's key", () => {
     );
     const node = await start(folder, strategy, [key]);
     await node.stop();
-    // A node that has its cluster needs no key of anybody.
+    // A node that already has a cluster needs no operator key.
     await (await start(folder, strategy)).stop();
   });
 });
 
-describe("what waits for an operator", () => {
-  test("is shown, signed where no node is, and brought back as signatures", async () => {
+describe("a change that awaits an operator", () => {
+  test("is listed, signed offline, and submitted as signatures", async () => {
     const { run, id, cluster } = await desk();
     const waits = await run(`formation propose cordon ${id}`);
     expect(waits).toMatchObject({ code: 1, out: "" });
@@ -131,7 +131,7 @@ describe("what waits for an operator", () => {
     expect((await run("chain pending")).out).toContain("nothing waits for an operator\n");
   });
 
-  test("is signed for at once with a key at hand, each shift by itself where that is asked for", async () => {
+  test("is signed immediately with a local key, one shift at a time on request", async () => {
     const { folder, run, id, cluster } = await desk();
     await run(`formation propose cordon ${id}`);
     await run(`formation propose quarantine ${id}`);
@@ -147,7 +147,7 @@ describe("what waits for an operator", () => {
     const rest = await run("chain cosign --key first.key");
     expect(rest.out).toContain("enrol the operator key");
     expect((await run(`formation explain ${id}`)).out).toContain("approved");
-    // The exported chain names the keys, and says up to where an operator vouches for it.
+    // The exported chain lists the keys and the highest operator-signed head.
     await run("chain pending");
     await run("chain export cluster.chain");
     const verdict = await run(`chain verify cluster.chain --cluster ${cluster} --operator-signed`);
@@ -158,7 +158,7 @@ describe("what waits for an operator", () => {
 });
 
 describe("an order with an operator's key at hand", () => {
-  test("is signed for at once, and nothing else that waits is", async () => {
+  test("is signed immediately, without signing other pending changes", async () => {
     const { run, id } = await desk();
     await run("operator enrol second.key.pub");
     const cordoned = await run(`formation propose cordon ${id} --key first.key`);
@@ -170,7 +170,7 @@ describe("an order with an operator's key at hand", () => {
     expect(again.out).toContain("all of it holds already");
   });
 
-  test("is not even given where the key is not in force, and a dry run needs none", async () => {
+  test("is not submitted with an inactive key, and a dry run needs no key", async () => {
     const { run, id } = await desk();
     for (const line of [`formation propose cordon ${id}`, `node remove ${id}`])
       expect((await run(`${line} --key second.key`)).err).toContain("OPERATOR_KEY_UNKNOWN");
@@ -178,7 +178,7 @@ describe("an order with an operator's key at hand", () => {
     expect(JSON.parse((await run("chain pending -o json")).out)).toMatchObject({ waiting: [], dropped: [] });
   });
 
-  test("that can be done no more is shown as dropped, with the reason", async () => {
+  test("that became impossible is shown as dropped, with the reason", async () => {
     const { run, id } = await desk();
     await run("operator enrol second.key.pub");
     await run(`formation propose cordon ${id}`);
@@ -195,7 +195,7 @@ describe("an order with an operator's key at hand", () => {
 });
 
 describe("operator keys on the command line", () => {
-  test("are enrolled, exchanged and revoked by those in force, and the last one stays", async () => {
+  test("are enrolled, exchanged and revoked by active keys, and the last one cannot be revoked", async () => {
     const { folder, run } = await desk();
     const [first, second] = [publicKey(folder, "first"), publicKey(folder, "second")];
     expect((await run("operator enrol second.key.pub --key second.key")).err).toContain("OPERATOR_KEY_UNKNOWN");
@@ -243,7 +243,7 @@ describe("a file for or from an operator", () => {
       const altered = request.slice();
       altered[place] = (altered[place] ?? 0) ^ 1;
       try {
-        // What cannot be known to be altered is only what nobody signs: the kind of a decision, and since when it waits.
+        // Only unsigned fields can change undetected: a decision's kind and its waiting time.
         expect(reviewRequest(decodeRequest(altered, "request")).cluster).toHaveLength(64);
       } catch (error) {
         expect(isFabricError(error)).toBe(true);

@@ -23,19 +23,19 @@ describe("a table", () => {
     ).toBe("KIND       NAME\nConfigMap  a\nPod\n");
   });
 
-  test("shows what others wrote as one line that moves no cursor", () => {
+  test("shows untrusted text as one line without control characters", () => {
     const row = ["a\nb\u001B[2Jc", "d"];
     expect(renderTable(["NAME", "X"], [row], plain)).toBe("NAME      X\na b [2Jc  d\n");
   });
 
-  test("aligns by what is seen, not by colour codes", () => {
+  test("aligns by visible width, ignoring colour codes", () => {
     const paint = painter(captureIo({ isTerminal: true }).stdout, {});
     const text = renderTable(["A", "B"], [[{ text: "ok", style: "green" }, "1"]], paint);
     expect(text.split("\n")[1]).toBe("\u001B[32mok\u001B[39m  1");
   });
 });
 
-test("facts stand one a line, labels aligned", () => {
+test("facts are printed one per line with aligned labels", () => {
   expect(
     renderFacts(
       [
@@ -48,7 +48,7 @@ test("facts stand one a line, labels aligned", () => {
 });
 
 describe("colours", () => {
-  test("are shown on a terminal only, and never where NO_COLOR or a dumb terminal says so", () => {
+  test("are shown only on a terminal, and never with NO_COLOR or a dumb terminal", () => {
     const terminal = captureIo({ isTerminal: true }).stdout;
     expect(painter(terminal, {})("red", "x")).toBe("\u001B[31mx\u001B[39m");
     expect(painter(terminal, { NO_COLOR: "1" })("red", "x")).toBe("x");
@@ -80,7 +80,7 @@ describe("a failure", () => {
     });
   });
 
-  test("has an exit code by what kind of failure it is", () => {
+  test("has an exit code that depends on the kind of failure", () => {
     const codes = [
       "CLI_UNKNOWN_FLAG",
       "NODE_UNREACHABLE",
@@ -96,7 +96,7 @@ describe("a failure", () => {
 });
 
 describe("a picture that is shown again and again", () => {
-  /** What a terminal shows after these frames, which only go home, write and erase. */
+  /** The screen after these frames, which only home the cursor, write and erase. */
   const shownAfter = (frames: readonly string[]): readonly string[] => {
     const screen: string[] = [];
     for (const frame of frames) {
@@ -113,12 +113,12 @@ describe("a picture that is shown again and again", () => {
     return screen;
   };
 
-  test("leaves nothing of the one before it, whose lines were longer and more", () => {
+  test("fully erases a longer predecessor", () => {
     const frames = ["condition  degraded, read-write\nlog\nlast\n", "condition  healthy\nlog\n"];
     expect(shownAfter(frames.map((text) => renderFrame(text, 24)))).toEqual(["condition  healthy", "log"]);
   });
 
-  test("never scrolls its terminal, and says how much did not fit", () => {
+  test("never scrolls the terminal, and reports how much was cut off", () => {
     const text = Array.from({ length: 10 }, (_, index) => `line ${index + 1}\n`).join("");
     expect(shownAfter([renderFrame(text, 11)])).toHaveLength(10);
     expect(shownAfter([renderFrame(text, 5)])).toEqual(["line 1", "line 2", "line 3", "… 7 more lines"]);
@@ -132,12 +132,12 @@ describe("help", () => {
     ...commands.map((command) => renderCommandHelp(command, width)),
   ];
 
-  test("fits the terminal, as far as its words do", () => {
+  test("wraps to the terminal width at word boundaries", () => {
     const isLong = (line: string): boolean => line.length > 80 && !/^ +\S+$|^ {2}\S|^Usage: /.test(line);
     expect(all(80).flatMap((text) => text.split("\n").filter(isLong))).toEqual([]);
   });
 
-  test("says the same in any width", () => {
+  test("has the same text at any width", () => {
     const words = (text: string): readonly string[] => text.split(/\s+/);
     for (const width of [20, 80, 200]) expect(all(width).map(words)).toEqual(all().map(words));
   });

@@ -50,7 +50,7 @@ function refusal(line: string): { readonly code: string; readonly message: strin
 }
 
 describe("a command line", () => {
-  test("is read into flags and arguments, wherever the flags stand", () => {
+  test("is parsed into flags and arguments in any order", () => {
     const { flags, arguments: words } = runOf("get ConfigMap settings");
     expect([words, flags.size]).toEqual([["ConfigMap", "settings"], 0]);
     expect(Object.fromEntries(runOf("up --bootstrap --listen 127.0.0.1:0 -o json").flags)).toEqual({
@@ -69,7 +69,7 @@ describe("a command line", () => {
     expect(runOf("chain verify x.chain").command.path).toEqual(["chain", "verify"]);
   });
 
-  test("that is empty, or asks for help, gets help of what it names", () => {
+  test("that is empty or asks for help gets the matching help", () => {
     expect(parse("")).toEqual({ type: "help" });
     expect(parse("--help")).toEqual({ type: "help" });
     expect(parse("chain")).toEqual({ type: "help", group: ["chain"] });
@@ -80,7 +80,7 @@ describe("a command line", () => {
 });
 
 describe("a mistake on the command line", () => {
-  test("in a flag is named, with what was probably meant", () => {
+  test("in a flag is reported with a suggestion", () => {
     expect(refusal("up --bootstrp")).toEqual({
       code: "CLI_UNKNOWN_FLAG",
       message: 'unknown flag "--bootstrp" for up (did you mean --bootstrap?), see revoada up --help',
@@ -89,7 +89,7 @@ describe("a mistake on the command line", () => {
     expect(refusal("--listen x").code).toBe("CLI_UNKNOWN_FLAG");
   });
 
-  test("in a command is named, with what was probably meant", () => {
+  test("in a command is reported with a suggestion", () => {
     expect(refusal("chian show").message).toContain("did you mean chain?");
     expect(refusal("chain shw")).toEqual({
       code: "CLI_UNKNOWN_COMMAND",
@@ -97,14 +97,14 @@ describe("a mistake on the command line", () => {
     });
   });
 
-  test("in a value says what is expected", () => {
+  test("in a value is reported with the expected form", () => {
     expect(refusal("up --listen")).toEqual({ code: "CLI_MISSING_VALUE", message: "--listen needs a value: ADDRESS" });
     expect(refusal("up --listen --bootstrap").code).toBe("CLI_MISSING_VALUE");
     expect(refusal("up --bootstrap=maybe").code).toBe("CLI_INVALID_VALUE");
     expect(refusal("up -o xml").message).toBe('-o: expected one of json, yaml, got "xml"');
   });
 
-  test("in the arguments names the one that is missing or too much", () => {
+  test("in the arguments names the missing or extra one", () => {
     expect(refusal("get").message).toContain("get needs KIND");
     expect(refusal("get a b c")).toEqual({ code: "CLI_UNEXPECTED_ARGUMENT", message: 'get does not take "c"' });
   });

@@ -72,7 +72,7 @@ test("exec passes input and output on, and ends with the exit code", async () =>
   expect(await run(words, { stdin: [Buffer.from("typed")] })).toEqual({ code: 7, out: "typed", err: "wrong\n" });
 });
 
-test("describe says why a pod does not run, with conditions and events", async () => {
+test("describe explains a pod that is not running, with conditions and events", async () => {
   const { out } = await run("describe pod lost");
   expect(out).toMatch(/^status +Pending$/m);
   expect(out).toMatch(/^PodScheduled +False +\S+ +Unschedulable +0\/1 nodes are available/m);
@@ -86,7 +86,7 @@ test.each([
   ["logs -p web -c main", 1, "AGENT_NOT_RUNNING: "],
   ["exec web", 2, "CLI_MISSING_ARGUMENT: exec needs -- COMMAND"],
   ["exec web -c main -- no-such-command", 1, "AGENT_FAILED: "],
-])("%s ends with %d and says why", async (line, code, message) => {
+])("%s exits with %d and prints the reason", async (line, code, message) => {
   const done = await run(line);
   expect(done.code).toBe(code);
   expect(done.err).toContain(`error ${message}`);

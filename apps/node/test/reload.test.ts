@@ -16,7 +16,7 @@ const declaration = ClusterDeclaration.create(prescribedHomelab(), rawFace, clus
 const base: NodeConfig = { dataDir: "/data", bootstrap: false, adminListen: "127.0.0.1:0", logLevel: "info" };
 
 describe("settings that were read again", () => {
-  test("are taken up where a running node can, and named with the reason where not", async () => {
+  test("are applied if reloadable, and otherwise reported with the reason", async () => {
     const before = { ...base, seeds: ["a:1"], zone: "eu" };
     const next: NodeConfig = { ...base, logLevel: "debug", topologyPackages: ["@example/three-regions"], zone: "us" };
     const { taken, report } = await compareSettings(before, next, declaration);
@@ -29,12 +29,12 @@ describe("settings that were read again", () => {
     expect(taken).toEqual({ ...next, zone: "eu" });
   });
 
-  test("say nothing where they are what they were", async () => {
+  test("report nothing if unchanged", async () => {
     const { taken, report } = await compareSettings(base, { ...base }, declaration);
     expect([taken, report]).toEqual([base, { changed: [], left: [] }]);
   });
 
-  test("may follow what the cluster was switched to, and cannot lead it there", async () => {
+  test("may match a switched declaration, but cannot start a switch", async () => {
     const before = { ...base, topology: "quorum_3m" };
     const followed = await compareSettings(before, { ...base, topology: "cluster_3m_nw" }, declaration);
     expect(followed).toEqual({
@@ -102,8 +102,8 @@ async function up(settings: string): Promise<{
 
 const founding = "bootstrap: true\nstrategy: solo\ntopology: solo\nlisten: 127.0.0.1:0\ndataDir: data\n";
 
-describe("a daemon that is told to read its settings again", () => {
-  test("takes up by SIGHUP what the file says now, and nothing of a broken one", async () => {
+describe("a daemon asked to reload its settings", () => {
+  test("reloads its file on SIGHUP, and ignores an invalid one", async () => {
     const { io, write, said, stop } = await up(founding);
     write(`${founding}logLevel: debug\nzone: us\n`);
     io.hangUp();
@@ -120,7 +120,7 @@ describe("a daemon that is told to read its settings again", () => {
     expect(await stop()).toBe(0);
   });
 
-  test("does so by revoada reload, which shows what changed, or what is wrong and where", async () => {
+  test("reloads on revoada reload, which shows the changes or the error and its location", async () => {
     const { folder, write, stop } = await up(founding);
     const reload = async (): Promise<readonly [number, string, string]> => {
       const io = captureIo({ workingDirectory: folder });

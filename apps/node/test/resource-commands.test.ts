@@ -31,7 +31,7 @@ function directory(name: string, files: Readonly<Record<string, string | Uint8Ar
   return name;
 }
 
-/** The resources of a table: their names, and what was done with them. */
+/** The names and outcomes of the resources in a table. */
 function outcomes({ out }: Done): readonly string[] {
   return out
     .trimEnd()
@@ -58,7 +58,7 @@ describe("apply", () => {
   });
 
   test("names the file of a resource that is too large to be stored", async () => {
-    // Random text cannot be compressed to what the catalog takes.
+    // Random text does not compress below the catalog's limit.
     const text = `a: ${randomBytes(4_000_000).toString("base64")}`;
     writeFileSync(join(folder, "large.yaml"), configMap("large").replace("ConfigMap", "Secret").replace("a: b", text));
     const { code, err } = await run("apply -f large.yaml");
@@ -156,13 +156,13 @@ describe("get", () => {
     });
   });
 
-  test("says that other namespaces have some where this one has none", async () => {
+  test("points to other namespaces if this one has no matches", async () => {
     expect((await run("get cm -n nowhere")).err).toBe(
       "no resources found in namespace nowhere; others have some, see -A\n",
     );
   });
 
-  test("shows changes behind the table until it is interrupted", async () => {
+  test("streams changes after the table until interrupted", async () => {
     const interrupt = new AbortController();
     const shown = Promise.withResolvers<void>();
     const seen: string[] = [];
@@ -185,7 +185,7 @@ describe("get", () => {
 });
 
 describe("delete", () => {
-  test("deletes a resource once, and only at the revision that was said", async () => {
+  test("deletes a resource once, and only at the given revision", async () => {
     writeFileSync(join(folder, "once.yaml"), configMap("once"));
     const [created] = JSON.parse((await run("apply -f once.yaml -o json")).out) as readonly {
       readonly revision: number;
@@ -198,7 +198,7 @@ describe("delete", () => {
     });
   });
 
-  test("deletes what files hold, and goes on where one is gone already", async () => {
+  test("deletes the resources in files, continuing past missing ones", async () => {
     writeFileSync(join(folder, "gone.yaml"), ["g1", "g2"].map((name) => configMap(name)).join("---\n"));
     await run("apply -f gone.yaml");
     await run("delete cm/g1");
@@ -229,7 +229,7 @@ test.each([
   ]);
 });
 
-test("variables of other programs that begin alike are passed over", async () => {
+test("other programs' variables with a similar prefix are ignored", async () => {
   const environment = { REVOADA_PORT: "tcp://10.0.0.1:80", REVOADA_SERVICE_HOST: "10.0.0.1", REVOADA_RUN: "1" };
   expect((await run("config validate", { environment })).code).toBe(0);
 });
@@ -238,7 +238,7 @@ test("a verb of another command is named with it", async () => {
   expect((await run("drain web-1")).err).toContain("did you mean formation propose drain NODE?");
 });
 
-test("a node that waits for others to found its cluster says so", async () => {
+test("a node reports that it is waiting for others to found its cluster", async () => {
   const data = join(folder, "forming");
   mkdirSync(data);
   const awaits = (): string => "1 of 3 nodes are there; start the others";

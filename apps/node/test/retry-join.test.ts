@@ -8,7 +8,7 @@ const notNow = new JoinRefusedError("no leader is known", { retryable: true });
 const never = new JoinRefusedError();
 const nobody = new JoinUnreachableError(["127.0.0.1:1"], undefined);
 
-/** Asks with answers in order, the last one for ever, and says how often was asked and how it ended. */
+/** Joins against scripted answers, repeating the last. Returns the number of attempts and the outcome. */
 async function asked(
   answers: readonly Error[],
   { isEarly = false, letIn = answers.length + 1, patienceMs = 30_000 } = {},
@@ -26,23 +26,23 @@ async function asked(
   return { times, ended, tookMs: clock.monotonicMs() - beganMs };
 }
 
-test("a newcomer that cannot be let in at the moment asks again, and is let in when it can be", async () => {
+test("a join is retried after a temporary refusal until it succeeds", async () => {
   expect(await asked([notNow, notNow])).toMatchObject({ times: 3, ended: "let in" });
 });
 
-test("a newcomer that is refused for good, or reaches nobody, ends at once", async () => {
+test("a join fails immediately if it is permanently refused or reaches no node", async () => {
   expect(await asked([never])).toMatchObject({ times: 1, ended: never });
   expect(await asked([nobody])).toMatchObject({ times: 1, ended: nobody });
 });
 
-test("a newcomer gives up when its patience is over, with the last answer", async () => {
+test("a join fails with the last error at its deadline", async () => {
   const { ended, tookMs } = await asked([notNow], { letIn: Infinity });
   expect(isFabricError(ended, "JOIN_REFUSED")).toBe(true);
   expect(tookMs).toBeGreaterThanOrEqual(30_000);
   expect(tookMs).toBeLessThan(31_000);
 });
 
-test("where the cluster may not be there yet, refusals and silence are early, and a broken declaration is not", async () => {
+test("while the cluster may not exist yet, refusals and silence are retried but an invalid declaration is not", async () => {
   expect(await asked([never, nobody], { isEarly: true })).toMatchObject({ times: 3, ended: "let in" });
   const broken = new RangeError("no such thing");
   expect(await asked([broken], { isEarly: true })).toMatchObject({ times: 1, ended: broken });

@@ -13,7 +13,7 @@ function row(name: SettingName): string {
   return `| \`--${flag.name}${cell(value)}\` | \`${name}\` | \`${variableOf(name)}\` | ${cell(flag.summary + choices)} |`;
 }
 
-test("the page of settings lists what the daemon takes", async () => {
+test("the settings page lists the daemon's settings", async () => {
   const page = [
     "# Settings",
     "",

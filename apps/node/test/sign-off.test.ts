@@ -22,7 +22,7 @@ const genesis = founder.createGenesis({
 const { clusterId } = genesis;
 const head = { height: 0, hash: clusterId as string as ApprovalStatement["head"]["hash"] };
 
-/** A node whose order waits for one approval after the other, and what was approved of. */
+/** A node whose order needs successive approvals, and a record of them. */
 function nodeThatWaits(...steps: readonly Transition[]) {
   const approved: Transition[] = [];
   const waiting = (): readonly ApprovalStatement[] => {
@@ -62,20 +62,20 @@ const steps: readonly Transition[] = [
 const isPart = ({ transitions }: Pick<ApprovalStatement, "transitions">): boolean =>
   transitions.every(({ verb }) => verb === "quarantine" || verb === "remove");
 
-test("an order that takes two shifts is signed for twice, and what else waits is not signed for", async () => {
+test("an order with two shifts is signed twice, and other pending changes are not signed", async () => {
   const { approved, node, order } = nodeThatWaits(...steps);
   expect(await orderSigned(node, operator, order, isPart)).toBe("done");
   expect(approved).toEqual(steps);
 });
 
-test("an order that is done with one approval ends with it", async () => {
+test("an order that needs one approval completes with it", async () => {
   const { approved, node, order } = nodeThatWaits(...steps);
   const ended = (generation: number): string => `generation ${generation}`;
   expect(await orderSigned(node, operator, order, isPart, ended)).toBe("generation 1");
   expect(approved).toEqual(steps.slice(0, 1));
 });
 
-test("an order is not given with a key that is not in force, and waits where no part of it is found", async () => {
+test("an order is not submitted with an inactive key, and stays pending if none of its parts is found", async () => {
   const { approved, node, order } = nodeThatWaits(...steps);
   let orders = 0;
   const counted = (): Promise<string> => {

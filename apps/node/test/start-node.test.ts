@@ -43,8 +43,8 @@ async function refusal(directory: string, asked: Partial<NodeConfig> = {}): Prom
   throw new Error("it started");
 }
 
-describe("a node in a process of somebody else's", () => {
-  test("is founded, answers its clients, and stops with everything given back", async () => {
+describe("a node embedded in another process", () => {
+  test("is founded, serves clients, and releases everything when it stops", async () => {
     const directory = join(temporaryDirectory(), "data");
     const node = await start(directory, { ...solo, bootstrap: true });
     const client = await connectNode(directory);
@@ -65,7 +65,7 @@ describe("a node in a process of somebody else's", () => {
     expect((await start(directory)).status().zone).toBe("eu-1");
   });
 
-  test("goes on where it is told again to found or to join what it belongs to", async () => {
+  test("resumes if asked to found or join its own cluster again", async () => {
     const directory = await founded();
     const node = await start(directory, { ...solo, bootstrap: true });
     const { cluster } = node.status();
@@ -76,7 +76,7 @@ describe("a node in a process of somebody else's", () => {
   });
 });
 
-test("a node whose store was damaged sets it aside, and has its state again from the log", async () => {
+test("a node sets a damaged store aside and rebuilds its state from the log", async () => {
   const directory = await founded();
   const path = join(directory, "store/data.mdb");
   const bytes = readFileSync(path);
@@ -86,7 +86,7 @@ test("a node whose store was damaged sets it aside, and has its state again from
   expect(readFileSync(`${path}.damaged`).equals(bytes)).toBe(true);
 });
 
-test("a node whose settings a program gave cannot read them again", async () => {
+test("a node configured programmatically cannot reload its settings", async () => {
   const node = await start(join(temporaryDirectory(), "data"), { ...solo, bootstrap: true });
   await expect(node.reload()).rejects.toMatchObject({ code: "NODE_NOT_RELOADABLE" });
 });

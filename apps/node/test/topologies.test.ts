@@ -31,7 +31,7 @@ function project(packages: Readonly<Record<string, string>> = {}): void {
 }
 
 describe("a topology by the name of its package", () => {
-  test("is loaded from beside the project, bears its parameters in the declaration, and comes back from its bytes", async () => {
+  test("is loaded from beside the project, records its parameters in the declaration, and round-trips", async () => {
     project();
     const declaration = await declare({ topology: name });
     expect(declaration.id()).toBe(`raw/homelab-3node/${name}`);
@@ -42,7 +42,7 @@ describe("a topology by the name of its package", () => {
     });
   });
 
-  test("is not loaded because a cluster says so, only where the node's own settings name it", async () => {
+  test("is loaded only if the node's own settings name it, regardless of the cluster", async () => {
     project();
     const genesis = { declaration: (await declare({ topology: name })).encode() };
     const find = await knownTopologies(undefined);
@@ -65,14 +65,14 @@ describe("a topology by the name of its package", () => {
     expect((await declare({ topology: name, topologyPackages: ["@example/three-regions"] })).id()).toContain(name);
   });
 
-  test("that is not installed is unknown, and the message says so", async () => {
+  test("that is not installed is reported as unknown", async () => {
     await expect(declare({ topology: "@example/nowhere" })).rejects.toMatchObject({
       code: "TOPOLOGY_UNKNOWN",
       message: expect.stringContaining("no package @example/nowhere is installed here"),
     });
   });
 
-  test("with parameters that it cannot honour is refused with what is wrong with them", async () => {
+  test("with unsupported parameters is refused with the reason", async () => {
     project();
     await expect(declare({ topology: "@example/three-regions?eu=3&us=1&ap=1" })).rejects.toMatchObject({
       code: "FABRIC_INVALID_VALUE",
@@ -93,7 +93,7 @@ describe("a topology by the name of its package", () => {
       "export const topology = ({ name }) => ({ name, minNodes: -1, targetMasters() {}, assign() {}, reactToLoss() {}, validate() {} });",
       "wants -1 nodes",
     ],
-  ])("is refused where the package is none: %s", async (source, reason) => {
+  ])("is refused if the package is invalid: %s", async (source, reason) => {
     project({ ring: source });
     await expect(declare({ topology: "ring" })).rejects.toMatchObject({
       code: "TOPOLOGY_PACKAGE_INVALID",

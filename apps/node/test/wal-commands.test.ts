@@ -50,7 +50,7 @@ async function stoppedDesk(): Promise<Desk> {
   return made;
 }
 
-/** Flips bits in the last batch: nobody could say that it was never acknowledged. */
+/** Flips bits in the last batch, which may have been acknowledged. */
 async function damage(data: string): Promise<{ readonly segment: string; readonly offset: number }> {
   const last = (await inspectWal(nodeDisk(data))).segments.findLast((segment) => segment.state === "live");
   const segment = last?.name ?? "";
@@ -70,7 +70,7 @@ function files(data: string): Record<string, string> {
 }
 
 describe("the log of a stopped node", () => {
-  test("is described for people and for programs", async () => {
+  test("is described in human- and machine-readable form", async () => {
     const { run } = await stoppedDesk();
     const { node } = JSON.parse((await run("identity -o json")).out) as { readonly node: string };
     const text = await run("wal inspect");

@@ -94,7 +94,7 @@ function follow(from?: Uint8Array): ChainVerifier {
   return from === undefined ? new ChainVerifier({ ...options, genesis }) : ChainVerifier.from(from, options);
 }
 
-/** Who signs, what stands, and where: all by which two followers could differ. */
+/** All the state in which two followers could differ. */
 function facts(follower: ChainVerifier): unknown {
   const nodes = [...follower.formation().nodes].toSorted(([a], [b]) => (a < b ? -1 : 1));
   return {
@@ -106,7 +106,7 @@ function facts(follower: ChainVerifier): unknown {
   };
 }
 
-/** What is left of a chain whose first stretches are put away. */
+/** The retained chain after its first stretches are archived. */
 function keptFile(stretches: readonly (readonly ChainRecord[])[], count: number): Uint8Array {
   const base = attestor.condense({ genesis, records: stretches.slice(0, count).flat() });
   const rest = stretches.slice(count).flat();
@@ -120,7 +120,7 @@ function keptFile(stretches: readonly (readonly ChainRecord[])[], count: number)
   });
 }
 
-/** Segments that end after so many stretches each. */
+/** Segments that end after the given numbers of stretches. */
 function segmentsOf(stretches: readonly (readonly ChainRecord[])[], ends: readonly number[]): readonly Uint8Array[] {
   let [from, begin]: [Uint8Array | undefined, number] = [undefined, 0];
   return ends.map((end) => {
@@ -137,7 +137,7 @@ describe("a chain whose beginning is put away", () => {
   const story = writeTurns(5);
   const stretches = stretchesOf(story);
 
-  test("is followed over hops and a checkpoint from any sealed head below, to where the blocks would have led", () => {
+  test("reaches the same state through hops and a checkpoint from any earlier sealed head", () => {
     const whole = follow();
     whole.advance(stretches.flat());
     for (let put = 1; put <= stretches.length; put += 1) {
@@ -152,7 +152,7 @@ describe("a chain whose beginning is put away", () => {
     }
   });
 
-  test("comes to the same in one piece and in pieces that go on from each other", () => {
+  test("gives the same result whole and in consecutive pieces", () => {
     const whole = attestor.condense({ genesis, records: stretches.flat() });
     let base: ChainBase | undefined;
     const hops: unknown[] = [];
@@ -184,7 +184,7 @@ describe("a chain whose beginning is put away", () => {
     expect(follower.head()).toEqual(story.head);
   });
 
-  test("is not followed by a hop that others sealed, a hop back, or over a head that is not sealed", () => {
+  test("rejects a hop with the wrong sealers, a backward hop, and an unsealed head", () => {
     const base = attestor.condense({ genesis, records: stretches.slice(0, 6).flat() });
     const [first, second, third] = base.hops.map(({ bytes }) => ({ kind: "hop", bytes }) as const);
     const refused = (reason: string): unknown =>
@@ -202,7 +202,7 @@ describe("a chain whose beginning is put away", () => {
     expect(() => follower.advance([{ kind: "hop", bytes: encodeHop({ header, state, seal: undefined }) }])).toThrow(
       refused("bad-seal"),
     );
-    // Over a change of voters that is left out, the seal is by those whom nobody has let seal.
+    // With a voter change omitted, the seal is by unauthorized voters.
     const skipping = follow();
     expect(() => skipping.advance([third as ChainRecord])).toThrow(refused("bad-seal"));
     expect(() => skipping.advance(leapOver(base).slice(-1))).toThrow(refused("bad-seal"));
@@ -243,12 +243,12 @@ describe("a chain whose beginning is put away", () => {
   });
 });
 
-describe("an export of what is kept", () => {
+describe("an export of the retained chain", () => {
   const story = writeTurns(5);
   const stretches = stretchesOf(story);
   const whole = verifyChainWith(story.file(), clusterId, verifier);
 
-  test("verifies by the cluster id alone, and says where it begins", () => {
+  test("verifies from the cluster id alone, and reports its base", () => {
     for (let put = 1; put < stretches.length; put += 1) {
       const base = heightAfter(stretches.slice(0, put).flat());
       expect(verifyChainWith(keptFile(stretches, put), clusterId, verifier)).toEqual({ ...whole, base });
@@ -266,12 +266,13 @@ describe("an export of what is kept", () => {
     for (const put of [2, 5, 8]) {
       const { checkpoint: from } = attestor.condense({ genesis, records: theirs.slice(0, put).flat() });
       const verdict = verifyChainWith(keptFile(stretches, 5), clusterId, verifier, { from });
-      // Below the beginning nothing but seals links the two, and one majority sealed both: it is the same cluster to whoever trusts the voters.
+      // Below the base only seals link the two, and one majority sealed both, so a verifier that trusts the voters sees
+      // one cluster.
       expect(verdict.ok).toBe(put === 2);
     }
   });
 
-  test("asks trusted keys for the seal at its end", () => {
+  test("checks its last seal against trusted keys", () => {
     const file = keptFile(stretches, 5);
     const [a, b] = [id("a"), id("f")] as [NodeId, NodeId];
     expect(verifyChainWith(file, clusterId, verifier, { trust: [a] })).toMatchObject({ ok: true });
@@ -280,7 +281,7 @@ describe("an export of what is kept", () => {
     });
   });
 
-  test("proves what a node was after its beginning as the whole chain does, and names the archives for before", () => {
+  test("proves a node's state after its base, and refers to the archives for earlier times", () => {
     const file = keptFile(stretches, 5);
     const base = heightAfter(stretches.slice(0, 5).flat());
     const { timeMs } = atBase(file);
@@ -290,7 +291,7 @@ describe("an export of what is kept", () => {
         const proof = proveNode(file, clusterId, request);
         const verdict = verifyProofWith(proof, clusterId, verifier);
         const expected = verifyProofWith(proveNode(story.file(), clusterId, request), clusterId, verifier);
-        // Who decided the last shift may be in the archives; what it came to is not.
+        // The last shift's proposer may be archived, but its result is retained.
         const { shift: _, ...place } = expected as { readonly shift?: unknown };
         const { shift, ...proven } = verdict as { readonly shift?: unknown };
         expect(proven).toEqual(place);
@@ -313,7 +314,7 @@ describe("an export of what is kept", () => {
     const small = writeStory();
     const file = keptFile(stretchesOf(small), 2);
     expect(verifyChainWith(file, clusterId, verifier).ok).toBe(true);
-    // Blocks and seals behind a beginning are those of every chain, each byte of which another test changes.
+    // Another test mutates every byte of the ordinary blocks and seals after the base.
     const lead = attestor.readChain(file).filter(({ kind }) => kind !== "block" && kind !== "seal");
     const leadEnd = lead.reduce((sum, { bytes }) => sum + bytes.length + 5, 10);
     for (let at = 0; at < leadEnd + 5; at += 1) {
@@ -325,7 +326,7 @@ describe("an export of what is kept", () => {
     }
   });
 
-  test("is cut off nowhere on the way to its checkpoint", () => {
+  test("is refused if truncated before its checkpoint", () => {
     const base = attestor.condense({ genesis, records: stretches.slice(0, 5).flat() });
     const parts = { genesis, blocks: [], seals: [] };
     const file = attestor.exportChain({ ...parts, base: { checkpoint: base.checkpoint, hops: [] } });
@@ -347,7 +348,7 @@ describe("archived segments", () => {
   const heights = [0, 3, 4, 8].map((put) => heightAfter(stretches.slice(0, put).flat()));
   const spans = [...heights, story.head.height].slice(1).map((to, index) => ({ from: heights[index], to }));
 
-  test("and what is kept verify as the whole chain, in any order, and hold its very blocks", () => {
+  test("and the retained chain verify as the whole chain in any order, with identical blocks", () => {
     const files = [...segments, current];
     expect(verifySequenceWith(files, clusterId, verifier)).toEqual({ ...whole, spans });
     expect(verifySequenceWith(files.toReversed(), clusterId, verifier)).toEqual({ ...whole, spans });
@@ -374,7 +375,7 @@ describe("archived segments", () => {
     });
   });
 
-  test("are judged beside a signed export of what is kept, which is refused where it was changed", () => {
+  test("verify with a signed export of the retained chain, unless it was altered", () => {
     const exported = exportChainOf(current, clusterId, { exportedMs: 1 }, node("a").identity);
     expect(verifySequenceWith([...segments, exported], clusterId, verifier)).toEqual({ ...whole, spans });
     expect(exportFromJson(exportToJson(exported))).toEqual(exported);
@@ -396,7 +397,7 @@ describe("archived segments", () => {
       );
   });
 
-  test("are vouched for from above by what is kept, where those before them are not at hand", () => {
+  test("are anchored by the retained chain if earlier ones are missing", () => {
     const files = [...segments.slice(1), current];
     expect(verifySequenceWith(files, clusterId, verifier)).toEqual({
       ...whole,
@@ -438,7 +439,7 @@ describe("archived segments", () => {
     expect(verifySequenceWith([], clusterId, verifier)).toMatchObject({ ok: false });
   });
 
-  test("of another history are named where they do not go on from the one before", () => {
+  test("of another history are reported at the point of divergence", () => {
     const theirs = segmentsOf(stretchesOf(writeTurns(5, new ChainWriter(testGenesis, 999))), [3, 4, 8]);
     const [first, , third] = segments as [Uint8Array, Uint8Array, Uint8Array];
     const files = [first, theirs[1] as Uint8Array, third];
@@ -453,7 +454,7 @@ describe("archived segments", () => {
     const [first, second] = segmentsOf(stretchesOf(writeStory()), [1, 2]) as [Uint8Array, Uint8Array];
     const from = attestor.readChain(first).at(-1)?.bytes as Uint8Array;
     expect(verifyChainWith(second, clusterId, verifier, { from }).ok).toBe(true);
-    // Blocks and seals are those of every chain, each byte of which another test changes.
+    // Another test mutates every byte of ordinary blocks and seals.
     const blocks = attestor.readChain(second).slice(1, -1);
     const blocksEnd = 15 + from.length + blocks.reduce((sum, { bytes }) => sum + bytes.length + 5, 0);
     for (const [file, options, parts] of [
@@ -491,7 +492,7 @@ describe("archived segments", () => {
   });
 });
 
-test("hops are checked for what they claim before anybody's seal is", () => {
+test("a hop's claims are checked before its seal", () => {
   const base = attestor.condense({ genesis, records: writeTurns(2).records.slice(1) });
   const [first, second] = base.hops as [ChainBase["hops"][0], ChainBase["hops"][0]];
   const [one, other] = [openHop(first.bytes).parts, openHop(second.bytes).parts];

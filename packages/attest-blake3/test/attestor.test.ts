@@ -84,7 +84,7 @@ describe("the formats of version 1", () => {
 describe("a genesis", () => {
   const input = { ...testGenesis, operators: [id("e"), id("f")] };
 
-  test("comes back with its founder and the cluster id that is its hash", () => {
+  test("round-trips with its founder, and its hash is the cluster id", () => {
     const genesis = node("a").createGenesis(input);
     expect(node("b").openGenesis(genesis.bytes)).toEqual(genesis);
     expect(genesis).toMatchObject({ founder: id("a"), operators: input.operators });
@@ -119,7 +119,7 @@ describe("a genesis", () => {
 });
 
 describe("a command", () => {
-  test("comes back whole, with every verb", () => {
+  test("round-trips with every verb", () => {
     expect(node("b").openCommand(node("a").signCommand(everyCommand))).toEqual(everyCommand);
   });
 
@@ -194,11 +194,11 @@ describe("a seal", () => {
   });
 });
 
-test("the hash is BLAKE3: that of nothing is the one of its test vectors", () => {
+test("the hash of empty input matches the BLAKE3 test vector", () => {
   expect(node("a").hash(new Uint8Array(0))).toBe("af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262");
 });
 
-test("an attestor checks signatures of anybody", () => {
+test("an attestor verifies signatures of any key", () => {
   const signature = identityFromSeed(new Uint8Array(32).fill("b".charCodeAt(0))).sign(Uint8Array.of(1));
   expect(node("a").verifySignature(id("b"), Uint8Array.of(1), signature)).toBe(true);
   expect(node("a").verifySignature(id("c"), Uint8Array.of(1), signature)).toBe(false);

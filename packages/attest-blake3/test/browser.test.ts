@@ -35,7 +35,7 @@ async function bundled(): Promise<string> {
   }
 }
 
-/** What a page would run: reads hex, verifies, and says how it went. */
+/** The page script: reads hex, verifies it, and reports the result. */
 const page = `
 const bytes = (text) => Uint8Array.from(text.match(/../g).map((pair) => parseInt(pair, 16)));
 const verifier = revoada.portableVerifier();
@@ -48,7 +48,7 @@ const exports = [cbor, json].map((form) => revoada.verifyChainWith(form, "${clus
 const expected = "true 11 true true true master voter";
 
 describe("the verifier for browsers", () => {
-  test("gives the verdicts of the one for Node", () => {
+  test("gives the same verdicts as the Node verifier", () => {
     expect(evidenceKind(proof)).toBe("proof");
     for (const verifier of [portableVerifier(), ed25519Verifier()]) {
       expect(verifyChainWith(file, clusterId, verifier)).toMatchObject({ ok: true, head: story.head });
@@ -56,7 +56,7 @@ describe("the verifier for browsers", () => {
     }
   });
 
-  test("runs as one script in a world that has nothing of Node", async () => {
+  test("runs as a single script without Node APIs", async () => {
     const code = await bundled();
     expect(code).not.toMatch(/\brequire\(|\bimport\(|from"node:/);
     const world = createContext({ TextEncoder, TextDecoder, Uint8Array });

@@ -64,13 +64,13 @@ describe("canonical bytes", () => {
     );
   });
 
-  test("a value that holds itself is refused and does not exhaust the stack", () => {
+  test("a cyclic value is refused without exhausting the stack", () => {
     const loop: unknown[] = [];
     loop.push(loop);
     expect(() => encodeCanonical(loop as CanonicalValue)).toThrow("more than 16 levels");
   });
 
-  test("every value comes back, and no other bytes decode to it", () => {
+  test("every value round-trips and has only one encoding", () => {
     const value = fc.letrec<{ node: CanonicalValue }>((tie) => ({
       node: fc.oneof(
         { depthSize: "small", withCrossShrink: true },
@@ -109,7 +109,7 @@ describe("canonical bytes", () => {
 });
 
 describe("decoding that proves canonicity while it reads", () => {
-  /** What it replaced: a strict decoder, then encoding again and comparing. */
+  /** The reference implementation: decode strictly, re-encode and compare. */
   function byEncodingAgain(bytes: Uint8Array): CanonicalValue | undefined {
     try {
       const value = decode(bytes, { strict: true, allowUndefined: false, allowBigInt: false }) as CanonicalValue;
@@ -119,7 +119,7 @@ describe("decoding that proves canonicity while it reads", () => {
     }
   }
 
-  test("takes what encoding again would have taken, and refuses the rest, for bytes near to canonical ones", () => {
+  test("accepts near-canonical bytes exactly if re-encoding reproduces them", () => {
     const sample = encodeCanonical([1, -25, "é", new Uint8Array(30), { a: [null, true], bb: 70_000, c: "x" }, 2 ** 40]);
     let [taken, refusedCount] = [0, 0];
     for (let offset = 0; offset < sample.length; offset += 1) {
@@ -142,7 +142,7 @@ describe("decoding that proves canonicity while it reads", () => {
     expect(refusedCount).toBeGreaterThan(1000);
   });
 
-  test("keeps a mark of byte order and a key that is the name of the prototype as they are", () => {
+  test("preserves a byte order mark and a __proto__ key", () => {
     const value = ["\ufeffx", Object.fromEntries([["__proto__", 1]])];
     expect(decodeCanonical(encodeCanonical(value), limits)).toEqual(value);
   });

@@ -30,7 +30,7 @@ function sortedIds(...wanted: readonly string[]): readonly NodeId[] {
 }
 
 describe("a follower of the chain", () => {
-  test("derives the formation, the sealed head and who seals next", () => {
+  test("derives the formation, the sealed head and the next sealers", () => {
     const story = writeStory();
     const follower = followerOf(story);
     expect([...follower.sealVoters()]).toEqual([id("a")]);
@@ -59,7 +59,7 @@ describe("a follower of the chain", () => {
     expect(follower.addBlock(second)).toMatchObject({ height: 2, ordinal: 1, transition: admit("c") });
   });
 
-  test("keeps the old voters as those who seal until their seal covers the change", () => {
+  test("keeps the old voters as sealers until they have sealed the change", () => {
     const writer = new ChainWriter();
     writer.propose([admit("b"), admit("c")]);
     writer.propose([
@@ -75,7 +75,7 @@ describe("a follower of the chain", () => {
     expect([...follower.sealVoters()].toSorted()).toEqual(sortedIds("a", "b", "c"));
   });
 
-  test("takes a seal that comes late, over a block below the head, and has the formation of that block", () => {
+  test("accepts a late seal below the head, and reports that block's formation", () => {
     const writer = new ChainWriter();
     writer.propose([admit("b"), admit("c")]);
     const early = { head: writer.head, formation: writer.formation };
@@ -89,7 +89,7 @@ describe("a follower of the chain", () => {
     expect(follower.sealedFormation()).toEqual(writer.formation);
   });
 
-  test("is left as it was by anything that is refused", () => {
+  test("is unchanged by refused input", () => {
     const story = writeStory();
     const follower = followerOf(story);
     for (const { kind, bytes } of story.records.slice(1)) {
@@ -124,7 +124,7 @@ describe("a follower of the chain", () => {
     expect(follower.sealedFormation().nodes.has(id("c"))).toBe(true);
   });
 
-  test("goes on from a fork on its own", () => {
+  test("continues independently after a fork", () => {
     const writer = new ChainWriter();
     writer.propose([admit("b"), admit("c")]);
     const follower = followerOf(writer);
@@ -172,7 +172,7 @@ const history: fc.Arbitrary<readonly HistoryStep[]> = fc.array(
   { minLength: 10, maxLength: 30 },
 );
 
-/** What the step of a history asks for; `pair` and `swap` keep the number of voters odd. */
+/** The transitions of one step. `pair` and `swap` keep the number of voters odd. */
 function transitionsOf(step: HistoryStep["verbs"][number]): readonly Transition[] {
   if (step.verb !== "pair" && step.verb !== "swap") return [transitionOf(step)];
   const other = { ...step, who: (step.who + 1) % 5 };
@@ -185,7 +185,7 @@ function transitionsOf(step: HistoryStep["verbs"][number]): readonly Transition[
 }
 
 function transitionOf({ verb, who, detail }: HistoryStep["verbs"][number]): Transition {
-  // Never the founder: somebody whose key is known has to propose.
+  // Spare the founder, because a proposer with a known key is needed.
   const letter = letters[1 + who] as string;
   const replica = (["voter", "voter", "voter", "voter", "learner", "none"] as const)[detail] ?? "none";
   if (verb === "admit") {
@@ -220,7 +220,7 @@ function legalOnes(formation: Formation, wanted: readonly Transition[]): readonl
   });
 }
 
-/** Commits what is legal, seals as leaders do, and lets a follower watch. */
+/** Commits the legal steps, seals them like a leader, and feeds a follower. */
 function play(steps: readonly HistoryStep[]): PlayedHistory {
   const writer = new ChainWriter();
   const follower = followerOf(writer);
@@ -276,7 +276,7 @@ describe("any history", () => {
   });
 });
 
-/** What a thief tries: blocks by his own rules and seals by whoever's keys he has. */
+/** The attacker forges blocks and seals them with the stolen keys. */
 const attack = fc.array(
   fc.record({
     verbs: fc.array(fc.record({ verb: fc.constantFrom("evict", "unseat", "seat-own", "cordon"), who: fc.nat(4) }), {
@@ -317,7 +317,7 @@ describe("the thief of one voter's key of three", () => {
     try {
       writer.append(command, thief.signCommand(command));
     } catch {
-      // Not even he can make blocks of what the table refuses.
+      // Even the attacker cannot make blocks from illegal transitions.
     }
   }
 
@@ -329,7 +329,7 @@ describe("the thief of one voter's key of three", () => {
     );
   }
 
-  test("cannot have a block sealed, whatever he proposes, seats and signs", () => {
+  test("cannot get a block sealed with any proposals, seats and signatures", () => {
     let forgedBlocks = 0;
     let forgedVoters = 0;
     fc.assert(
@@ -367,7 +367,7 @@ describe("the thief of one voter's key of three", () => {
     expect(forgedVoters).toBeGreaterThan(0);
   });
 
-  test("is refused by a follower even where his chain is well formed but for the seal", () => {
+  test("is refused by a follower even if only the seal is invalid", () => {
     const writer = writeStory();
     const proof = writer.records.slice(1);
     forge(writer, [...forged("seat-own", 0), ...forged("seat-own", 1)], node("b"));

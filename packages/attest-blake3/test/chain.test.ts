@@ -105,7 +105,7 @@ describe("a chain verifies", () => {
     });
   });
 
-  test("with a tail that is not sealed, and says where the seals end", () => {
+  test("with an unsealed tail, and reports the sealed head", () => {
     const story = writeStory();
     const sealed = story.head;
     story.propose([{ verb: "restore", node: id("d") }]);
@@ -279,7 +279,7 @@ describe("a chain is refused as", () => {
     expect(faultOf(writer.file())).toMatchObject({ reason: "wrong-cluster", height: 1 });
   });
 
-  test("wrong-cluster, when the id that is asked for is no id at all", () => {
+  test("wrong-cluster, when the expected id is malformed", () => {
     const verdict = verifyChain(writeStory().file(), "nonsense" as ClusterId);
     expect(verdict).toMatchObject({ ok: false, fault: { reason: "wrong-cluster" } });
   });
@@ -370,7 +370,7 @@ describe("a chain is refused as", () => {
     expect(faultOf(story.file())).toMatchObject({ reason: "not-a-voter", height: 12 });
   });
 
-  test("not-a-voter, when a real command is proposed again by a stranger, however often the blocks are linked anew", () => {
+  test("not-a-voter, when a non-member replays a real command in relinked blocks", () => {
     const writer = new ChainWriter();
     const stranger = attestorOf("z");
     const command = { ...writer.command([admit("b")]), proposer: stranger.identity.id };
@@ -399,7 +399,7 @@ describe("a chain is refused as", () => {
     });
   });
 
-  test("out-of-order, when a command begins before all blocks of the last one are there", () => {
+  test("out-of-order, when a command begins before the previous one is complete", () => {
     const writer = new ChainWriter();
     writer.propose([admit("b"), admit("c")]);
     const second = writer.records.pop() as ChainRecord;
@@ -481,7 +481,7 @@ describe("a chain is refused as", () => {
     }
   });
 
-  test("bad-seal, when one signer stands twice to look like two", () => {
+  test("bad-seal, when a signer is duplicated", () => {
     const writer = formed();
     writer.seal("a");
     writer.propose([{ verb: "cordon", node: id("e") }]);
@@ -492,7 +492,7 @@ describe("a chain is refused as", () => {
     expect(faultOf(writer.file())).toMatchObject({ reason: "malformed", height: 7 });
   });
 
-  test("bad-seal, when it does not stand right after its block", () => {
+  test("bad-seal, when it does not directly follow its block", () => {
     const writer = new ChainWriter();
     writer.propose([admit("b")]);
     const early = writer.head;
@@ -501,7 +501,7 @@ describe("a chain is refused as", () => {
     expect(faultOf(writer.file())).toMatchObject({ reason: "bad-seal", height: 1 });
   });
 
-  test("bad-seal, when those who are to vote next seal their own change, also from a later block", () => {
+  test("bad-seal, when the incoming voters seal their own change, even from a later block", () => {
     const own = formed();
     own.seal("bc");
     expect(faultOf(own.file())).toMatchObject({ reason: "bad-seal", height: 6 });

@@ -42,7 +42,7 @@ function faultOf(verdict: ChainVerdict): { readonly reason: string; readonly mes
 }
 
 describe("a signed export", () => {
-  test("verifies in CBOR and in JSON, and says who handed it over and when", () => {
+  test("verifies in CBOR and JSON, and reports the exporter and time", () => {
     const bare = verifyChainWith(file, clusterId, native);
     for (const bytes of [whole, utf8(exportToJson(whole))]) {
       expect(verifyChainWith(bytes, clusterId, native, { exporter: identity.id })).toEqual({
@@ -54,7 +54,7 @@ describe("a signed export", () => {
     }
   });
 
-  test("is CBOR that any reader takes, and holds the records of the chain", () => {
+  test("is standard CBOR that holds the chain's records", () => {
     const fields = decode(whole) as readonly unknown[];
     expect(fields[0]).toBe("revoada/export/1");
     expect((fields[6] as readonly (readonly [string, Uint8Array])[]).map(([kind, bytes]) => ({ kind, bytes }))).toEqual(
@@ -62,7 +62,7 @@ describe("a signed export", () => {
     );
   });
 
-  test("verifies with threads as with one, and is what proofs and checkpoints are made from", async () => {
+  test("verifies with one or several threads, and can yield proofs and checkpoints", async () => {
     const verdict = verifyChainWith(whole, clusterId, native);
     expect(await verifyChainInParallel(whole, clusterId, { jobs: 1 })).toEqual(verdict);
     const request = { node: id("c"), atMs: 1_700_000_000_003 };
@@ -70,14 +70,14 @@ describe("a signed export", () => {
     expect(checkpointOf(whole, clusterId, native)).toEqual(checkpointOf(file, clusterId, native));
   });
 
-  test("of a node outside the formation says so, and is refused where another exporter is expected", () => {
+  test("by a non-member is flagged, and refused if another exporter is expected", () => {
     const stranger = exportChainOf(file, clusterId, { exportedMs }, node("f").identity);
     expect(verifyChainWith(stranger, clusterId, native)).toMatchObject({ ok: true, export: { isMember: false } });
     for (const bytes of [stranger, file])
       expect(faultOf(verifyChainWith(bytes, clusterId, native, { exporter: identity.id })).reason).toBe("untrusted");
   });
 
-  test("that says something else than its records show is refused, though it is signed", () => {
+  test("that contradicts its records is refused despite a valid signature", () => {
     const parts = readExport(whole);
     const lies = [
       { ...parts, to: 12 },
@@ -134,7 +134,7 @@ describe("a part of a chain", () => {
     expect(verifyChainWith(later, clusterId, native, { from })).toMatchObject({ ok: true, base: 6 });
   });
 
-  test("is cut out of a part as out of the whole", () => {
+  test("is the same whether cut from a part or from the whole chain", () => {
     const cut = exportChainOf(part(7, undefined), clusterId, { exportedMs, from: 8, to: 9 }, identity);
     expect(cut).toEqual(part(8, 9));
   });
@@ -185,7 +185,7 @@ describe("tampering with an export in CBOR", () => {
     return { reason, message };
   }
 
-  test("each length that it is cut to is refused, and so are bytes behind it", () => {
+  test("any truncation or trailing bytes are refused", () => {
     for (let length = 0; length < short.length; length += 7)
       expect(verifyChainWith(short.slice(0, length), clusterId, native).ok, `${length} bytes`).toBe(false);
     expect(faultOf(verifyChainWith(Uint8Array.of(...short, 0), clusterId, native)).reason).toBe("malformed");
@@ -210,7 +210,7 @@ function leavesOf(
   );
 }
 
-/** Another value of the same type. Of texts another character, of which base64url and hex stay what they are. */
+/** A different value of the same type. Strings change by one character and stay valid base64url or hex. */
 function otherThan(leaf: Json): Json {
   if (typeof leaf === "number") return leaf + 1;
   if (typeof leaf === "boolean") return !leaf;
@@ -228,7 +228,7 @@ describe("an export in JSON", () => {
       fault: expect.objectContaining({ message: expect.stringContaining(message) as unknown }) as unknown,
     });
 
-  test("is made of CBOR and back without a change, and says beside the bytes what is in them", () => {
+  test("round-trips with CBOR, and shows decoded fields beside the bytes", () => {
     for (const bytes of [short, whole]) expect(exportFromJson(exportToJson(bytes))).toEqual(bytes);
     expect(value).toMatchObject({
       format: "revoada/export/1",
@@ -245,12 +245,12 @@ describe("an export in JSON", () => {
     });
   });
 
-  test("each leaf changed is refused, by its path or by what the changed bytes lead to", () => {
+  test("any changed leaf is refused, by its path or by the resulting fault", () => {
     const verifier = rememberingVerifier();
     for (const { path, leaf, put } of leavesOf(value, "$", (changed) => changed)) {
       const text = JSON.stringify(put(otherThan(leaf)));
       const { reason, message } = faultOf(verifyChainWith(utf8(text), clusterId, verifier));
-      // The bytes lead: what was said beside changed ones is what is wrong then.
+      // The bytes are authoritative, so changing them makes the decoded fields mismatch.
       const byBytes = path.endsWith(".bytes") || path === "$.signature";
       if (byBytes) expect(["malformed", "bad-export", "unknown-version", "bad-genesis"], path).toContain(reason);
       else if (["$.cluster", "$.exporter", "$.exportedMs", "$.from", "$.to"].includes(path))

@@ -31,7 +31,7 @@ test.each(vectors)("gives the official vectors of %i bytes", (length, plain, key
   expect(hex(new Hasher({ key: vectorKey }).hash(vectorInput(length)))).toBe(keyedHash);
 });
 
-test("a hasher that is used again and again gives what a new one gives, with a key and without", () => {
+test("a reused hasher matches a new one, keyed and unkeyed", () => {
   const plain = new Hasher();
   const keyed = new Hasher({ key: vectorKey });
   const inputs = fc.array(fc.tuple(fc.uint8Array({ maxLength: 3000 }), fc.nat(100)), { minLength: 1, maxLength: 6 });

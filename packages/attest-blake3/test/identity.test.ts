@@ -24,7 +24,7 @@ function bytesOf(hex: string): Uint8Array {
 }
 
 describe("an identity", () => {
-  test("signs as RFC 8032 §7.1, test 2 and test 3, say", () => {
+  test("matches tests 2 and 3 of RFC 8032 §7.1", () => {
     const second = identityFromSeed(bytesOf("4ccd089b28ff96da9db6c346ec114e0f5b8a319f35aba624da8cf6ed4fb8a6fb"));
     expect(second.id).toBe("3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c");
     expect(Buffer.from(second.sign(Uint8Array.of(0x72))).toString("hex")).toBe(
@@ -65,11 +65,11 @@ describe("a signature", () => {
   const signature = identity.sign(message);
   const verifier = ed25519Verifier();
 
-  test("holds for its signer and its message", () => {
+  test("verifies for its signer and message", () => {
     expect(verifier.verify(identity.id, message, signature)).toBe(true);
   });
 
-  test("holds for nothing else, and nonsense is a wrong signature rather than an error", () => {
+  test("fails for anything else, and malformed input does not throw", () => {
     const other = identityFromSeed(new Uint8Array(32).fill(2));
     const flipped = signature.with(0, (signature[0] as number) ^ 1);
     expect(verifier.verify(other.id, message, signature)).toBe(false);
@@ -146,7 +146,7 @@ describe("a key file", () => {
     expect((await stat(path)).mode & 0o777).toBe(0o600);
   });
 
-  test("is made by one of many that start at once, and all get its identity", async () => {
+  test("is created once by concurrent callers, which all get the same identity", async () => {
     const all = await Promise.all(Array.from({ length: 16 }, () => loadOrCreateIdentity(path)));
     expect(new Set(all.map(({ identity }) => identity.id)).size).toBe(1);
     expect(all.filter(({ created }) => created)).toHaveLength(1);
@@ -180,7 +180,7 @@ describe("a key file", () => {
     }
   });
 
-  test("of a newer version says so", async () => {
+  test("of a newer version is reported as such", async () => {
     await loadOrCreateIdentity(path);
     const whole = new Uint8Array(await readFile(path));
     await writeFile(path, whole.with(7, 2));
@@ -195,7 +195,7 @@ describe("a key file", () => {
     await expect(loadIdentity(path)).rejects.toMatchObject({ code: "ATTEST_KEY_INVALID" });
   });
 
-  test("that holds a public key is refused, and says so", async () => {
+  test("that holds a public key is refused with that reason", async () => {
     await writeFile(path, `${"ab".repeat(32)}\n`, { mode: 0o644 });
     const why = "it holds a public key, and the private one is needed";
     await expect(loadIdentity(path)).rejects.toMatchObject({
@@ -209,7 +209,7 @@ describe("a key file", () => {
     await expect(loadOrCreateIdentity(path)).rejects.toMatchObject({ code: "ATTEST_KEY_INVALID" });
   });
 
-  test("whose folder is missing, or that is not there to be read, is unavailable", async () => {
+  test("that is missing, or whose folder is missing, is unavailable", async () => {
     await expect(loadOrCreateIdentity(join(folder, "missing", "identity.key"))).rejects.toMatchObject({
       code: "ATTEST_KEY_UNAVAILABLE",
       retryable: true,
@@ -217,7 +217,7 @@ describe("a key file", () => {
     await expect(loadIdentity(path)).rejects.toMatchObject({ code: "ATTEST_KEY_UNAVAILABLE" });
   });
 
-  test("is never written through a link that leads nowhere", async () => {
+  test("is never written through a dangling symlink", async () => {
     await symlink(join(folder, "elsewhere"), path);
     await expect(loadOrCreateIdentity(path)).rejects.toMatchObject({ code: "ATTEST_KEY_UNAVAILABLE" });
     expect(await readdir(folder)).toEqual(["identity.key"]);

@@ -47,7 +47,7 @@ function approved(writer: ChainWriter, transitions: readonly Transition[], appro
     ...other,
   });
   const whole = { ...command, approval: named === undefined ? signed : { ...signed, operator: named } };
-  // The writer refuses nothing: what verifiers are to refuse has to be written first.
+  // The writer does not validate, so that it can produce invalid chains.
   writer.appendUnchecked(whole, node(proposer).signCommand(whole));
 }
 
@@ -84,7 +84,7 @@ const fault = (reason: string, height?: number): unknown => ({
   fault: expect.objectContaining(height === undefined ? { reason } : { reason, height }),
 });
 
-test("what operators sign has its golden files", () => {
+test("operator statements match their golden files", () => {
   const transitions: readonly Transition[] = [
     { verb: "enrol", node: id("y") },
     { verb: "revoke", node: id("x") },
@@ -101,12 +101,12 @@ test("what operators sign has its golden files", () => {
   expect(node("b").openCosignature(golden("cosignature.hex"), testGenesis.clusterId)).toEqual(cosignature);
 });
 
-test("a founder's own key is no operator's", () => {
+test("the founder's key cannot be an operator key", () => {
   expect(() => node("a").createGenesis({ ...testGenesis, operators: [id("a")] })).toThrow(malformed);
 });
 
 describe("the chain of a cluster with operator keys", () => {
-  test("goes on by failures alone, and says from where on it awaits an operator", () => {
+  test("accepts forced shifts, and reports the height from which it awaits an operator", () => {
     const writer = three();
     const formed = writer.head.height;
     fail(writer);
@@ -127,7 +127,7 @@ describe("the chain of a cluster with operator keys", () => {
     expect(verdictOf(writer)).toMatchObject({ ok: true, operators: { signed: { height: 0, hash: origin } } });
   });
 
-  test("has no place for a shift that no failure forces and no operator approved of", () => {
+  test("refuses an unapproved voluntary shift", () => {
     const writer = three();
     const height = writer.head.height + 1;
     const command = writer.command([{ verb: "demote", node: id("c") }]);
@@ -202,7 +202,7 @@ describe("the chain of a cluster with operator keys", () => {
     const enrolling = three();
     approved(enrolling, [{ verb: "enrol", node: id("e") }], { by: "e" });
     expect(verdictOf(enrolling)).toEqual(fault("not-an-operator"));
-    // To say that b failed is what one voter can do alone; it takes a majority to make it count.
+    // One voter can claim that b failed, but only a majority can seal that.
     const lying = three();
     lying.propose([{ verb: "evict", node: id("b") }]);
     lying.propose([
@@ -258,7 +258,7 @@ describe("operator keys in the chain", () => {
     expect(verdictOf(writer)).toEqual(fault("bad-cosignature"));
   });
 
-  test("stand in a file in one order only", () => {
+  test("have only one valid order in a file", () => {
     const writer = three();
     const parts = { genesis: signedGenesis.bytes, blocks: writer.blocks(), seals: writer.seals() };
     cosign(writer, "x");

@@ -21,7 +21,7 @@ function longStory(): Uint8Array {
 
 const long = longStory();
 
-/** Where the signatures of commands end: their last byte. */
+/** The offset of the last byte of each command signature. */
 function signaturePlaces(file: Uint8Array): readonly number[] {
   return readChainFile(file)
     .filter(({ kind }) => kind === "block")
@@ -68,7 +68,7 @@ describe("verifying with threads", () => {
     expect(reasons).toContain("malformed");
   });
 
-  test("a number of jobs that is none is refused", async () => {
+  test("an invalid number of jobs is refused", async () => {
     for (const jobs of [0, 1.5, 257, Number.NaN])
       await expect(verifyChainInParallel(long, clusterId, { jobs })).rejects.toMatchObject({
         code: "FABRIC_INVALID_VALUE",
@@ -95,7 +95,7 @@ describe("a thread that fails", () => {
   });
 });
 
-/** What the threads do, without threads: says yes to everything, and replays upon the first check that was wrong. */
+/** Models the threads: assumes that all signatures are valid, and replays with the first invalid one. */
 function optimistically(input: Omit<ReplayInput, "inOrder">): ChainVerdict {
   const wrong: number[] = [];
   let asked = 0;

@@ -25,7 +25,7 @@ function placeOf(node: string, atMs: number): unknown {
   return record === undefined ? { removed } : [record.state, record.role, record.replica].join(" ");
 }
 
-describe("a proof of what a node was at a moment", () => {
+describe("a proof of a node's state at a given time", () => {
   test.each([
     ["a", 0, "active bootstrap voter"],
     ["c", 0, { removed: false }],
@@ -35,11 +35,11 @@ describe("a proof of what a node was at a moment", () => {
     ["d", 29_998, "standby  none"],
     ["d", 35_000, "active master voter"],
     ["e", 39_998, { removed: false }],
-  ])("says of %s at %i ms what the chain led to", (node, afterMs, expected) => {
+  ])("proves the state of %s at %i ms", (node, afterMs, expected) => {
     expect(placeOf(node, start + afterMs)).toEqual(expected);
   });
 
-  test("verifies alone, is small, and tells from when until when, and who decided", () => {
+  test("is small, verifies alone, and reports the time span and the proposer", () => {
     const bytes = proveNode(file, clusterId, { node: id("c"), atMs: start + 25_000 });
     expect(bytes.length).toBeLessThan(4096);
     const verdict = verifyProofWith(bytes, clusterId, verifier);
@@ -65,14 +65,14 @@ describe("a proof of what a node was at a moment", () => {
     expect(verifyProofWith(bytes, clusterId, verifier)).toMatchObject({ ok: true, borderline });
   });
 
-  test("after the last sealed shift says that nothing bounds it above", () => {
+  test("after the last sealed shift has no upper time bound", () => {
     const bytes = proveNode(file, clusterId, { node: id("e"), atMs: start + 1_000_000 });
     const verdict = verifyProofWith(bytes, clusterId, verifier);
     expect(verdict).toMatchObject({ ok: true, height: 11, record: { state: "standby" } });
     expect(verdict).not.toHaveProperty("untilMs");
   });
 
-  test("tells a removed node from an unknown one", () => {
+  test("distinguishes a removed node from an unknown one", () => {
     const writer = timedStory();
     writer.propose([{ verb: "remove", node: id("c") }], { proposer: "b" });
     writer.seal("bd");
@@ -101,7 +101,7 @@ describe("a proof of what a node was at a moment", () => {
     });
   });
 
-  test("is not made before the founding, of what is not sealed, or over a recovery", () => {
+  test("is unavailable before the founding, for unsealed blocks, and across a recovery", () => {
     const unproven = expect.objectContaining({ fault: expect.objectContaining({ reason: "unproven" }) });
     expect(() => proveNode(file, clusterId, { node: id("a"), atMs: start - 1 })).toThrow(unproven);
     const open = timedStory();
@@ -122,10 +122,10 @@ describe("a proof of what a node was at a moment", () => {
   });
 });
 
-describe("what a proof rests on", () => {
+describe("a proof's root of trust", () => {
   const bytes = proveNode(file, clusterId, { node: id("c"), atMs: start + 25_000 });
 
-  test("is another cluster's genesis, hence nothing, where the id is another", () => {
+  test("is refused if the cluster id differs", () => {
     const other = attestorOf("b").createGenesis({ ...testGenesis, nonce: new Uint8Array(32) });
     expect(verifyProofWith(bytes, other.clusterId, verifier)).toMatchObject({
       ok: false,
@@ -142,7 +142,7 @@ describe("what a proof rests on", () => {
     expect(trusting("bace")).toMatchObject({ ok: false, fault: { reason: "untrusted" } });
   });
 
-  test("may be a checkpoint, from which one goes on, and no other chain's", () => {
+  test("may be a checkpoint, but not one of another chain", () => {
     const early = encodeChainFile(story.records.slice(0, 12));
     const from = checkpointOf(early, clusterId, verifier);
     expect(verifyProofWith(bytes, clusterId, verifier, { from })).toMatchObject({ ok: false });
@@ -152,7 +152,7 @@ describe("what a proof rests on", () => {
     expect(verifyProofWith(own, clusterId, verifier)).toMatchObject({ ok: false, fault: { reason: "bad-seal" } });
   });
 
-  test("goes over every majority that was replaced, and over no more seals than that takes", () => {
+  test("covers every replaced majority with the fewest seals", () => {
     const hops = readProof(bytes).hops.map(({ header }) => header);
     // The founder, whom genesis names, sealed the change to {a, b, d} too, and two of these sealed the head.
     expect(hops).toHaveLength(2);
@@ -270,14 +270,14 @@ describe("a change of one byte", () => {
     return refused;
   }
 
-  test("of a proof has it refused, or has asked for another moment of the same state", () => {
+  test("of a proof invalidates it, or selects another time with the same state", () => {
     const bytes = proveNode(file, clusterId, { node: id("d"), atMs: start + 25_000 });
     const original = verifyProofWith(bytes, clusterId, remembering);
     if (!original.ok) throw new Error(original.fault.message);
     const refused = refusesEach(bytes, (changed) => {
       const verdict = verifyProofWith(changed, clusterId, remembering);
       if (!verdict.ok) return false;
-      // The moment is the question and not a part of what is proven: within the bounds any moment has the same answer.
+      // The queried time is not authenticated: any time within the bounds has the same answer.
       const { atMs } = verdict;
       expect(atMs >= original.fromMs && atMs < (original.untilMs as number)).toBe(true);
       expect({ ...verdict, atMs: original.atMs }).toEqual(original);
@@ -297,7 +297,7 @@ describe("a change of one byte", () => {
   });
 });
 
-test("random bytes are no proof, with any trusted keys", () => {
+test("random bytes are refused as a proof, with any trusted keys", () => {
   const trust: readonly NodeId[] = [id("a")];
   for (let length = 0; length < 64; length += 1) {
     const bytes = Uint8Array.from({ length }, (_, index) => (index * 37 + length) % 256);

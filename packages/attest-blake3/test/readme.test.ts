@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 
-test("the example of the README runs as it stands", async () => {
+test("the README example runs unmodified", async () => {
   const folder = join(import.meta.dirname, "..");
   const readme = await readFile(join(folder, "README.md"), "utf8");
   const example = /```ts\n(.*?)```/s.exec(readme)?.[1] ?? "";

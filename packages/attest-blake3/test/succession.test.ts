@@ -58,7 +58,7 @@ describe("a succession in the chain", () => {
     const writer = three();
     writer.propose([succession("b", "e")]);
     writer.propose([{ verb: "inherit", node: id("e") }]);
-    // The voters before the change vouch for it, and those after it for the rest.
+    // The old voters seal the change, and the new voters seal the rest.
     writer.seal("ac");
     writer.propose([{ verb: "cordon", node: id("d") }]);
     writer.seal("ae");
@@ -100,7 +100,7 @@ describe("a succession in the chain", () => {
   });
 });
 
-/** d, which never voted, goes on alone. */
+/** d, which never voted, recovers alone. */
 function recovered(): { readonly writer: ChainWriter; readonly hash: Hash } {
   const writer = three();
   // Something that was never sealed: the voters were lost before.
@@ -148,7 +148,7 @@ describe("a recovery in the chain", () => {
     });
   });
 
-  test("is refused where another than the survivor signs it, or one without a copy of the log", () => {
+  test("is refused if signed by a node other than the survivor, or by one without a replica", () => {
     const writer = three();
     writer.propose([admit("e")]);
     const byOther = writer.command([{ verb: "recover", node: id("d") }], { proposer: "d" });

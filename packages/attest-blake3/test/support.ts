@@ -87,7 +87,7 @@ export class ChainWriter {
   readonly genesis: Genesis;
   formation: Formation;
   head: ChainHead;
-  /** The head, with what is needed to go on. */
+  /** The head, with the state needed to append. */
   tip: ChainTip;
   timeMs: number;
   /** How far apart commands are. */
@@ -158,7 +158,7 @@ export class ChainWriter {
     return blocks;
   }
 
-  /** As {@link append}, transition by transition: what only a whole command is refused for is let through. */
+  /** Like {@link append}, but per transition, which skips the whole-command checks. */
   appendUnchecked(command: FormationCommand, bytes: Uint8Array): void {
     this.index += 1;
     const timeMs = Math.max(this.timeMs, command.timeMs);

@@ -18,7 +18,7 @@ const { verifyChain } = node("f");
 const { clusterId } = testGenesis;
 
 describe("tampering", () => {
-  test("each byte of a sealed chain, changed with a trailer that fits again, makes it refused", () => {
+  test("changing any byte of a sealed chain is detected, even with a recomputed trailer", () => {
     const file = writeStory().file();
     const verifier = rememberingVerifier();
     for (let offset = 0; offset < file.length - trailerBytes; offset += 1) {
@@ -29,7 +29,7 @@ describe("tampering", () => {
     }
   });
 
-  test("each byte of the trailer changed makes it refused", () => {
+  test("changing any byte of the trailer is detected", () => {
     const file = writeStory().file();
     for (let offset = file.length - trailerBytes; offset < file.length; offset += 1) {
       const changed = file.slice();
@@ -44,7 +44,7 @@ describe("exporting", () => {
   const parts = { genesis: story.genesis.bytes, blocks: story.blocks(), seals: story.seals() };
   const { exportChain } = node("a");
 
-  test("a seal over a block that is not there, over another block or twice is refused", () => {
+  test("a seal over a missing or different block, or a duplicate seal, is refused", () => {
     const refused = expect.objectContaining({
       code: "CHAIN_INVALID",
       fault: expect.objectContaining({ reason: "bad-seal" }),

@@ -25,14 +25,14 @@ function invalid(text: string): unknown {
 }
 
 describe("a join token", () => {
-  test("comes back from its one line of text, also with white space around it", () => {
+  test("round-trips through one line of text, ignoring surrounding white space", () => {
     const text = attestor.encodeToken(token);
     expect(text).toMatch(/^rvd1[A-Za-z0-9_-]+$/);
     expect(attestor.decodeToken(text)).toEqual(token);
     expect(attestor.decodeToken(`  ${text}\n`)).toEqual(token);
   });
 
-  test("leaves with the cluster its public half and never the seed", () => {
+  test("gives the cluster its public half and never the seed", () => {
     expect(record).toEqual({
       tokenId: "000102030405060708090a0b0c0d0e0f",
       publicKey: expect.stringMatching(/^[0-9a-f]{64}$/),
@@ -73,7 +73,7 @@ describe("a join token", () => {
     }
   });
 
-  test("never stands in the error that refuses it", () => {
+  test("never appears in an error message", () => {
     const text = attestor.encodeToken(token);
     const error = invalid(`${text.slice(0, -1)}${text.endsWith("A") ? "B" : "A"}`) as Error;
     expect(error.message).not.toContain(text.slice(4, 20));
@@ -130,13 +130,13 @@ describe("a proof of a token", () => {
     ).toBe(false);
   });
 
-  test("that is nonsense is a wrong proof rather than an error", () => {
+  test("that is malformed fails without throwing", () => {
     expect(attestor.checkTokenProof(record, clusterId, channel, newcomer, new Uint8Array(3))).toBe(false);
     expect(attestor.checkTokenProof(record, clusterId, new Uint8Array(0), newcomer, proof)).toBe(false);
     expect(attestor.checkTokenProof(record, clusterId, channel, "nonsense" as NodeId, proof)).toBe(false);
   });
 
-  test("is not made for a connection that nothing binds", () => {
+  test("is not made without a channel binding", () => {
     expect(() => attestor.proveToken(token, new Uint8Array(0), newcomer)).toThrow(
       expect.objectContaining({ code: "FABRIC_INVALID_VALUE" }),
     );

@@ -108,7 +108,7 @@ describe("the tree over a map of ids", () => {
     );
   });
 
-  test("lets no member be shown to be absent by the way of another", () => {
+  test("rejects a proof of a member's absence that uses another member's path", () => {
     fc.assert(
       fc.property(ids, (members) => {
         const tree = treeOf(members);

@@ -41,7 +41,7 @@ function answers({ signer, message, signature }: Omit<Signed, "challenge">): rea
 const zero = Point.ZERO;
 const messages = Array.from({ length: 16 }, (_, n) => Uint8Array.of(n));
 
-test("a signature by the rules holds in both verifiers", () => {
+test("a valid signature is accepted by both verifiers", () => {
   for (const message of messages) expect(answers(sign(message, { key: zero, r: zero }))).toEqual([true, true]);
 });
 

@@ -7,7 +7,7 @@ const write = (catalog: CatalogFront, ...then: CatalogOperation[]): Promise<Tran
   catalog.txn({ compare: [], then, else: [] });
 
 describe("a transaction", () => {
-  test("makes one revision however much it writes, and tells what was there before", async () => {
+  test("creates one revision for all writes, and returns the previous values", async () => {
     using catalog = localCatalog();
     const first = await write(catalog, put("a", "1"), put("b", "1"));
     expect(first).toEqual({ succeeded: true, revision: 1, results: [{ type: "put" }, { type: "put" }] });
@@ -69,7 +69,7 @@ describe("a transaction", () => {
     expect(results[4]).toMatchObject({ entries: [{ value: text("2"), createRevision: 2 }], more: false });
   });
 
-  test("deletes ranges, and reads say when a limit cut them", async () => {
+  test("deletes ranges, and reads report truncation by a limit", async () => {
     using catalog = localCatalog();
     await write(catalog, ...["a", "b", "c", "d"].map((key) => put(key, "1")));
     const { results } = await write(catalog, remove("b", "d"), { ...get("a", "z"), limit: 1 } as CatalogOperation);
@@ -172,7 +172,7 @@ describe("a transaction", () => {
     expect((await write(catalog, put("x", "1"), { ...get("a", "z"), limit: 4 } as CatalogOperation)).revision).toBe(10);
   });
 
-  test("is refused while the catalog is read-only, but for one that only reads", async () => {
+  test("is refused while the catalog is read-only, unless it only reads", async () => {
     let writable = true;
     using catalog = localCatalog({ writable: () => writable });
     await write(catalog, put("a", "1"));
@@ -184,7 +184,7 @@ describe("a transaction", () => {
     expect((await write(catalog, put("a", "2"))).revision).toBe(2);
   });
 
-  test("stops where its signal says so", async () => {
+  test("stops when its signal aborts", async () => {
     using catalog = localCatalog();
     const signal = AbortSignal.abort();
     await expect(catalog.txn({ compare: [], then: [put("a", "1")], else: [] }, { signal })).rejects.toThrow();
@@ -240,7 +240,7 @@ describe("a range", () => {
     expect(was).toMatchObject({ revision: 1, entries: [{ createRevision: 1, modRevision: 1, version: 1 }] });
   });
 
-  test("refuses revisions that are gone or to come", async () => {
+  test("refuses compacted and future revisions", async () => {
     using catalog = localCatalog();
     for (const value of ["1", "2", "3"]) await write(catalog, put("a", value));
     await expect(all(catalog, 4)).rejects.toMatchObject({
@@ -258,7 +258,7 @@ describe("a range", () => {
     expect(await all(catalog, 2)).toEqual([["a", "2"]]);
   });
 
-  test("refuses nonsense as what it is", async () => {
+  test("rejects invalid arguments", async () => {
     using catalog = localCatalog();
     const code = { code: "FABRIC_INVALID_VALUE" };
     await expect(catalog.get(new Uint8Array(0))).rejects.toMatchObject(code);
@@ -272,7 +272,7 @@ describe("a range", () => {
 });
 
 describe("compaction", () => {
-  test("keeps what the floor and all above it need, and nothing else", async () => {
+  test("keeps only the data needed at and above the floor", async () => {
     using catalog = localCatalog();
     await write(catalog, put("a", "1"), put("b", "1"), put("c", "1"));
     await write(catalog, put("a", "2"));

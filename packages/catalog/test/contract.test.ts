@@ -17,7 +17,7 @@ const stores: readonly { readonly name: string; open(): Promise<MachineStore> }[
   { name: "a file", open: () => fileStore({ directory: join(root, String(directories++)) }) },
 ];
 
-/** Real files take real time: what waits is looked at again after each turn, without sleeping. The clock is virtual all the same. */
+/** Real files take real time, so poll after each turn, without sleeping. The clock is still virtual. */
 async function turns<T>(promise: Promise<T>): Promise<T> {
   return promise;
 }

@@ -38,7 +38,7 @@ const valueOf = (store: MachineStore, key: string): string | undefined => {
 };
 
 describe("a store in a file", () => {
-  test("gives back after a reopening what was closed in order, flushed or not", async () => {
+  test("keeps flushed and unflushed data across a clean close", async () => {
     const directory = fresh();
     const first = await fileStore({ directory });
     set(first, "a", "1");
@@ -49,7 +49,7 @@ describe("a store in a file", () => {
     expect([valueOf(second, "a"), valueOf(second, "b"), second.trees()]).toEqual(["1", "2", ["t"]]);
   });
 
-  test("keeps others out, in this process too, until it is closed", async () => {
+  test("is locked until closed, even within this process", async () => {
     const directory = fresh();
     const first = await fileStore({ directory });
     await expect(fileStore({ directory })).rejects.toMatchObject({ code: "DISK_LOCKED" });
@@ -69,7 +69,7 @@ describe("a store in a file", () => {
     expect(readFileSync(join(directory, "data.mdb")).equals(before)).toBe(false);
   });
 
-  test("what a flush promises is what had been committed when it was asked for", async () => {
+  test("a flush covers all transactions committed before the call", async () => {
     const directory = fresh();
     const store = await fileStore({ directory });
     set(store, "a", "1");
@@ -85,7 +85,7 @@ describe("a store in a file", () => {
     expect(await stored(directory)).toEqual(["a=1", "b=2", "c=3"]);
   });
 
-  test("flushes by itself once much is waiting, and refuses transactions where far too much is", async () => {
+  test("flushes automatically at a soft limit, and refuses transactions at a hard limit", async () => {
     const directory = fresh();
     const small = await fileStore({ directory, flushBytes: 1_000, waitingBytes: 100_000 });
     set(small, "a", "x".repeat(2_000));
@@ -167,7 +167,7 @@ describe("a store in a file", () => {
     expect(valueOf(second, "old")).toBe("1");
   });
 
-  test("counts the keys of a range with what was not flushed yet", async () => {
+  test("includes unflushed keys when counting a range", async () => {
     await using store = await fileStore({ directory: fresh() });
     store.transact((transaction) => {
       for (let index = 100; index < 900; index++) transaction.put("t", text(`k${index}`), text("v"));
@@ -319,7 +319,7 @@ describe("a store in a file", () => {
     expect(readdirSync(directory).filter((name) => name.startsWith("data"))).toEqual(["data.mdb"]);
   });
 
-  test("on a disk that takes no more says so, keeps what it has, and writes all of it once there is room", async () => {
+  test("on a full disk reports the error, keeps its data, and writes it once there is room", async () => {
     const directory = fresh();
     const script = join(import.meta.dirname, "doubles/full-disk.ts");
     const command = `trap '' XFSZ; ulimit -S -f 2000; exec "$@"`;
@@ -344,7 +344,7 @@ describe("a store in a file", () => {
     expect([...store.range("rows")]).toHaveLength(flushed * 100);
   });
 
-  test("refuses nonsense as what it is", async () => {
+  test("rejects invalid arguments", async () => {
     await expect(fileStore({ directory: fresh(), flushBytes: 0 })).rejects.toMatchObject({
       code: "FABRIC_INVALID_VALUE",
     });
@@ -414,7 +414,7 @@ async function filled(): Promise<string> {
   return directory;
 }
 
-/** Writes into the middle of the file, whoever uses it, and gives what was there. */
+/** Overwrites the middle of the file, even if it is open, and returns the previous bytes. */
 function overwrite(directory: string, bytes: Buffer): Buffer {
   const descriptor = openSync(join(directory, "data.mdb"), "r+");
   const before = Buffer.alloc(bytes.length);
@@ -424,7 +424,7 @@ function overwrite(directory: string, bytes: Buffer): Buffer {
   return before;
 }
 
-/** Changes the file of a closed store, and gives what it holds then. */
+/** Modifies the file of a closed store and returns the new contents. */
 function rewrite(directory: string, change: (bytes: Buffer) => void): Buffer {
   const path = join(directory, "data.mdb");
   const bytes = readFileSync(path);
@@ -433,7 +433,7 @@ function rewrite(directory: string, change: (bytes: Buffer) => void): Buffer {
   return bytes;
 }
 
-/** What is on the disk, read by a copy of the file. */
+/** Reads the on-disk state from a copy of the file. */
 async function stored(directory: string): Promise<string[]> {
   const copy = fresh();
   mkdirSync(copy);
@@ -446,7 +446,7 @@ async function stored(directory: string): Promise<string[]> {
     );
 }
 
-/** Runs a writer, kills it without warning after so many flushes, and says how far it had told to be safe. */
+/** Kills a writer after the given number of flushes. Returns the last transaction that it reported durable. */
 async function writeUntilKilled(directory: string, flushes: number): Promise<number> {
   const script = join(import.meta.dirname, "doubles/file-store-writer.ts");
   const child = spawn(process.execPath, ["--conditions=@revoada/source", "--no-warnings", script, directory], {

@@ -21,7 +21,7 @@ import { all, put, show, text } from "./support.ts";
 const oneSecond = 1_000;
 const leased = (key: string, lease: LeaseId) => ({ type: "put", key: text(key), value: text("1"), lease }) as const;
 
-/** Some nodes of one log in one place: what is proposed is applied by all at once, in the term of whoever leads. */
+/** In-process replicas of one log. All apply each proposal immediately, in the current leader's term. */
 class Replicas {
   readonly clock: VirtualClock = virtualClock();
   readonly fronts: readonly CatalogFront[];
@@ -157,7 +157,7 @@ describe("leases of replicas", () => {
     expect(await replicas.run(leases.list())).toEqual([]);
   });
 
-  test("cannot be renewed between the finding that they are over and the commit of their end", async () => {
+  test("cannot be renewed between detecting and committing their expiry", async () => {
     const replicas = new Replicas();
     const { leases } = replicas.fronts[0]!;
     const { id } = await replicas.run(leases.grant({ ttlMs: oneSecond }));
@@ -244,7 +244,7 @@ describe("leases of replicas", () => {
     await replicas.clock.advanceAsync(oneSecond);
     clock.stall(10 * oneSecond);
     await replicas.clock.advanceAsync(10 * oneSecond + 200);
-    // What was sent while it was paused is read now, and is not too late.
+    // Requests sent during the pause are read now and still count.
     expect((await replicas.run(front.leases.keepAlive(id))).ttlMs).toBe(2 * oneSecond);
     front.close();
   });
@@ -262,7 +262,7 @@ describe("leases in the store", () => {
     expect(decodeHistory(encodeHistory({ ...history, lease: 7 }))).toEqual({ ...history, lease: 7 });
   });
 
-  test("a lease takes so many keys and no more, and the transaction that would bring one more does nothing", async () => {
+  test("a transaction that exceeds a lease's key limit has no effect", async () => {
     const store = memoryStore();
     const front = localCatalog({ clock: virtualClock(), store });
     const lease = await front.leases.grant({ ttlMs: 600_000 });
@@ -273,7 +273,7 @@ describe("leases in the store", () => {
     const over = { compare: [], then: [put("other", "1"), leased("one more", id)], else: [] };
     await expect(front.txn(over)).rejects.toMatchObject({ code: "CATALOG_LEASE_LIMIT" });
     expect(await front.get(text("other"))).toBeUndefined();
-    // A key that it has already is no further one.
+    // An already attached key does not count again.
     await front.txn({ compare: [], then: [leased("first", id)], else: [] });
     const before = front.revision();
     expect((await front.leases.revoke(id)).revision).toBe(before + 1);
@@ -296,7 +296,7 @@ describe("leases in the store", () => {
     front.close();
   });
 
-  test("tokens go on rising over a restart of a catalog without a log", async () => {
+  test("tokens keep increasing across a restart of a catalog without a log", async () => {
     const store = memoryStore();
     const before = localCatalog({ clock: virtualClock(), store });
     for (let count = 0; count < 5; count += 1) await before.txn({ compare: [], then: [put("a", "1")], else: [] });
@@ -308,7 +308,7 @@ describe("leases in the store", () => {
     after.close();
   });
 
-  test("more leases than there may be are refused, and one that ends makes room", () => {
+  test("leases beyond the limit are refused until one ends", () => {
     const store = memoryStore();
     const machine = catalogMachine();
     let index = 0;
@@ -342,7 +342,7 @@ describe("leases in the store", () => {
       for (const { id } of granted) expect([...readLeaseKeys(store, id)].map(show)).toEqual([]);
   });
 
-  test("commands of leases that are malformed are no commands", () => {
+  test("malformed lease commands are rejected", () => {
     const valid = [
       { type: "grant", ttlMs: 1_000, duty: "work", holder: "me" },
       { type: "revoke", lease: 3 },

@@ -70,7 +70,7 @@ test("a large store is taken over with every record, and one with a damaged reco
     damaged[at + offset]! ^= 1;
     const directory = directoryWith(damaged);
     await expect(fileStore({ directory })).rejects.toMatchObject({ code: "CATALOG_STORE_CORRUPT" });
-    // What could not be taken over stays as it was.
+    // A store that could not be imported is left unchanged.
     expect(readFileSync(join(directory, "data.mdb")).equals(damaged)).toBe(true);
   }
 });

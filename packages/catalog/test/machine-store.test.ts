@@ -40,7 +40,7 @@ describe.each(kinds)("a $name store", ({ create }) => {
     for (const store of open.splice(0)) await store.close();
   });
 
-  test("gives back what was put, per tree, and nothing for what was not", async () => {
+  test("returns stored values per tree, and nothing for missing keys", async () => {
     const store = await make();
     store.transact((transaction) => {
       transaction.put("a", text("k"), text("1"));
@@ -81,7 +81,7 @@ describe.each(kinds)("a $name store", ({ create }) => {
     }
   });
 
-  test("a transaction sees its own writes, also over what was flushed", async () => {
+  test("a transaction reads its own writes over flushed data", async () => {
     const store = await make();
     store.transact((transaction) => {
       transaction.put("t", text("a"), text("1"));
@@ -135,7 +135,7 @@ describe.each(kinds)("a $name store", ({ create }) => {
     expect(() => kept.get("t", text("a"))).toThrow(expect.objectContaining({ code: "CATALOG_STORE_CLOSED" }));
   });
 
-  test("a view keeps its picture across later transactions and flushes, and is over once disposed of", async () => {
+  test("a view keeps its snapshot across transactions and flushes until disposed of", async () => {
     const store = await make();
     store.transact((transaction) => {
       transaction.put("t", text("a"), text("1"));
@@ -203,7 +203,7 @@ describe.each(kinds)("a $name store", ({ create }) => {
     expect(store.get("t".repeat(64), new Uint8Array(1024).fill(255))).toEqual(text("v"));
   });
 
-  test("is replaced as a whole at one moment, whatever is written and read meanwhile", async () => {
+  test("is replaced atomically despite concurrent reads and writes", async () => {
     const store = await make();
     store.transact((transaction) => {
       transaction.put("a", text("k"), text("old"));
@@ -236,7 +236,7 @@ describe.each(kinds)("a $name store", ({ create }) => {
     expect(store.trees()).toEqual(["a", "c"]);
   });
 
-  test("changes nothing where a replacement is given up, and takes another one", async () => {
+  test("is unchanged by an abandoned replacement, and accepts another", async () => {
     const store = await make();
     store.transact((transaction) => transaction.put("a", text("k"), text("old")));
     const given = await store.replace();
@@ -258,7 +258,7 @@ describe.each(kinds)("a $name store", ({ create }) => {
     expect(store.trees()).toEqual([]);
   });
 
-  test("says that it is closed, and may be closed twice", async () => {
+  test("reports that it is closed, and may be closed twice", async () => {
     const store = await make();
     store.transact((transaction) => transaction.put("t", text("a"), text("1")));
     const walk = store.range("t")[Symbol.iterator]();
@@ -359,7 +359,7 @@ const step = fc.oneof(
   fc.record({ type: fc.constant("clear" as const), tree: fc.constantFrom("a", "b", "c") }),
   fc.record({ type: fc.constant("flush" as const) }),
   fc.record({ type: fc.constant("replace" as const) }),
-  // So many records of a view are read at a stretch.
+  // The number of records of a view to read in a row.
   fc.record({ type: fc.constant("slice" as const), records: fc.integer({ min: 1, max: 20 }) }),
 );
 

@@ -87,7 +87,7 @@ describe("the machine", () => {
     );
   });
 
-  test("survives every single changed byte of its commands: it is refused or it is another command, and never a throw", () => {
+  test("never throws for a command with one changed byte", () => {
     for (const command of [txn("k", "v"), begin, chunk(0), commit]) {
       const bytes = encodeCommand(command);
       for (let at = 0; at < bytes.length; at++) {
@@ -101,7 +101,7 @@ describe("the machine", () => {
     }
   });
 
-  test("refuses lists nested without end", () => {
+  test("refuses deeply nested lists", () => {
     const { apply } = world();
     expect(apply(new Uint8Array(1_000_000).fill(0x81))).toMatchObject({ refusal: { code: "CATALOG_INVALID_COMMAND" } });
   });
@@ -118,7 +118,7 @@ describe("the machine", () => {
     expect(store.trees()).toEqual([]);
   });
 
-  test("keeps to its trees", () => {
+  test("writes only to its own trees", () => {
     const { run, store, machine } = world();
     run(txn("a", "1"));
     run(begin);

@@ -185,7 +185,7 @@ describe("the catalog against a naive model", () => {
         const model = new Model();
         const stores = [memoryStore(), durable] as const;
         for (const tree of durable.trees()) durable.transact((transaction) => transaction.clear(tree));
-        // Without a flush at each command, so that reads go through what is flushed and what is not.
+        // Do not flush after each command, so that reads cover flushed and unflushed data.
         const fronts = stores.map((store) =>
           localCatalog({ store: { ...bound(store), durable: false }, clock: virtualClock() }),
         );
@@ -226,7 +226,7 @@ describe("the catalog against a naive model", () => {
     );
   });
 
-  test("compaction in many small steps leaves what one big step leaves", async () => {
+  test("incremental compaction gives the same result as a single step", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(step, { minLength: 5, maxLength: 40 }),

@@ -13,7 +13,7 @@ import { LastChanges } from "../src/last-changes.ts";
 const everything = { start: Uint8Array.of(0), end: Uint8Array.of(255) };
 const valueTree = "catalog/0/history";
 
-/** A store that says which trees are read, and how many records of them. */
+/** A store that counts the records read from each tree. */
 function countingStore(): { readonly store: MachineStore; readonly reads: Map<string, number> } {
   const store = memoryStore();
   const reads = new Map<string, number>();
@@ -54,7 +54,7 @@ async function filled(count: number, valueBytes = 10) {
   return { catalog, clock, reads };
 }
 
-test("a page that is not counted reads what it returns, whatever follows", async () => {
+test("an uncounted page reads only the entries that it returns", async () => {
   const { catalog, reads } = await filled(3_000);
   const page = await catalog.range({ ...everything, limit: 10, count: false });
   expect(page).toMatchObject({ more: true, count: 10 });

@@ -69,7 +69,7 @@ describe("a snapshot", () => {
     expect(target.revision()).toBe(3);
   });
 
-  test("is of one revision, whatever is written while it is read", async () => {
+  test("reflects one revision despite concurrent writes", async () => {
     using source = localCatalog({ clock: virtualClock() });
     const large = "v".repeat(200_000);
     await write(source, put("a", large), put("b", large), put("c", large));
@@ -131,7 +131,7 @@ describe("a snapshot", () => {
     });
   });
 
-  test("that breaks off with an error, or is aborted, leaves everything as it was", async () => {
+  test("that fails or is aborted changes nothing", async () => {
     using source = await filled();
     const bytes = await bytesOf(source);
     const broken = async function* (): AsyncGenerator<Uint8Array> {
@@ -154,7 +154,7 @@ describe("a snapshot", () => {
     );
   });
 
-  test("restored tells watchers to begin again, once, with the new state", async () => {
+  test("that is restored sends watchers one reset with the new state", async () => {
     using catalog = await filled();
     const bytes = await bytesOf(catalog);
     const watching = catalog.watch({ ...everything, signal: new AbortController().signal })[Symbol.asyncIterator]();

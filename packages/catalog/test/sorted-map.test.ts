@@ -15,7 +15,7 @@ const step = fc.oneof(
 );
 
 describe("the sorted map", () => {
-  test("holds, finds and walks what a plain map holds, and its clones go their own ways", () => {
+  test("behaves like a plain map, and its clones are independent", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), fc.nat(2_000), fc.nat(2_000), (steps, low, high) => {
         const worlds = [{ map: new SortedMap<number>(), model: new Map<number, number>() }];
@@ -51,7 +51,7 @@ describe("the sorted map", () => {
     );
   });
 
-  test("can be walked while it is changed: what is ahead is seen as it is then, and nothing twice", () => {
+  test("can be iterated during changes, seeing current entries and none twice", () => {
     for (const reverse of [false, true]) {
       const map = new SortedMap<number>();
       for (let key = 0; key < 500; key++) map.put(bytes(key), key);

@@ -61,7 +61,7 @@ function changed(model: Model, changes: ReadonlyMap<string, string | null>): Mod
   return next;
 }
 
-test("a tree holds what a map would after any changes, forwards, backwards, by key and by number", () => {
+test("a tree matches a map after any changes, forwards, backwards, by key and by position", () => {
   const random = seededRandom(7);
   const file = created();
   const writer = new TreeWriter(file);
@@ -91,11 +91,11 @@ test("a tree holds what a map would after any changes, forwards, backwards, by k
       );
     }
   }
-  // What is not needed any more is used again.
+  // Freed space is reused.
   expect(file.length).toBeLessThan(4_000_000);
 });
 
-test("a tree whose records were all removed is gone, and so is what it took", () => {
+test("an emptied tree is removed and its space is freed", () => {
   const file = created();
   const writer = new TreeWriter(file);
   const keys = Array.from({ length: 20_000 }, (_, index) => `key ${index}`);
@@ -151,7 +151,7 @@ describe("damage", () => {
     expect(found).toBeGreaterThan(50);
   });
 
-  test("is what an unreadable sector is, and no other place is the worse for it", () => {
+  test("from an unreadable sector affects no other data", () => {
     const broken = file.copy();
     const places: number[] = [];
     broken.beforeRead = (from) => void places.push(from);
@@ -203,7 +203,7 @@ describe("a write that fails", () => {
         if (sync === at) throw new Error("EIO");
       };
       expect(() => writer.write(Memtable.changesOf(changesOf(changes)), Infinity)).toThrow("EIO");
-      // Whatever of it has reached the disk: one of the two states is there.
+      // Whichever writes reached the disk, one of the two states is intact.
       const left = contents(opened(file.afterPowerCut(() => random.float() < 0.5)));
       expect([sorted(before), sorted(model)]).toContainEqual(left);
       writer.write(Memtable.changesOf(changesOf(changes)), Infinity);

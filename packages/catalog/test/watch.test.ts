@@ -40,7 +40,7 @@ function tell(batch: WatchBatch): string {
 }
 
 describe("a watch", () => {
-  test("tells what changes from the call on, one batch per revision, in the order of the operations", async () => {
+  test("yields later changes in operation order, one batch per revision", async () => {
     using catalog = localCatalog();
     await write(catalog, put("a", "0"));
     const watching = watch(catalog);
@@ -53,7 +53,7 @@ describe("a watch", () => {
     expect(tell(await waiting)).toBe("4 e=3");
   });
 
-  test("starts where it was called, not where it is first listened to", async () => {
+  test("starts at the call, not at the first read", async () => {
     using catalog = localCatalog();
     const changes = catalog.watch({ ...everything, signal: new AbortController().signal });
     await write(catalog, put("a", "1"));
@@ -61,7 +61,7 @@ describe("a watch", () => {
     expect(tell(await nextOf(watching))).toBe("1 a=1");
   });
 
-  test("replays history from a revision on, then goes on live", async () => {
+  test("replays history from a revision, then continues live", async () => {
     using catalog = localCatalog();
     for (const value of ["1", "2", "3"]) await write(catalog, put("a", value));
     const watching = watch(catalog, { from: 2 });
@@ -72,7 +72,7 @@ describe("a watch", () => {
     expect(tell(await waiting)).toBe("4 -a");
   });
 
-  test("waits for a revision that is still to come", async () => {
+  test("waits for a future revision", async () => {
     using catalog = localCatalog();
     const watching = watch(catalog, { from: 3 });
     const waiting = nextOf(watching);
@@ -80,7 +80,7 @@ describe("a watch", () => {
     expect(tell(await waiting)).toBe("3 a=3");
   });
 
-  test("tells only of its range", async () => {
+  test("yields only events in its range", async () => {
     using catalog = localCatalog();
     const range = watch(catalog, { start: "b", end: "d" });
     const single = watch(catalog, { start: "b" });
@@ -90,7 +90,7 @@ describe("a watch", () => {
     expect(tell(await nextOf(single))).toBe("2 b=2");
   });
 
-  test("carries the previous value of what changed, and of nothing that was new", async () => {
+  test("carries previous values for changed keys, and none for new keys", async () => {
     using catalog = localCatalog();
     for (const round of [0, 1]) {
       // The first round is replayed from history, the second one is live.
@@ -110,7 +110,7 @@ describe("a watch", () => {
     }
   });
 
-  test("below the compaction floor begins with a reset that carries the state, and goes on from there", async () => {
+  test("below the compaction floor begins with a reset that carries the state", async () => {
     using catalog = localCatalog();
     for (const value of ["1", "2", "3"]) await write(catalog, put("a", value));
     await write(catalog, put("b", "4"));
@@ -123,7 +123,7 @@ describe("a watch", () => {
     expect(tell(await nextOf(exact))).toBe("3 a=3");
   });
 
-  test("from the compaction floor itself tells all of that revision, deletions too", async () => {
+  test("from the compaction floor yields that whole revision, including deletions", async () => {
     using catalog = localCatalog();
     await write(catalog, put("a", "1"), put("b", "1"));
     await write(catalog, remove("a"), put("b", "2"));
@@ -145,7 +145,7 @@ describe("a watch", () => {
     expect(tell(await nextOf(watching))).toBe("reset overflow 14 a=14");
   });
 
-  test("tells revisions apart that were committed at once", async () => {
+  test("separates revisions that were committed together", async () => {
     const machine = catalogMachine();
     const store = memoryStore();
     using catalog = makeCatalog({
@@ -170,7 +170,7 @@ describe("a watch", () => {
     expect(tell(await nextOf(watching))).toBe("3 -a");
   });
 
-  test("that lags is reset once compaction has taken what it has not seen", async () => {
+  test("that lags is reset once unseen revisions are compacted", async () => {
     using catalog = localCatalog({ watch: { recentRevisions: 1 } });
     const watching = watch(catalog);
     for (const value of ["1", "2", "3", "4"]) await write(catalog, put("a", value));
@@ -191,7 +191,7 @@ describe("a watch", () => {
     expect(tell(await nextOf(watching))).toBe("8 a=8");
   });
 
-  test("tells progress every few seconds, only where there was some and nothing else to tell", async () => {
+  test("reports progress every few seconds, only if the revision advanced without events", async () => {
     const clock = virtualClock();
     using catalog = localCatalog({ clock, watch: { progressIntervalMs: 1_000 } });
     const watching = watch(catalog, { start: "b" });
@@ -233,7 +233,7 @@ describe("a watch", () => {
     expect((await batches).map(tell)).toEqual(["1 a=1", "2 a=2", "3 a=3"]);
   });
 
-  test("of a huge history lets others work in between", async () => {
+  test("of a huge history yields to other work", async () => {
     using catalog = localCatalog();
     for (let index = 0; index < 10; index++) {
       await write(catalog, ...Array.from({ length: 1_000 }, (_, one) => put(`x${index}/${one}`, "1")));
@@ -284,7 +284,7 @@ describe("a watch", () => {
     expect(tell(await nextOf(watching))).toBe("2 a=2'");
   });
 
-  test("loses nothing, repeats nothing and keeps the order, whatever is written, compacted and read when", async () => {
+  test("delivers every event once and in order under any interleaving of writes, compactions and reads", async () => {
     const key = fc.constantFrom("a", "b", "c", "d", "e");
     const step = fc.oneof(
       {
@@ -331,7 +331,7 @@ describe("a watch", () => {
   });
 });
 
-/** Reads a watch bit by bit and holds what it was told against what the catalog says. */
+/** Reads a watch incrementally and checks its events against the catalog. */
 class WatchCheck {
   readonly #catalog: CatalogFront;
   readonly #range: { readonly start: Uint8Array; readonly end: Uint8Array };

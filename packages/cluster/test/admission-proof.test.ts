@@ -7,7 +7,7 @@ import { nodeId } from "./doubles/keys.ts";
 
 const proof: Protocol = { name: "/revoada/proof/1", channel: "join" };
 
-/** A worker without a copy of the log, that was stopped, and then everybody whom it knew was replaced by strangers. */
+/** A stopped worker without a replica, all of whose known peers have since been replaced. */
 async function leftBehind(): Promise<{ readonly kit: ClusterKit; readonly away: TestNode; readonly leader: TestNode }> {
   const { kit, nodes } = await formed("b", "c", "d", "e", "f");
   const record = (node: TestNode) => kit.founder.cluster.formation().nodes.get(nodeId(node.name));
@@ -70,14 +70,14 @@ describe("an admission proof", () => {
     ])
       await kit.run(speak(...words)).catch(() => undefined);
     expect(formationView.formation()).toBe(before);
-    // Whoever shows it, what holds is taken: and the one who showed it is nobody all the same.
+    // A valid proof is accepted from any sender, but does not admit the sender.
     await kit.run(speak(hello, chain, Uint8Array.of(0x80))).catch(() => undefined);
     expect(formationView.isKnown(nodeId(leader.name))).toBe(true);
     expect(formationView.isKnown(nodeId("stranger"))).toBe(false);
     await stranger.shutdown();
   });
 
-  test("is shown to a replica that has not applied what let the leader in", async () => {
+  test("is sent to a replica that has not applied the leader's admission", async () => {
     const { kit, nodes } = await formed("b", "c");
     const lagging = nodes.find((node) => node !== kit.founder) as TestNode;
     await kit.run(lagging.cluster.shutdown());

@@ -10,7 +10,7 @@ import { testAttestor } from "./doubles/test-attestor.ts";
 const timeoutMs = 10_000;
 const code = (name: string): unknown => expect.objectContaining({ code: name });
 
-/** A founder and these nodes, let in: no shape yet, because nobody has approved of one. */
+/** A founder and these admitted nodes. The first shape still awaits approval. */
 async function waiting(...names: readonly string[]): Promise<{ readonly kit: ClusterKit; readonly nodes: TestNode[] }> {
   const kit = await ClusterKit.founded(["x"]);
   const nodes = [kit.founder];
@@ -67,8 +67,8 @@ async function statementOf(
   return { clusterId: kit.genesis.clusterId, head, transitions, reason };
 }
 
-describe("where operators sign", () => {
-  test("newcomers are let in and catch up, and the first shape waits for an approval, by any member's hand", async () => {
+describe("with operator keys", () => {
+  test("new nodes join and catch up, and the first shape waits for an approval submitted through any member", async () => {
     const { kit, nodes } = await waiting("b", "c");
     expect(replicasOf(kit.founder.cluster.formation(), "voter")).toEqual([nodeId("a")]);
     expect(replicasOf(kit.founder.cluster.formation(), "learner")).toEqual([nodeId("b"), nodeId("c")].toSorted());
@@ -111,7 +111,7 @@ describe("where operators sign", () => {
     await expect(bad(statement)).rejects.toThrow(code("CHAIN_OTHER_APPROVAL"));
   });
 
-  test("a dead voter is replaced without anybody, and that awaits an operator's signature over the seal", async () => {
+  test("a dead voter is replaced without approval, and the seal then awaits an operator's signature", async () => {
     const { kit, nodes } = await formed("b", "c", "d");
     const dead = nodes.find(({ name }) => name !== "a" && recordOf(kit, nodeId(name))?.replica === "voter") as TestNode;
     const signed = kit.founder.cluster.chainHeads()?.operatorSigned;
@@ -137,7 +137,7 @@ describe("where operators sign", () => {
     expect(kit.founder.cluster.chainHeads()?.operatorSigned).toEqual(head);
   });
 
-  test("an order waits until an operator signs for it, and is forgotten where it is not possible any more", async () => {
+  test("an order waits for an operator's signature, and is dropped if it becomes impossible", async () => {
     const { kit } = await formed("b", "c", "d");
     const [worker] = [...kit.founder.cluster.formation().nodes].find(([, { role }]) => role === "worker") ?? [];
     const node = worker as NodeId;
@@ -219,7 +219,7 @@ describe("where operators sign", () => {
     await expect(kit.run(kit.founder.cluster.shift(late, { timeoutMs }))).rejects.toThrow(awaits);
     kit.founder.host.jumpWall(7 * 86_400_000 + 1);
     await kit.clock.advanceAsync(15_000);
-    // Its clock alone says that it was a week.
+    // A week has passed on its clock only.
     expect((await pending(kit)).waiting).toHaveLength(1);
     for (const { host, name } of nodes) if (name !== "a") host.jumpWall(7 * 86_400_000 + 1);
     await kit.clock.advanceAsync(15_000);
@@ -281,7 +281,7 @@ describe("where operators sign", () => {
     ).rejects.toThrow(code("TOPOLOGY_ILLEGAL_TRANSITION"));
   });
 
-  test("requests that are none are refused", async () => {
+  test("malformed requests are refused", async () => {
     const { kit } = await waiting("b");
     const stranger = await kit.joined("c");
     await kit.run(stranger.cluster.shutdown());

@@ -42,7 +42,7 @@ test("incoherence surfaces through the builder", () => {
   expect(messageOf(() => builder.build())).toMatch(/^TOPOLOGY_TOO_SMALL_FOR_QUORUM/);
 });
 
-test("the prescribed Kubernetes face says 1.34 and certified", () => {
+test("the prescribed Kubernetes face is version 1.34 and certified", () => {
   const declaration = Cluster.builder()
     .strategy(prescribedHomelab())
     .faceKubernetesPrescribed()
@@ -51,7 +51,7 @@ test("the prescribed Kubernetes face says 1.34 and certified", () => {
   expect(declaration.face.kind).toEqual({ protocol: "kubernetes", version: "1.34", certifiedCncf: true });
 });
 
-test("build() allocates nothing, and what is built is stopped", () => {
+test("build() allocates nothing and returns a stopped cluster", () => {
   const cluster = Cluster.builder()
     .strategy(prescribedHomelab())
     .facePureRaft("raw")
@@ -62,7 +62,7 @@ test("build() allocates nothing, and what is built is stopped", () => {
   expect(cluster.id()).toBe("raw/homelab-3node/cluster_3m_nw");
 });
 
-test("a stopped cluster says so to every verb and to shutdown", async () => {
+test("a stopped cluster rejects every verb and shutdown", async () => {
   const cluster = Cluster.builder()
     .strategy(prescribedHomelab())
     .facePureRaft("raw")

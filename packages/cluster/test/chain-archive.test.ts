@@ -129,7 +129,7 @@ describe("a dropped prefix", () => {
     expect(again.store.contents()).toEqual(twice.store.contents());
   });
 
-  test("keeps what is state and no history: tokens with their uses, tombstones, and who seals", () => {
+  test("keeps current state: tokens with their uses, tombstones, and sealers", () => {
     const kit = grown(1);
     const token = tokenRecord(5, { expiresMs: Number.MAX_SAFE_INTEGER, usesLeft: 3 });
     kit.createToken(token);
@@ -211,7 +211,7 @@ describe("a dropped prefix", () => {
 });
 
 describe("the archiver", () => {
-  test("writes a segment, reads it back, and has it dropped; asked again, it goes on from there", async () => {
+  test("writes, reads back and drops a segment, and the next call continues from there", async () => {
     const kit = grown(60);
     const disk = memoryDisk();
     const sink = fileArchive(disk, "archives");
@@ -228,7 +228,7 @@ describe("the archiver", () => {
     toggle(kit, 12);
     const second = (await archiver.archive(order, { signal })) as ArchivedSegment;
     expect(second.first).toBe(first.last + 1);
-    // Where only full segments are to go, nothing does before there is one.
+    // Without partial segments, nothing is archived until a segment is full.
     expect(await archiver.archive({ sink, keepBlocks: 16 }, { signal })).toBeUndefined();
     const parts = await Promise.all([first, second].map(({ name }) => sink.get(name, { signal })));
     const [start, ...records] = parts.flatMap((bytes) => kit.founder.readChain(bytes));
@@ -258,7 +258,7 @@ describe("the archiver", () => {
     expect(replayed.state).toEqual(reopened.state);
   });
 
-  test("drops nothing where the archive fails, keeps other bytes, or what is read back is not what was written", async () => {
+  test("drops nothing if the archive fails, holds other bytes, or reads back differently", async () => {
     const kit = grown(60);
     const disk = memoryDisk();
     const sink = fileArchive(disk, "archives");
@@ -289,7 +289,7 @@ describe("a cluster that has dropped blocks", () => {
   const voters = (node: TestNode): readonly NodeId[] =>
     [...node.cluster.formation().nodes].filter(([, { replica }]) => replica === "voter").map(([id]) => id);
 
-  /** Formed, with a worker that was stopped early, and most of what came since dropped. */
+  /** A formed cluster with a worker that was stopped early. Most later blocks are dropped. */
   async function dropped() {
     const { kit, nodes } = await formed("b", "c", "d", "e", "f", "g");
     await kit.clock.advanceAsync(6000);
@@ -326,7 +326,7 @@ describe("a cluster that has dropped blocks", () => {
       const verdict = node.attestor.verifyChain(node.cluster.exportChain(), kit.genesis.clusterId);
       expect(verdict, `${node.name} ${JSON.stringify(verdict)}`).toMatchObject({ ok: true });
     }
-    // Whoever followed all the while holds all the blocks, and shows them; who was led over them shows what led it.
+    // A node that followed throughout serves all blocks. One that skipped them serves its hops and checkpoint.
     expect(awake.cluster.chainParts().base).toBeUndefined();
     expect(away.cluster.chainParts().base).toBeDefined();
     expect(newcomer.cluster.chainParts().base).toBeDefined();

@@ -8,7 +8,7 @@ import { nodeId } from "./doubles/keys.ts";
 
 const names = ["a", "b", "c", "d", "e"] as const;
 
-/** Voters over one time line, each with a wall clock of its own; who leads is said by the test. */
+/** Voters on one time line with separate wall clocks. The test chooses the leader. */
 class Voters {
   readonly clock: VirtualClock = virtualClock();
   readonly network = memoryNetwork({ clock: this.clock, latencyMs: 1 });
@@ -62,7 +62,7 @@ class Voters {
     return { id: nodeId(name), role, term: this.#term, configuration: { voters } } as unknown as ConsensusStatus;
   }
 
-  /** Has a node lead in a new term, or nobody. */
+  /** Makes a node the leader of a new term, or clears the leader. */
   async elect(name: string | undefined): Promise<ClockCheck> {
     this.#term += 1;
     this.#leader = name;
@@ -89,7 +89,7 @@ class Voters {
 const quiet: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => quiet };
 const hourMs = 3_600_000;
 
-test("a leader whose clock is more than five seconds from the voters' median says so once, and again when it is back", async () => {
+test("a leader reports once that its clock is over five seconds from the median, and again on recovery", async () => {
   const voters = await Voters.of(3);
   const check = await voters.elect("a");
   expect(check.verdict()).toEqual({ aheadMs: 0, trusted: true });
@@ -110,7 +110,7 @@ test("a leader whose clock is more than five seconds from the voters' median say
   expect(voters.lines.map((line) => line.split(" ").slice(0, 2).join(" "))).toEqual(["a warn", "a info", "a warn"]);
 });
 
-test("one wrong clock among the voters does not speak against the leader's, two of three do", async () => {
+test("the leader's clock is outvoted by two of three voters, but not by one", async () => {
   const voters = await Voters.of(3);
   voters.jump("b", hourMs);
   const check = await voters.elect("a");
@@ -120,7 +120,7 @@ test("one wrong clock among the voters does not speak against the leader's, two 
   expect(check.verdict()).toMatchObject({ trusted: false });
 });
 
-test("the time of a leader runs on while its wall clock is set, and is the wall clock's again once the voters agree", async () => {
+test("a leader's time ignores a wall clock jump until the voters agree with it", async () => {
   const voters = await Voters.of(3);
   const check = await voters.elect("a");
   const startMs = check.nowMs(0);
@@ -146,7 +146,7 @@ test("a new leader whose wall clock is wrong uses the voters' median, however ol
   expect(Math.abs(check.nowMs(committedMs) - voters.wallMs())).toBeLessThanOrEqual(4);
 });
 
-test("committed time that is ahead goes on at half speed until it is right again", async () => {
+test("committed time that is ahead runs at half speed until it is correct", async () => {
   const voters = await Voters.of(3);
   const check = await voters.elect("c");
   const aheadMs = voters.wallMs() + 20_000;
@@ -165,7 +165,7 @@ test("a new leader knows the time once a majority has answered, while another vo
   expect(Math.abs(check.nowMs(0) - voters.wallMs())).toBeLessThanOrEqual(1);
 });
 
-test("a leader that no majority answers waits until it leads no more", async () => {
+test("a leader without a majority of answers waits until it loses leadership", async () => {
   const voters = await Voters.of(3);
   voters.network.partition([nodeId("b")], [nodeId("a"), nodeId("c")]);
   const check = await voters.elect("b");
@@ -204,7 +204,7 @@ test("a lone voter uses its own clock at once", async () => {
   expect(check.verdict()).toEqual({ aheadMs: 0, trusted: true });
 });
 
-test("an answer that is none is not counted", async () => {
+test("a malformed answer is ignored", async () => {
   const voters = await Voters.of(3);
   for (const name of ["b", "c"]) voters.check(name).stop();
   for (const name of ["b", "c"])
@@ -215,7 +215,7 @@ test("an answer that is none is not counted", async () => {
   expect(check.verdict()).toBe(undefined);
 });
 
-test("a leader whose clock was set an hour ahead lets in with tokens that are good, and says so in its health", async () => {
+test("a leader whose clock is an hour ahead accepts valid tokens and reports the skew in its health", async () => {
   const { kit, nodes } = await formed("b", "c");
   const token = await kit.token({ ttlMs: 600_000 });
   const { timeMs } = stateOf(kit);

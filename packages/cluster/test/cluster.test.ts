@@ -9,7 +9,7 @@ import { TestStore } from "./doubles/test-store.ts";
 const notStarted = expect.objectContaining({ code: "CLUSTER_NOT_STARTED" });
 const alreadyStarted = expect.objectContaining({ code: "CLUSTER_ALREADY_STARTED" });
 
-/** Nothing is held, nothing is scheduled, and nobody listens. */
+/** Expects no remaining resources, timers or listeners. */
 async function expectNothingLeft(kit: ClusterKit): Promise<void> {
   expect(kit.founder.ledger.held()).toEqual([]);
   await kit.clock.advanceAsync(60_000);
@@ -17,14 +17,14 @@ async function expectNothingLeft(kit: ClusterKit): Promise<void> {
 }
 
 describe("a cluster", () => {
-  test("that was constructed is stopped and has taken nothing", () => {
+  test("that was constructed is stopped and holds no resources", () => {
     const { founder, clock } = new ClusterKit();
     expect(founder.cluster.isRunning()).toBe(false);
     expect(founder.ledger.events).toEqual([]);
     expect(clock.pending()).toBe(0);
   });
 
-  test("brings its face to running at start and returns it at shutdown", async () => {
+  test("starts its face at start and stops it at shutdown", async () => {
     const kit = await ClusterKit.founded();
     const { cluster, faces } = kit.founder;
     expect([cluster.isRunning(), faces.map((face) => face.isRunning())]).toEqual([true, [true, true]]);
@@ -34,7 +34,7 @@ describe("a cluster", () => {
     await expectNothingLeft(kit);
   });
 
-  test("says its id before, during and after a run", async () => {
+  test("reports its id before, during and after a run", async () => {
     const kit = new ClusterKit();
     const { cluster } = kit.founder;
     const ids = [cluster.id()];
@@ -45,7 +45,7 @@ describe("a cluster", () => {
     expect(new Set(ids)).toEqual(new Set(["raw/homelab-3node/cluster_3m_nw"]));
   });
 
-  test("refuses to start twice, and goes on running", async () => {
+  test("refuses a second start and keeps running", async () => {
     const kit = await ClusterKit.founded();
     await expect(kit.founder.cluster.start()).rejects.toThrow(alreadyStarted);
     expect(kit.founder.cluster.isRunning()).toBe(true);
@@ -81,7 +81,7 @@ describe("a cluster", () => {
     await expectNothingLeft(kit);
   });
 
-  test("takes its layers in order, and gives them back in the opposite one, the face first", async () => {
+  test("starts its layers in order and stops them in reverse, the face first", async () => {
     const kit = await ClusterKit.founded();
     const { ledger, cluster } = kit.founder;
     const layers = [
@@ -119,7 +119,7 @@ describe("a cluster", () => {
     expect(ledger.events.indexOf("local face shut down")).toBeLessThan(ledger.events.indexOf("catalog given back"));
   });
 
-  test("starts again after a shutdown, with all that it knew", async () => {
+  test("restarts after a shutdown with its state intact", async () => {
     const kit = await ClusterKit.founded();
     const { cluster } = kit.founder;
     const { head } = cluster.chainHeads() ?? {};
@@ -194,7 +194,7 @@ describe("a start that fails gives back all that it had taken, and the next one 
     "local face started",
     "remote face started",
     "served face taken",
-  ])("where it fails at: %s", async (step) => {
+  ])("if it fails at: %s", async (step) => {
     const kit = new ClusterKit();
     const { cluster, ledger } = kit.founder;
     ledger.failing.add(step);
@@ -211,7 +211,7 @@ describe("a start that fails gives back all that it had taken, and the next one 
     expect(ledger.held()).toEqual([]);
   });
 
-  test("where genesis is not taken", async () => {
+  test("if genesis is refused", async () => {
     const kit = new ClusterKit();
     const { cluster, ledger } = kit.founder;
     kit.log.onPropose = () => {
@@ -224,7 +224,7 @@ describe("a start that fails gives back all that it had taken, and the next one 
     expect(cluster.chainHeads()).toBeDefined();
   });
 
-  test("where the admission that it was given does not hold", async () => {
+  test("if its admission is invalid", async () => {
     const kit = new ClusterKit();
     const { cluster, ledger } = kit.founder;
     kit.founder.joined = {
@@ -239,7 +239,7 @@ describe("a start that fails gives back all that it had taken, and the next one 
   });
 });
 
-test("a shutdown in which one layer fails still gives back every other, says so, and leaves the cluster startable", async () => {
+test("a shutdown with a failing layer stops the others, reports the error, and leaves the cluster startable", async () => {
   const kit = await ClusterKit.founded();
   const { cluster, ledger } = kit.founder;
   ledger.failing.add("catalog given back").add("membership given back");
@@ -271,7 +271,7 @@ describe("the founder makes genesis", () => {
     const kit = await ClusterKit.founded();
     await kit.run(kit.founder.cluster.shutdown());
     const { length } = kit.log.entries;
-    // As where the store lost what it had not flushed, and the log still holds it.
+    // As if the store had lost unflushed data that the log still holds.
     kit.founder.store = new TestStore();
     kit.log.appliesLate = true;
     await kit.run(kit.founder.cluster.start());
@@ -305,7 +305,7 @@ describe("the verbs", () => {
     expect(node.faces.map(({ calls }) => calls)).toEqual([[], ["get b"]]);
   });
 
-  test("of a stopped cluster all say that it is not started", async () => {
+  test("of a stopped cluster all fail as not started", async () => {
     const { cluster } = new ClusterKit().founder;
     const ref = { kind: "Pod", name: "b" };
     const { signal } = new AbortController();
@@ -362,7 +362,7 @@ test("health is plain data from every layer, and no invariant is broken", async 
   expect(cluster.check()).toBeUndefined();
 });
 
-test("a layer that is not asked for is not made: without a remote face and a way to serve, a cluster runs", async () => {
+test("a cluster runs without the optional remote face and server", async () => {
   const kit = new ClusterKit();
   const { remoteFace: _remote, serveFace: _serve, ...few } = kit.founder.layers;
   const cluster = new Cluster(kit.declaration, few satisfies ClusterLayers);

@@ -4,7 +4,7 @@ import { FormationModel, modelNode } from "@revoada/topology/testing";
 import { expect, test } from "vitest";
 import { conditionOf } from "../src/health.ts";
 
-test("a node that hears no quorum says so, unless the formation gave its copy of the log up while it was away", () => {
+test("a node reports a lost quorum, unless its replica was dropped while it was down", () => {
   const topology = cluster3mnw();
   const strategy = prescribedHomelab();
   const made = new FormationModel({ topology, strategy, zone: "z" });

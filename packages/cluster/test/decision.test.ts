@@ -17,7 +17,7 @@ const decision = encodeDecision({
 });
 
 describe("a decision", () => {
-  test("is kept with the command that carries it out, and is found by what the chain holds", () => {
+  test("is stored with its command, and can be looked up from the chain", () => {
     const kit = MachineKit.founded();
     const baseGeneration = kit.state.formation.generation;
     const command = kit.command(cordon, { decisionHash: hash(decision) });
@@ -61,7 +61,7 @@ describe("a decision", () => {
     expect(Object.keys(kit.store.contents())).toEqual(Object.keys(before));
   });
 
-  test("goes once the formation is 4,096 generations on", () => {
+  test("is deleted after 4,096 generations", () => {
     const kit = MachineKit.founded();
     const keep = (generation: number): void => {
       kit.store.transact((transaction) => keepDecision(transaction, generation, decision));

@@ -25,7 +25,7 @@ function codeOf(body: () => unknown): string {
 }
 
 describe("a coherent declaration", () => {
-  test("says its id as face, strategy and topology", () => {
+  test("has an id made of face, strategy and topology", () => {
     expect(ClusterDeclaration.create(prescribedHomelab(), raw, cluster3mnw()).id()).toBe(
       "raw/homelab-3node/cluster_3m_nw",
     );
@@ -36,7 +36,7 @@ describe("a coherent declaration", () => {
     for (const part of ["raw", "homelab-3node", "quorum_3m"]) expect(text).toContain(part);
   });
 
-  test("gives back what it was made of, frozen", () => {
+  test("exposes its parts, frozen", () => {
     const strategy = prescribedHomelab();
     const declaration = ClusterDeclaration.create(strategy, raw, quorum3m());
     expect(declaration.strategy).toEqual(strategy);
@@ -60,7 +60,7 @@ describe("a coherent declaration", () => {
     ["Pair with three nodes", pair({ minNodes: 3 })],
     ["MeshAllPeers with three nodes", meshAllPeers({ minNodes: 3 })],
     ["Phalanx with three nodes", phalanx({ minNodes: 3 })],
-  ])("%s stands with three voters", (_name, topology) => {
+  ])("%s is valid with three voters", (_name, topology) => {
     expect(ClusterDeclaration.create(prescribedHomelab(), raw, topology).topology).toBe(topology);
   });
 
@@ -69,7 +69,7 @@ describe("a coherent declaration", () => {
     expect(codeOf(() => ClusterDeclaration.create(slow, raw, quorum3m()))).toBe("no error");
   });
 
-  test("comes back from its canonical bytes, and two encodings are one", () => {
+  test("round-trips through a deterministic encoding", () => {
     for (const [strategy, topology] of [
       [prescribedHomelab(), cluster3mnw()],
       [prescribedSolo(), solo()],

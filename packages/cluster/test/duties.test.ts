@@ -34,7 +34,7 @@ test("a singleton runs on one master, and the others do not even ask for it", as
   expect(world.leases.log).toEqual(["grant work"]);
 });
 
-test("a node that has left ends its duties and gives them back, though gossip hears nothing of it any more", async () => {
+test("a node that has left gossip still stops and releases its duties", async () => {
   const { world, order } = masters();
   await world.pass(5_000);
   const holder = world.nodes.get(order[0]!)!;
@@ -57,7 +57,7 @@ test("when the holder dies the next in order takes over once the lease has ended
   expect(world.runs[1]!.context.token!.index).toBeGreaterThan(first!.context.token!.index);
 });
 
-test("a holder that is cut off stops before anybody else may begin, and its writes are refused", async () => {
+test("a partitioned holder stops before another may start, and its writes are refused", async () => {
   const { world, order } = masters();
   await world.pass(5_000);
   const [first] = world.runs;
@@ -80,7 +80,7 @@ test("a holder that was paused cannot write afterwards", async () => {
   const { host } = world.nodes.get(order[0]!)!;
   host.stall(20_000);
   await world.clock.runUntil(() => world.runs.length === 2, { withinMs: 30_000 });
-  // It has not noticed yet: no timer of its has run. The clock says so all the same.
+  // None of its timers has fired yet, but the clock already shows the expiry.
   expect(context.signal.aborted).toBe(false);
   expect(context.isHeld()).toBe(false);
   expect(context.signal.aborted).toBe(true);
@@ -90,7 +90,7 @@ test("a holder that was paused cannot write afterwards", async () => {
   expect(world.written).toEqual([]);
 });
 
-test("short losses of contact and clocks that are set cost a holder nothing", async () => {
+test("a holder keeps its duty through short outages and clock jumps", async () => {
   const { world, order } = masters();
   await world.pass(5_000);
   const node = world.nodes.get(order[0]!)!;
@@ -122,7 +122,7 @@ test("a master that stops ends its duty first, then revokes the lease", async ()
   expect(world.running).toEqual([order[1]]);
 });
 
-test("a master that is no master any more gives up, a cordoned one keeps what it has and takes nothing new", async () => {
+test("a demoted master releases its duties, and a cordoned one keeps them but takes no new ones", async () => {
   const { world, order } = masters();
   await world.pass(5_000);
   const [first, second, third] = order as [string, string, string];
@@ -152,7 +152,7 @@ test("a restarted holder takes its own lease back at once", async () => {
   expect(world.runs.map(({ node }) => node)).toEqual([first, first]);
 });
 
-test("a singleton that fails gives the lease to others, is left alone longer each time, and says why", async () => {
+test("a failing singleton releases its lease, backs off, and reports the reason", async () => {
   const { world, order } = masters();
   let attempts = 0;
   world.onStart = (node) => {
@@ -167,7 +167,7 @@ test("a singleton that fails gives the lease to others, is left alone longer eac
   expect(report()).toMatchObject({ state: "waiting", nodes: [nodeId(order[1]!)] });
 });
 
-test("a duty of every master that fails is tried again, less and less often", async () => {
+test("a failing all-masters duty is retried with backoff", async () => {
   const world = new DutyWorld("a");
   const startedMs: number[] = [];
   world.onStart = () => {
@@ -194,7 +194,7 @@ test("a duty that never starts and never ends does not hold its node up", async 
   expect(world.leases.held.size).toBe(0);
 });
 
-test("duties of every master run on all of them, say so in gossip, and need no lease", async () => {
+test("all-masters duties run on every master without a lease and are gossiped", async () => {
   const world = new DutyWorld(...names);
   world.setRecord("c", { role: "worker" });
   for (const name of names) world.start(name, [world.duty("everywhere", "everywhere-on-masters")(name)]);
@@ -205,7 +205,7 @@ test("duties of every master run on all of them, say so in gossip, and need no l
   expect(report).toMatchObject({ state: "idle", nodes: [nodeId("a"), nodeId("b")].toSorted() });
 });
 
-test("duties of one name, of a malformed one, and singletons without leases are refused", () => {
+test("duplicate or malformed duty names, and singletons without leases, are refused", () => {
   const world = new DutyWorld("a");
   const duty = (name: string): Duty => ({ ...world.duty()("a"), name });
   expect(() => world.start("a", [duty("x"), duty("x")])).toThrow(
@@ -231,14 +231,14 @@ test("all nodes rank the masters alike, and each duty differently", () => {
   expect(dutyStanding({ ...record, replica: "none" })).toBe("none");
 });
 
-/** The controllers of one master, whose catalog is written to as the test says. */
+/** The controllers of one master, over a catalog that the test writes to. */
 function controlled(limits: Parameters<typeof controllersDuty>[0]): DutyWorld {
   const world = new DutyWorld("a");
   world.start("a", [controllersDuty(limits)]);
   return world;
 }
 
-test("controllers keep so many revisions, and all that is young enough", async () => {
+test("controllers keep the configured number of revisions and all recent ones", async () => {
   const world = controlled({ keepRevisions: 100, keepMs: 60_000 });
   world.revision = 1_000;
   await world.pass(58_000);
@@ -262,7 +262,7 @@ test("controllers refuse limits that keep nothing", () => {
     expect(() => controllersDuty(limits)).toThrow(expect.objectContaining({ code: "FABRIC_INVALID_VALUE" }));
 });
 
-test("controllers compact under their fence, and go on after a compaction that failed", async () => {
+test("controllers compact under their fence, and continue after a failed compaction", async () => {
   const world = new DutyWorld("a");
   const failures: unknown[] = [];
   const fences: unknown[] = [];
@@ -296,7 +296,7 @@ test("controllers compact under their fence, and go on after a compaction that f
   ]);
 });
 
-/** The controllers of one master over a chain that archives as the test says. */
+/** The controllers of one master, over a chain with scripted archiving. */
 function archiving(archive: DutyChain["archive"]): DutyWorld {
   const sink: ArchiveSink = {
     place: "a shelf",
@@ -313,7 +313,7 @@ function segment(first: number, last: number): ArchivedSegment {
   return { first, last, name: `${first}-${last}`, bytes: 1, dropped: true };
 }
 
-test("controllers put one full segment of the chain after another away, and look again when there is none", async () => {
+test("controllers archive full chain segments in turn, and poll when none is left", async () => {
   const asked: ArchiveOrder[] = [];
   const full = [segment(1, 512), segment(513, 1024)];
   const world = archiving((order) => {
@@ -329,7 +329,7 @@ test("controllers put one full segment of the chain after another away, and look
   }
 });
 
-test("controllers leave the chain alone for a minute after an archive failed, and then go on", async () => {
+test("controllers retry a failed archive after a minute", async () => {
   const at: number[] = [];
   const world = archiving(() => {
     at.push(world.clock.monotonicMs());
@@ -341,7 +341,7 @@ test("controllers leave the chain alone for a minute after an archive failed, an
   expect((at[2] as number) - (at[1] as number)).toBe(5_000);
 });
 
-test("controllers that lose their lease end what they put away, and begin nothing more", async () => {
+test("controllers that lose their lease end the current archive and start no other", async () => {
   const signals: AbortSignal[] = [];
   const world = archiving((_order, { signal }) => {
     signals.push(signal);

@@ -12,7 +12,7 @@ test.each([[[]], [[1]], [[2, 1, 0]], [[1, 99, 0]]])(
   (bytes) => {
     const newer = expect.objectContaining({ code: "RAFT_NEWER_COMMAND" });
     expect(() => openEnvelope(Uint8Array.from(bytes))).toThrow(newer);
-    // The log asks the codec before it takes what another node hands it: such a command gets into no log.
+    // The log decodes forwarded commands before it appends them, so this one never enters a log.
     expect(() => commandCodec.decodeCommand(Uint8Array.from(bytes))).toThrow(newer);
   },
 );

@@ -21,7 +21,7 @@ function state(node: TestNode) {
   return found;
 }
 
-/** True where formation, log and seals say the same and nothing is under way. */
+/** True if formation, log and seals agree and no change is in progress. */
 function isSettled(kit: ClusterKit): boolean {
   const { formation: wanted, sealing } = state(kit.founder);
   const { outgoing } = kit.log.configuration;
@@ -82,7 +82,7 @@ describe("the loop of the leader", () => {
     expect(kit.founder.cluster.health()).toMatchObject({ condition: "healthy", mode: "read-write" });
   });
 
-  test("never lets the log's voters move before the seal of those before them", async () => {
+  test("changes the log's voters only after the previous voters have sealed the change", async () => {
     const kit = await ClusterKit.founded();
     for (const name of ["b", "c"]) await kit.joined(name);
     let seenUnsealed = 0;
@@ -119,7 +119,7 @@ describe("the loop of the leader", () => {
     expect(evictedMs).toBeLessThanOrEqual(kit.clock.wallMs() + 1);
   });
 
-  test("goes on at a new leader where the old one died between a command and its seal", async () => {
+  test("resumes on a new leader after a crash between a command and its seal", async () => {
     const { kit, nodes } = await formed("b", "c", "d", "e");
     await kit.clock.advanceAsync(6000);
     const [victim, heir] = configured(kit).filter((id) => id !== nodeId("a"));
@@ -148,7 +148,7 @@ describe("the loop of the leader", () => {
     expectChainVerifies(kit, byName(nodes, heir));
   });
 
-  test("goes on at a new leader where the old one died in the middle of the joint change", async () => {
+  test("resumes on a new leader after a crash during the joint change", async () => {
     const kit = await ClusterKit.founded();
     kit.log.onJoint = () => {
       if (kit.log.configuration.voters.length === 3) throw new PlannedFailure("the joint change");
@@ -206,9 +206,9 @@ describe("the loop of the leader", () => {
     expect(tookMs).toBeLessThan(200);
   });
 
-  test("hands over to a voter that is heard, not to one that was as far and is silent since", async () => {
+  test("transfers leadership to a responsive voter instead of an equally current silent one", async () => {
     const { kit } = await formed("b", "c");
-    // In the order in which the log tells how far they are.
+    // In the order in which the log reports their progress.
     const [silent, heard] = [...kit.log.replicas.keys()].filter((id) => id !== nodeId("a"));
     kit.log.silentMs.set(silent as NodeId, 900);
     await commit(kit.founder, [{ verb: "quarantine", node: nodeId("a") }]);
@@ -216,7 +216,7 @@ describe("the loop of the leader", () => {
     expect(kit.log.leader).toBe(heard);
   });
 
-  test("waits for nothing until the wall clock comes up to that of a leader before it, which was an hour ahead", async () => {
+  test("does not stall after a previous leader's clock was an hour ahead", async () => {
     const { kit } = await formed("b", "c");
     kit.clock.jumpWall(3_600_000);
     await commit(kit.founder, [{ verb: "cordon", node: nodeId("b") }]);
@@ -226,7 +226,7 @@ describe("the loop of the leader", () => {
     await commit(kit.founder, [{ verb: "demote", node: nodeId("b") }]);
     expect(state(kit.founder).timeMs).toBeGreaterThan(timeMs);
     expect(state(kit.founder).timeMs).toBeLessThanOrEqual(timeMs + 1000);
-    // Nobody can take its vote: it is relieved of its role after 30 s.
+    // No node can take its vote, so it loses its role after 30 s.
     const { generation } = formation(kit);
     const relieved = (): boolean =>
       kit.founder.cluster.shiftsAbove(generation).some(({ transition }) => transition.verb === "evict");
@@ -234,7 +234,7 @@ describe("the loop of the leader", () => {
     expectChainVerifies(kit, kit.founder);
   });
 
-  test("says once that a policy is broken, as nothing is decided meanwhile", async () => {
+  test("reports a broken policy once while it blocks decisions", async () => {
     const kit = new ClusterKit();
     const said: string[] = [];
     const logger: Logger = {
@@ -263,7 +263,7 @@ describe("the loop of the leader", () => {
     expect([...proposers]).toEqual([nodeId("a")]);
   });
 
-  test("answers its own eviction: a node that lives says so, and is taken back", async () => {
+  test("refutes its own eviction and is readmitted", async () => {
     const { kit } = await formed("b", "c", "d");
     await commit(kit.founder, [{ verb: "evict", node: nodeId("d") }]);
     await kit.clock.runUntil(() => formation(kit).nodes.get(nodeId("d"))?.state !== "failed", { withinMs: 20_000 });
@@ -283,7 +283,7 @@ describe("a seal", () => {
     expectChainVerifies(kit, kit.founder);
   });
 
-  test("asked for by two at once is one, and neither fails", async () => {
+  test("requested twice concurrently is made once, and both calls succeed", async () => {
     const { kit } = await formed("b", "c");
     await kit.clock.runUntil(() => state(kit.founder).sealed.height === state(kit.founder).head.height);
     await commit(kit.founder, [{ verb: "cordon", node: nodeId("b") }]);
@@ -296,7 +296,7 @@ describe("a seal", () => {
     expect(kit.log.entries).toHaveLength(before + 1);
   });
 
-  test("that the leader before got through is no failure of the one that was gathered since", async () => {
+  test("committed by the previous leader does not fail the one gathered since", async () => {
     const { kit } = await formed("b", "c");
     await kit.clock.runUntil(() => state(kit.founder).sealed.height === state(kit.founder).head.height);
     await commit(kit.founder, [{ verb: "cordon", node: nodeId("b") }]);
@@ -311,7 +311,7 @@ describe("a seal", () => {
     expect(state(kit.founder).sealed).toEqual(state(kit.founder).head);
   });
 
-  test("with too few signatures says how many there were", async () => {
+  test("with too few signatures reports their number", async () => {
     const { kit } = await formed("b", "c");
     await kit.clock.runUntil(() => state(kit.founder).sealed.height === state(kit.founder).head.height);
     kit.network.partition(ids("a"), ids("b", "c"));
@@ -395,7 +395,7 @@ describe("leave", () => {
     expect(formation(kit).nodes.size).toBe(3);
   });
 
-  test("ends at its deadline where the others do not get that far", async () => {
+  test("times out if the other nodes do not complete it", async () => {
     const { kit, nodes } = await formed("b", "c", "d");
     const leaving = byName(nodes, nodeId("d"));
     kit.network.partition(ids("d"), ids("a", "b", "c"));
@@ -405,7 +405,7 @@ describe("leave", () => {
 });
 
 describe("a node outside of the log", () => {
-  test("follows the sealed chain that others show to it, and nothing that is not sealed", async () => {
+  test("follows only the sealed part of a chain from its peers", async () => {
     const { kit, nodes } = await formed("b", "c", "d", "e", "f");
     await kit.clock.advanceAsync(6000);
     const outside = byName(nodes, [...formation(kit).nodes].find(([, record]) => record.replica === "none")?.[0]);

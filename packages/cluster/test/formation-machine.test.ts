@@ -18,7 +18,7 @@ function replicated(kit: MachineKit): unknown {
   return trees;
 }
 
-/** Sends something that must be refused and proves that neither the trees nor what is cached of them has changed. */
+/** Expects a command to be refused without changing the trees or the cache. */
 function refused(kit: MachineKit, code: string, send: () => Outcome): void {
   const before = replicated(kit);
   const { state } = kit.machine.formation;
@@ -36,7 +36,7 @@ describe("genesis", () => {
     expect(kit.state.sealing).toEqual({ voters: [nodeId("a")] });
   });
 
-  test("is taken once", () => {
+  test("is accepted once", () => {
     const kit = MachineKit.founded();
     refused(kit, "CLUSTER_GENESIS_EXISTS", () => kit.send("genesis", kit.genesis.bytes));
   });
@@ -63,7 +63,7 @@ describe("genesis", () => {
   });
 });
 
-test("a command that changes nothing moves no time, so that the chain tells the same as the state", () => {
+test("a no-op command does not advance time, so chain and state agree", () => {
   const kit = MachineKit.founded();
   kit.shift([{ verb: "cordon", node: nodeId("a") }]);
   const { timeMs } = kit.state;
@@ -183,7 +183,7 @@ describe("a formation command that is taken", () => {
     expect(kit.state.formation.nodes.get(nodeId("b"))?.lastShiftMs).toBe(createdMs + 500);
   });
 
-  test("opens the catalog for writes once the first shape stands, and for good", () => {
+  test("makes the catalog permanently writable once the first shape has formed", () => {
     const kit = MachineKit.founded();
     expect(kit.apply(kit.entry("catalog", Uint8Array.of(5)))).toEqual(Uint8Array.of(0));
     kit.formThree();
@@ -210,7 +210,7 @@ describe("a formation command that is taken", () => {
 });
 
 describe("a change of voters", () => {
-  test("is sealed by those before it, and by those after it only once it is", () => {
+  test("is sealed by the old voters before the new voters may seal", () => {
     const kit = MachineKit.founded();
     kit.formThree();
     const after = { voters: ["a", "b", "c"].map(nodeId).toSorted() };
@@ -223,7 +223,7 @@ describe("a change of voters", () => {
     expect(kit.seal(["b", "c"])).toMatchObject({ ok: true, height: 6 });
   });
 
-  test("is not followed by another before it is sealed; what moves no voter goes on", () => {
+  test("blocks further voter changes until sealed, but not other commands", () => {
     const kit = MachineKit.founded();
     kit.formThree();
     kit.admitAll(["d"]);
@@ -246,7 +246,7 @@ describe("a change of voters", () => {
     expect(kit.state.sealing.pending).toBeUndefined();
   });
 
-  test("is one too where a voter comes back with another store", () => {
+  test("includes a voter that returns with another store", () => {
     const kit = MachineKit.founded();
     kit.formThree();
     kit.seal(["a"]);
@@ -270,7 +270,7 @@ describe("a seal", () => {
     refused(kit, "CHAIN_ALREADY_SEALED", () => kit.seal(["a"], head));
   });
 
-  test("by too few, by strangers, or without its leader is refused", () => {
+  test("by too few voters, by non-voters, or without its leader is refused", () => {
     const kit = MachineKit.founded();
     kit.formThree();
     kit.seal(["a"]);

@@ -17,10 +17,10 @@ function ask(kit: ClusterKit, name: string, token: JoinToken): ReturnType<TestNo
 }
 
 interface Words {
-  /** Whose proof it is; the asker's unless told. */
+  /** The node that the proof is for. Default: the requester. */
   readonly proofOf?: string;
   readonly claims?: NodeId;
-  /** The connection that the proof is for; the one that is spoken over unless told. */
+  /** The connection that the proof is for. Default: the one in use. */
   readonly binding?: Uint8Array;
   readonly change?: (request: Record<string, unknown>) => Record<string, unknown>;
   readonly raw?: Uint8Array;
@@ -58,7 +58,7 @@ async function answerTo(kit: ClusterKit, name: string, token: JoinToken, words: 
 }
 
 describe("a newcomer with a token", () => {
-  test("is let in: committed, sealed, and shown a chain that admits it", async () => {
+  test("is admitted and receives a sealed chain that proves it", async () => {
     const kit = await ClusterKit.founded();
     const joined = await ask(kit, "b", await kit.token());
     expect(joined.genesis).toEqual(kit.genesis);
@@ -114,7 +114,7 @@ describe("a newcomer with a token", () => {
     expect(may("c")).toEqual([true, true, true, true, true, true]);
   });
 
-  test("is let in by a token that was made after a leader's clock had been an hour ahead", async () => {
+  test("is admitted by a token created after a leader's clock was an hour ahead", async () => {
     const kit = await ClusterKit.founded();
     kit.clock.jumpWall(3_600_000);
     await kit.joined("b");
@@ -124,7 +124,7 @@ describe("a newcomer with a token", () => {
     expect(kit.founder.cluster.formation().nodes.has(nodeId("c"))).toBe(true);
   });
 
-  test("is let in where another command came first, and where a seal of it was under way", async () => {
+  test("is admitted despite a concurrent command or seal", async () => {
     const kit = await ClusterKit.founded();
     const token = await kit.token({ uses: 4 });
     const all = ["b", "c", "d", "e"].map((name) => new TestNode(kit, name).ask(token));
@@ -132,7 +132,7 @@ describe("a newcomer with a token", () => {
     expect(kit.founder.cluster.formation().nodes.size).toBe(5);
   });
 
-  test("is led to its admission by hops and a checkpoint where the chain is long, and so is the next one", async () => {
+  test("receives hops and a checkpoint if the chain is long, and so does the next one", async () => {
     const kit = await ClusterKit.founded();
     const founder = kit.founder.cluster.running();
     const long = Array.from({ length: 60 }, (_item, place) =>
@@ -158,7 +158,7 @@ describe("a newcomer with a token", () => {
     }
   });
 
-  test("is shown every block of a chain that is short", async () => {
+  test("receives every block of a short chain", async () => {
     const kit = await ClusterKit.founded();
     const joined = await ask(kit, "b", await kit.token());
     expect(new Set(decodeAnswer(joined.chain).map(({ kind }) => kind))).toEqual(new Set(["block", "seal"]));
@@ -173,7 +173,7 @@ describe("a refused node gets the same answer for every reason", () => {
     await ask(kit, "b", used);
     const brief = await kit.token({ ttlMs: 1000 });
     await kit.clock.advanceAsync(1500);
-    // Committed time moves with what is committed.
+    // Committed time advances only with commits.
     await kit.run(kit.founder.cluster.running().loop.commit([{ verb: "cordon", node: nodeId("b") }], "time passes"));
     const { formation } = kit.founder.cluster.running().machine;
     const before = formation.state;
@@ -202,7 +202,7 @@ describe("a refused node gets the same answer for every reason", () => {
     expect(decode(await answerTo(kit, "c", good))).toMatchObject({ version: 1, answer: expect.anything() });
   });
 
-  test("a proof that was overheard is worth nothing over another connection", async () => {
+  test("a proof replayed on another connection is refused", async () => {
     const kit = await ClusterKit.founded();
     const token = await kit.token();
     const node = new TestNode(kit, "b");
@@ -221,7 +221,7 @@ describe("a refused node gets the same answer for every reason", () => {
   });
 });
 
-describe("a bad moment is no refusal", () => {
+describe("a temporary failure is not a refusal", () => {
   test("with no leader known the newcomer may try again, and gets in once there is one", async () => {
     const kit = await ClusterKit.founded();
     const token = await kit.token();
@@ -317,7 +317,7 @@ describe("strangers do not hold the door", () => {
   });
 });
 
-describe("the newcomer checks what it is shown", () => {
+describe("the joining node verifies the response", () => {
   async function shown(change: (answer: Record<string, unknown>) => Record<string, unknown>): Promise<unknown> {
     const kit = await ClusterKit.founded();
     const { answer } = decode(await answerTo(kit, "b", await kit.token())) as {
@@ -345,7 +345,7 @@ describe("the newcomer checks what it is shown", () => {
     return kit.run(joinCluster({ attestor, transport, token, ...facts }));
   }
 
-  test("and takes it where it holds", async () => {
+  test("and accepts a valid one", async () => {
     await expect(shown((answer) => answer)).resolves.toMatchObject({ genesis: { founder: nodeId("a") } });
   });
 

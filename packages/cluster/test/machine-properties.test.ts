@@ -52,7 +52,7 @@ const transition: fc.Arbitrary<Transition> = fc.oneof(
   },
 );
 
-/** Seats for three or one: what changes voters and is legal now and then. */
+/** Seats three voters or one: a voter change that is sometimes legal. */
 const reseating: fc.Arbitrary<readonly Transition[]> = fc
   .uniqueArray(fc.constantFrom("b", "c", "d", "e"), { minLength: 2, maxLength: 2 })
   .map((pair) =>
@@ -158,11 +158,11 @@ test("after any commands the cached state is the stored one, the voters are odd,
     }),
     { numRuns: 150, seed: 20 },
   );
-  // What never happened was never tested.
+  // Guard against a vacuous test.
   expect([...seen].toSorted()).toEqual(["sealed", "shifted", "voters moved", "voters sealed"]);
 });
 
-test("bytes of any kind never throw: they are refused, and change nothing but the place in the log", () => {
+test("arbitrary bytes are refused without throwing and change only the log position", () => {
   const kit = fertile();
   const before = kit.state;
   fc.assert(

@@ -62,7 +62,7 @@ describe("apply", () => {
     }
   });
 
-  test("gives another hash for another state, and the same where only the place in the log differs", async () => {
+  test("gives a hash that depends on the state but not on the log position", async () => {
     const kit = replay([]);
     const before = await hashOf(kit.machine);
     kit.apply(kit.noop());
@@ -71,7 +71,7 @@ describe("apply", () => {
     expect(await hashOf(kit.machine)).not.toBe(before);
   });
 
-  test("stores where it stands, and the configuration, with the data", () => {
+  test("stores its position and the configuration with the data", () => {
     const kit = replay([]);
     const configurations = log.filter((entry) => entry.kind === "configuration");
     const place = { index: log.length, term: 1, configuration: configurations.at(-1)?.configuration };
@@ -90,7 +90,7 @@ describe("apply", () => {
     expect(calls).toBe(1);
   });
 
-  test("refuses entries that do not follow, changing nothing", () => {
+  test("refuses out-of-sequence entries without effect", () => {
     const kit = replay([]);
     const before = kit.store.contents();
     for (const skip of [0, 2]) {
@@ -156,7 +156,7 @@ describe("a process that dies in the middle of a transaction", () => {
         start += size;
       }
       expect(died).toBe(true);
-      // What was cached of the lost transaction is gone with it.
+      // The lost transaction's cached state is discarded too.
       const reopened = kit.reopened();
       expect(kit.machine.formation.state).toEqual(reopened.machine.formation.state);
       expect(kit.counter.total).toBe(reopened.counter.total);
@@ -168,7 +168,7 @@ describe("a process that dies in the middle of a transaction", () => {
     }
   });
 
-  test("applies again what the store had not flushed", async () => {
+  test("reapplies entries that the store had not flushed", async () => {
     const kit = new MachineKit();
     kit.machine.apply(log.slice(0, 6));
     expect(kit.machine.flushedIndex()).toBe(0);
@@ -186,7 +186,7 @@ describe("a process that dies in the middle of a transaction", () => {
 describe("a store that fails", () => {
   class StoreFull extends FabricError {}
 
-  test("stops the replica and is no refusal: the others took the command", () => {
+  test("stops the replica instead of refusing a command that its peers accepted", () => {
     const kit = replay([]);
     const before = kit.store.contents();
     kit.store.beforeWrite = () => {
@@ -202,7 +202,7 @@ describe("a store that fails", () => {
     }
   });
 
-  test("by what it holds stops the replica too", () => {
+  test("through corrupt contents also stops the replica", () => {
     const kit = MachineKit.founded();
     const { tokenId } = tokenRecord(1);
     kit.createToken(tokenRecord(1));

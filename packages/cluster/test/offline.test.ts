@@ -6,7 +6,7 @@ import { CounterMachine } from "./doubles/counter-machine.ts";
 import { nodeId, storeId } from "./doubles/keys.ts";
 import { MachineKit } from "./doubles/machine-kit.ts";
 
-/** What is done with a node that has stopped when all that its log says was applied. */
+/** Operates on a node that stopped with its whole log applied. */
 function stopped(kit: MachineKit): OfflineOptions {
   const { index, term } = kit.machine.position();
   const log = { term: () => term } as unknown as LogStore;
@@ -30,7 +30,7 @@ function stopped(kit: MachineKit): OfflineOptions {
   };
 }
 
-/** Three masters of which one is to be the only voter: the formation says so, sealed, and the log still names all three. */
+/** Three masters shrinking to one voter: the change is sealed, but the log still lists all three. */
 function shrinking(): MachineKit {
   const kit = MachineKit.founded();
   kit.formThree();
@@ -46,7 +46,7 @@ function shrinking(): MachineKit {
 const refused = expect.objectContaining({ code: "CLUSTER_OFFLINE_REFUSED" });
 
 describe("the only voter by the formation, while the log still names others", () => {
-  test("does not pass its place on: those others could agree without it", async () => {
+  test("does not pass its place on, because the others have a quorum without it", async () => {
     const kit = shrinking();
     await expect(planLoneRotation(stopped(kit), nodeId("x"))).rejects.toThrow(refused);
     kit.apply(kit.configuration(["a"]));
@@ -54,7 +54,7 @@ describe("the only voter by the formation, while the log still names others", ()
     expect(batch?.entries.map(({ kind }) => kind)).toEqual(["command", "command", "configuration"]);
   });
 
-  test("may go on alone: without them it can agree on nothing", async () => {
+  test("may recover alone, because it has no quorum without the others", async () => {
     const kit = shrinking();
     const plan = await planRecovery(stopped(kit));
     expect(plan).toMatchObject({ node: nodeId("a"), lost: [nodeId("b"), nodeId("c")].toSorted() });

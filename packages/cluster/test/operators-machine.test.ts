@@ -60,7 +60,7 @@ function three(): MachineKit {
   return kit;
 }
 
-/** Sends what must be refused, and proves that nothing replicated has changed by it. */
+/** Expects a command to be refused without changing replicated state. */
 async function refused(kit: MachineKit, code: string, send: () => Outcome): Promise<void> {
   const [before, hash] = [kit.state, (await kit.machine.stateHash()).hash];
   expect(send()).toMatchObject({ ok: false, code });
@@ -69,14 +69,14 @@ async function refused(kit: MachineKit, code: string, send: () => Outcome): Prom
 }
 
 describe("in a cluster that was founded with an operator key", () => {
-  test("an approved shift is applied, and vouches for all that is below it", () => {
+  test("an approved shift is applied and confirms all earlier blocks", () => {
     const kit = founded();
     expect(kit.state.operatorSigned.height).toBe(0);
     expect(approve(kit, "x", forming)).toMatchObject({ ok: true });
     expect(kit.state.operatorSigned).toEqual(kit.state.head);
   });
 
-  test("a shift that no failure forces changes nothing without an operator in force, for this head and this shift", async () => {
+  test("a voluntary shift needs an active operator's approval for this head and this shift", async () => {
     const kit = three();
     await refused(kit, "TOPOLOGY_UNAPPROVED_SHIFT", () => kit.shift(demotion));
     for (const stranger of ["y", "a", "b"])
@@ -92,7 +92,7 @@ describe("in a cluster that was founded with an operator key", () => {
     expect(approve(kit, "x", demotion)).toMatchObject({ ok: true });
   });
 
-  test("what a failure forces goes on, awaits the operator, and is vouched for by a signature over a later seal", async () => {
+  test("a forced shift is applied, and confirmed by an operator's signature over a later seal", async () => {
     const kit = three();
     const signed = kit.state.operatorSigned;
     kit.shift([{ verb: "evict", node: nodeId("c") }]);
@@ -116,7 +116,7 @@ describe("in a cluster that was founded with an operator key", () => {
     expect([...kit.store.range("chain/cosignatures")]).toHaveLength(1);
   });
 
-  test("a key counts from where it was enrolled, until it is revoked", async () => {
+  test("a key is valid from its enrolment until its revocation", async () => {
     const kit = three();
     kit.shift([{ verb: "cordon", node: nodeId("d") }]);
     kit.seal(["a", "b"]);
@@ -136,7 +136,7 @@ describe("in a cluster that was founded with an operator key", () => {
     await refused(kit, "TOPOLOGY_UNAPPROVED_SHIFT", () => kit.shift([{ verb: "enrol", node: nodeId("z") }]));
   });
 
-  test("keys and what they signed are there after a start, and in a snapshot", async () => {
+  test("operator keys and signatures survive a restart and a snapshot", async () => {
     const kit = three();
     approve(kit, "x", [{ verb: "enrol", node: nodeId("y") }]);
     kit.shift([{ verb: "evict", node: nodeId("c") }]);
@@ -182,7 +182,7 @@ describe("an operator's order that waits", () => {
   const drop = (kit: MachineKit, id: string, why = "a test says so"): Outcome =>
     kit.send("order", encodeDropOrder({ id: id as Hash, why, term: kit.term, timeMs: 6 }));
 
-  test("is there once, again after a restart, and goes with the approval of it", () => {
+  test("is stored once, survives a restart, and is removed on approval", () => {
     const kit = three();
     expect(order(kit, demotion)).toMatchObject({ ok: true });
     const { orders } = kit.state;
@@ -196,7 +196,7 @@ describe("an operator's order that waits", () => {
     expect(kit.reopened().state.orders).toEqual(kit.state.orders);
   });
 
-  test("is dropped with a reason, of which the last sixteen are kept, and those who are not there are passed over", () => {
+  test("is dropped with a reason, keeping the last sixteen and ignoring unknown orders", () => {
     const kit = three();
     for (let count = 0; count < 20; count += 1) {
       expect(order(kit, demotion)).toMatchObject({ ok: true });
@@ -257,7 +257,7 @@ describe("a switch that an operator approved of", () => {
     ).encode();
   };
 
-  test("lets seats be dealt towards what was declared, and in no other direction", async () => {
+  test("allows only seat changes that lead towards the declaration", async () => {
     const founder = testAttestor("a");
     const genesis = founder.createGenesis({
       nonce: new Uint8Array(32),

@@ -42,7 +42,7 @@ describe("a recovery that is applied", () => {
   test("makes one master of it that seals alone, also of a node that never voted, and is remembered", () => {
     for (const name of ["b", "d"]) {
       const kit = three();
-      // A change of voters that nobody vouched for any more before they were lost.
+      // A voter change that was still unsealed when the voters were lost.
       kit.shift([
         { verb: "seat", node: nodeId("c"), replica: "none" },
         { verb: "promote", node: nodeId("d"), role: "master", replica: "voter" },

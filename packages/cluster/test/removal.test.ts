@@ -75,17 +75,17 @@ describe("an operator who removes a node", () => {
     expect(kit.founder.cluster.formation().nodes.get(victim)).toEqual(before.nodes.get(victim));
   });
 
-  test("does not get to remove the very node that was asked", async () => {
+  test("cannot remove the node that receives the request", async () => {
     const { kit } = await formed("b", "c", "d");
     await expect(kit.run(kit.founder.cluster.remove(nodeId("a"), { timeoutMs: 10_000 }))).rejects.toThrow(
       expect.objectContaining({ code: "CLUSTER_REMOVE_REFUSED" }),
     );
   });
 
-  test("gets a timeout, and what was committed stays", async () => {
+  test("gets a timeout, and committed steps remain", async () => {
     const { kit, nodes } = await formed("b", "c", "d");
     const victim = named(kit, nodes, true);
-    // Nobody is caught up enough to take the seat.
+    // No node is caught up enough to take the seat.
     for (const node of nodes) if (!voters(kit).includes(nodeId(node.name))) kit.network.down(nodeId(node.name));
     kit.log.onJoint = () => {
       throw new Error("the change does not come about");
@@ -98,7 +98,7 @@ describe("an operator who removes a node", () => {
 });
 
 describe("a removed node", () => {
-  test("is cut off by everybody within a second of the commit, by nodes without a copy of the log too", async () => {
+  test("is disconnected by all nodes within a second of the commit, including those without a replica", async () => {
     const { kit, nodes } = await formed("b", "c", "d", "e", "f", "g");
     const { formation } = kit.founder.cluster.running().machine.formation.state ?? {};
     const without = nodes.filter((node) => formation?.nodes.get(nodeId(node.name))?.replica === "none");
@@ -111,7 +111,7 @@ describe("a removed node", () => {
     }
   });
 
-  test("is let in by no token any more", async () => {
+  test("cannot rejoin with any token", async () => {
     const { kit, nodes } = await formed("b", "c", "d");
     const gone = named(kit, nodes, false);
     await kit.run(kit.founder.cluster.remove(nodeId(gone.name), { timeoutMs: 10_000 }));

@@ -34,7 +34,7 @@ test("a member that was dead and lives again is redialled, one that only falls s
   expect(await redialled(snapshot(member(second, "alive")), dead, alive, alive)).toEqual([second]);
 });
 
-test("a member that restarted before anybody missed it is redialled", async () => {
+test("a member that restarted before its failure was detected is redialled", async () => {
   const anew = { type: "changed", member: member(second, "alive", 2) } as const;
   expect(await redialled(snapshot(member(second, "alive")), anew)).toEqual([second]);
 });

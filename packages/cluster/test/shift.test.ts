@@ -31,7 +31,7 @@ function shift(kit: ClusterKit, verb: ShiftVerb, node: NodeId, more: Partial<Shi
 const refused = expect.objectContaining({ code: "CLUSTER_SHIFT_REFUSED" });
 
 describe("an operator's order", () => {
-  test("cordons and restores a node, and says so where that holds already", async () => {
+  test("cordons and restores a node, and reports a no-op", async () => {
     const { kit } = await formed("b", "c", "d");
     const node = worker(kit);
     const { generation } = kit.founder.cluster.formation();
@@ -44,7 +44,7 @@ describe("an operator's order", () => {
 
   test("ends in time without a leader, and is not sent to a former one", async () => {
     const { kit, nodes } = await formed("b", "c", "d");
-    // Each of them leads for a moment, and says in gossip that it does not any more.
+    // Each leads briefly, then gossips that it has stepped down.
     for (const name of ["b", "c", "a"]) {
       kit.log.elect(nodeId(name));
       await kit.clock.advanceAsync(1000);
@@ -69,7 +69,7 @@ describe("an operator's order", () => {
   });
 
   test.each(["drain", "quarantine", "demote"] as const)(
-    "to %s a voter is judged anew where another voter was to go first, and refused where there was one standby",
+    "to %s a voter is rechecked after another voter's order, and refused with only one standby",
     async (verb) => {
       const { kit } = await formed("b", "c", "d");
       const [first, second] = replicasOf(kit.founder.cluster.formation(), "voter").filter((id) => id !== nodeId("a"));
@@ -123,7 +123,7 @@ describe("an operator's order", () => {
     await expect(shift(kit, "quarantine", voter(kit))).rejects.toThrow(refused);
   });
 
-  test("that is only tried commits nothing", async () => {
+  test("in a dry run commits nothing", async () => {
     const { kit } = await formed("b", "c", "d");
     const node = worker(kit);
     const before = kit.founder.cluster.formation();

@@ -34,7 +34,7 @@ async function* inChunks(bytes: Uint8Array, size: number): AsyncGenerator<Uint8A
   for (let start = 0; start < bytes.length; start += size) yield bytes.slice(start, start + size);
 }
 
-/** The snapshot with other content under a hash that fits: damage that only the structure can tell. */
+/** An altered snapshot with a matching hash, which only structural checks can detect. */
 function rehashed(bytes: Uint8Array, change: (body: Buffer) => Buffer): Uint8Array {
   const body = change(Buffer.from(bytes.subarray(0, -32)));
   return new Uint8Array(Buffer.concat([body, createHash("sha256").update(body).digest()]));
@@ -59,7 +59,7 @@ describe("a snapshot", () => {
     }
   });
 
-  test("replaces what was there, keeps nothing of it, and is flushed", async () => {
+  test("replaces all previous state and is flushed", async () => {
     const kit = full();
     const { position, bytes } = await taken(kit);
     const other = full();
@@ -72,7 +72,7 @@ describe("a snapshot", () => {
     expect(other.machine.position()).toEqual(position);
   });
 
-  test("is of one moment, whatever is applied while it is read", async () => {
+  test("is consistent despite concurrent applies", async () => {
     const kit = full();
     const before = await taken(kit);
     const snapshot = await kit.machine.snapshot();
@@ -89,7 +89,7 @@ describe("a snapshot", () => {
     expect((await taken(kit.reopened())).bytes).toEqual((await taken(kit)).bytes);
   });
 
-  test("goes on with the log where it was taken", async () => {
+  test("resumes the log at its position", async () => {
     const kit = full();
     const { position, bytes } = await taken(kit);
     const other = new MachineKit(new TestStore(), kit.genesis);
@@ -100,7 +100,7 @@ describe("a snapshot", () => {
   });
 });
 
-describe("a snapshot that is not what it should be changes nothing", () => {
+describe("an invalid snapshot changes nothing", () => {
   async function refused(bytes: Uint8Array, position: MachinePosition, kit: MachineKit = full()): Promise<void> {
     const before = kit.store.contents();
     await expect(kit.machine.restore(position, inChunks(bytes, 300))).rejects.toThrow(invalid);
@@ -119,7 +119,7 @@ describe("a snapshot that is not what it should be changes nothing", () => {
     expect(kit.store.contents()).toEqual(before);
   });
 
-  test("cut short, empty, or with something behind it", async () => {
+  test("truncated, empty, or with trailing bytes", async () => {
     const { position, bytes } = await taken(full());
     for (const length of [0, 1, 31, 32, 60, bytes.length - 1]) await refused(bytes.slice(0, length), position);
     await refused(new Uint8Array([...bytes, 0]), position);
@@ -150,7 +150,7 @@ describe("a snapshot that is not what it should be changes nothing", () => {
     ],
     ["without its end marker", (body) => body.subarray(0, -9)],
     ["with bytes behind its end marker", (body) => Buffer.concat([body, Buffer.from([0])])],
-  ])("%s, under a hash that fits", async (_name, change) => {
+  ])("%s, with a matching hash", async (_name, change) => {
     const { position, bytes } = await taken(full());
     await refused(rehashed(bytes, change), position);
   });

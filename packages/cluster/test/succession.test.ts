@@ -95,7 +95,7 @@ describe("a node that rotates its key", () => {
     );
   });
 
-  test("is let into its place by the next leader, where the one that committed its key is gone", async () => {
+  test("is seated by the next leader if the one that committed its key is gone", async () => {
     const { kit, nodes } = await formed("b", "c", "d");
     const before = named(kit, nodes, true);
     await kit.run(before.cluster.nameSuccessor(nodeId("next"), { timeoutMs: 10_000 }));
@@ -144,7 +144,7 @@ describe("a node that rotates its key", () => {
     expect(kit.founder.cluster.formation().nodes.get(nodeId("next"))).toBe(before);
   });
 
-  test("waits until it is taken back where it was taken for dead", async () => {
+  test("waits for readmission if it was declared dead", async () => {
     const { kit, nodes } = await formed("b", "c", "d");
     const before = named(kit, nodes, false);
     const { loop } = kit.founder.cluster.running();

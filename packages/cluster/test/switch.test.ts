@@ -69,7 +69,7 @@ function neverConfirms(kit: ClusterKit): void {
 const refused = expect.objectContaining({ code: "CLUSTER_SWITCH_REFUSED" });
 
 describe("another declaration", () => {
-  test("is taken up by every node without a restart, and is confirmed once five vote where three did", async () => {
+  test("is adopted by every node without a restart, and confirmed once three voters have become five", async () => {
     const { kit, nodes } = await formed("b", "c", "d", "e", "f", "g", "h");
     expect(nodes.map(({ cluster }) => cluster.running().consensus.status().role)).toContain("outsider");
     const { generation } = kit.founder.cluster.formation();
@@ -142,7 +142,7 @@ describe("another declaration", () => {
     expect(kit.founder.cluster.formation().nodes.get(nodeId("f"))?.state).toBe("standby");
   });
 
-  test("that is incoherent is refused as at construction, and nothing is asked of anybody", async () => {
+  test("that is incoherent is refused locally, as at construction", async () => {
     const { kit } = await formed("b", "c", "d");
     const before = kit.founder.cluster.formation();
     const wrong = [
@@ -155,7 +155,7 @@ describe("another declaration", () => {
     expect(kit.founder.cluster.formation()).toBe(before);
   });
 
-  test("is refused where fewer nodes are there than it needs, with both numbers", async () => {
+  test("is refused with both counts if there are too few nodes", async () => {
     const { kit, nodes } = await formed("b", "c", "d", "e");
     const before = kit.founder.cluster.formation();
     const six = quorum({ masters: 6, workers: true });
@@ -168,7 +168,7 @@ describe("another declaration", () => {
     expect(before.declared).toEqual(declared(kit));
   });
 
-  test("is refused while another switch is under way, and does nothing where it is in force", async () => {
+  test("is refused during another switch, and is a no-op if already active", async () => {
     const { kit } = await formed("b", "c", "d", "e");
     neverConfirms(kit);
     await switchTo(kit.founder, toFive);
@@ -183,7 +183,7 @@ describe("another declaration", () => {
     expect(await switchTo(kit.founder, toFive)).toEqual({ transitions: [], generation });
   });
 
-  test("that is only tried commits nothing", async () => {
+  test("in a dry run commits nothing", async () => {
     const { kit } = await formed("b", "c", "d", "e");
     const before = kit.founder.cluster.formation();
     const tried = await kit.run(kit.founder.cluster.switchTo(toFive, { timeoutMs: 10_000, dryRun: true }));
@@ -191,7 +191,7 @@ describe("another declaration", () => {
     expect(kit.founder.cluster.formation()).toBe(before);
   });
 
-  test("is taken back where its shape does not stand in time, with what it lacked", async () => {
+  test("is reverted with the unmet requirements if its shape does not form in time", async () => {
     const { kit, nodes } = await formed("b", "c", "d", "e");
     // One of the five goes before it can vote.
     const worker = nodes.find(
@@ -210,7 +210,7 @@ describe("another declaration", () => {
     expect(kit.founder.cluster.declaration.id()).toBe("raw/homelab-3node/cluster_3m_nw");
   });
 
-  test("is seen through by the next leader, which gives it as long again", async () => {
+  test("is completed by the next leader, with a fresh deadline", async () => {
     const { kit, nodes } = await formed("b", "c", "d", "e");
     const heir = nodes.find(
       ({ name }) => name !== "a" && replicasOf(kit.founder.cluster.formation(), "voter").includes(nodeId(name)),
@@ -228,7 +228,7 @@ describe("another declaration", () => {
   });
 });
 
-describe("a topology that not everybody knows", () => {
+describe("a topology that some nodes do not know", () => {
   const foreign: TopologyStrategy = { ...quorum({ masters: 3, workers: true }), name: "@example/three" };
   const knowing = async (bytes: Uint8Array): Promise<ClusterDeclaration> =>
     ClusterDeclaration.decode(bytes, (name, options) =>
@@ -253,7 +253,7 @@ describe("a topology that not everybody knows", () => {
     expect(declared(kit)).toBe(asked);
   });
 
-  test("is not led by a node that does not know it: it says so, hands over, and follows once it may", async () => {
+  test("makes a leader that does not know it report that, hand over, and adopt it later", async () => {
     const { kit, nodes } = await formed("b", "c", "d");
     const voters = replicasOf(kit.founder.cluster.formation(), "voter");
     const stranger = nodes.find(({ name }) => name !== "a" && voters.includes(nodeId(name))) as TestNode;
@@ -273,7 +273,7 @@ describe("a topology that not everybody knows", () => {
   });
 });
 
-test("a declaration that is understood only after a node has stopped is not taken up any more", async () => {
+test("a declaration that resolves after the node has stopped is not adopted", async () => {
   const { kit, nodes } = await formed("b", "c", "d");
   const slow = nodes.at(-1) as TestNode;
   const understood = Promise.withResolvers<ClusterDeclaration>();
@@ -290,7 +290,7 @@ test("a declaration that is understood only after a node has stopped is not take
 });
 
 describe("the strategy in force", () => {
-  test("names what a running node takes up with its next start", async () => {
+  test("lists the settings that need a restart", async () => {
     const { kit } = await formed("b", "c", "d");
     const { consensus, membership } = prescribedHomelab();
     const strategy = voting(3, {
@@ -327,7 +327,7 @@ describe("a switch that is applied", () => {
   const declare = (declaration: Uint8Array) =>
     [{ verb: "declare", node: nodeId("a"), declaration, withinMs: 1000 }] as const;
 
-  test("is refused alike by every replica where no cluster may be so, and the state stays the same", async () => {
+  test("is refused by every replica without effect if it is invalid", async () => {
     const kit = kitOf(three);
     const before = await kit.machine.stateHash();
     const signing = prescribedHomelab();
@@ -351,7 +351,7 @@ describe("a switch that is applied", () => {
     expect((await kit.machine.stateHash()).hash).toBe(before.hash);
   });
 
-  test("is there again after a restart and in a snapshot", () => {
+  test("survives a restart and a snapshot", () => {
     const kit = kitOf(ClusterDeclaration.create(prescribedSolo(), rawFace, solo()));
     expect(kit.reopened().state).toEqual(kit.state);
     const next = three.encode();
@@ -363,7 +363,7 @@ describe("a switch that is applied", () => {
     expect(kit.reopened().state).toEqual(kit.state);
   });
 
-  test("throws away what it remembers of a step that was not taken", () => {
+  test("discards the cached state of an uncommitted step", () => {
     const kit = kitOf(three);
     const { generation } = kit.state.formation;
     const entry = kit.entry(

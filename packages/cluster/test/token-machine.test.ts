@@ -15,7 +15,7 @@ function refused(kit: MachineKit, message: string, send: () => Outcome): void {
 }
 
 describe("a token", () => {
-  test("lets in as many as it has uses, and no more", () => {
+  test("admits no more nodes than it has uses", () => {
     const kit = MachineKit.founded();
     const { tokenId } = tokenRecord(1);
     kit.createToken(tokenRecord(1, { usesLeft: 2 }));
@@ -49,14 +49,14 @@ describe("a token", () => {
     );
     expect(kit.shift([admit("b", { tokenId: worker.tokenId, limitedTo: "worker" })])).toMatchObject({ ok: true });
     expect(kit.state.formation.nodes.get(nodeId("b"))?.limitedTo).toBe("worker");
-    // What is limited stays so when the state is read from the store again.
+    // The limit survives reloading the state.
     const again = new MachineKit(kit.store.reopened(), kit.genesis);
     expect(again.state.formation.nodes.get(nodeId("b"))?.limitedTo).toBe("worker");
     const unknown = { ...tokenRecord(3), limitedTo: "king" as "worker" };
     refused(kit, "a token is limited to one of worker, observer", () => kit.createToken(unknown));
   });
 
-  test("ends at its time by the committed clock: one millisecond before it still holds", () => {
+  test("expires at the exact millisecond of committed time", () => {
     const kit = MachineKit.founded();
     const { tokenId, expiresMs } = tokenRecord(1);
     kit.createToken(tokenRecord(1, { usesLeft: 9 }));
@@ -66,7 +66,7 @@ describe("a token", () => {
     );
   });
 
-  test("does not come back to life with a leader whose clock is behind", () => {
+  test("stays expired under a leader whose clock is behind", () => {
     const kit = MachineKit.founded();
     const { tokenId, expiresMs } = tokenRecord(1);
     kit.createToken(tokenRecord(1));
@@ -86,7 +86,7 @@ describe("a token", () => {
     refused(kit, "the token is unknown", () => kit.revokeToken(tokenId));
   });
 
-  test("is not asked of a node that failed and comes back, and is not charged for one that is there", () => {
+  test("is not required of a returning failed node, and is not charged for a current member", () => {
     const kit = MachineKit.founded();
     const { tokenId } = tokenRecord(1);
     kit.createToken(tokenRecord(1));
@@ -96,16 +96,16 @@ describe("a token", () => {
     expect(kit.shift([admit("b", { generation: 2 })])).toMatchObject({ ok: true });
   });
 
-  test("is asked of a node that was forgotten, also where that happens in the same command", () => {
+  test("is required of a forgotten node, even one forgotten in the same command", () => {
     const kit = MachineKit.founded();
     kit.admitAll(["b"]);
     kit.shift([{ verb: "depart", node: nodeId("b") }]);
     refused(kit, "the token is unknown", () => kit.shift([{ verb: "forget", node: nodeId("b") }, admit("b")]));
   });
 
-  test("has a label that replicas judge alike, whatever their version of Node knows of characters", () => {
+  test("has a label whose validation does not depend on Node's Unicode version", () => {
     const kit = MachineKit.founded();
-    // Nobody has given this one a meaning yet; what a version of Node knows of it changes when somebody does.
+    // An unassigned code point, whose properties may change between Node versions.
     expect(kit.createToken(tokenRecord(1, { label: "rack \u0378 7" }))).toMatchObject({ ok: true });
     expect(kit.reopened().store.contents()["tokens"]).toEqual(tokens(kit));
     for (const [number, label] of ["", "two\nlines", "\u001b[31m", "x\u2028", "\u202exes", "x".repeat(65)].entries())
@@ -140,7 +140,7 @@ describe("token commands that make no sense are refused", () => {
     expect(tokens(kit)).toBeUndefined();
   });
 
-  test("a public key that is none, and bytes that are no canonical CBOR", () => {
+  test("an invalid public key, and non-canonical CBOR", () => {
     const kit = MachineKit.founded();
     expect(kit.createToken(tokenRecord(1, { publicKey: "key" as never }))).toMatchObject({
       ok: false,

@@ -1,4 +1,4 @@
-/** Configurations and quorums as tables, and a quorum held against what counting every possibility says. */
+/** Table-driven tests of configurations and quorums, and a comparison with brute force. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { isFabricError, type Configuration, type Generation, type ReplicaId } from "@revoada/fabric";
@@ -51,7 +51,7 @@ class ConfigurationTable {
 
   #set(configuration: Configuration): string {
     this.#current = configuration;
-    // Whatever is in force can be written down and read again.
+    // Every active configuration round-trips.
     expect(decodeConfiguration(encodeConfiguration(configuration))).toEqual(configuration);
     return configurationText(configuration);
   }
@@ -119,7 +119,7 @@ function lineByLine(run: (name: string, words: Words) => string): (lines: readon
   return (lines) => lines.map(answer).join("\n");
 }
 
-/** Answers by node, in the order of the numbers of all voters: `_` where there is none. */
+/** Votes in voter order, with `_` for a missing one. */
 function answersOf<V>(configuration: Configuration, words: Words, parse: (text: string) => V): Map<string, V> {
   const ids = new Set([...configuration.voters, ...(configuration.outgoing ?? [])].map(({ id }) => id));
   const answers = words.list("answers") ?? [];
@@ -130,7 +130,7 @@ function answersOf<V>(configuration: Configuration, words: Words, parse: (text: 
   return new Map(known);
 }
 
-/** The two halves the other way round: what they agree to is the same. */
+/** Swaps the two halves, which must not change the result. */
 function swapped(configuration: Configuration): Configuration {
   const { voters, outgoing = voters } = configuration;
   return { ...configuration, voters: outgoing, outgoing: voters };
@@ -200,7 +200,7 @@ describe("quorums", () => {
     return isMajority(voters, agrees) && isMajority(outgoing, agrees);
   }
 
-  test("have committed exactly what a majority of each half has reached", () => {
+  test("commit exactly the index that a majority of each half has reached", () => {
     const indexes = fc.array(fc.nat(6), { minLength: 7, maxLength: 7 });
     fc.assert(
       fc.property(configurations, indexes, (configuration, reached) => {
@@ -212,7 +212,7 @@ describe("quorums", () => {
     );
   });
 
-  test("have decided exactly when no answer that is still open could change it", () => {
+  test("decide exactly when no outstanding vote could change the result", () => {
     const votes = fc.array(fc.option(fc.boolean(), { nil: undefined }), { minLength: 7, maxLength: 7 });
     fc.assert(
       fc.property(configurations, votes, (configuration, given) => {

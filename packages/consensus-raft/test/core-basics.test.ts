@@ -14,7 +14,7 @@ test("three nodes elect a leader, replicate a command and apply it everywhere", 
   expect(cluster.leaders()).toEqual([1]);
 });
 
-test("a single node leads at its first tick, and acknowledges only what is durable", () => {
+test("a single node leads at its first tick, and acknowledges only durable entries", () => {
   const cluster = new TestCluster([1]);
   const node = cluster.node(1);
   node.holdWrites = true;

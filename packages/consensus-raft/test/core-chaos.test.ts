@@ -14,11 +14,11 @@ interface Flying {
 class Chaos {
   readonly random: () => number;
   readonly nodes: TestNode[] = [];
-  /** How fast each node's clock runs: within what the margin of a lease allows for. */
+  /** Each node's clock rate, within the lease margin. */
   readonly #speeds = new Map<TestNode, number>();
   /** Nodes that stand still, and until when. */
   readonly #frozen = new Map<TestNode, number>();
-  /** What was committed anywhere when a read was asked. */
+  /** The highest commit index anywhere when each read was requested. */
   readonly #readFloors = new Map<number, number>();
   #maxCommit = 0;
   readonly #leased: boolean;
@@ -62,7 +62,7 @@ class Chaos {
     }
   }
 
-  /** Its clock goes on while a node stands still, and its events wait. */
+  /** While a node is paused, its clock advances and its events queue up. */
   #runs(node: TestNode): boolean {
     node.nowMs = this.#nowMs * (this.#speeds.get(node) ?? 1);
     return (this.#frozen.get(node) ?? 0) <= this.#nowMs;
@@ -93,7 +93,7 @@ class Chaos {
       atMs <= this.#nowMs && running.some((node) => node.id === message.to);
     const due = this.#flying.filter(arrived).toSorted((left, right) => left.atMs - right.atMs);
     this.#flying = this.#flying.filter((each) => !arrived(each));
-    // Whoever was paused may be asked before it finds out.
+    // A paused node may get a request before it detects the pause.
     for (const node of running) if (node.core.isLeader && this.random() < 0.3) this.#read(node);
     for (const { message } of due) {
       const node = this.nodes.find((each) => each.id === message.to)!;
@@ -228,7 +228,7 @@ class Chaos {
     }
   }
 
-  /** Leader completeness: what was applied anywhere in an earlier term is in the log of every later leader. */
+  /** Leader completeness: every entry applied in an earlier term is in the log of every later leader. */
   #checkComplete(node: TestNode): void {
     this.#committed.forEach((text, index) => {
       const term = Number(text.slice(0, text.indexOf(":")));
@@ -237,7 +237,7 @@ class Chaos {
     });
   }
 
-  /** What leaves a node: one vote per term, and no term that is not durable there. */
+  /** Checks outgoing messages: one vote per term, and only durable terms. */
   #checkSent(node: TestNode, message: Message): void {
     const isVote = message.type === "vote-request" || message.type === "vote-response";
     if (isVote && message.pre) return;
@@ -275,7 +275,7 @@ const totals: Record<string, number> = {};
 
 describe("chaos, then calm", () => {
   test.each(Array.from({ length: seeds }, (_, at) => at + 1))(
-    "seed %i keeps every promise, and converges once it is calm",
+    "seed %i violates no invariant and converges after the faults end",
     (seed) => {
       const chaos = new Chaos(seed, seed % 2 === 0 ? 3 : 5);
       for (const node of chaos.nodes) node.holdWrites = true;

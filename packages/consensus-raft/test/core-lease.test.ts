@@ -1,4 +1,4 @@
-/** Reads by lease: when nobody else can lead, and everything that must end that. */
+/** Lease reads: when the lease is valid, and every event that must void it. */
 import { describe, expect, test } from "vitest";
 import { configurationOf } from "../src/core/configuration.ts";
 import type { Effect, Message, MessageBody } from "../src/core/types.ts";
@@ -32,14 +32,14 @@ function leaseholder(world: TestCluster): TestNode {
   return leader;
 }
 
-/** Lets one heartbeat be due and answered, without any time of its own. */
+/** Runs one heartbeat round in zero time. */
 function beat(world: TestCluster): void {
   for (const node of world.nodes.values()) node.nowMs += T / 5;
   world.node(1).step({ type: "tick" });
   world.settle();
 }
 
-/** What a read gets at once, without any message; undefined if it must wait. */
+/** The result of a read served without messages, or undefined if it must wait. */
 function readNow(node: TestNode, id = 77): number | undefined {
   const ready = node
     .step({ type: "read", id })
@@ -52,7 +52,7 @@ function setTime(world: TestCluster, nowMs: number): void {
 }
 
 describe("a lease", () => {
-  test("is not there unless asked for", () => {
+  test("is disabled by default", () => {
     const world = new TestCluster([1, 2, 3]);
     const leader = world.elect(1);
     beat(world);
@@ -80,7 +80,7 @@ describe("a lease", () => {
     expect(leader.effects).toContainEqual({ type: "read-ready", ids: [77], index: leader.core.commitIndex });
   });
 
-  test("counts from the send even where the answer was under way for long", () => {
+  test("counts from the send even if the response is delayed", () => {
     const world = cluster();
     const leader = world.elect(1);
     const delayed: Message[] = [];
@@ -149,7 +149,7 @@ describe("a lease", () => {
 });
 
 describe("a lease is void", () => {
-  test("after its leader stood still, whatever answers to earlier rounds come in then", () => {
+  test("after a leader stall, despite late responses to earlier rounds", () => {
     const world = cluster();
     const leader = leaseholder(world);
     world.passes = (message) => message.type !== "heartbeat-response";
@@ -202,7 +202,7 @@ describe("a lease is void", () => {
     for (let beats = 0; beats < 15; beats += 1) beat(world);
     expect(leader.effects).toContainEqual({ type: "transfer-done", id: 5, success: false });
     expect([leader.core.isLeader, leader.core.holdsLease(leader.nowMs)]).toEqual([true, false]);
-    // Now it arrives, and the leader hears nothing of it: a read by lease would miss what the successor commits.
+    // It now arrives without the leader's knowledge, so a lease read would miss the successor's commits.
     world.heal();
     world.passes = (message) => message.to !== leader.id && message.from !== leader.id;
     for (const message of late) world.node(3).step({ type: "message", message });
@@ -215,7 +215,7 @@ describe("a lease is void", () => {
     expect(world.leaders()).toHaveLength(1);
   });
 
-  test("once its leader lost its place, and is not there again before the next term's own round", () => {
+  test("once its leader is deposed, until a round of the next term", () => {
     const world = cluster();
     const leader = leaseholder(world);
     leader.receive(2, 9, {
@@ -243,7 +243,7 @@ describe("a lease across a change of voters", () => {
     leader.step({ type: "change", id: 9, ...changed });
     expect(leader.core.configuration?.outgoing).toEqual(replicas(1, 2, 3));
     expect(readNow(leader)).toBeUndefined();
-    // What the old voters have confirmed runs out meanwhile.
+    // The lease confirmed by the old voters expires meanwhile.
     leader.nowMs += T - T / 5;
     leader.advance(T / 5);
     const round = leader.sent.findLast((message) => message.type === "heartbeat")!.round;
@@ -276,7 +276,7 @@ describe("a lease across a change of voters", () => {
     world.passes = () => false;
     const voters = [replica(1), replica(2), replica(3, 1)];
     leader.step({ type: "change", id: 9, voters, learners: [], generation: generation(2) });
-    // What the old voters have confirmed runs out meanwhile.
+    // The lease confirmed by the old voters expires meanwhile.
     leader.nowMs += T - T / 5;
     leader.advance(T / 5);
     const round = leader.sent.findLast((message) => message.type === "heartbeat")!.round;
@@ -344,7 +344,7 @@ describe("a voter that a lease counts on", () => {
     const leader = leaseholder(world);
     const sentMs = leader.nowMs;
     world.isolate(1);
-    // Node 3 heard nothing of that round, and stands as soon as its timer lets it; node 2 forgot that it had.
+    // Node 3 missed that round and campaigns when its timer fires. Node 2 has forgotten the round.
     world.node(2).restart();
     const other = world.node(3);
     other.core.step({ type: "forget-leader" }, other.nowMs);

@@ -1,10 +1,10 @@
-/** When a core isQuiescent, what ends that, and what it takes over from its host. */
+/** When a core quiesces and wakes, and which state it takes from its host. */
 import { expect, test } from "vitest";
 import { configurationOf } from "../src/core/configuration.ts";
 import type { Presence } from "../src/core/quiescence.ts";
 import { electionTimeoutMs as T, entry, nodeId, replicas, TestCluster, TestNode } from "./support/cluster.ts";
 
-/** What the host knows, as the test has it. */
+/** The host's state, controlled by the test. */
 class Known implements Presence {
   heard = -Infinity;
   covered = true;
@@ -33,7 +33,7 @@ function follower(known: Known): TestNode {
   return node;
 }
 
-test("a follower rests only behind the leader and in the term that it is in", () => {
+test("a follower quiesces only for its current leader and term", () => {
   const node = follower(new Known());
   node.step({ type: "quiesce", leader: nodeId(3), term: 1 });
   expect(node.core.wakeMs).toBeLessThan(Infinity);
@@ -43,14 +43,14 @@ test("a follower rests only behind the leader and in the term that it is in", ()
   expect(node.core.wakeMs).toBe(Infinity);
 });
 
-test("a lone replica, which has no host, does not rest", () => {
+test("a standalone replica without a host does not quiesce", () => {
   const node = new TestNode(1, { configuration });
   node.receive(2, 1, { type: "append", prevIndex: 0, prevTerm: 0, commit: 1, entries: [entry(1, 1)] });
   node.step({ type: "quiesce", leader: nodeId(2), term: 1 });
   expect(node.core.wakeMs).toBeLessThan(Infinity);
 });
 
-test("a follower that is woken goes on as if the last beat had been a heartbeat", () => {
+test("a woken follower treats the last host beat as a heartbeat", () => {
   const known = new Known();
   const node = follower(known);
   node.step({ type: "quiesce", leader: nodeId(2), term: 1 });
@@ -61,7 +61,7 @@ test("a follower that is woken goes on as if the last beat had been a heartbeat"
   expect(node.core.wakeMs).toBeLessThan(known.heard + 2 * T);
 });
 
-test("a later term ends a rest", () => {
+test("a higher term ends quiescence", () => {
   const node = follower(new Known());
   node.step({ type: "quiesce", leader: nodeId(2), term: 1 });
   node.receive(3, 2, { type: "append", prevIndex: 1, prevTerm: 1, commit: 1, entries: [] });
@@ -69,7 +69,7 @@ test("a later term ends a rest", () => {
   expect(node.core.wakeMs).toBeLessThan(Infinity);
 });
 
-test("a follower that rests refuses a candidate as one that heard a heartbeat, for as long as its host hears the leader's", () => {
+test("a quiescent follower refuses votes while its host hears from the leader's host", () => {
   const known = new Known();
   const node = follower(known);
   node.step({ type: "quiesce", leader: nodeId(2), term: 1 });
@@ -84,7 +84,7 @@ test("a follower that rests refuses a candidate as one that heard a heartbeat, f
   expect(node.takeSent()).toMatchObject([{ type: "vote-response", granted: true }]);
 });
 
-test("what a host says to have heard in the future counts as heard now", () => {
+test("a host's contact time in the future is clamped to now", () => {
   const known = new Known();
   const node = follower(known);
   node.step({ type: "quiesce", leader: nodeId(2), term: 1 });
@@ -101,7 +101,7 @@ function ledByOne(known: Known): TestCluster {
   return cluster;
 }
 
-test("a leader rests once everybody has answered a round after the last commit, and a proposal wakes it", () => {
+test("a leader quiesces once all followers have answered a round after the last commit, and a proposal wakes it", () => {
   const cluster = ledByOne(new Known());
   cluster.passes = (message) => message.type !== "heartbeat-response" || message.from !== nodeId(3);
   cluster.run(T);
@@ -117,7 +117,7 @@ test("a leader rests once everybody has answered a round after the last commit, 
   expect(cluster.node(1).core.wakeMs).toBe(cluster.node(1).nowMs);
 });
 
-test("a leader whose claim is not taken asks for it, and goes on beating", () => {
+test("a leader whose claim is not accepted requests it and keeps sending heartbeats", () => {
   const known = new Known();
   known.covered = false;
   const cluster = ledByOne(known);
@@ -131,14 +131,14 @@ test("a leader whose claim is not taken asks for it, and goes on beating", () =>
   });
 });
 
-test("a follower whose host is gone is waited for two election timeouts, and no longer", () => {
+test("a leader waits two election timeouts for a follower whose host is gone", () => {
   const known = new Known();
   const cluster = ledByOne(known);
   cluster.isolate(3);
   cluster.propose(1, "without it");
   cluster.run(1.5 * T);
   expect(cluster.node(1).core.wakeMs).toBeLessThan(Infinity);
-  // Its host may be alive all the same: then it is waited for.
+  // If its host is still alive, the leader keeps waiting for it.
   cluster.run(3 * T);
   expect(cluster.node(1).core.wakeMs).toBeLessThan(Infinity);
   known.gone = true;
@@ -146,7 +146,7 @@ test("a follower whose host is gone is waited for two election timeouts, and no 
   expect(cluster.node(1).core.wakeMs).toBe(Infinity);
 });
 
-test("a leader that rests steps down where its followers' hosts fall silent for an election timeout", () => {
+test("a quiescent leader steps down if its followers' hosts are silent for an election timeout", () => {
   const known = new Known();
   const cluster = ledByOne(known);
   cluster.run(0.8 * T);

@@ -1,4 +1,4 @@
-/** What a production Raft adds to the paper, and the failures that taught others to. */
+/** Production extensions to the Raft paper, and regressions known from other implementations. */
 import { describe, expect, test } from "vitest";
 import type { LogBase } from "@revoada/fabric";
 import { configurationOf, quorumValue, voteResult } from "../src/core/configuration.ts";
@@ -85,7 +85,7 @@ describe("durability", () => {
     expect(leader.core.commitIndex).toBe(2);
   });
 
-  test("two followers commit what the leader has not written yet; the leader applies it once it has", () => {
+  test("two followers commit an entry before the leader's write, and the leader applies it after that write", () => {
     const cluster = new TestCluster([1, 2, 3]);
     const leader = cluster.elect(1);
     leader.holdWrites = true;
@@ -133,7 +133,7 @@ describe("durability", () => {
     expect(node.core.durableIndex).toBe(1);
   });
 
-  test("a pause of the process is not taken for a disk that hangs", () => {
+  test("a process pause is not mistaken for a hung disk", () => {
     const cluster = new TestCluster([1, 2, 3], () => ({ limits: { storageStallMs: 4 * T } }));
     const leader = cluster.elect(1);
     leader.holdWrites = true;
@@ -185,7 +185,7 @@ describe("pre-vote and check-quorum", () => {
     expect(cluster.node(3).core.leader).toBe(leader.id);
   });
 
-  test("a candidate with a lower term learns the higher one and the election goes on (etcd#8243)", () => {
+  test("a candidate with a lower term learns the higher one and the election proceeds (etcd#8243)", () => {
     const cluster = new TestCluster([1, 2, 3], (n) =>
       n === 1 ? { entries: [entry(1, 1)], term: 1 } : { term: n === 2 ? 7 : 1 },
     );
@@ -195,7 +195,7 @@ describe("pre-vote and check-quorum", () => {
     expect(cluster.node(1).core.term).toBeGreaterThan(7);
   });
 
-  test("a leader that hears no majority for an election timeout steps down and refuses its readers", () => {
+  test("a leader without majority contact for an election timeout steps down and rejects pending reads", () => {
     const cluster = new TestCluster([1, 2, 3]);
     const leader = cluster.elect(1);
     cluster.isolate(1);
@@ -206,7 +206,7 @@ describe("pre-vote and check-quorum", () => {
     expect(of(effects, "reject")).toContainEqual({ type: "reject", id: 77, from: 0, reason: "not-leader" });
   });
 
-  test("a voter that hears its leader ignores requests for votes, of whatever term", () => {
+  test("a voter in contact with its leader ignores vote requests of any term", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     const follower = cluster.node(2);
@@ -218,7 +218,7 @@ describe("pre-vote and check-quorum", () => {
     expect(follower.core.term).toBe(50);
   });
 
-  test("a leader that stood still does not step down for the silence that it slept through", () => {
+  test("a leader does not step down for silence during its own stall", () => {
     const cluster = new TestCluster([1, 2, 3]);
     const leader = cluster.elect(1);
     leader.nowMs += 10 * T;
@@ -229,7 +229,7 @@ describe("pre-vote and check-quorum", () => {
     expect(leader.core.isLeader).toBe(false);
   });
 
-  test("a connected majority elects another where the leader hears it but does not reach it (openraft#2080)", () => {
+  test("a connected majority replaces a leader that can receive but not send (openraft#2080)", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     cluster.passes = (message) => message.from !== nodeId(1);
@@ -468,7 +468,7 @@ describe("membership", () => {
     expect(of(change(cluster, 1, [3, 2, 1], [], 0), "change-done")).toHaveLength(1);
   });
 
-  test("a configuration's bytes are what they were", () => {
+  test("a configuration's encoding is stable", () => {
     const joint = {
       voters: replicas(1),
       outgoing: [replica(2, 1)],
@@ -486,7 +486,7 @@ describe("membership", () => {
 });
 
 describe("reads", () => {
-  test("all that wait share one round, and those that come meanwhile share the next", () => {
+  test("pending reads share one round, and later ones share the next", () => {
     const cluster = new TestCluster([1, 2, 3]);
     const leader = cluster.elect(1);
     leader.effects = [];
@@ -523,7 +523,7 @@ describe("reads", () => {
 });
 
 describe("transfer", () => {
-  test("the successor is caught up first, then told to campaign at once", () => {
+  test("the successor is caught up first, then instructed to campaign immediately", () => {
     const cluster = new TestCluster([1, 2, 3]);
     const leader = cluster.elect(1);
     cluster.isolate(3);
@@ -541,7 +541,7 @@ describe("transfer", () => {
     expect(cluster.node(3).core.lastIndex).toBe(3);
   });
 
-  test("a successor that does not answer is given up after an election timeout, and the leader goes on", () => {
+  test("a transfer to an unresponsive successor is aborted after an election timeout", () => {
     const cluster = new TestCluster([1, 2, 3]);
     const leader = cluster.elect(1);
     cluster.isolate(3);
@@ -551,7 +551,7 @@ describe("transfer", () => {
     expect(of(leader.step({ type: "propose", id: 6, payloads: [new Uint8Array(1)] }), "proposed")).toHaveLength(1);
   });
 
-  test("leadership does not go to one that does not vote", () => {
+  test("leadership is not transferred to a non-voter", () => {
     const cluster = new TestCluster([1, 2, 3]);
     const leader = cluster.elect(1);
     expect(of(leader.step({ type: "transfer", id: 5, to: nodeId(9) }), "reject")[0]?.reason).toBe("not-a-voter");
@@ -575,7 +575,7 @@ describe("flow", () => {
     expect(leader.core.uncommittedBytes).toBe(0);
   });
 
-  test("what is in flight to a follower is bounded, and goes on as it is acknowledged", () => {
+  test("in-flight appends to a follower are bounded and resume on acknowledgement", () => {
     const cluster = new TestCluster([1, 2], () => ({ limits: { maxInFlightMessages: 3, maxMessageBytes: 50 } }));
     const leader = cluster.elect(1);
     for (let at = 0; at < 10; at += 1) cluster.propose(1, `command-${at}`);
@@ -605,7 +605,7 @@ describe("flow", () => {
     expect(slow.log()).toEqual(leader.log());
   });
 
-  test("a leader whose disk does not keep up refuses what it could not hold, although its followers commit", () => {
+  test("a leader with a slow disk refuses proposals beyond its buffer, although its followers commit", () => {
     const cluster = new TestCluster([1, 2, 3], () => ({ limits: { maxBacklogBytes: 1000 } }));
     const leader = cluster.elect(1);
     leader.holdWrites = true;
@@ -792,7 +792,7 @@ describe("a corrupt log", () => {
     expect(broken.takeSent()).toEqual([]);
   });
 
-  test("is confessed in every answer, to a leader of an earlier term too", () => {
+  test("is reported in every response, even to a leader of an earlier term", () => {
     const cluster = corrupted();
     const broken = cluster.node(3);
     broken.receive(2, 7, { type: "heartbeat", round: 1, commit: 0, repairIndex: 0 });

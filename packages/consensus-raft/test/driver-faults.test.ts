@@ -163,7 +163,7 @@ test("a change of leadership is logged with the new leader, its term, and why th
   await world.stop();
 });
 
-test("a leader that slept is deposed by what arrived meanwhile, and serves no read from before", async () => {
+test("a paused leader is deposed by queued messages and serves no stale read", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3]);
   await world.run(one.consensus.propose("a"));
@@ -175,7 +175,7 @@ test("a leader that slept is deposed by what arrived meanwhile, and serves no re
   await world.stop();
 });
 
-test("a durable machine keeps its state, and the log is cut below what it has flushed", async () => {
+test("a durable machine keeps its state, and the log is compacted up to its flushed index", async () => {
   const world = new World();
   const options = { snapshotIntervalEntries: 10, limits: { trailingEntries: 2 }, machine: new ListMachine(true) };
   const one = await world.form([1], () => options);
@@ -216,7 +216,7 @@ test("frames of another group are dropped, and the groups do not disturb each ot
   await world.stop();
 });
 
-test("the machine's failure stops the replica, and the others go on", async () => {
+test("a state machine failure stops its replica while the others continue", async () => {
   const world = new World();
   const broken = new ListMachine();
   const one = await world.form([1, 2, 3], (n) => (n === 3 ? { machine: broken } : {}));
@@ -230,7 +230,7 @@ test("the machine's failure stops the replica, and the others go on", async () =
   await world.stop();
 });
 
-test("a command that its caller gives up is unknown once it was appended", async () => {
+test("a command aborted after its append has an unknown outcome", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3]);
   world.network.partition([one.id], [nodeId(2), nodeId(3)]);
@@ -388,7 +388,7 @@ test("a command forwarded to a paused leader has an unknown outcome soon after t
   await world.stop();
 });
 
-/** A log whose reads to apply wait for, or fail with, what a test gives. Reads of its opening are of one entry each. */
+/** A log whose apply reads the test can block or fail. Reads during opening fetch one entry each. */
 function readsOf(disk: MemoryDisk, before: () => Promise<void>): () => WalLogStore {
   let opens = 0;
   return () => {
@@ -402,7 +402,7 @@ function readsOf(disk: MemoryDisk, before: () => Promise<void>): () => WalLogSto
   };
 }
 
-/** Node 3 of three, that was away while the others cut their logs behind what it has. */
+/** Node 3 of three, which was down while the others compacted past its last entry. */
 async function leftBehind(): Promise<{ readonly world: World; readonly disk: MemoryDisk }> {
   const world = new World();
   const leader = await world.form([1, 2, 3], (n) => (n === 3 ? {} : small));

@@ -59,7 +59,7 @@ test("a proposal made while there is no leader waits for the next one: a failove
   await world.stop();
 });
 
-test("a leader cut off from its quorum steps down and says that the outcome of what it had appended is unknown", async () => {
+test("a leader that loses its quorum steps down and reports unknown outcomes for appended commands", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3]);
   await world.run(one.consensus.propose("a"));
@@ -76,7 +76,7 @@ test("a leader cut off from its quorum steps down and says that the outcome of w
   await world.stop();
 });
 
-test("a read barrier on a follower sees what was acknowledged before it", async () => {
+test("a read barrier on a follower sees all earlier acknowledged writes", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3]);
   await world.run(one.consensus.propose("a"));
@@ -100,7 +100,7 @@ test("leadership goes to a caught-up voter, and the old leader follows it", asyn
   await world.stop();
 });
 
-test("leadership does not go to a node that is cut off, and the leader goes on", async () => {
+test("a transfer to a partitioned node fails and the leader keeps leading", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3]);
   const three = world.member(3);
@@ -113,7 +113,7 @@ test("leadership does not go to a node that is cut off, and the leader goes on",
   await world.stop();
 });
 
-test("a follower that the log cannot serve any more is sent a snapshot and goes on from there", async () => {
+test("a follower behind the compacted log catches up from a snapshot", async () => {
   const world = new World();
   const options = { snapshotIntervalEntries: 20, limits: { trailingEntries: 5, snapshotChunkBytes: 300 } };
   const one = await world.form([1, 2, 3], () => options);
@@ -172,7 +172,7 @@ test("a leader that is voted out leads until the change has committed, and anoth
   await world.stop();
 });
 
-test("shutting down refuses what waits and takes nothing more", async () => {
+test("shutdown rejects pending and new calls", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3]);
   world.network.partition([one.id], [world.member(2).id, world.member(3).id]);

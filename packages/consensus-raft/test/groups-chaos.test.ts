@@ -7,7 +7,7 @@ import { nodeId, T } from "./support/replicas.ts";
 
 const numbers = [1, 2, 3] as const;
 
-/** What is known of one proposal: whether it was acknowledged, and what came of a definite refusal. */
+/** The outcome of one proposal, such as acknowledged or definitely refused. */
 interface Asked {
   readonly command: string;
   readonly group: string;
@@ -26,7 +26,7 @@ class Chaos {
   readonly #random: () => number;
   readonly #leased: boolean;
   readonly #asked: Asked[] = [];
-  /** Who led which group in which term: there must be one. */
+  /** The leader of each group and term, which must be unique. */
   readonly #leaders = new Map<string, NodeId>();
   readonly #dead = new Map<number, Site>();
   /** Commands that a read should have seen and did not. */
@@ -73,7 +73,7 @@ class Chaos {
       );
   }
 
-  /** Whatever was acknowledged before a read began is seen by it. */
+  /** A read must see all writes acknowledged before it began. */
   #read(): void {
     const site = this.#pick(this.#alive());
     const group = this.#pick(this.names);
@@ -197,7 +197,10 @@ class Chaos {
     this.#ticks = ticks;
   }
 
-  /** Everything passes again: all groups are led, agree, hold what was acknowledged, nothing refused and nothing twice, and rest. */
+  /**
+   * Heals the network. All groups must have a leader, agree, hold each acknowledged write once and no refused one, and
+   * quiesce.
+   */
   async heal(): Promise<void> {
     const { hosts, names } = this;
     hosts.network.heal();
@@ -255,7 +258,7 @@ describe("groups of three hosts in trouble", () => {
   const totals = new Map<string, number>();
   for (let seed = 1; seed <= 10; seed += 1) {
     const reads = seed % 2 === 0 ? "by lease" : "by read index";
-    test(`seed ${seed}, reads ${reads}: one leader per term, nothing acknowledged is lost, all converge and rest`, async () => {
+    test(`seed ${seed}, reads ${reads}: one leader per term, no acknowledged write is lost, all groups converge and quiesce`, async () => {
       const chaos = new Chaos(seed, 4);
       await chaos.form();
       for (let round = 0; round < 25; round += 1) await chaos.round();
@@ -266,7 +269,7 @@ describe("groups of three hosts in trouble", () => {
     });
   }
 
-  test("all of that was seen to happen", () => {
+  test("the seeds covered every expected event", () => {
     expect([...totals].filter(([, count]) => count === 0)).toEqual([]);
     expect(totals.size).toBe(11);
   });

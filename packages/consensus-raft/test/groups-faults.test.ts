@@ -1,11 +1,11 @@
-/** What groups of one host share, and what they do not: a machine, a limit, a disk. */
+/** Fault isolation between the groups of one host: machines, limits and the disk. */
 import { expect, test } from "vitest";
 import type { AppliedEntry } from "@revoada/fabric";
 import type { MemoryDisk } from "@revoada/fabric/memory";
 import { Hosts, groupIdOf, namesOf } from "./support/hosts.ts";
 import { ListMachine, nodeId, T, textCodec } from "./support/replicas.ts";
 
-/** Applies what it is given only once it is let. */
+/** A machine that blocks in apply until released. */
 class SlowMachine extends ListMachine {
   #blocked: Promise<void> | undefined;
   #free: (() => void) | undefined;
@@ -106,7 +106,7 @@ test("after a disk failure all groups of the host reopen and catch up", async ()
   );
   for (const name of names)
     for (const n of [2, 3]) expect(hosts.seat(n, name).machine.commands).toEqual(hosts.seat(1, name).machine.commands);
-  // They rest again, as they did before.
+  // The groups quiesce again.
   await hosts.clock.advanceAsync(20 * T);
   const ticks = hosts.ticksOf(names);
   await hosts.clock.advanceAsync(10 * T);
@@ -114,7 +114,7 @@ test("after a disk failure all groups of the host reopen and catch up", async ()
   await hosts.stop();
 });
 
-test("a disk that takes no more writes makes every leader of its host step down, and all groups go on elsewhere", async () => {
+test("a failed disk makes every leader on its host step down, and all groups continue elsewhere", async () => {
   const hosts = new Hosts();
   const names = namesOf(3);
   await hosts.form(names);
@@ -150,7 +150,7 @@ async function spoil(disk: MemoryDisk, from: number): Promise<number> {
   return batches;
 }
 
-test("a log that is damaged makes groups of its host corrupt: they do not vote until they are refilled, and are whole then", async () => {
+test("a damaged log keeps its host's groups from voting until they are refilled", async () => {
   const hosts = new Hosts();
   const names = namesOf(4);
   await hosts.form(names);
@@ -160,7 +160,7 @@ test("a log that is damaged makes groups of its host corrupt: they do not vote u
   await hosts.until(() => agree(hosts, names, commands));
   const dead = hosts.kill(2);
   expect(await hosts.run(spoil(dead.disk, 2))).toBeGreaterThan(4);
-  // Cut off, so that nobody refills it yet.
+  // Isolated, so that it is not refilled yet.
   hosts.network.partition([nodeId(2)], [nodeId(1), nodeId(3)]);
   await hosts.restart(dead);
   expect(storageOf(hosts, 2, names)).toEqual(names.map(() => "corrupt"));
@@ -201,7 +201,7 @@ test("a group that is forgotten leaves nothing behind, and its id is refused, af
   await expect(restarted.host.forget(groupId)).rejects.toMatchObject({ code: "RAFT_STOPPED" });
 });
 
-test("what never was here can be forgotten: it must not come from elsewhere afterwards", async () => {
+test("an unknown group can be forgotten, which blocks its later creation", async () => {
   const hosts = new Hosts();
   const { host } = await hosts.open(1);
   await hosts.run(host.forget(groupIdOf("never")));

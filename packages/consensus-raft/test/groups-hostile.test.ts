@@ -1,4 +1,4 @@
-/** What arrives from other hosts is checked before it is believed: what is refused is counted, and no group comes to harm. */
+/** Input from other hosts is validated. Refused input is counted and harms no group. */
 import { Encoder } from "cbor-x";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -55,7 +55,7 @@ const whole: HostFrame = {
   frames: [Buffer.of(0x82, 1, 0x40)],
 };
 
-/** Somebody who is admitted and says what he likes. */
+/** An admitted peer that sends arbitrary frames. */
 class Stranger {
   readonly id: NodeId;
   readonly #transport: Transport;
@@ -95,7 +95,7 @@ class Stranger {
   }
 }
 
-/** Groups that rest, and somebody who would like to disturb them. */
+/** Quiescent groups and a hostile peer. */
 async function atRest(names: readonly string[]): Promise<{ readonly hosts: Hosts; readonly stranger: Stranger }> {
   const hosts = new Hosts();
   await hosts.form(names);
@@ -103,7 +103,7 @@ async function atRest(names: readonly string[]): Promise<{ readonly hosts: Hosts
   return { hosts, stranger: await Stranger.among(hosts) };
 }
 
-/** Nothing that was said moved a term, a leader or a core, and all can still be written to. */
+/** Expects that no term, leader or core changed, and that all groups are still writable. */
 async function expectUnharmed(hosts: Hosts, names: readonly string[], disturb: () => Promise<void>): Promise<void> {
   const terms = (): readonly unknown[] =>
     names.map((name) => [1, 2, 3].map((n) => hosts.seat(n, name).consensus.status()).map((s) => [s.term, s.leader]));
@@ -117,12 +117,12 @@ async function expectUnharmed(hosts: Hosts, names: readonly string[], disturb: (
 }
 
 describe("the frame of a host", () => {
-  test("comes back as it was written", () => {
+  test("round-trips", () => {
     expect(decodeHostFrame(encodeHostFrame(whole))).toEqual(whole);
     expect(decodeHostFrame(encodeHostFrame({ word: undefined, frames: [] }))).toEqual({ word: undefined, frames: [] });
   });
 
-  test("is refused where it is damaged, or reads as a frame: nothing else comes of any bytes", () => {
+  test("with arbitrary damage is either refused or decodes as a frame", () => {
     const sound = encodeHostFrame(whole);
     const flip = fc.record({ at: fc.nat(sound.length - 1), mask: fc.integer({ min: 1, max: 255 }) });
     const bytes = fc.oneof(
@@ -210,7 +210,7 @@ describe("a set of claims", () => {
     expect(own.changes().map(({ claim }) => claim?.term)).toEqual([2]);
   });
 
-  test("takes no more than its bound, and goes on with what it has", () => {
+  test("stays within its limit and keeps working", () => {
     const own = new OwnClaims();
     const groupId = none;
     for (let at = 0; at < maxClaims; at += 1) own.add(`${at}`, { groupId, term: 1, toStore: strangeStore });
@@ -218,7 +218,7 @@ describe("a set of claims", () => {
     expect(own.size).toBe(maxClaims);
     own.remove("0");
     expect(own.add("one more", { groupId, term: 1, toStore: strangeStore })).toBe(true);
-    // However often claims come and go, what has to be told is no more than the set.
+    // However often claims change, the pending update is no larger than the set.
     for (let turn = 2; turn < 4; turn += 1)
       for (let at = 1; at < maxClaims; at += 1) own.add(`${at}`, { groupId, term: turn, toStore: strangeStore });
     expect(own.changes().length).toBeLessThanOrEqual(maxClaims + 1);
@@ -236,7 +236,7 @@ describe("a set of claims", () => {
   });
 });
 
-describe("a stranger among hosts", () => {
+describe("a hostile host", () => {
   test("sends a malformed frame: it is counted and wakes no group", async () => {
     const names = namesOf(3);
     const { hosts, stranger } = await atRest(names);
@@ -272,7 +272,7 @@ describe("a stranger among hosts", () => {
     await hosts.stop();
   });
 
-  test("claims more than the bound in parts: what is beyond is counted, and not held", async () => {
+  test("exceeds the claim limit across parts: the excess is counted and dropped", async () => {
     const { hosts, stranger } = await atRest(["one"]);
     const many = Array.from({ length: maxClaims }, (_, at) => claimOf(`n${at}`, 1));
     await stranger.say(wordOf(beatOf(1, 1, 0, many)));
@@ -281,7 +281,7 @@ describe("a stranger among hosts", () => {
     expect(hosts.site(1).metrics.of("revoada_raft_claims_refused_total:bound")).toBeGreaterThan(0);
     expect(Math.max(...stranger.answers.map(({ version }) => version))).toBe(1);
     expect(stranger.answers.at(-1)?.refused.length).toBe(maxClaims);
-    // With a set that fits it is heard again.
+    // A set within the limit is accepted again.
     await stranger.say(wordOf(beatOf(3, 3, 0, [claimOf("few", 1)])));
     expect(stranger.answers.at(-1)).toMatchObject({ version: 3, refused: [groupKey(groupIdOf("few"))] });
     await stranger.leave();
@@ -299,7 +299,7 @@ describe("a stranger among hosts", () => {
     await hosts.stop();
   });
 
-  test("answers beats that were never sent, of lives that never were: no claim counts as taken for it", async () => {
+  test("answers unsent beats of unknown epochs: no claim counts as accepted", async () => {
     const names = namesOf(2);
     const { hosts, stranger } = await atRest(names);
     await expectUnharmed(hosts, names, async () => {
@@ -339,7 +339,7 @@ describe("a stranger among hosts", () => {
     await hosts.stop();
   });
 
-  test("falls silent after its claims: hosts forget it, and speak to it no more", async () => {
+  test("falls silent after its claims: hosts forget it and stop sending to it", async () => {
     const { hosts, stranger } = await atRest(["one"]);
     await stranger.say(wordOf(beatOf(1, 1, 0, [claimOf("one", 1)])));
     await hosts.clock.advanceAsync(30 * T);
@@ -350,7 +350,7 @@ describe("a stranger among hosts", () => {
     await hosts.stop();
   });
 
-  test("sends messages of groups in which it has no part, for all groups in one frame: no leader falls", async () => {
+  test("sends one frame with messages for groups that it is not in: no leader is deposed", async () => {
     const names = namesOf(3);
     const { hosts, stranger } = await atRest(names);
     const term = Math.max(...names.map((name) => hosts.seat(1, name).consensus.status().term));

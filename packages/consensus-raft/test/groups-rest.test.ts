@@ -21,7 +21,7 @@ async function formSpread(names: readonly string[]): Promise<Hosts> {
   return hosts;
 }
 
-/** Long enough for everything to come to rest, and a while beyond, in which no core is asked for anything. */
+/** Waits until all groups quiesce, then expects no core activity for a while. */
 async function expectRest(hosts: Hosts, names: readonly string[]): Promise<void> {
   await hosts.clock.advanceAsync(10 * T);
   const before = hosts.ticksOf(names);
@@ -67,7 +67,7 @@ test("a hundred idle groups, led by three hosts, send at most twice the frames o
   await hosts.stop();
 }, 60_000);
 
-test("a proposal wakes a group that isQuiescent, wherever it is made, and the group rests again", async () => {
+test("a proposal on any replica wakes a quiescent group, which then quiesces again", async () => {
   const names = namesOf(6);
   const hosts = await formSpread(names);
   await expectRest(hosts, names);
@@ -80,7 +80,7 @@ test("a proposal wakes a group that isQuiescent, wherever it is made, and the gr
   await hosts.stop();
 });
 
-test("a read is linearizable on a group that rests", async () => {
+test("a read on a quiescent group is linearizable", async () => {
   const names = namesOf(3);
   const hosts = await formSpread(names);
   await hosts.run(hosts.seat(1, "group-0").consensus.propose("written"));
@@ -93,7 +93,7 @@ test("a read is linearizable on a group that rests", async () => {
   await hosts.stop();
 });
 
-test("the host of resting leaders is killed: every group elects another within bounds, and none goes on electing", async () => {
+test("killing the host of quiescent leaders gives every group a stable new leader in time", async () => {
   const names = namesOf(60);
   const hosts = await formSpread(names);
   await expectRest(hosts, names);
@@ -111,12 +111,12 @@ test("the host of resting leaders is killed: every group elects another within b
     if (!led.includes(name)) expect(afterwards[at]).toBe(terms[at]);
   });
   await hosts.run(Promise.all(names.map((name) => hosts.seat(1, name).consensus.propose("on"))));
-  // The dead one is not waited for: those that are left come to rest without it.
+  // The survivors quiesce without waiting for the dead host.
   await expectRest(hosts, names);
   await hosts.stop();
 });
 
-test("a host that was away while its groups rested and were written to catches up after its restart", async () => {
+test("a restarted host catches up on writes to its quiescent groups", async () => {
   const names = namesOf(9);
   const hosts = await formSpread(names);
   await expectRest(hosts, names);
@@ -149,7 +149,7 @@ for (const [from, to] of [
   [1, 2],
   [2, 1],
 ] as const) {
-  test(`with nothing passing from host ${from} to host ${to}, resting groups go on, and rest once all passes again`, async () => {
+  test(`quiescent groups survive a cut from host ${from} to host ${to}, and quiesce again after it heals`, async () => {
     const names = namesOf(9);
     const hosts = await formSpread(names);
     await expectRest(hosts, names);
@@ -167,7 +167,7 @@ for (const [from, to] of [
   });
 }
 
-test("a leader that rests and is cut off steps down, and its followers elect another", async () => {
+test("a partitioned quiescent leader steps down, and its followers elect another", async () => {
   const names = namesOf(3);
   const hosts = await formSpread(names);
   await expectRest(hosts, names);
@@ -188,7 +188,7 @@ test("beats are accepted again after only one of two hosts forgot the other", as
   await hosts.clock.advanceAsync(minuteMs);
   await expectRest(hosts, names);
   hosts.network.partition([nodeId(1)], [nodeId(3)]);
-  // With nothing left to claim towards it, host 1 forgets host 3, which goes on claiming.
+  // Host 1 has no claims left for host 3 and forgets it, while host 3 keeps claiming.
   await hosts.run(hosts.seat(1, "one").consensus.transferLeadership(nodeId(2)));
   await hosts.clock.advanceAsync(30 * T);
   hosts.network.heal();
@@ -198,7 +198,7 @@ test("beats are accepted again after only one of two hosts forgot the other", as
   await hosts.stop();
 });
 
-test("every second frame between hosts is lost: resting groups keep their leaders", async () => {
+test("quiescent groups keep their leaders when every second frame is lost", async () => {
   const names = namesOf(9);
   const hosts = await formSpread(names);
   await expectRest(hosts, names);
@@ -215,7 +215,7 @@ test("every second frame between hosts is lost: resting groups keep their leader
   await hosts.stop();
 });
 
-test("a group that is gone from one host goes on awake on the others, beside groups that rest", async () => {
+test("a group removed from one host stays awake on the others, while other groups quiesce", async () => {
   const names = namesOf(4);
   const hosts = await formSpread(names);
   await expectRest(hosts, names);
@@ -232,7 +232,7 @@ test("a group that is gone from one host goes on awake on the others, beside gro
   await hosts.stop();
 });
 
-test("a stalled host finds its groups as they are, or gives them up, and all rest again", async () => {
+test("a stalled host keeps or gives up its groups, and all quiesce again", async () => {
   const names = namesOf(9);
   const hosts = await formSpread(names);
   for (const stallMs of [0.7 * T, 5 * T]) {

@@ -20,13 +20,13 @@ test("groups of one host keep their logs apart, and each commits on all of its r
   await hosts.stop();
 });
 
-test("what many groups say to one peer in one turn leaves in one frame", async () => {
+test("messages of many groups to one peer in one turn share a frame", async () => {
   const hosts = new Hosts();
   const names = namesOf(20);
   await hosts.form(names);
   await hosts.clock.advanceAsync(3 * T);
   const before = hosts.site(1).metrics.of("revoada_raft_host_frames_total");
-  // Twenty proposals in one turn: twenty appends to each of two peers, and twenty commits told to them.
+  // Twenty proposals in one turn: twenty appends and twenty commit notices for each of two peers.
   await hosts.run(Promise.all(names.map((name) => hosts.seat(1, name).consensus.propose("x"))));
   const sent = hosts.site(1).metrics.of("revoada_raft_host_frames_total") - before;
   expect(sent).toBeGreaterThanOrEqual(2);
@@ -34,7 +34,7 @@ test("what many groups say to one peer in one turn leaves in one frame", async (
   await hosts.stop();
 });
 
-test("a group is there once: a second one of its id is refused, and may be made once the first is shut down", async () => {
+test("a duplicate group id is refused until the first group is shut down", async () => {
   const hosts = new Hosts();
   await hosts.form(["one"]);
   const { host } = hosts.site(1);

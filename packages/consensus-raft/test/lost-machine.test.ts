@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { ListMachine, World, type Member, type MemberOptions } from "./support/replicas.ts";
 
-/** Replicas whose machines are durable, so that their logs are cut below what those have flushed. */
+/** Replicas with durable machines, so that logs are compacted up to the flushed index. */
 const options = (): MemberOptions => ({
   machine: new ListMachine(true),
   snapshotIntervalEntries: 20,

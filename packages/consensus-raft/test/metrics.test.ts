@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { Metrics } from "@revoada/fabric";
 import { nodeId, T, World, type MemberOptions } from "./support/replicas.ts";
 
-/** The last value of each gauge, the sum of each counter, how often each histogram was told something. */
+/** The last value of each gauge, the sum of each counter, and the observation count of each histogram. */
 class Seen implements Metrics {
   readonly values = new Map<string, number>();
 
@@ -29,7 +29,7 @@ function watched(): { readonly seen: readonly Seen[]; readonly options: (n: numb
   return { seen, options: (n) => ({ metrics: seen[n]! }) };
 }
 
-test("gauges follow what they show, on the leader and on a follower that is never due for a tick", async () => {
+test("gauges stay current on the leader and on a follower that never ticks", async () => {
   const world = new World();
   const { seen, options } = watched();
   const one = await world.form([1, 2, 3], options);
@@ -51,7 +51,7 @@ test("gauges follow what they show, on the leader and on a follower that is neve
   await world.stop();
 });
 
-test("what waits and what is not committed shows while it is so, and no longer", async () => {
+test("pending and uncommitted work is reported only while it lasts", async () => {
   const world = new World();
   const { seen, options } = watched();
   const one = await world.form([1, 2, 3], options);

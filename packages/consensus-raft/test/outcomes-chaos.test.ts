@@ -22,7 +22,7 @@ const call: fc.Arbitrary<Call> = fc.record({
 const event: fc.Arbitrary<Mishap | Call> = fc.oneof(mishap, call);
 const events = fc.array(event, { minLength: 30, maxLength: 60 });
 
-test("whatever happens, a refused command is in no log, an acknowledged one is applied once, and every call ends", async () => {
+test("under any faults, a refused command is in no log, an acknowledged one is applied once, and every call ends", async () => {
   const seen = new Map<string, number>();
   await fc.assert(
     fc.asyncProperty(events, async (steps) => {
@@ -45,7 +45,7 @@ test("whatever happens, a refused command is in no log, an acknowledged one is a
           () => (outcome.code = "committed"),
           (error: unknown) => (outcome.code = isFabricError(error) ? error.code : "ABORTED"),
         );
-        // Those whose process was killed hear nothing more, which is the one way to hear nothing.
+        // Only callers whose process was killed may get no response.
         member.host.schedule(100 * T, () => expect(outcome.code).toBeDefined());
       }
       world.network.heal();
@@ -67,7 +67,7 @@ test("whatever happens, a refused command is in no log, an acknowledged one is a
     expect([outcome, (seen.get(outcome) ?? 0) > 0]).toEqual([outcome, true]);
 });
 
-test("whatever happens, every command of a session whose client lives on is applied exactly once", async () => {
+test("under any faults, every session command of a surviving client is applied exactly once", async () => {
   let unknown = 0;
   let resolved = 0;
   await fc.assert(
@@ -80,7 +80,7 @@ test("whatever happens, every command of a session whose client lives on is appl
         limits: { trailingEntries: 2, proposalTimeoutMs: 4 * T },
       });
       await trouble.form();
-      // The clients are nodes of their own, which nothing happens to but what happens to their leaders.
+      // The clients run on separate nodes, so only faults of their leaders affect them.
       const clients = await Promise.all(
         [4, 5].map((n) => world.start(n, { sessions: limits, hintLeader: () => world.leader()?.id ?? nodeId(1) })),
       );
@@ -96,7 +96,7 @@ test("whatever happens, every command of a session whose client lives on is appl
         const text = `command ${at}`;
         const session = sessions[at % 2]!;
         results.push(session.propose(text, { timeoutMs: 1000 * T }).then(({ result }) => ({ text, result })));
-        // What would have been told to somebody without a session.
+        // The outcome that a caller without a session would have seen.
         void world
           .member(step.n)
           .consensus.propose(`plain ${at}`, { timeoutMs: 4 * T })

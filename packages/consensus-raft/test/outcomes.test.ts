@@ -9,7 +9,7 @@ import { ListMachine, nodeId, T, textCodec, World, type Member, type MemberOptio
 
 const noGroup = new Uint8Array(0);
 
-/** What a proposal came to: "committed", a code, or what its caller gave as the reason. */
+/** A proposal's outcome: "committed", an error code, or the caller's abort reason. */
 function outcomeOf(promise: Promise<unknown>): Promise<string> {
   return promise.then(
     () => "committed",
@@ -26,7 +26,7 @@ function waiting(
   return outcomeOf(log.propose(command, options));
 }
 
-/** Somebody who is taken for the leader and answers as he likes. */
+/** A fake leader that gives arbitrary responses. */
 async function impostor(world: World, answer: (payload: Uint8Array) => Promise<Uint8Array>): Promise<NodeId> {
   const id = nodeId(9);
   const transport: Transport = world.network.transport(id, { clock: world.clock.host("impostor") });
@@ -442,13 +442,13 @@ const ways: Readonly<Record<string, Readonly<Record<string, () => Promise<string
 
 for (const [outcome, cases] of Object.entries(ways)) {
   for (const [when, run] of Object.entries(cases)) {
-    test(`a proposal comes to ${outcome} ${when}`, async () => {
+    test(`a proposal ends as ${outcome} ${when}`, async () => {
       expect(await run()).toBe(outcome);
     });
   }
 }
 
-test("twenty thousand callers of one signal that give up at once cost no look through all the others", async () => {
+test("aborting 20,000 callers with one signal needs no scan per caller", async () => {
   const world = new World();
   const one = await leaderless(world, { limits: { maxWaitingProposals: 20_000 } });
   const controller = new AbortController();
@@ -462,7 +462,7 @@ test("twenty thousand callers of one signal that give up at once cost no look th
   await world.stop();
 });
 
-test("what was appended and then overtaken, by another's entries or by a snapshot, is of unknown outcome at once", async () => {
+test("an appended command superseded by other entries or a snapshot has an unknown outcome immediately", async () => {
   const clock = virtualClock();
   const offers: number[] = [];
   const proposals = new Proposals<string>({
@@ -485,7 +485,8 @@ test("what was appended and then overtaken, by another's entries or by a snapsho
   const first = propose();
   proposals.flush();
   proposals.onProposed({ type: "proposed", id: offers[0]!, firstIndex: 5, term: 1, count: 1 });
-  // It led again without having noticed that its entry at 5 went: only its new entry there may tell anything from now on.
+  // It leads again without having noticed that its entry at 5 was overwritten. Only the new entry there may settle a
+  // proposal.
   const second = propose();
   proposals.flush();
   proposals.onProposed({ type: "proposed", id: offers[1]!, firstIndex: 5, term: 3, count: 1 });

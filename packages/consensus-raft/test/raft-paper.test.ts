@@ -1,4 +1,4 @@
-/** What the Raft paper says, section by section; the names are those of etcd's `raft_paper_test.go`. */
+/** The Raft paper, section by section. Test names follow etcd's `raft_paper_test.go`. */
 import { describe, expect, test } from "vitest";
 import type { CoreRole, Message, MessageBody } from "../src/core/types.ts";
 import { configurationOf } from "../src/core/configuration.ts";
@@ -95,7 +95,7 @@ const anyMessages: readonly MessageBody[] = [
   refusal,
   { type: "timeout-now" },
 ];
-/** Only who leads sends these. */
+/** Messages that only a leader sends. */
 const leadersMessages = ["append", "heartbeat"];
 
 describe("§5.1 terms", () => {
@@ -112,7 +112,7 @@ describe("§5.1 terms", () => {
     });
   }
 
-  test("TestRejectStaleTermMessage: a message of an earlier term changes nothing, and who leads or asks is told of the later one", () => {
+  test("TestRejectStaleTermMessage: a stale message changes nothing, and a stale leader or candidate learns the current term", () => {
     for (const make of [
       () => node({ term: 2 }),
       () => makeCandidate(node({ term: 1 })),
@@ -272,7 +272,7 @@ describe("§5.3 replication", () => {
     for (const message of appends) expect(message.entries.map((each) => [each.index, each.term])).toEqual([[2, 1]]);
   });
 
-  test("TestLeaderCommitEntry: an entry that a majority holds is committed, applied, and followers are told", () => {
+  test("TestLeaderCommitEntry: an entry on a majority is committed, applied, and announced to followers", () => {
     const one = makeSettledLeader(node());
     propose(one, "some data");
     one.takeSent();
@@ -327,18 +327,18 @@ describe("§5.3 replication", () => {
     [[entry(1, 1, "a"), entry(2, 1, "b")], 2],
     [[entry(1, 1, "b"), entry(2, 1, "a")], 2],
     [[entry(1, 1, "a"), entry(2, 1, "b")], 1],
-  ])("TestFollowerCommitEntry: a follower applies what the leader says is committed", (entries, commit) => {
+  ])("TestFollowerCommitEntry: a follower applies entries up to the leader's commit index", (entries, commit) => {
     const one = node({ term: 1 });
     one.receive(2, 1, append(0, 0, commit, entries));
     expect(one.core.commitIndex).toBe(commit);
     expect(one.applied).toEqual(entries.slice(0, commit));
-    // A commit index beyond what was sent says nothing about what else is here.
+    // A commit index beyond the sent entries does not cover other local entries.
     const behind = node({ term: 1, entries });
     behind.receive(2, 1, append(0, 0, 99, entries.slice(0, 1)));
     expect(behind.core.commitIndex).toBe(1);
   });
 
-  // What is committed agrees anyway, so it is said of the entry before it.
+  // Committed entries always match, so this refers to the preceding entry.
   test.each([
     [0, 0, true, 1, 0, 0],
     [1, 1, true, 1, 0, 0],
@@ -348,7 +348,7 @@ describe("§5.3 replication", () => {
     [3, 3, false, 3, 2, 2],
     [3, 1, false, 3, 1, 1],
   ] as const)(
-    "TestFollowerCheckMsgApp: what follows (%i, term %i) is taken: %s; index %i, may agree at (%i, term %i)",
+    "TestFollowerCheckMsgApp: an append after (%i, term %i) is accepted: %s; index %i, hint (%i, term %i)",
     (prevIndex, prevTerm, accepted, index, hintIndex, hintTerm) => {
       const one = node({ entries: [entry(1, 1), entry(2, 2)], term: 3, commitIndex: 1 });
       one.receive(2, 3, append(prevIndex, prevTerm, 0));
@@ -376,7 +376,7 @@ describe("§5.3 replication", () => {
     ],
     [0, 0, [[1, 1]], ["1/1", "2/2"], []],
     [0, 0, [[1, 3]], ["1/3"], [[1, 3]]],
-  ] as const)("TestFollowerAppendEntries: behind (%i, %i) come %j", (prevIndex, prevTerm, sent, log, written) => {
+  ] as const)("TestFollowerAppendEntries: after (%i, %i), appends %j", (prevIndex, prevTerm, sent, log, written) => {
     const one = node({ entries: [entry(1, 1), entry(2, 2)], term: 2 });
     one.receive(
       2,
@@ -427,7 +427,7 @@ describe("§5.4 safety", () => {
   test.each([
     [[entry(1, 1)], 2],
     [[entry(1, 1), entry(2, 2)], 3],
-  ])("TestVoteRequest: a request says where the candidate's log ends", (entries, term) => {
+  ])("TestVoteRequest: a request carries the candidate's last log position", (entries, term) => {
     const one = node({ entries, term: term - 1 });
     makeCandidate(one);
     const requests = ofType(one.takeSent(), "vote-request").filter((message) => !message.pre);

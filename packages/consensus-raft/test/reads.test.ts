@@ -24,7 +24,7 @@ async function formLeased(): Promise<{ readonly world: World; readonly one: Memb
   return { world, one };
 }
 
-test("a read that a sole voter is asked before its first entry is durable is answered once that is", async () => {
+test("a sole voter answers an early read once its first entry is durable", async () => {
   const world = new World();
   const disk = memoryDisk({
     name: "slow",
@@ -42,7 +42,7 @@ test("a read that a sole voter is asked before its first entry is durable is ans
   await world.stop();
 });
 
-test("a read by lease takes no round, on the leader; on a follower only the way there and back", async () => {
+test("a lease read needs no round on the leader, and one round trip on a follower", async () => {
   const { world, one } = await formLeased();
   expect(await readMs(world, one)).toBe(0);
   expect(await readMs(world, world.member(2))).toBe(2);
@@ -55,7 +55,7 @@ test("a read by lease takes no round, on the leader; on a follower only the way 
   await plain.stop();
 });
 
-test("a leader that stood still asks a quorum before it answers, and one that was replaced meanwhile answers what its successor has", async () => {
+test("a stalled leader confirms its quorum before a read, and returns its successor's data if deposed", async () => {
   const { world, one } = await formLeased();
   one.host.stall(10 * T);
   const next = await world.newLeader(one);
@@ -75,7 +75,7 @@ test("a jump of the wall clock against the monotonic one voids the lease, in eit
   await world.stop();
 });
 
-test("a leader that is cut off answers nothing by lease once another may lead", async () => {
+test("a partitioned leader serves no lease reads once another may lead", async () => {
   const { world, one } = await formLeased();
   world.network.partition([one.id], [world.member(2).id, world.member(3).id]);
   const next = await world.newLeader(one);
@@ -96,7 +96,7 @@ test("voters that were all restarted elect a leader that serves reads by lease a
   await world.stop();
 });
 
-test("a margin that leaves nothing of the lease, or none at all, is refused", () => {
+test("a margin that is zero or consumes the whole lease is refused", () => {
   const world = new World();
   const id = "1".repeat(64) as NodeId;
   for (const leaseMarginMs of [0, -1, T, Number.NaN]) {
@@ -115,7 +115,7 @@ test("a margin that leaves nothing of the lease, or none at all, is refused", ()
   }
 });
 
-test("clocks that part in small steps are found out, those that drift as clocks do are not", () => {
+test("clocks that diverge in small steps are detected, and normal drift is tolerated", () => {
   const world = new World();
   const { clock } = world;
   const host = clock.host("suspended");

@@ -1,4 +1,4 @@
-/** Scenarios as data: what each is about stands in its file, under the name that etcd gave it. */
+/** Data-driven scenarios. Each file has etcd's name for it and describes its purpose. */
 import { describe, expect, test } from "vitest";
 import { scenario } from "./scenarios/commands.ts";
 import { answered, dataFiles, parseBlocks, testDataFiles } from "./support/data-driven.ts";
@@ -37,11 +37,11 @@ const names = [
 describe("scenarios", () => {
   testDataFiles("scenarios", scenario);
 
-  test("all that etcd has are there", () => {
+  test("all of etcd's scenarios are present", () => {
     expect(dataFiles("scenarios")).toEqual(expect.arrayContaining(names));
   });
 
-  test("one that promises what does not happen differs from what does", () => {
+  test("a scenario with a wrong expectation differs from the actual output", () => {
     const promise = "nodes 1\ncampaign 1\nstatus 1\n----\n1: follower in term 0\n";
     const actual = answered(promise, scenario());
     expect(actual).not.toBe(promise);

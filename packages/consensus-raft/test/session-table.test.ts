@@ -70,7 +70,7 @@ class CountingMachine implements StateMachine<string, string> {
   }
 }
 
-/** What the table is meant to be, one entry at a time and without a thought for cost. */
+/** A naive reference model of the table. */
 class Model {
   limits: SessionLimits = defaultSessionLimits;
   sessions: {
@@ -208,7 +208,7 @@ function entriesOf(
   });
 }
 
-test("whatever is proposed and however it is cut into steps, the table does what its model does, and is equal everywhere", async () => {
+test("the table matches its model on every replica, for any proposals and batching", async () => {
   const seen = new Set<string>();
   await fc.assert(
     fc.asyncProperty(
@@ -249,11 +249,11 @@ test("whatever is proposed and however it is cut into steps, the table does what
     ),
     { seed: 3, numRuns: 300 },
   );
-  // Every kind of answer was met, or the property would say little.
+  // Every kind of answer must have occurred, or the property is vacuous.
   expect([...seen].toSorted()).toEqual(["done", "expired", "not-kept", "repeat", "stale", "window"]);
 });
 
-test("a snapshot shows the moment at which it was taken, whatever is applied before it is read", async () => {
+test("a snapshot is unaffected by entries applied before it is read", async () => {
   const machine = new SessionMachine(new CountingMachine(), textCodec, watch);
   const at = (index: number): { kind: "command"; index: LogIndex; term: Term } => ({
     kind: "command",
@@ -313,7 +313,7 @@ test("damaged tables are refused with a code and leave the machine as it was", a
   expect(refused).toBeGreaterThan(tableBytes);
 });
 
-test("envelopes come back as they were, and what is none is refused with a code", () => {
+test("envelopes round-trip, and malformed ones are refused with a code", () => {
   const bytes = fc.uint8Array({ maxLength: 40 });
   const counter = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER - 1 });
   fc.assert(

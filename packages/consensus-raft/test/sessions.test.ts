@@ -18,7 +18,7 @@ async function opened(world: World, member: Member): Promise<Session<string, str
   return world.run(log(member).openSession({ timeoutMs: 20_000 }));
 }
 
-/** Sends bytes to `to` as another replica would, so that a test may say everything twice. */
+/** Forwards bytes to `to` like another replica, so that a test can send duplicates. */
 async function forwardTo(world: World, from: Member, to: Member, payload: Uint8Array): Promise<ForwardedOutcome> {
   const request = encodeForward(noGroup, { type: "propose", timeoutMs: 5000, commands: [payload] });
   const answer = await world.run(from.transport.request(to.id, forwardProtocol, request));
@@ -60,7 +60,7 @@ for (const [kind, machine] of [
   ["in memory", () => new ListMachine()],
   ["that is durable", () => new AnnexListMachine()],
 ] as const) {
-  test(`with a machine ${kind}, all are killed and started again, and still know what was applied`, async () => {
+  test(`with a machine ${kind}, sessions survive a crash of all replicas`, async () => {
     const world = new World();
     const machines = new Map([1, 2, 3].map((n) => [n, machine()]));
     const options = (n: number): MemberOptions => ({
@@ -87,7 +87,7 @@ for (const [kind, machine] of [
     await world.stop();
   });
 
-  test(`with a machine ${kind}, a follower that was sent a snapshot leads, and answers a repeat as the one before it`, async () => {
+  test(`with a machine ${kind}, a leader restored from a snapshot answers a retry like its predecessor`, async () => {
     const world = new World();
     const options = (): MemberOptions => ({
       sessions: {},
@@ -144,7 +144,7 @@ test("the least recently used session expires at the limit and its client gets a
   await world.stop();
 });
 
-test("a session that is closed leaves its place to others, and takes no more commands", async () => {
+test("a closed session frees its slot and refuses commands", async () => {
   const world = new World();
   const one = await world.form([1], () => ({ sessions: { maxSessions: 2 } }));
   const [first, second] = [await opened(world, one), await opened(world, one)];
@@ -157,7 +157,7 @@ test("a session that is closed leaves its place to others, and takes no more com
   await world.stop();
 });
 
-test("a close waits for what is under way no longer than its own time, or until its caller gives up", async () => {
+test("close waits for pending commands until its timeout or an abort", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3], () => ({ sessions: {} }));
   const [first, second] = [await opened(world, world.member(2)), await opened(world, world.member(2))];
@@ -178,7 +178,7 @@ test("a close waits for what is under way no longer than its own time, or until 
   await world.stop();
 });
 
-test("more commands than the window holds wait for their turn, and those that wait too long were never sent", async () => {
+test("commands beyond the window are queued, and time out without being sent", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3], () => ({ sessions: { maxInFlight: 3 } }));
   const session = await opened(world, world.member(2));
@@ -198,7 +198,7 @@ test("more commands than the window holds wait for their turn, and those that wa
   await world.stop();
 });
 
-test("a session whose time is over says that the outcome is unknown only where something may have been appended", async () => {
+test("a session timeout reports an unknown outcome only if the command may have been appended", async () => {
   const world = new World();
   const one = await world.form([1, 2, 3], () => withSessions);
   const session = await opened(world, one);

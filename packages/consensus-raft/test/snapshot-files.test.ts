@@ -4,7 +4,7 @@ import { ListMachine, nodeId, World } from "./support/replicas.ts";
 
 const options = { snapshotIntervalEntries: 10, limits: { trailingEntries: 12, snapshotChunkBytes: 64 } } as const;
 
-/** One voter whose machine lives in memory, after `commands` commands and what they made it save; it was killed. */
+/** A single voter with an in-memory machine, killed after `commands` commands and the resulting snapshots. */
 async function saved(
   world: World,
   commands: number,
@@ -15,7 +15,7 @@ async function saved(
   for (let at = 0; at < commands; at += 1) await world.run(one.consensus.propose(`command-${at}`));
   await world.clock.advanceAsync(1000);
   const names = await one.disk.list("snapshots");
-  // What was removed a moment ago may be there again.
+  // Recently removed files may reappear.
   const { disk } = world.kill(1);
   return { disk, names };
 }
@@ -29,7 +29,7 @@ test("the two newest snapshots are kept, and nothing unfinished", async () => {
   await world.stop();
 });
 
-test("a newest snapshot that fails its check gives way to the one before, where the log leads on from it", async () => {
+test("a corrupt newest snapshot falls back to the previous one if the log continues from it", async () => {
   const world = new World();
   const { disk, names } = await saved(world, 60);
   disk.corrupt(`snapshots/${names.at(-1)!}`, 200);
@@ -40,7 +40,7 @@ test("a newest snapshot that fails its check gives way to the one before, where 
   await world.stop();
 });
 
-test("where the log does not lead on from an older one, the start is refused with the name of the file", async () => {
+test("the start fails with the file name if the log does not continue from an older snapshot", async () => {
   const world = new World();
   const { disk, names } = await saved(world, 60, 0);
   const newest = `snapshots/${names.at(-1)!}`;
@@ -85,7 +85,7 @@ test("a process that dies at any step of saving a snapshot has everything that i
   for (const image of images) await expectWhole(image.disk, new ListMachine(), image.acknowledged);
 }, 60_000);
 
-/** One voter that is told to end right before the `last`-th of its disk's steps; what its disk holds then, and how many steps there were. */
+/** Stops a single voter just before disk operation `last`. Returns its disk and the number of operations. */
 async function endedAt(
   last: number,
 ): Promise<{ readonly disk: MemoryDisk; readonly steps: number; readonly acknowledged: number }> {
@@ -116,7 +116,7 @@ async function endedAt(
   return { disk, steps, acknowledged };
 }
 
-test("a process that ends in order at any step of saving a snapshot finds everything again", async () => {
+test("a clean shutdown at any step of saving a snapshot loses nothing", async () => {
   const { steps } = await endedAt(Infinity);
   expect(steps).toBeGreaterThan(50);
   for (let last = 1; last <= steps; last += 1) {
@@ -125,7 +125,7 @@ test("a process that ends in order at any step of saving a snapshot finds everyt
   }
 }, 60_000);
 
-/** Starts from what a crash left, alone, and looks for the first `acknowledged` commands. */
+/** Restarts alone from a crash image and expects the first `acknowledged` commands. */
 async function expectWhole(disk: MemoryDisk, machine: ListMachine, acknowledged: number): Promise<void> {
   const world = new World();
   const back = await world.start(1, { ...options, disk, machine });

@@ -19,7 +19,7 @@ const liarStore = "ab".repeat(16) as StoreId;
 
 type Begin = Extract<SnapshotRequest, { readonly step: "begin" }>;
 
-/** A peer that speaks the protocol of transfers and nothing else, to a replica that never heard of anybody. */
+/** A peer that speaks only the snapshot protocol, to a replica that has had no other contact. */
 class Liar {
   readonly world: World;
   readonly victim: Member;
@@ -66,7 +66,7 @@ class Liar {
     return this.#transport.request(this.victim.id, snapshotProtocol, payload);
   }
 
-  /** What a request is answered with, or the code of its refusal. */
+  /** Returns a request's response or error code. */
   async ask(request: SnapshotRequest, group: Uint8Array = noGroup): Promise<SnapshotAnswer | string> {
     try {
       return decodeAnswer(noGroup, await this.world.run(this.send(encodeRequest(group, request))));
@@ -110,7 +110,7 @@ test("requests for another group, store or sender, or for an unknown transfer, a
   const other = await Liar.before(liar.world, liar.victim, 8);
   expect(await other.ask(other.begin())).toEqual(receiving(0));
   expect(await liar.ask(liar.chunk(0, 100))).toBe("RAFT_BAD_SNAPSHOT");
-  // Whoever is being served is not pushed aside by one of the same term.
+  // A sender of the same term does not displace the current one.
   expect(await liar.ask(liar.begin())).toBe("RAFT_BAD_SNAPSHOT");
   expect(await other.ask(other.chunk(0, 100))).toEqual(receiving(100));
   await liar.world.stop();
@@ -128,7 +128,7 @@ test.each<[string, Partial<Begin>, string]>([
   await liar.expectUnharmed();
 });
 
-test("offsets that were taken, or are a little ahead, change nothing; one far ahead ends the transfer and removes what came", async () => {
+test("duplicate or slightly early offsets are ignored, and one far ahead aborts and discards the transfer", async () => {
   const liar = await Liar.meet();
   await liar.ask(liar.begin());
   expect(await liar.ask(liar.chunk(0, 100))).toEqual(receiving(100));
@@ -141,7 +141,7 @@ test("offsets that were taken, or are a little ahead, change nothing; one far ah
   await liar.expectUnharmed();
 });
 
-test("a chunk whose sum is wrong is refused, and the right one is taken in its place", async () => {
+test("a chunk with a bad checksum is refused, and a correct resend is accepted", async () => {
   const liar = await Liar.meet();
   await liar.ask(liar.begin());
   expect(await liar.ask(liar.chunk(0, 100, { sum: 1 }))).toBe("RAFT_BAD_SNAPSHOT");
@@ -153,7 +153,7 @@ for (const [what, length] of [
   ["larger than was said", 101],
   ["without bytes", 0],
 ] as const) {
-  test(`a chunk that is ${what} ends the transfer and removes what came`, async () => {
+  test(`a chunk that is ${what} aborts and discards the transfer`, async () => {
     const liar = await Liar.meet();
     await liar.ask(liar.begin());
     await liar.ask(liar.chunk(0, 100));
@@ -170,7 +170,7 @@ test("nothing may follow a chunk that is shorter than the others", async () => {
   await liar.expectUnharmed();
 });
 
-test("more bytes than a snapshot may have end the transfer and remove what came", async () => {
+test("exceeding the snapshot size limit aborts and discards the transfer", async () => {
   const liar = await Liar.meet({ limits: { ...small.limits, maxSnapshotBytes: 250 } });
   await liar.ask(liar.begin());
   expect(await liar.ask(liar.chunk(0, 100))).toEqual(receiving(100));
@@ -184,7 +184,7 @@ for (const [what, end] of [
   ["another hash", () => ({ length: 100, digest: new Uint8Array(32).fill(7) })],
   ["half a hash", (digest: Uint8Array) => ({ length: 100, digest: digest.subarray(0, 16) })],
 ] as const) {
-  test(`an end that tells ${what} installs nothing and removes what came`, async () => {
+  test(`an end message with ${what} installs nothing and discards the transfer`, async () => {
     const liar = await Liar.meet();
     await liar.ask(liar.begin());
     await liar.ask(liar.chunk(0, 100));
@@ -208,7 +208,7 @@ test("a sender that opens one transfer after the other has one file, and a name 
   await liar.world.stop();
 });
 
-test("steps beyond those that may wait are refused at once", async () => {
+test("steps beyond the queue limit are refused immediately", async () => {
   let release = (): void => {};
   const held = new Promise<void>((resolve) => {
     release = resolve;
@@ -263,7 +263,7 @@ test("a leader rejects a snapshot of its own term and keeps leading", async () =
   await world.stop();
 });
 
-/** Answers the steps of transfers with what `lie` says, for as long as it says something. */
+/** Answers transfer steps with the results of `lie`, as long as it returns any. */
 function lying(lie: () => Uint8Array | undefined): (transport: Transport) => Transport {
   return (transport) =>
     new Proxy(transport, {

@@ -14,7 +14,7 @@ class KeptMachine extends WatchedMachine {
   }
 }
 
-/** What a process left behind that died. */
+/** The state left by a crashed process. */
 interface Remains {
   readonly step: string;
   readonly disk: MemoryDisk;
@@ -24,10 +24,10 @@ interface Remains {
 const commands = 40;
 
 /**
- * Each death has a world of its own: a store that went back to before what it has acknowledged would be another failure.
+ * Two voters compact their log, and a third node joins and crashes before disk operation `at`. Returns undefined if it
+ * finished first.
  *
- * Two voters that cut their log, and a third node that is taken in and dies when it is about to do step `at` with its disk. Undefined
- * where it came to its end before.
+ * Each crash gets a fresh world, because a store that lost acknowledged data would be a different failure.
  */
 async function dieAt(world: World, at: number, durable: boolean): Promise<Remains | undefined> {
   await runAhead(world, {}, 2, commands);
@@ -38,7 +38,7 @@ async function dieAt(world: World, at: number, durable: boolean): Promise<Remain
     name: "watched",
     random: seededRandom(`installing-${at}`),
     onOperation({ kind, path }) {
-      // Before that its store has no name yet, and nobody would know it again.
+      // Before that its store has no id, so it would not be recognized.
       if (!world.members.has(3) || remains !== undefined || kind === "read" || kind === "list") return;
       steps += 1;
       if (steps !== at) return;
@@ -53,7 +53,7 @@ async function dieAt(world: World, at: number, durable: boolean): Promise<Remain
   const next = (generation + 1) as typeof generation;
   await world.run(consensus.changeVoters({ voters, learners: [world.replica(3)], generation: next }));
   await world.until(() => remains !== undefined || machine.commands.length === commands);
-  // What is cut and removed afterwards belongs to it.
+  // The compaction and removals that follow are part of the install.
   await world.clock.advanceAsync(1000);
   return remains;
 }
@@ -72,7 +72,7 @@ for (const durable of [false, true]) {
       const back = await world.start(3, settings({ disk: remains.disk, machine: remains.machine }));
       states.add(back.machine.commands.length);
       expect(await remains.disk.list("snapshots")).not.toContain("incoming.tmp");
-      // Nobody is told: its leader finds out how far it is.
+      // The leader discovers its progress unaided.
       await world.until(() => back.machine.commands.length === commands, 10 * T);
       expect(back.machine.commands).toEqual(world.member(1).machine.commands);
       await world.stop();

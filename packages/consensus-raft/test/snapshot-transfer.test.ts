@@ -18,7 +18,7 @@ function diskThat(onChunk: (chunk: number) => void): MemoryDisk {
   });
 }
 
-/** Cuts node 3 off from everybody else, once, when the chunk of this number is about to be written. */
+/** Isolates node 3 once, just before this chunk is written. */
 function cutAt(world: World, chunk: number): { readonly disk: MemoryDisk; readonly isCut: () => boolean } {
   let cut = false;
   const disk = diskThat((number) => {
@@ -29,7 +29,7 @@ function cutAt(world: World, chunk: number): { readonly disk: MemoryDisk; readon
   return { disk, isCut: () => cut };
 }
 
-test("a transfer that was cut off goes on where it ended, over another connection and after timeouts", async () => {
+test("an interrupted transfer resumes at its offset, across connections and timeouts", async () => {
   const world = new World();
   const { leader, machine, counts } = await runAhead(world);
   const { disk, isCut } = cutAt(world, 8);
@@ -106,7 +106,7 @@ test("several followers share one snapshot, and no more of them are served at on
   await world.stop();
 });
 
-test("commands are applied while a snapshot of a moment before is streamed, and the log leads on from it", async () => {
+test("commands are applied while an earlier snapshot streams, and the log continues from it", async () => {
   const world = new World();
   const { leader, machine, counts } = await runAhead(world);
   const proposed: Promise<unknown>[] = [];
@@ -143,7 +143,7 @@ test("a slow install causes neither a second transfer nor an election", async ()
   await world.stop();
 });
 
-test("a full disk refuses the transfer, leaves nothing behind and is not asked all the time; room ends it", async () => {
+test("a transfer to a full disk is refused, cleaned up, and retried with backoff until there is room", async () => {
   const world = new World();
   const { machine, counts } = await runAhead(world);
   let full = true;
@@ -192,7 +192,7 @@ test("a leader that is cut off ends its transfer, the receiver drops it, and the
   await world.stop();
 });
 
-test("a machine that refuses a snapshot keeps what it had, and is asked again ever more seldom", async () => {
+test("a machine that refuses a snapshot keeps its state and is retried with backoff", async () => {
   const world = new World();
   const { machine, counts } = await runAhead(world);
   const choosy = new WatchedMachine(true);
@@ -229,7 +229,7 @@ test("a snapshot at the log's base has the founding configuration", async () => 
   await start(2);
   await world.until(() => world.leader() !== undefined);
   const leader = world.leader()!;
-  // With the entry that opens the term, they are ten.
+  // Ten, including the term's first entry.
   for (let at = 0; at < 9; at += 1) await world.run(leader.consensus.propose(`command-${at}`));
   // Long enough that the snapshot which was saved is not at hand any more.
   await world.clock.advanceAsync(10_000);

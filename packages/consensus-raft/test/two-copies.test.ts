@@ -53,7 +53,7 @@ describe("a copy of a voter that runs", () => {
     await write(world, leader, 5, 10);
     original.host.stall(60 * T);
     const copy = await world.start(3, { disk, port: copyPort });
-    // It lacks what the original had acknowledged, so it is refilled before it counts.
+    // It lacks entries that the original acknowledged, so it is refilled before it counts.
     await world.until(() => copy.consensus.status().withheld === "outdated");
     await write(world, leader, 10, 15);
     await world.until(() => copy.consensus.status().withheld === undefined);
@@ -93,11 +93,11 @@ describe("an old copy of a voter's directory that is put back", () => {
     await world.stop();
   });
 
-  test("is refilled by the leader, which remembers what the voter had acknowledged to it", async () => {
+  test("is refilled by the leader, which remembers the voter's acknowledged index", async () => {
     const world = new World();
     const leader = await world.form([1, 2, 3]);
     await write(world, leader, 0, 5);
-    // Taken while the voter runs: no later start tells the copy from the original.
+    // Copied while the voter runs, so no later start distinguishes it from the original.
     const old = copyOf(world.member(3));
     await write(world, leader, 5, 20);
     world.kill(3);
@@ -135,7 +135,7 @@ describe("an old copy of a voter's directory that is put back", () => {
     await write(world, leader, 0, 20);
     world.kill(3);
     const restored = await world.start(3, { disk: old });
-    // Its log is refilled by nobody while the frames that would do it are lost.
+    // Dropping these frames keeps its log from being refilled.
     world.network.shape(({ channel, to }) => ({ drop: channel === "consensus" && to === nodeId(3) }));
     await world.until(() => restored.consensus.status().withheld === "outdated");
     await world.clock.advanceAsync(1);

@@ -61,7 +61,7 @@ async function filesOf(disk: MemoryDisk): Promise<Files> {
   return files;
 }
 
-/** Where an entry stands, and what it is. */
+/** An entry and its location. */
 interface Place {
   readonly group: string;
   readonly index: number;
@@ -74,7 +74,7 @@ function mix(print: number, index: number, term: number): number {
   return (Math.imul(print, 31) + Math.imul(index, 7919) + term) | 0;
 }
 
-/** What is known of a log from when it was whole. */
+/** The contents of a log before the damage. */
 interface Known {
   readonly files: Files;
   /** By group: everything that was acknowledged, as text. */
@@ -87,7 +87,7 @@ interface Known {
 
 type Verdict = "ok" | "corrupt" | "refused";
 
-/** What a log amounts to, by group, with the entries that it would serve. */
+/** The recovered state of each group, with the entries that it would serve. */
 async function recoveredFrom(files: Files) {
   const survey = await surveySegments(diskOf(files), "wal");
   const found = linkSegments(survey);
@@ -95,8 +95,8 @@ async function recoveredFrom(files: Files) {
 }
 
 /**
- * Holds what a damaged log amounts to against what was written: a group that is not said to be damaged has all that it ever
- * acknowledged; one that is serves nothing but what was written where it is read, untouched by the damage.
+ * Compares a damaged log with the original. A group reported intact must hold all acknowledged data. A group reported
+ * damaged may serve only undamaged entries from their original location.
  */
 async function judge(
   known: Known,
@@ -268,7 +268,7 @@ describe.each([
       finalOf(changed(known.files, last.path, (bytes) => bytes.fill(0, from, last.end)));
     const [withoutBoth, withoutLast] = [await without(before.offset), await without(last.offset)];
     for (let cut = before.offset; cut <= last.end; cut++) {
-      // Only what looks like a write that never ended may be taken for one.
+      // Only damage that looks like a torn write may be treated as one.
       const final = cut === last.end ? known.final : cut >= last.offset ? withoutLast : withoutBoth;
       const zeroed = changed(known.files, last.path, (bytes) => bytes.fill(0, cut, last.end));
       counts[await judge({ ...known, final }, zeroed)]++;
@@ -281,8 +281,8 @@ describe.each([
     expect(counts.refused).toBe(0);
   });
 
-  test("with any of 10,000 bits flipped, a third of them in its tail, is repaired, refused or said to be corrupt", async () => {
-    // Most of it is compacted away: what is left is read ten thousand times.
+  test("with any of 10,000 bits flipped, a third of them in its tail, is repaired, refused or reported corrupt", async () => {
+    // Compact most of it, because the rest is read ten thousand times.
     const known = await make(960);
     const random = seededRandom("flips");
     const paths = [...known.files.keys()].toSorted();
@@ -379,7 +379,7 @@ describe.each([
   });
 });
 
-/** What a log amounts to, as {@link Known} has it. */
+/** A log's state in the form of {@link Known}. */
 async function finalOf(files: Files): Promise<Map<string, string>> {
   const final = new Map<string, string>();
   const recovery = await recoveredFrom(files);

@@ -58,7 +58,7 @@ class Neighbours {
     this.#ready = true;
   }
 
-  /** Each goes its own way; what becomes of it is looked at elsewhere. */
+  /** These writes run independently. Their outcome is checked elsewhere. */
   write(): void {
     this.#round++;
     for (const [place, store] of this.#stores.entries()) {
@@ -137,7 +137,7 @@ describe("the log of one group", () => {
   for (const { name, run } of logStoreContract(single)) test(name, run);
 });
 
-describe("a group among others, opened anew with the log", () => {
+describe("a group among others, reopened with the log", () => {
   for (const { name, run } of logStoreContract(() => shared(true))) test(name, run);
 });
 

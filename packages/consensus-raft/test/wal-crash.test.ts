@@ -20,7 +20,7 @@ interface Crash {
   readonly issued: number;
 }
 
-/** Runs the actions, photographing what a crash would leave before each change of the disk. */
+/** Runs the actions and takes a crash image before each disk change. */
 async function run(list: readonly Action[], seed: number): Promise<{ crashes: Crash[]; history: Model[] }> {
   const history: Model[] = [nothing];
   const crashes: Crash[] = [];
@@ -72,7 +72,7 @@ function expectOneOf(
 }
 
 describe("a crash", () => {
-  test("before any change of the disk leaves a log between what was acknowledged and what was asked for", async () => {
+  test("before any disk operation leaves all acknowledged records and only requested ones", async () => {
     await fc.assert(
       fc.asyncProperty(actions, fc.nat(), async (list, seed) => {
         const { crashes, history } = await run(list, seed);
@@ -108,7 +108,7 @@ describe("a crash", () => {
     );
   });
 
-  test("that keeps the page cache, in the middle of anything, leaves a log that goes on", async () => {
+  test("at any point that keeps the page cache leaves a usable log", async () => {
     await fc.assert(
       fc.asyncProperty(actions, fc.nat(), async (list, seed) => {
         const { crashes } = await run(list, seed);

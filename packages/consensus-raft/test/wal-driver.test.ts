@@ -20,7 +20,7 @@ async function outcomeOf(promise: Promise<unknown>): Promise<string> {
   );
 }
 
-/** Where the batches of a log stand, those of the oldest segment first. */
+/** The locations of a log's batches, oldest segment first. */
 async function batchesOf(disk: MemoryDisk): Promise<{ path: string; offset: number; end: number }[]> {
   const batches: { path: string; offset: number; end: number }[] = [];
   for (const name of await disk.list("wal")) {
@@ -132,7 +132,7 @@ describe("the only voter", () => {
 });
 
 describe("a disk without room", () => {
-  test("makes the leader step down; the others go on, and it heals without a restart once there is room", async () => {
+  test("makes the leader step down while the others continue, and recovers without a restart once there is room", async () => {
     const world = new World();
     const disk = memoryDisk({ name: "small", random: seededRandom("small") });
     const one = await world.form([1, 2, 3], (n) => (n === 1 ? { disk } : {}));
@@ -148,7 +148,7 @@ describe("a disk without room", () => {
     const term = next.consensus.status().term;
     for (let at = 0; at < 5; at += 1) await world.run(next.consensus.propose(`without it ${at}`));
     await world.clock.advanceAsync(5000);
-    // Full, not broken: it neither leads nor disturbs, and it still hears.
+    // Full, not broken: it neither leads nor disrupts, and still receives messages.
     expect(world.leader()).toBe(next);
     expect(next.consensus.status().term).toBe(term);
     disk.setCapacity(2 ** 40);

@@ -101,7 +101,7 @@ function reseal(bytes: Buffer): Buffer {
 }
 
 describe("format 2", () => {
-  test("of a log of one group is what the golden file has, byte for byte", async () => {
+  test("of a single-group log matches the golden file", async () => {
     const disk = memoryDisk();
     await writeGolden(disk);
     const { bytes } = await onlySegment(disk);
@@ -110,7 +110,7 @@ describe("format 2", () => {
     expect(bytes.subarray(golden.length).every((byte) => byte === 0)).toBe(true);
   });
 
-  test("of a log of many groups is what the golden file has, byte for byte, in both segments", async () => {
+  test("of a multi-group log matches the golden files of both segments", async () => {
     const disk = memoryDisk();
     await writeGoldenShared(disk);
     for (const number of [1, 2]) {
@@ -142,7 +142,7 @@ describe("format 2", () => {
     expect([...kinds].toSorted()).toEqual(["base", "entry", "forget", "group", "hard-state", "truncate"]);
   });
 
-  test("rests on CRC-32 (ISO-HDLC), native and in steps", () => {
+  test("uses CRC-32 (ISO-HDLC), both native and incremental", () => {
     const check = Buffer.from("123456789");
     expect(crcOf(check, 0)).toBe(0xcbf43926);
     expect(crcOfRange(check, 0, check.length, 0)).toBe(0xcbf43926);
@@ -153,7 +153,7 @@ describe("format 2", () => {
 });
 
 describe("format 1", () => {
-  test("that an earlier release began is written on as such, and goes on in format 2", async () => {
+  test("begun by an earlier release is appended to in its format, then continues in format 2", async () => {
     const disk = await diskOf(goldenBytes());
     const log = openable(disk, { groupId, segmentBytes: 16384 });
     await log.open();
@@ -224,13 +224,13 @@ describe("format 1", () => {
     expect((await onlySegment(disk)).bytes.equals(newer)).toBe(true);
   });
 
-  test("does not take a segment under another's name", async () => {
+  test("rejects a segment under another segment's name", async () => {
     const disk = await diskOf(goldenBytes());
     await disk.rename("wal/0000000000000001.wal", "wal/0000000000000002.wal");
     expect(await codeOf(openable(disk).open())).toBe("LOG_CORRUPT");
   });
 
-  test("does not take bytes of the same segment at another place", async () => {
+  test("rejects bytes moved within a segment", async () => {
     const bytes = goldenBytes();
     const second = bytes.readUInt32LE(512 + 8) + 512;
     const length = bytes.readUInt32LE(second + 8);
@@ -273,7 +273,7 @@ describe("inspecting", () => {
     expect((await onlySegment(disk)).bytes.equals(before.bytes)).toBe(true);
   });
 
-  test("tells torn, corrupt, suspect and absent apart, and prints each", async () => {
+  test("distinguishes and prints torn, corrupt, suspect and absent", async () => {
     expect(await verifyWal(memoryDisk())).toMatchObject({ ok: true, report: { verdict: "absent" } });
     const golden = goldenBytes();
     const torn = Buffer.from(golden);
@@ -293,7 +293,7 @@ describe("inspecting", () => {
     expect(await verifyWal(disk)).toMatchObject({ ok: false, report: { verdict: "suspect", faults: [] } });
   });
 
-  test("prints a report that a person can read", async () => {
+  test("prints a human-readable report", async () => {
     const text = formatWalReport(await inspectWal(await diskOf(goldenBytes())));
     expect(text).toBe(
       [

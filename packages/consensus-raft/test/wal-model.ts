@@ -2,7 +2,7 @@ import fc from "fast-check";
 import type { HardState, LogBase, LogEntry } from "@revoada/fabric";
 import { base, batch, describeEntry, entries, hardState, type Contents, type WalLogStore } from "./wal-support.ts";
 
-/** What a log should hold, step by step. */
+/** A model of a log's expected contents. */
 export interface Model {
   readonly base: LogBase;
   readonly hardState: HardState;
@@ -81,7 +81,7 @@ const lastOf = (model: Model): number => model.base.index + model.entries.length
 const topTerm = (model: Model): number =>
   Math.max(model.hardState.term, model.base.term, model.entries.at(-1)?.term ?? 0);
 
-/** Carries out one action on the log; returns what the log should then hold, and the promise that it does. */
+/** Applies one action. Returns the expected contents and a promise of its completion. */
 export function act(
   log: WalLogStore,
   model: Model,

@@ -43,7 +43,7 @@ test("on a real disk a log is written, cut, compacted, closed and found again", 
   expect(await readdir(join(directory, "node/wal"))).not.toContain("0000000000000001.wal");
 });
 
-test("on a real disk a file that lost its end is repaired or refused, and goes on", async () => {
+test("on a real disk a truncated file is repaired or refused, and the log stays usable", async () => {
   const disk = nodeDisk(directory);
   const log = openable(disk);
   await log.open();

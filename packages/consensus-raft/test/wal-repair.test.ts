@@ -14,7 +14,7 @@ function change(index: number, letters: string): LogEntry {
   return { ...entry(index, 1, encodeConfiguration(configuration(letters, index))), kind: "configuration" };
 }
 
-/** A log of several segments that begins behind entry 2, with `a` alone, and goes on with `list`. */
+/** A log of several segments with its base at entry 2 and only `a` as a member, followed by `list`. */
 async function logOf(...list: readonly (readonly LogEntry[])[]): Promise<MemoryDisk> {
   const disk = memoryDisk({ name: "repair", random: seededRandom("repair") });
   const log = openable(disk);
@@ -57,7 +57,7 @@ describe("the members that a log is repaired for", () => {
     expect(plan.lostConfiguration).toBeUndefined();
   });
 
-  test("are not those of an entry that another leader's took the place of", async () => {
+  test("ignore an entry that another leader overwrote", async () => {
     const disk = await logOf([change(3, "ab")], [change(4, "abc")], [entry(4, 2), entry(5, 2)]);
     expect((await planWalRepair(disk)).configuration?.voters).toEqual(members("ab"));
   });

@@ -37,7 +37,7 @@ async function segmentNames(disk: MemoryDisk): Promise<readonly string[]> {
 }
 
 describe("a log of many groups", () => {
-  test("makes what all of them append in one turn durable with one write and one sync", async () => {
+  test("makes all appends of one turn durable with one write and one sync", async () => {
     const disk = memoryDisk();
     const names = Array.from({ length: 100 }, (_, n) => n);
     const { wal, stores } = await openedStores(disk, names, { segmentBytes: 1 << 20, allocateBytes: 1 << 20 });
@@ -57,7 +57,7 @@ describe("a log of many groups", () => {
     ]);
   });
 
-  test("has one store id, which a group that is new to it bears too", async () => {
+  test("has one store id, shared by new groups", async () => {
     const disk = memoryDisk();
     const wal = sharedOver(disk);
     const { storeId } = await wal.open();
@@ -130,7 +130,7 @@ describe("a log of many groups", () => {
     await again.close();
   });
 
-  test("a full disk refuses the groups that wait, and each goes on from what is durable", async () => {
+  test("a full disk rejects pending appends, and each group resumes from its durable state", async () => {
     const disk = memoryDisk();
     const { wal, stores } = await openedStores(disk, ["a", "b"]);
     const [a, b] = stores as [WalLogStore, WalLogStore];
@@ -167,7 +167,7 @@ describe("a log of many groups", () => {
     await wal.close();
   });
 
-  test("a closed store has written what it was asked to, however busy the others are", async () => {
+  test("closing a store completes its writes while other groups are busy", async () => {
     const disk = memoryDisk();
     const { wal, stores } = await openedStores(disk, ["a", "b"]);
     const [a, b] = stores as [WalLogStore, WalLogStore];
@@ -212,7 +212,7 @@ describe("a dropped group", () => {
 });
 
 describe("room", () => {
-  test("is bounded by what is live: entries of idle groups are moved on, and stay what they were", async () => {
+  test("is bounded by live data: entries of idle groups are relocated intact", async () => {
     const disk = memoryDisk();
     const idle = Array.from({ length: 6 }, (_, n) => `idle ${n}`);
     const { wal, stores } = await openedStores(disk, [...idle, "busy"], { cacheBytes: 0 });
@@ -221,7 +221,7 @@ describe("room", () => {
       await store.append(batch(entries(1, 4, 1, `of ${n} `.repeat(20)), { hardState: hardState(n + 1, 2, `v ${n}`) }));
       await store.compact(base(1, 1));
     }
-    // One of them has no store any more: its entries are moved all the same.
+    // Entries are relocated even for a group without an open store.
     await stores[5]?.close();
     let most = 0;
     for (let index = 1; index <= 600; index++) {
@@ -234,7 +234,7 @@ describe("room", () => {
       const found = await readAll(store, 2, 4);
       expect(found.map((one) => Buffer.from(one.payload).toString())).toEqual(Array(3).fill(`of ${n} `.repeat(20)));
     }
-    // Life goes on where entries were moved: they are cut, replaced and compacted as ever.
+    // Relocated entries can still be truncated, replaced and compacted.
     await stores[0]?.append(batch([entry(3, 9, "anew")], { truncateFrom: 3 }));
     await stores[1]?.compact(base(3, 1));
     await wal.close();
@@ -250,7 +250,7 @@ describe("room", () => {
     expect((await inspectWal(disk)).verdict).toBe("ok");
   });
 
-  test("is not freed by moving what is live anyway", async () => {
+  test("is not reclaimed by relocating data that is all live", async () => {
     const disk = memoryDisk();
     const { wal, stores } = await openedStores(disk, ["a", "b"]);
     for (let index = 1; index <= 100; index++) {
@@ -281,7 +281,7 @@ interface Group {
   acknowledged: number;
 }
 
-/** Groups act at random and together; what a crash would leave is taken down before each change of the disk. */
+/** Runs random concurrent actions on the groups and takes a crash image before each disk change. */
 async function crashesOf(seed: number, onCrash: (image: MemoryDisk, groups: readonly Group[]) => void): Promise<void> {
   const random = seededRandom(seed);
   const groups: Group[] = [];
@@ -301,7 +301,7 @@ async function crashesOf(seed: number, onCrash: (image: MemoryDisk, groups: read
   for (const store of stores) groups.push({ store, history: [nothing], acknowledged: 0 });
   for (let round = 0; round < 12; round++) {
     const pending: Promise<void>[] = [];
-    // The fifth writes once only: what it holds has to be moved.
+    // The fifth group writes only once, so its entries must be relocated.
     for (const group of round === 0 ? groups : groups.slice(0, 4)) {
       for (let step = random.below(3); step >= 0; step--) {
         const [next, promise] = act(group.store, group.history.at(-1) as Model, someAction(random), round);
@@ -315,7 +315,7 @@ async function crashesOf(seed: number, onCrash: (image: MemoryDisk, groups: read
 }
 
 describe("a crash of a log of many groups", () => {
-  test("at any change of the disk leaves each group between what was acknowledged and what was asked for", async () => {
+  test("at any disk operation leaves each group with all acknowledged records and only requested ones", async () => {
     let checked = 0;
     for (const seed of [1, 2]) {
       const crashes: { image: MemoryDisk; groups: readonly Group[] }[] = [];
@@ -347,7 +347,7 @@ describe("damage in a log of many groups", () => {
     readonly offset: number;
   }
 
-  /** Where batches of the last segment begin. */
+  /** The offsets of the last segment's batches. */
   async function placesOf(disk: MemoryDisk): Promise<Placed[]> {
     const places: Placed[] = [];
     for (const name of await segmentNames(disk)) {
@@ -376,7 +376,7 @@ describe("damage in a log of many groups", () => {
   const integrities = async (disk: MemoryDisk): Promise<Record<string, string>> =>
     Object.fromEntries([...(await contentsOfAll(disk))].map(([name, { integrity }]) => [name.slice(6), integrity]));
 
-  test("concerns the group whose records are gone; those that go on without a gap are read past it", async () => {
+  test("affects the group that lost records, while groups without a gap are read past it", async () => {
     const { disk, places } = await threeGroups();
     // The state, three first sections, then the third entries of a, b and c.
     const third = places[4] as Placed;
@@ -391,11 +391,11 @@ describe("damage in a log of many groups", () => {
     expect(found.get("group c")).toMatchObject({ integrity: "ok", entries: { length: 3 } });
   });
 
-  test("in the last sections of groups makes those corrupt of which nothing follows", async () => {
+  test("in the last sections marks groups without later records as corrupt", async () => {
     const { disk, places } = await threeGroups();
     const [, , , , , , ofC, ofA] = places as [Placed, Placed, Placed, Placed, Placed, Placed, Placed, Placed];
     disk.corrupt(ofA.path, ofA.offset + 3);
-    // b goes on behind it; a and c might have been in it.
+    // b continues after it. a and c might have had records in it.
     expect(await integrities(disk)).toEqual({ a: "corrupt", b: "ok", c: "corrupt" });
     disk.corrupt(ofC.path, ofC.offset + 3);
     expect(await integrities(disk)).toEqual({ a: "corrupt", b: "ok", c: "corrupt" });
@@ -408,7 +408,7 @@ describe("damage in a log of many groups", () => {
     expect((await contentsOfAll(disk)).get("group b")).toMatchObject({
       integrity: "corrupt",
       entries: { length: 2 },
-      // Of what is left, as much had committed as was known before the damage: what took the place of the rest is gone.
+      // Only the commit index known before the damage applies, because the entries that replaced the rest are lost.
       hardState: { term: 4, vote: "later", commitIndex: 0 },
     });
   });

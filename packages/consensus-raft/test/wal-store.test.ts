@@ -38,7 +38,7 @@ describe("appending", () => {
     expect((await openable(memoryDisk(), { random: seededRandom("another") }).open()).storeId).not.toBe(first.storeId);
   });
 
-  test("what append resolved for survives a crash that loses everything unsynced", async () => {
+  test("a resolved append survives a crash that loses all unsynced data", async () => {
     const disk = memoryDisk();
     const log = openable(disk);
     await log.open();
@@ -51,7 +51,7 @@ describe("appending", () => {
     });
   });
 
-  test("what is appended during a flush shares the next one", async () => {
+  test("appends during a flush share the next flush", async () => {
     const disk = memoryDisk();
     const log = openable(disk, { segmentBytes: 1 << 20, allocateBytes: 1 << 20 });
     await log.open();
@@ -93,7 +93,7 @@ describe("appending", () => {
     await log.close();
   });
 
-  test("what is not durable yet can be read however little is kept in memory", async () => {
+  test("entries that are not yet durable are readable with any cache size", async () => {
     const log = openable(memoryDisk(), { cacheBytes: 0, flushBytes: 1 });
     await log.open();
     const first = log.append(batch(entries(1, 5, 1)));
@@ -108,7 +108,7 @@ describe("appending", () => {
     await log.close();
   });
 
-  test("entries larger than a segment, and payloads with sectors of zeros, come back as they were", async () => {
+  test("entries larger than a segment and payloads with zero sectors round-trip", async () => {
     const disk = memoryDisk();
     const log = openable(disk);
     await log.open();
@@ -210,7 +210,7 @@ describe("cutting and compacting", () => {
     });
   });
 
-  test("compacting to what the log does not hold is refused; to less than the base it is done already", async () => {
+  test("compacting to a missing entry is refused, and compacting below the base is a no-op", async () => {
     const log = openable(memoryDisk());
     await log.open();
     await log.append(batch(entries(1, 5, 2)));
@@ -222,7 +222,7 @@ describe("cutting and compacting", () => {
     await log.close();
   });
 
-  test("a reset replaces everything in one step, whatever was there", async () => {
+  test("a reset replaces the whole log atomically", async () => {
     const disk = memoryDisk();
     const log = openable(disk);
     await log.open();
@@ -299,7 +299,7 @@ describe("a disk that fails", () => {
     await log.close();
   });
 
-  test("after a failed sync a new open makes durable what it reads, though the page cache says it is", async () => {
+  test("reopening after a failed sync makes the data durable even if the page cache is clean", async () => {
     const disk = memoryDisk();
     const log = openable(disk);
     await log.open();
@@ -341,7 +341,7 @@ describe("a disk that fails", () => {
     });
   });
 
-  test("what was queued behind a refused batch falls with it", async () => {
+  test("batches queued behind a refused batch are refused too", async () => {
     const disk = memoryDisk();
     const log = openable(disk, { flushBytes: 1 });
     await log.open();

@@ -59,7 +59,7 @@ export function at(index: number): LogIndex {
   return index as LogIndex;
 }
 
-/** All that a log says, in a form that can be compared. */
+/** A log's contents in comparable form. */
 export interface Contents {
   readonly base: LogBase;
   readonly hardState: HardState;
@@ -130,7 +130,7 @@ export function groupId(name: string | number): Uint8Array {
   return Buffer.from(`group ${name}`);
 }
 
-/** What each group of a log of many holds, by the name of the group. */
+/** The contents of a shared log, by group name. */
 export async function contentsOfAll(
   disk: WalOptions["disk"],
   options: Partial<SharedWalOptions> = {},

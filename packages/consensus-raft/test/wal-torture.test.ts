@@ -24,9 +24,9 @@ const frameBytes = 32;
 
 interface Written {
   readonly disk: MemoryDisk;
-  /** What the log held after each acknowledged batch. */
+  /** The log's contents after each acknowledged batch. */
   readonly history: readonly Contents[];
-  /** Where each batch stands in its file, in order. */
+  /** The location of each batch in its file, in order. */
   readonly places: readonly { readonly path: string; readonly offset: number; readonly end: number }[];
 }
 
@@ -90,7 +90,7 @@ function isPrefixOfSome(found: Contents, history: readonly Contents[]): boolean 
 }
 
 describe("a log that is damaged", () => {
-  test("cut at every byte of its last two batches is as before one of them, or says that it is corrupt", async () => {
+  test("cut at every byte of its last two batches recovers to a batch boundary or reports corruption", async () => {
     const { disk, history, places } = await write(14, 450);
     const [before, last] = places.slice(-2) as [Written["places"][number], Written["places"][number]];
     expect(before.path).toBe(last.path);
@@ -110,7 +110,7 @@ describe("a log that is damaged", () => {
       } else {
         expect(isPrefixOfSome(contents, history)).toBe(true);
       }
-      // A whole sector of a batch that is missing says "never written"; a part of one cannot.
+      // A wholly missing sector indicates a torn write. A partly missing one does not.
       if (cut >= before.end && beginIsWhole && blankSector && cut < last.end) expect(integrity).toBe("ok");
     }
     expect(counts.ok).toBeGreaterThan(0);
@@ -182,7 +182,7 @@ describe("a log that is damaged", () => {
   });
 });
 
-describe("torn is told from corrupt", () => {
+describe("torn writes are distinguished from corruption", () => {
   const large = new Uint8Array(2000).fill(5);
 
   async function threeBatches(): Promise<Written> {
@@ -290,7 +290,7 @@ describe("a corrupt log", () => {
     expect((await contentsOf(disk)).integrity).toBe("corrupt");
   });
 
-  test("takes nothing for committed that later records had overwritten, and whose overwriting is lost", async () => {
+  test("does not treat overwritten entries as committed when the overwrite is lost", async () => {
     const disk = memoryDisk();
     const log = openable(disk);
     await log.open();
@@ -300,7 +300,7 @@ describe("a corrupt log", () => {
     const report = await inspectWal(disk);
     const offset = report.segments[0]!.usedBytes;
     await log.append(batch(entries(2, 3, 2), { truncateFrom: 2, hardState: hardState(2, 1, "voter") }));
-    // What a later segment says of the vote is believed; what it says of commits was said of other entries.
+    // A later segment's vote is trusted, but its commit index refers to other entries.
     for (let index = 4; index <= 40; index += 1)
       await log.append(batch([entry(index, 2, "x".repeat(400))], { hardState: hardState(2, index - 1, "voter") }));
     await log.close();
@@ -334,7 +334,7 @@ describe("a corrupt log", () => {
     });
   });
 
-  test("stays corrupt while it is refilled, across crashes, until it is said to be whole", async () => {
+  test("stays corrupt during a refill, across crashes, until marked as refilled", async () => {
     const { disk } = await corrupted();
     const log = openable(disk);
     const { lastIndex, integrity } = await log.open();
@@ -402,7 +402,7 @@ describe("a corrupt log", () => {
     await log.append(batch([entry(41, 1)]));
     await log.close();
     const before = await contentsOf(disk);
-    // The removal of the oldest segment was lost, and what came back is damaged.
+    // The removal of the oldest segment was lost, and the segment reappears damaged.
     const revived = await disk.open(`wal/${oldest}`, { create: true });
     await revived.write(0, [bytes]);
     disk.corrupt(`wal/${oldest}`, 700);

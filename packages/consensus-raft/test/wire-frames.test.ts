@@ -30,7 +30,7 @@ const heartbeat: Message = {
   repairIndex: 0,
 };
 
-/** What a frame is, said by the encoder alone: version, group, stores, then a tuple for each message. */
+/** A frame built with the generic encoder: version, group, stores, then a tuple per message. */
 function plainFrame(messages: readonly Message[]): Uint8Array {
   const tuples = messages.map((message) =>
     message.type === "append"
@@ -49,7 +49,7 @@ for (const [name, messages] of [
   ["many messages", [append(120, 300), ...Array.from({ length: 300 }, () => heartbeat)]],
   ["thirty messages", [...Array.from({ length: 30 }, () => heartbeat), append(120, 300)]],
 ] as const) {
-  test(`a frame with ${name} is what the encoder makes of the whole, and is read back as it was`, () => {
+  test(`a frame with ${name} matches the generic encoding and round-trips`, () => {
     const frame = encodeMessages(group, fromStore, toStore, messages, new EntriesEncoder());
     expect(Buffer.compare(frame, plainFrame(messages))).toBe(0);
     expect(decodeMessages(frame, group, from, to)).toEqual(messages);

@@ -46,7 +46,7 @@ const transition: fc.Arbitrary<Transition> = fc.oneof(
     .map(([verb, node]): Transition => ({ verb, node })),
 );
 
-/** What a replacement looks like, so that votes do move: one comes for one that goes. */
+/** A one-for-one replacement, so that votes do move. */
 const swap: fc.Arbitrary<readonly Transition[]> = fc
   .tuple(someone, someone, fc.boolean())
   .map(([to, from, dies]) => [

@@ -105,7 +105,7 @@ describe("a shift that no failure forces", () => {
     if (transitions[0]?.verb !== "enrol") expect(run(without, transitions).length).toBeGreaterThan(0);
   });
 
-  test("is not approved by a key that is not in force, nor by any where the cluster has none", () => {
+  test("is not approved by an inactive key, or by any key in a cluster without operators", () => {
     expect(() => run(three(), swap, second)).toThrow(notAnOperator);
     expect(() => run(three([]), swap, operator)).toThrow(notAnOperator);
     expect(() => run(three(), [{ verb: "evict", node: c }], second)).toThrow(notAnOperator);
@@ -118,7 +118,7 @@ describe("while a switch to another declaration is under way, which an operator 
   const declared = { ...three(), declared: { declaration: before } };
   const under = (...more: readonly Transition[]): Formation => apply(apply(declared, ...switching), ...more);
 
-  test("roles and seats are dealt anew without another approval, until the switch is over", () => {
+  test("roles and seats are reassigned without further approval until the switch ends", () => {
     expect(() => run(declared, switching)).toThrow(unapproved);
     const steps: readonly (readonly Transition[])[] = [
       swap,
@@ -139,7 +139,7 @@ describe("while a switch to another declaration is under way, which an operator 
     ["a next key", [{ verb: "succeed", node: "e".repeat(64) as NodeId, predecessor: c, signature }], under()],
     ["another operator key", [{ verb: "enrol", node: second }], under()],
     ["a removal beside a step", [...swap, { verb: "remove", node: c }], under({ verb: "evict", node: c })],
-  ])("everything else needs one as ever: %s", (_name, transitions, formation) => {
+  ])("other changes still need one: %s", (_name, transitions, formation) => {
     expect(() => run(formation, transitions)).toThrow(unapproved);
     expect(run(formation, transitions, operator).length).toBeGreaterThan(0);
   });
@@ -149,7 +149,7 @@ function newer(node: NodeId): unknown {
   return { storeId: node.slice(0, 32), generation: 2, incarnation: 0, zone: "", version: "1" };
 }
 
-describe("a shift that a failure forces, and what moves no seat,", () => {
+describe("a shift that is forced by a failure or moves no seat", () => {
   const free: readonly (readonly [string, Formation, readonly Transition[]])[] = [
     ["a newcomer", alone(), [admit(b)]],
     ["a copy of the log", apply(alone(), admit(b)), [{ verb: "seat", node: b, replica: "learner" }]],
@@ -180,7 +180,7 @@ describe("a shift that a failure forces, and what moves no seat,", () => {
     expect(steps.at(-1)?.formation.operators).toBe(formation.operators);
   });
 
-  test("takes an approved next key's inheritance as what was approved of", () => {
+  test("treats the inheritance of an approved next key as approved", () => {
     const key = "e".repeat(64) as NodeId;
     const named = apply(three(), { verb: "succeed", node: key, predecessor: c, signature });
     expect(run(named, [{ verb: "inherit", node: key }])).toHaveLength(1);

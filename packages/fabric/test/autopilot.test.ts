@@ -6,7 +6,7 @@ function withAutopilot(autopilot: unknown, base: FabricStrategy = prescribedHome
 }
 
 describe("the autopilot of a strategy", () => {
-  test("is read field by field, and absent where nothing is said of it", () => {
+  test("is parsed field by field, and absent if not configured", () => {
     const autopilot = { stabilizationMs: 0, maxTrailingEntries: 10, redundancyZones: true, upgradeMigration: false };
     expect(withAutopilot(autopilot).autopilot).toEqual(autopilot);
     expect(parseStrategy(prescribedHomelab(), "strategy")).not.toHaveProperty("autopilot");

@@ -6,7 +6,7 @@ import { expectFailures, patched } from "./references/defects.ts";
 
 const ids = ["a", "b", "c"].map((digit) => digit.repeat(64) as NodeId);
 
-/** What a defect replaces in every transport of a fixture. */
+/** The methods that a defect replaces in every transport of a fixture. */
 type Defect = (transport: Transport) => Partial<Transport>;
 
 async function memoryFixture(defect: Defect = () => ({})): Promise<TransportFixture> {
@@ -181,7 +181,7 @@ const defects: Readonly<Record<string, { readonly fails: readonly string[]; read
             try {
               yield* stream.receive();
             } catch {
-              // The end, it says.
+              // Pretend that the stream ended normally.
             }
           },
         });

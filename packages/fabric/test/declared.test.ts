@@ -38,7 +38,7 @@ function after(formation: Formation, ...transitions: readonly Transition[]): For
 
 const illegal = expect.objectContaining({ code: "TOPOLOGY_ILLEGAL_TRANSITION" });
 
-describe("what a formation is held to", () => {
+describe("a formation's declaration", () => {
   test("is the declaration of genesis at first, and nothing where genesis has none", () => {
     expect(founded().declared).toEqual({ declaration: first });
     expect(genesisFormation(facts).declared).toBeUndefined();
@@ -57,7 +57,7 @@ describe("what a formation is held to", () => {
     expect(after(declared, confirm, declare(third), revert).declared).toEqual({ declaration: second });
   });
 
-  test("stays where it is declared already", () => {
+  test("is unchanged by declaring it again", () => {
     const before = founded();
     expect(after(before, declare(first))).toBe(before);
   });
@@ -69,7 +69,7 @@ describe("what a formation is held to", () => {
     expect(admitted.declared).toBe(declared.declared);
   });
 
-  test("is switched once at a time", () => {
+  test("allows one switch at a time", () => {
     const declared = after(founded(), declare(second));
     expect(() => after(declared, declare(third))).toThrow(illegal);
     expect(() => after(declared, declare(second))).toThrow(illegal);
@@ -79,7 +79,7 @@ describe("what a formation is held to", () => {
     }
   });
 
-  test("is not switched beyond its bounds, by a stranger, or where there was nothing to switch from", () => {
+  test("is not switched beyond its limits, by a non-member, or without a previous declaration", () => {
     const wrong: readonly Transition[] = [
       declare(new Uint8Array(0)),
       declare(new Uint8Array(maxDeclarationBytes + 1)),

@@ -9,7 +9,7 @@ test.each([
   { name: "b", kind: { protocol: "bare-metal-supervisor", requiresOperatorSignature: true } },
   { name: "e", kind: { protocol: "etcd", version: "3.6" } },
   { name: "mine", kind: { protocol: "x-docker-compose", anything: [1, 2] } },
-])("the face %o is taken as it is", (face) => {
+])("the face %o is accepted unchanged", (face) => {
   expect(parseFace(face, "face")).toEqual(face);
 });
 
@@ -35,7 +35,7 @@ test.each([
   expect.unreachable("it was taken");
 });
 
-test("the prescribed Kubernetes face says its version and that it is certified", () => {
+test("the prescribed Kubernetes face has its version and is certified", () => {
   expect(prescribedKubernetes("1.34")).toEqual({
     name: "kubernetes-1.34",
     kind: { protocol: "kubernetes", version: "1.34", certifiedCncf: true },

@@ -7,7 +7,7 @@ test("free space is counted in blocks, not in transfer sizes", async () => {
   expect(await freeBytesOf({ bavail: 100, bsize: 1_048_576, frsize: 4096 }, never)).toBe(409_600);
 });
 
-test("a Node that does not tell the block size asks for it where a transfer is larger than a usual block", async () => {
+test("without frsize, the block size is queried if the transfer size exceeds a usual block", async () => {
   expect(await freeBytesOf({ bavail: 100, bsize: 1_048_576 }, async () => 4096)).toBe(409_600);
   expect(await freeBytesOf({ bavail: 100, bsize: 4096 }, never)).toBe(409_600);
   expect(await freeBytesOf({ bavail: 100, bsize: 131_072 }, async () => undefined)).toBe(13_107_200);

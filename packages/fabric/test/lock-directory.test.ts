@@ -52,7 +52,7 @@ async function recordWith(change: Readonly<Record<string, unknown>>): Promise<st
   return JSON.stringify({ ...record, nonce: "ab".repeat(16), ...change });
 }
 
-/** What a directory holds where nothing but one lock is in it. */
+/** Expects the directory to hold only the files of one lock. */
 function expectTidy(): void {
   expect(
     readdirSync(directory)
@@ -62,7 +62,7 @@ function expectTidy(): void {
 }
 
 describe("a directory", () => {
-  test("is locked once at a time, also within one process, and free again after its release", async () => {
+  test("is locked exclusively until released, even within one process", async () => {
     const lock = await lockDirectory(directory);
     expectTidy();
     const error = await refusal();
@@ -80,7 +80,7 @@ describe("a directory", () => {
     await expect(missing).rejects.toMatchObject({ code: "DISK_NOT_FOUND" });
   });
 
-  test("with a path too long for a socket is locked all the same", async () => {
+  test("with a path too long for a socket is still locked", async () => {
     const long = join(directory, "a".repeat(120));
     mkdirSync(long);
     const lock = await lockDirectory(long);
@@ -124,21 +124,21 @@ describe("a directory", () => {
 });
 
 describe("a lock that is left behind", () => {
-  test("by a process whose number another process has now is taken over", async () => {
+  test("by a process whose pid was reused is taken over", async () => {
     writeFileSync(join(directory, "lock"), await recordWith({ startTicks: "1" }));
     await using lock = await lockDirectory(directory);
     expectTidy();
     expect(lock.directory).toBe(directory);
   });
 
-  test("by the machine's former life is taken over, although its process number runs", async () => {
+  test("before a reboot is taken over, even if its pid is in use", async () => {
     writeFileSync(join(directory, "lock"), await recordWith({ bootId: "another boot" }));
     await using lock = await lockDirectory(directory);
     expect(lock.directory).toBe(directory);
   });
 
   test.each(["", "{", "{}", "null", '{"pid":-1,"nonce":"x"}', "x".repeat(10_000)])(
-    "as %s, which says nothing, is taken over",
+    "as %s, which names no holder, is taken over",
     async (text) => {
       writeFileSync(join(directory, "lock"), text);
       await using lock = await lockDirectory(directory);
@@ -188,7 +188,7 @@ describe("a lock of another container", () => {
     expect(lock.directory).toBe(directory);
   });
 
-  test("holds where nothing can be found out about it", async () => {
+  test("is respected if its holder's state cannot be determined", async () => {
     writeFileSync(join(directory, "lock"), await recordWith({ ...foreign, listens: false }));
     await refusal();
   });

@@ -48,7 +48,7 @@ describe("files", () => {
     expect([...(await file.read(5, 10))]).toEqual([]);
   });
 
-  test("are as any reader of a plain array would expect, whatever is written, truncated, allocated and synced", async () => {
+  test("match a plain array after any writes, truncations, allocations and syncs", async () => {
     const operation = fc.oneof(
       fc.record({
         kind: fc.constant("write" as const),
@@ -112,7 +112,7 @@ describe("files", () => {
     for (const wrong of [-1, 0.5, Number.NaN]) expect(await codeOf(other.read(wrong, 1))).toBe("FABRIC_INVALID_VALUE");
   });
 
-  test("of one disk are not those of another, and a name gives one disk", async () => {
+  test("are separate per disk, and a name always gives the same disk", async () => {
     const disks = memoryDisks();
     await create(disks("a"), "f", bytes(1));
     expect(await disks("b").size("f")).toBeUndefined();
@@ -130,7 +130,7 @@ describe("names", () => {
     expect(await disk.list("missing")).toEqual([]);
   });
 
-  test("survive a crash from the sync of their directory on, with what is synced of their contents", async () => {
+  test("survive a crash once their directory is synced, with their synced contents", async () => {
     const disk = memoryDisk();
     const file = await disk.open("f", { create: true });
     await file.write(0, [bytes(1)]);
@@ -142,7 +142,7 @@ describe("names", () => {
     expect(await contentOf(disk, "f")).toEqual([2]);
   });
 
-  test("of directories are names too: what is in one that was not synced is lost with it", async () => {
+  test("inside an unsynced directory are lost with it", async () => {
     const disk = memoryDisk();
     await disk.makeDirectory("d");
     await create(disk, "d/f", bytes(1));
@@ -183,7 +183,7 @@ describe("names", () => {
     expect(await disk.size("f")).toBeUndefined();
   });
 
-  test("that moved between directories are never lost by syncing the one that they came to", async () => {
+  test("moved between directories are never lost by syncing the destination", async () => {
     const disk = memoryDisk();
     await disk.makeDirectory("a");
     await disk.makeDirectory("b");
@@ -211,7 +211,7 @@ describe("names", () => {
 });
 
 describe("a crash", () => {
-  test("loses what was not synced, and only that", async () => {
+  test("loses exactly the unsynced data", async () => {
     const disk = memoryDisk();
     await create(disk, "f", bytes(1, 1));
     const file = await disk.open("f");
@@ -222,7 +222,7 @@ describe("a crash", () => {
     expect(await contentOf(disk, "f")).toEqual([2, 1]);
   });
 
-  test("of the process only leaves the page cache, which the next power cut still takes", async () => {
+  test("of the process keeps the page cache, which a later power cut loses", async () => {
     const disk = memoryDisk();
     await create(disk, "f", bytes(1));
     await (await disk.open("f")).write(0, [bytes(2)]);
@@ -260,7 +260,7 @@ describe("a crash", () => {
     expect([...found].toSorted()).toEqual(["", "0,0,0", "7,7,7"]);
   });
 
-  test("takes the same from the same seed", async () => {
+  test("is deterministic for a seed", async () => {
     const run = async (): Promise<readonly number[] | undefined> => {
       const disk = memoryDisk({ random: seededRandom("same") });
       await create(disk, "f", new Uint8Array(20_000));
@@ -271,7 +271,7 @@ describe("a crash", () => {
     expect(await run()).toEqual(await run());
   });
 
-  test("leaves an image to look at while the disk itself goes on", async () => {
+  test("can be imaged while the disk keeps running", async () => {
     const disk = memoryDisk();
     await create(disk, "f", bytes(1));
     const file = await disk.open("f");
@@ -284,7 +284,7 @@ describe("a crash", () => {
   });
 
   test.each(["unsynced-lost", "random"] as const)(
-    "(%s) never takes what a sync has covered, however syncs overlap",
+    "(%s) never loses synced data, however syncs overlap",
     async (outcome: CrashOutcome) => {
       for (let seed = 0; seed < 30; seed += 1) {
         const clock = virtualClock();
@@ -325,7 +325,7 @@ describe("faults", () => {
     expect(await contentOf(disk, "f")).toEqual([2]);
   });
 
-  test("what a failed sync should have covered stays readable, and no later sync makes it durable", async () => {
+  test("the data of a failed sync stays readable but never becomes durable", async () => {
     const disk = memoryDisk();
     await create(disk, "f", new Uint8Array(sectorBytes * 2));
     const file = await disk.open("f");
@@ -340,7 +340,7 @@ describe("faults", () => {
     expect([...(await again.read(0, 1)), ...(await again.read(sectorBytes, 1))]).toEqual([0, 2]);
   });
 
-  test("what a failed sync left behind takes nothing of what a later one made durable", async () => {
+  test("the data of a failed sync does not affect later durable writes", async () => {
     for (let seed = 0; seed < 20; seed += 1) {
       const disk = memoryDisk({ random: seededRandom(seed) });
       await create(disk, "log", new Uint8Array(512).fill(1));
@@ -355,7 +355,7 @@ describe("faults", () => {
     }
   });
 
-  test("a full disk shows first by a short write, takes what is allocated already, and serves again with room", async () => {
+  test("a full disk gives a short write, accepts writes to allocated space, and recovers with room", async () => {
     const disk = memoryDisk({ capacityBytes: 10 });
     const file = await disk.open("f", { create: true });
     expect(await codeOf(file.write(0, [new Uint8Array(8).fill(1), new Uint8Array(8).fill(2)]))).toBe("DISK_FULL");
@@ -398,7 +398,7 @@ describe("faults", () => {
     expect(await file.size()).toBe(10);
   });
 
-  test("flipped bits are there for every reader, before a crash and after it", async () => {
+  test("flipped bits are visible to every reader, before and after a crash", async () => {
     const disk = memoryDisk();
     await create(disk, "f", bytes(0, 0));
     disk.corrupt("f", 1, 0b101);

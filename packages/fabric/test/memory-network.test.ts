@@ -29,7 +29,7 @@ interface Net {
   readonly clock: VirtualClock;
   readonly network: MemoryNetwork;
   readonly of: (id: NodeId) => Transport;
-  /** `time event` of what a node saw. */
+  /** The events that a node saw, as `time event`. */
   readonly seen: (id: NodeId) => readonly string[];
 }
 
@@ -69,7 +69,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
 }
 
 describe("links", () => {
-  test("take as long as they are said to, there and back", async () => {
+  test("apply their configured latency in both directions", async () => {
     const { clock, of } = await net({ latencyMs: (from) => (from === a ? 10 : 3) });
     await clock.run(of(a).request(b, protocol, bytes(1)));
     expect(clock.monotonicMs()).toBe(26);
@@ -78,7 +78,7 @@ describe("links", () => {
     expect(of(a).statistics()[0]?.roundTripMs).toBeCloseTo(26 * 0.875 + 13 * 0.125);
   });
 
-  test("that are cut hold what was sent on open connections until they are healed, in order", async () => {
+  test("that are cut buffer data on open connections and deliver it in order once healed", async () => {
     const { clock, network, of } = await net();
     const got: number[] = [];
     of(b).handle({ ...protocol, name: "/count/1" }, { onMessage: (payload) => void got.push(payload[0]!) });
@@ -96,7 +96,7 @@ describe("links", () => {
     expect(network.statistics().held).toBe(3);
   });
 
-  test("that stay cut end their connections with timeout on both sides, and the rest goes on", async () => {
+  test("that stay cut time out their connections on both sides, without affecting others", async () => {
     const { clock, network, of, seen } = await net();
     await clock.run(of(a).request(b, protocol, bytes(0)));
     await clock.run(of(b).request(c, protocol, bytes(0)));
@@ -200,7 +200,7 @@ describe("nodes", () => {
     expect(seen(b)).toEqual([]);
   });
 
-  test("what a killed process had sent still arrives", async () => {
+  test("data sent before a process is killed still arrives", async () => {
     const { clock, network, of } = await net();
     const got: number[] = [];
     of(b).handle({ ...protocol, name: "/count/1" }, { onMessage: (payload) => void got.push(payload[0]!) });
@@ -248,7 +248,7 @@ describe("nodes", () => {
 });
 
 describe("addresses", () => {
-  test("are known from a directory unless there is none, and what was set goes before it", async () => {
+  test("come from the directory if enabled, and explicit ones take precedence", async () => {
     const { clock, of } = await net();
     expect(of(a).listening()).toEqual([memoryAddress(a)]);
     of(a).setAddresses(b, [memoryAddress(c)]);
@@ -323,7 +323,7 @@ describe("a shaper", () => {
 });
 
 describe("the whole network", () => {
-  test("does the same again from the same seed, in the same order", async () => {
+  test("is deterministic for a seed", async () => {
     const trace = async (seed: number): Promise<readonly string[]> => {
       const random = seededRandom(seed);
       const { clock, network, of } = await net({ latencyMs: () => random.below(20) });

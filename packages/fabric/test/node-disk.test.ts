@@ -24,7 +24,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
   return "resolved";
 }
 
-/** Everything that a program can see of a disk that works, as a list of what it saw. */
+/** Exercises a working disk and returns all observable results. */
 async function story(disk: Disk): Promise<readonly unknown[]> {
   const seen: unknown[] = [];
   await disk.makeDirectory("a/b");
@@ -64,11 +64,11 @@ async function story(disk: Disk): Promise<readonly unknown[]> {
 }
 
 describe("a disk of this host", () => {
-  test("shows programs what the one in memory shows", async () => {
+  test("behaves like the memory disk", async () => {
     expect(await story(nodeDisk(root))).toEqual(await story(memoryDisk()));
   });
 
-  test("writes many buffers, more than the system takes at once, one behind the other", async () => {
+  test("writes more buffers than one system call takes, contiguously", async () => {
     const disk = nodeDisk(root);
     const file = await disk.open("f", { create: true });
     const buffers = Array.from({ length: 3000 }, (_, index) => new Uint8Array(index % 5).fill(index));
@@ -78,7 +78,7 @@ describe("a disk of this host", () => {
     await file.close();
   });
 
-  test("really occupies what it allocates", async () => {
+  test("reserves real space when it allocates", async () => {
     const file = await nodeDisk(root).open("f", { create: true });
     await file.allocate(3 * 1024 * 1024 + 5);
     await file.datasync();
@@ -96,7 +96,7 @@ describe("a disk of this host", () => {
     expect(statSync(join(root, "new", "root")).mode & 0o777).toBe(0o700);
   });
 
-  test("leads nowhere out of its root: neither by dots, nor from the top, nor by a link in the last place", async () => {
+  test("cannot escape its root through dots, absolute paths or a final symlink", async () => {
     writeFileSync(join(root, "secret"), "secret");
     const disk = nodeDisk(join(root, "inner"));
     await disk.makeDirectory("");
@@ -126,7 +126,7 @@ describe("a disk of this host", () => {
   });
 
   test.runIf(existsSync("/dev/full"))(
-    "says DISK_FULL, retryable, where the system says that there is no room",
+    "reports a retryable DISK_FULL when the system is out of space",
     async () => {
       const file = await nodeDisk("/dev").open("full");
       await expect(file.write(0, [bytes(1)])).rejects.toMatchObject({ code: "DISK_FULL", retryable: true });
@@ -134,7 +134,7 @@ describe("a disk of this host", () => {
     },
   );
 
-  test("goes on after a short write, and says what stopped it", () => {
+  test("continues after a short write and reports the error that stops it", () => {
     // The shell's limit on file sizes makes the kernel write a part first and refuse the rest.
     const program = `
       import { nodeDisk } from "@revoada/fabric/node";

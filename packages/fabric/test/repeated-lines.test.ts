@@ -33,7 +33,7 @@ test("a line about one peer is written once, then counted, and written again wit
   expect(written.slice(1)).toEqual([["warn", "refused", { times: 1_001, repeated: 1_000 }]]);
 });
 
-test("another peer, another message and another kind are written by themselves, and what is rare as it is", () => {
+test("other peers, messages and kinds are limited separately, and rare lines are unchanged", () => {
   const { clock, written, lines } = desk();
   lines.write("warn", "refused", "a", {}, "signature");
   lines.write("warn", "refused", "b", {}, "signature");
@@ -46,7 +46,7 @@ test("another peer, another message and another kind are written by themselves, 
   expect(written.at(-1)).toEqual(["warn", "broken", {}]);
 });
 
-test("a crowd of peers is one line at a time, and peers that are quiet make room for others", () => {
+test("peers beyond the limit share one line, and quiet peers are evicted", () => {
   const { clock, written, lines } = desk({ maxPeers: 3 });
   for (let peer = 0; peer < 10_000; peer += 1) lines.write("warn", "refused", `peer ${peer}`, { peer });
   expect(written.map(([, , fields]) => fields)).toEqual([
@@ -60,7 +60,7 @@ test("a crowd of peers is one line at a time, and peers that are quiet make room
   expect(written.at(-1)?.[2]).toEqual({ peer: "new" });
 });
 
-test("messages without number take bounded room", () => {
+test("unlimited distinct messages use bounded memory", () => {
   const { written, lines } = desk();
   for (let message = 0; message < 1_000; message += 1) lines.write("info", `message ${message}`, "a");
   expect(written).toHaveLength(1_000);

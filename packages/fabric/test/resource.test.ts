@@ -26,7 +26,7 @@ function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return Buffer.compare(a, b);
 }
 
-test("a key gives back its reference", () => {
+test("a reference round-trips through its key", () => {
   fc.assert(
     fc.property(reference, (ref) => {
       expect(resourceRefOfKey(resourceKey(ref))).toEqual(ref);
@@ -91,7 +91,7 @@ test.each([
   );
 });
 
-test("bytes that are no key are refused", () => {
+test("a malformed key is refused", () => {
   const key = resourceKey({ kind: "Pod", name: "a" });
   for (const bytes of [
     new Uint8Array(),

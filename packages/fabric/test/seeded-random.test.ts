@@ -12,7 +12,7 @@ test("one seed gives one sequence, neighbouring seeds give others", () => {
   expect(new Set([...draw(7), ...draw(8), ...draw("seven")]).size).toBe(24);
 });
 
-test("a seed's first draws stay what they are in every version", () => {
+test("a seed's first draws are stable across versions", () => {
   expect(draw(1)).toMatchInlineSnapshot(`
     [
       393288148,
@@ -27,7 +27,7 @@ test("a seed's first draws stay what they are in every version", () => {
   `);
 });
 
-test("a fork depends on seed and label and not on what was drawn", () => {
+test("a fork depends on seed and label, not on earlier draws", () => {
   const random = seededRandom(1);
   const early = random.fork("disk").uint32();
   random.uint32();
@@ -66,7 +66,7 @@ test("bytes are as many as asked for, up to the limit", () => {
   expect(() => random.bytes(65_537)).toThrow(/65,536/);
 });
 
-test("a shuffle keeps what is there and leaves the original alone", () => {
+test("a shuffle keeps all elements and does not modify its input", () => {
   const items = [1, 2, 3, 4, 5, 6, 7, 8];
   const shuffled = seededRandom(2).shuffle(items);
   expect(shuffled).not.toEqual(items);

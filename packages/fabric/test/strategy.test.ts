@@ -32,7 +32,7 @@ function codeOf(body: () => unknown): string {
 }
 
 describe("prescribed strategies", () => {
-  test("homelab is what a small network needs, number by number", () => {
+  test("homelab has the expected values", () => {
     expect(prescribedHomelab()).toEqual({
       name: "homelab-3node",
       consensus: { protocol: "raft", quorumSize: 3, electionTimeoutMs: 150, snapshotIntervalEntries: 1000 },
@@ -103,7 +103,7 @@ describe("proveLiveness refuses", () => {
   });
 
   test.each([Number.NaN, -1, 1.5, Number.POSITIVE_INFINITY, 2 ** 31])(
-    "the number %d wherever a cadence stands",
+    "the number %d as any cadence",
     (value) => {
       for (const [, change] of zeroes) {
         const strategy = homelabWith((s) => {

@@ -42,7 +42,7 @@ function command(formation: Formation, proposer: NodeId, ...transitions: readonl
 const succeed: Transition = { verb: "succeed", node: next, predecessor: b, signature };
 
 describe("the next key of a node", () => {
-  test("enters over the same disk, without a vote, and holds nothing of its own", () => {
+  test("is added on the same disk, without a vote or role", () => {
     const named = apply(three(), succeed);
     const record = named.nodes.get(next);
     expect(record).toMatchObject({ state: "standby", replica: "learner", storeId: storeOf(b), succeeds: b });
@@ -67,7 +67,7 @@ describe("the next key of a node", () => {
     expect(() => apply(after, { verb: "inherit", node: next })).toThrow(illegal);
   });
 
-  test("lives where the key before it was taken for dead meanwhile, and keeps the seat of a voter", () => {
+  test("is alive and keeps a voter's seat if the previous key was declared dead meanwhile", () => {
     const after = apply(three(), succeed, { verb: "evict", node: b }, { verb: "inherit", node: next });
     expect(after.nodes.get(next)).toMatchObject({ state: "standby", replica: "voter" });
     const lostSeat: readonly Transition[] = [succeed, { verb: "seat", node: b, replica: "none" }];
@@ -116,7 +116,7 @@ describe("a limited node", () => {
     expect(record !== undefined && mayVote(record)).toBe(false);
   });
 
-  test("stays so through death and return, and hands its limit on with its place", () => {
+  test("stays limited after a failure and return, and passes the limit to its successor", () => {
     const gone = apply(three(), admit(later, { limitedTo: "worker" }), { verb: "evict", node: later });
     const facts = { storeId: storeOf(later), generation: 2, incarnation: 0, zone: "", version: "1" };
     const back = apply(gone, { verb: "admit", node: later, admission: facts });

@@ -27,7 +27,7 @@ describe("the system's clock", () => {
     expect(ran).toEqual([]);
   });
 
-  test("waits for a time that no timer reaches, and for ever, without firing at once", async () => {
+  test("does not fire early for very long or infinite delays", async () => {
     const ran: string[] = [];
     const cancels = [2 ** 32, 2 ** 40, Number.POSITIVE_INFINITY].map((delayMs) =>
       clock.schedule(delayMs, () => ran.push("early")),
@@ -38,7 +38,7 @@ describe("the system's clock", () => {
     expect(() => clock.schedule(Number.NaN, () => {})).toThrow(/delayMs/);
   });
 
-  test("runs the next turn after what runs now and its promises", async () => {
+  test("runs the next turn after the current task and its microtasks", async () => {
     const ran: string[] = [];
     const turn = new Promise<void>((resolve) => {
       clock.nextTurn(() => {

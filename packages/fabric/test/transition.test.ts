@@ -76,7 +76,7 @@ const columns = {
 
 type Column = keyof typeof columns;
 
-/** What a cell says: the next state, `–` for no change, `removed`, `flag`; what is not listed is illegal. */
+/** Each cell is the next state, `–` for no change, `removed` or `flag`. Unlisted cells are illegal. */
 const table: Readonly<Record<keyof typeof rows, Partial<Record<Column, string>>>> = {
   unknown: { admit: "standby" },
   standby: {
@@ -218,7 +218,7 @@ describe("the transition table", () => {
     expect(new Set(Object.values(columns).map(({ verb }) => verb)).size).toBe(12);
   });
 
-  test("roles stand exactly in active and demoting records", () => {
+  test("exactly the active and demoting records have a role", () => {
     for (const current of Object.values(rows)) {
       for (const transition of Object.values(columns)) {
         try {
@@ -234,7 +234,7 @@ describe("the transition table", () => {
 });
 
 describe("admit", () => {
-  test("takes over what the admission says, and not the token", () => {
+  test("copies the admission's fields, except the token", () => {
     const transition: Transition = { verb: "admit", node, admission: { ...admission, tokenId: "9".repeat(32) } };
     const { nodes } = applyTransition(formationWith(), transition, shiftMs);
     expect(nodes.get(node)).toEqual({
@@ -252,7 +252,7 @@ describe("admit", () => {
     [{ generation: 7, incarnation: 3 }, false],
     [{ generation: 7, incarnation: 4 }, true],
     [{ generation: 8, incarnation: 0 }, true],
-  ])("of a node that failed at (7, 3) as %o is taken: %s", (facts, taken) => {
+  ])("of a node that failed at (7, 3) as %o is accepted: %s", (facts, taken) => {
     const before = formationWith(record({ state: "failed", flags: ["cordoned"] }));
     const transition: Transition = { verb: "admit", node, admission: { ...admission, ...facts } };
     if (!taken) return expectIllegal(before, transition);
@@ -263,13 +263,13 @@ describe("admit", () => {
     });
   });
 
-  test("never takes back a node that was removed, however new it is", () => {
+  test("never readmits a removed node, at any generation", () => {
     const removed = applyTransition(formationWith(rows.failed), { verb: "remove", node }, shiftMs);
     expectIllegal(removed, { verb: "admit", node, admission: { ...admission, generation: 10_000 } });
     expect(applyTransition(removed, { verb: "remove", node }, shiftMs)).toBe(removed);
   });
 
-  test("takes back a node that was forgotten only", () => {
+  test("readmits a node that was only forgotten", () => {
     const forgotten = applyTransition(formationWith(rows.failed), { verb: "forget", node }, shiftMs);
     const again = applyTransition(forgotten, { verb: "admit", node, admission }, shiftMs);
     expect(again.nodes.get(node)?.state).toBe("standby");
@@ -325,7 +325,7 @@ describe("seat", () => {
     ["failed, voting", "learner", false],
   ];
 
-  test.each(cells)("of %s as %s is taken: %s", (row, replica, taken) => {
+  test.each(cells)("of %s as %s is accepted: %s", (row, replica, taken) => {
     const before = formationWith(rows[row]);
     const transition: Transition = { verb: "seat", node, replica };
     if (!taken) return expectIllegal(before, transition);
@@ -343,7 +343,7 @@ describe("seat", () => {
     expectIllegal(formationWith(), { verb: "seat", node: founder, replica: "learner" });
   });
 
-  test("comes with a promotion where it says so", () => {
+  test("can be assigned by a promotion", () => {
     const before = formationWith(record({ state: "standby", replica: "learner" }));
     const after = applyTransition(before, { verb: "promote", node, role: "master", replica: "voter" }, shiftMs);
     expect(after.nodes.get(node)).toMatchObject({ state: "active", role: "master", replica: "voter" });
@@ -384,7 +384,7 @@ describe("a formation command", () => {
     expect(steps.at(-1)?.formation.nodes.get(ids[0]!)?.role).toBe("worker");
   });
 
-  test("has no step for what changes nothing, and keeps the ordinals of the others", () => {
+  test("has no step for a no-op transition, and keeps the other ordinals", () => {
     const steps = applyFormationCommand(formationWith(), command([admitAll[0]!, admitAll[0]!, admitAll[1]!]));
     expect(steps.map(({ ordinal }) => ordinal)).toEqual([0, 2]);
     expect(steps.map(({ formation }) => formation.generation)).toEqual([11, 12]);
@@ -417,7 +417,7 @@ describe("a formation command", () => {
     expectRefused(formationWith(), command([strange]), "TOPOLOGY_COMMAND_REFUSED");
   });
 
-  test("leaves an odd number of voters behind, or nothing happens", () => {
+  test("is refused unless it leaves an odd number of voters", () => {
     const promote = (id: NodeId): Transition => ({ verb: "promote", node: id, role: "master", replica: "voter" });
     expectRefused(formationWith(), command([...admitAll, promote(ids[0]!)]), "TOPOLOGY_COMMAND_REFUSED");
     const steps = applyFormationCommand(formationWith(), command([...admitAll, promote(ids[0]!), promote(ids[1]!)]));

@@ -54,7 +54,7 @@ test("thousands of cancelled timers leave the others in their order", () => {
   expect(ran).toEqual(Array.from({ length: 1000 }, (_, index) => (index + 1) * 5));
 });
 
-test("of what is due at one moment timers come first, then input, then turns", () => {
+test("at the same instant timers run first, then input, then turns", () => {
   const clock = virtualClock();
   const ran: string[] = [];
   clock.schedule(10, () => {
@@ -66,7 +66,7 @@ test("of what is due at one moment timers come first, then input, then turns", (
   expect(ran).toEqual(["timer", "input", "turn"]);
 });
 
-test("a stalled host runs late, what it missed runs in order, and other hosts do not notice", () => {
+test("a stalled host runs missed callbacks late and in order, without affecting other hosts", () => {
   const clock = virtualClock();
   const [one, other] = [clock.host("one"), clock.host("other")];
   const ran: string[] = [];
@@ -119,7 +119,7 @@ test("advanceAsync lets promises settle between callbacks, so that their timers 
   expect(seen).toEqual([10, 20, 30]);
 });
 
-test("runUntil stops at the moment that the condition holds and says how long that took", async () => {
+test("runUntil stops as soon as the condition holds and returns the elapsed time", async () => {
   const clock = virtualClock();
   let ready = false;
   clock.schedule(40, () => {

@@ -6,7 +6,7 @@ import type { ControlBusyError } from "../src/control/errors.ts";
 import { WorkSlices } from "../src/control/work-slices.ts";
 import { WriteGate } from "../src/control/write-gate.ts";
 
-/** A clock on which each step takes as long as it says. */
+/** A clock on which each step sets its own duration. */
 function steppedClock(): ReturnType<typeof systemClock> & { spend(ms: number): void } {
   let nowMs = 0;
   return { ...systemClock(), monotonicMs: () => nowMs, spend: (ms) => void (nowMs += ms) };
@@ -82,7 +82,7 @@ function gateOf(limits: ConstructorParameters<typeof WriteGate>[2]): {
   };
 }
 
-test("writes beyond those that run wait, and connections take turns", async () => {
+test("writes beyond the concurrency limit are queued fairly across connections", async () => {
   const { started, clock, enter } = gateOf({ running: 1 });
   const [greedy, modest] = [{}, {}];
   for (const name of ["g1", "g2", "g3"]) enter(greedy, name);
@@ -95,7 +95,7 @@ test("writes beyond those that run wait, and connections take turns", async () =
   expect(started.map(({ name }) => name)).toEqual(["g1", "g2", "m1", "g3"]);
 });
 
-test("a write is refused as busy, before it has begun, where too many or too much waits, or where it waited for too long", async () => {
+test("a write is refused as busy before it starts if the queue exceeds its count, size or time limit", async () => {
   const { started, refused, clock, enter } = gateOf({ running: 1, waiting: 2, bytes: 11, waitMs: 1000 });
   enter({}, "runs");
   enter({}, "waits", 8);

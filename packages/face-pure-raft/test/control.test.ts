@@ -58,7 +58,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true });
 });
 
-/** A raw connection, and what came over it until it ended. */
+/** A raw connection and the data received until it closed. */
 function raw(...chunks: readonly Uint8Array[]): Promise<Buffer> {
   return new Promise((resolve) => {
     const socket: Socket = connect(path);
@@ -107,14 +107,14 @@ describe("the face's verbs over the socket keep the contract of faces", () => {
 });
 
 describe("the socket", () => {
-  test("is for its owner alone, and goes with its server", async () => {
+  test("is owner-only and removed with its server", async () => {
     expect((await stat(path)).mode & 0o777).toBe(0o600);
     await server.shutdown();
     expect(await codeOf(controlClient(path))).toBe("CONTROL_UNREACHABLE");
     await expect(stat(path)).rejects.toThrow("ENOENT");
   });
 
-  test("is not taken from a server that lives", async () => {
+  test("is not taken over from a live server", async () => {
     const options = { face: () => local.face, control, logger: silentLogger };
     expect(await codeOf(controlServer({ ...options, path }))).toBe("CONTROL_IN_USE");
     await using client = await controlClient(path);
@@ -238,14 +238,14 @@ describe("methods", () => {
     await using client = await controlClient(path);
     const stream = client.stream("endless")[Symbol.asyncIterator]();
     expect((await stream.next()).value).toBe(0);
-    // Whoever answers this has had every opportunity to make more.
+    // By the time this is answered, the server has had every chance to produce more.
     for (let round = 0; round < 20; round++) await client.call("made");
     expect(await client.call("made")).toBeLessThanOrEqual(17);
     await stream.return?.();
     await over;
   });
 
-  test("an answer that fits into no frame is CONTROL_TOO_LARGE, and the connection goes on", async () => {
+  test("an oversized response is CONTROL_TOO_LARGE, and the connection stays usable", async () => {
     control.register("huge", async () => new Uint8Array(maxFrameBytes));
     await using client = await controlClient(path);
     expect(await codeOf(client.call("huge"))).toBe("CONTROL_TOO_LARGE");
@@ -255,7 +255,7 @@ describe("methods", () => {
 });
 
 describe("a connection that ends", () => {
-  test("does not keep a server from going down whose methods never answer", async () => {
+  test("does not block the shutdown of a server whose methods never return", async () => {
     const clock = virtualClock();
     await using stubborn = await controlServer({
       path: join(directory, "s"),
@@ -385,7 +385,7 @@ describe("a client", () => {
   });
 });
 
-test("frames are cut the same way however the bytes come", () => {
+test("frames are decoded identically however the bytes are split", () => {
   const bodies = [new Uint8Array(0), Uint8Array.of(1), new Uint8Array(300).fill(7)];
   const bytes = Buffer.concat([preface, ...bodies.flatMap((body) => [frameHead(body.length), body])]);
   for (const size of [1, 2, 3, 5, 64, bytes.length]) {

@@ -19,7 +19,7 @@ const a = { kind: "Machine", name: "a" } as const;
 const revision = (value: number): Revision => value as Revision;
 
 describe("apply", () => {
-  test("makes one revision for all documents, and leaves what is unchanged at its own", async () => {
+  test("creates one revision for all documents, and unchanged ones keep theirs", async () => {
     const { face, catalog } = await startedFace();
     await face.apply(machines("a", "b"));
     const applied = await face.apply({
@@ -51,7 +51,7 @@ describe("apply", () => {
     expect(catalog.revision()).toBe(0);
   });
 
-  test("looks again where others come first, and says what it found then", async () => {
+  test("retries after a concurrent write, and reports the final outcome", async () => {
     const { face, catalog } = await startedFace();
     await face.apply(machine("a", 1));
     let intrusions = 3;
@@ -63,7 +63,7 @@ describe("apply", () => {
     expect(applied).toMatchObject({ outcome: "updated", revision: 5 });
   });
 
-  test("gives up with a conflict that may be tried again where others never stop", async () => {
+  test("fails with a retryable conflict under constant contention", async () => {
     const { face, catalog } = await startedFace();
     let rack = 0;
     catalog.beforeTxn = () => catalog.put(resourceKey(a), encodeStored("yaml", { ref: a, value: { rack: ++rack } }));
@@ -89,7 +89,7 @@ describe("apply", () => {
     expect(applied).toMatchObject({ outcome: "updated" });
   });
 
-  test("answers a stale read with what it has and how old that is", async () => {
+  test("answers a stale read with local data and its age", async () => {
     const { face, catalog } = await startedFace();
     await face.apply(machine("a", 1));
     await face.apply(machine("a", 2));
@@ -118,7 +118,7 @@ describe("apply", () => {
 });
 
 describe("get", () => {
-  test("gives YAML, JSON and native of what came as any of them", async () => {
+  test("converts between YAML, JSON and native", async () => {
     const { face } = await startedFace();
     await face.apply({ format: "json", body: bytesOf('{"name":"a","kind":"Machine","zone":{"b":1,"a":[true,null]}}') });
     expect(textOf((await face.get(a)).body)).toContain('"zone"');
@@ -129,7 +129,7 @@ describe("get", () => {
     expect(defaultFormats().get("native").decode(body, "a")[0]?.ref).toEqual(a);
   });
 
-  test("of a value with bytes in a format that cannot say them is FORMAT_INVALID, and a list gives it in its own", async () => {
+  test("of binary data in a format without bytes is FORMAT_INVALID, and a list uses the value's own format", async () => {
     const { face } = await startedFace();
     const native = defaultFormats()
       .get("native")
@@ -186,7 +186,7 @@ describe("list", () => {
     expect(page.next).toBeTypeOf("string");
   });
 
-  test("refuses tokens that it did not give, and limits that are none", async () => {
+  test("refuses foreign tokens and invalid limits", async () => {
     const { face } = await startedFace();
     await face.apply(machines("a", "b"));
     const { next = "" } = await face.list({ group: "", kind: "Machine" }, { limit: 1 });
@@ -206,7 +206,7 @@ describe("list", () => {
     expect(await codeOf(face.list({}, { next }))).toBe("CATALOG_COMPACTED");
   });
 
-  test("takes no text for a token but its own", () => {
+  test("accepts only its own tokens", () => {
     fc.assert(
       fc.property(fc.string(), (text) => {
         expect(() => decodePageToken(text)).toThrow("page token");
@@ -237,7 +237,7 @@ test("keys that name no resource are left out of lists and watches", async () =>
 });
 
 describe("watch", () => {
-  test("gives the events of one revision again to who resumes at it, so that none is missed", async () => {
+  test("replays all events of the revision at which it resumes", async () => {
     const { face } = await startedFace();
     await face.apply(machines("a", "b"));
     const { signal } = new AbortController();
@@ -264,7 +264,7 @@ describe("watch", () => {
     controller.abort();
   });
 
-  test("tells a restore as a reset with its state", async () => {
+  test("reports a restore as a reset with the new state", async () => {
     const { face } = await startedFace();
     await face.apply(machines("a"));
     const snapshot = await collect(face.snapshot());
@@ -293,6 +293,6 @@ describe("watch", () => {
   });
 });
 
-test("options that are no sizes are refused", () => {
+test("invalid size options are refused", () => {
   expect(() => makeFace({ pageItems: 0 })).toThrow("pageItems: expected a whole number from 1, got 0");
 });

@@ -46,7 +46,7 @@ test("formats that the thread does not have are read in place", async () => {
   expect(await turnsDuring(own.read(large))).toBe(0);
 });
 
-test("a face that shuts down rejects what is being read", async () => {
+test("shutdown rejects bodies that are being parsed", async () => {
   const other = new BodyReader(components);
   const code = codeOf(other.read(large));
   other.close();

@@ -58,7 +58,7 @@ test("verbs go to the next replica where the first is gone, writes too", async (
 
 test("a face that does not run is passed over, and refusals come with their code", async () => {
   await using cluster = await peers({ one: () => Object.create(null) as Face });
-  // What the first does is its own fault and unknown to others: a write must not be repeated.
+  // Other replicas cannot know whether the first one acted, so a write must not be retried.
   expect(await codeOf(cluster.remote.apply(machines("a")))).toBe("FACE_INTERNAL");
   await cluster.face.shutdown();
   expect(await codeOf(cluster.remote.get(a))).toBe("FACE_INTERNAL");
@@ -74,7 +74,7 @@ test("with no replica in reach verbs are FACE_NO_REPLICA, which may be tried aga
   expect(await codeOf(cluster.remote.restore(streamOf([])))).toBe("FACE_NO_REPLICA");
 });
 
-test("a write whose answer is lost is RAFT_OUTCOME_UNKNOWN and not sent again, a read goes on elsewhere", async () => {
+test("after a lost response a write is RAFT_OUTCOME_UNKNOWN and not resent, and a read fails over", async () => {
   let calls = 0;
   const cluster: Peers = await peers({
     one: (face) => ({
@@ -93,7 +93,7 @@ test("a write whose answer is lost is RAFT_OUTCOME_UNKNOWN and not sent again, a
   expect((await cluster.remote.get(a)).revision).toBe(1);
 });
 
-test("a lease whose grant was not answered may have been granted, and a renewal goes on at another replica", async () => {
+test("an unanswered lease grant has an unknown outcome, and a renewal fails over", async () => {
   const cluster: Peers = await peers({
     one: (face) => ({
       ...bound(face),
@@ -114,7 +114,7 @@ test("a lease whose grant was not answered may have been granted, and a renewal 
   expect(cluster.catalog.leases.renewals).toBe(1);
 });
 
-test("what a peer asks about leases is checked before the face sees it, and what it does not know is refused", async () => {
+test("a peer's lease requests are validated before they reach the face, and unknown ones are refused", async () => {
   await using cluster = await peers();
   const [, , near] = cluster.transports as [Transport, Transport, Transport];
   const questions: readonly (readonly [string, unknown])[] = [
@@ -142,7 +142,7 @@ test("a refusal by the layers below keeps its code, even where it looks like one
   expect(cluster.catalog.transactions).toBe(1);
 });
 
-test("a watch whose replica goes away goes on at the next, with nothing lost and nothing twice", async () => {
+test("a watch fails over to the next replica without gaps or duplicates", async () => {
   await using cluster = await peers();
   await cluster.face.apply(machines("a", "b"));
   const controller = new AbortController();
@@ -188,7 +188,7 @@ test("a snapshot travels whole, and one that its sender breaks off restores noth
   expect(cluster.face.counts().resources).toBe(1);
 });
 
-test("what a peer sends is checked: unknown verbs, unknown fields, garbage", async () => {
+test("unknown verbs, unknown fields and garbage from a peer are refused", async () => {
   await using cluster = await peers();
   const near = cluster.transports[2] as Transport;
   const answers: string[] = [];
@@ -208,7 +208,7 @@ test("what a peer sends is checked: unknown verbs, unknown fields, garbage", asy
   expect(answers).toEqual([protocol, invalid, invalid, invalid, protocol, protocol, protocol]);
 });
 
-test("a replica that answers nonsense is passed over by reads, and leaves a write's outcome unknown", async () => {
+test("after a malformed response a read fails over, and a write's outcome is unknown", async () => {
   await using cluster = await peers();
   const [first] = cluster.transports as [Transport];
   cluster.network.down(one);

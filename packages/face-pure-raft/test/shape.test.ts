@@ -11,7 +11,7 @@ function withoutProto(_key: string, value: unknown): unknown {
   );
 }
 
-test("plain values travel as they are", () => {
+test("plain values round-trip", () => {
   fc.assert(
     fc.property(fc.jsonValue(), fc.uint8Array(), (value, bytes) => {
       const back = decodeWire(encodeWire([value, bytes])) as [unknown, Uint8Array];
@@ -34,7 +34,7 @@ test("any bytes are a value or a fault, and never anything else", () => {
   );
 });
 
-test("what would cost more than its bytes is refused before it is decoded", () => {
+test("input that would expand disproportionately is refused before decoding", () => {
   const refused: Readonly<Record<string, readonly number[]>> = {
     "the bytes end in the middle of an item": [0x5a, 0xff, 0xff, 0xff, 0xff],
     "a list or map claims more items than there are bytes": [0x9a, 0xff, 0xff, 0xff, 0xff],

@@ -88,7 +88,7 @@ describe("the printer", () => {
     );
   });
 
-  test("writes what reads back equal", () => {
+  test("writes text that round-trips", () => {
     const text = fc.string({
       unit: fc.constantFrom(...'$%{}~"\\\n\0é', "for", "null", "true", "__proto__"),
       maxLength: 5,

@@ -31,7 +31,7 @@ describe("json", () => {
     ]);
   });
 
-  test("several documents stand one after another or in a list", () => {
+  test("several documents may be concatenated or in a list", () => {
     const one = '{"kind":"A","name":"a"}';
     const two = '{"kind":"B","name":"b"}';
     const names = (text: string): readonly string[] => decodeText(json, text).map(({ ref }) => ref.name);
@@ -40,13 +40,13 @@ describe("json", () => {
     expect(names(`[${one}] ${two}`)).toEqual(["a", "b"]);
   });
 
-  test("one document is written as an object, several as a list, and both come back", () => {
+  test("one document round-trips as an object, and several as a list", () => {
     const documents = decodeText(json, '{"kind":"A","name":"a","x":[1,2.5,null,true,"é"]}{"kind":"B","name":"b"}');
     expect(textOf(json.encode(documents.slice(1)))).toBe('{\n  "kind": "B",\n  "name": "b"\n}\n');
     expect(json.decode(json.encode(documents), "again")).toEqual(documents);
   });
 
-  test("any plain document comes back", () => {
+  test("any plain document round-trips", () => {
     fc.assert(
       fc.property(fc.array(plainDocument, { minLength: 1, maxLength: 3 }), (documents) => {
         expect(json.decode(json.encode(documents), "again")).toEqual(documents);
@@ -180,7 +180,7 @@ describe("json", () => {
     expect(() => json.decode(bytesOf(one.repeat(10_001)), "x.json")).toThrow("more than 10000 resources");
   });
 
-  test("keys of any name and whole numbers of 64 bits come back", () => {
+  test("arbitrary keys and 64-bit integers round-trip", () => {
     const text = '{"kind":"A","name":"a","constructor":1,"__proto__":{"x":9007199254740993},"k":1,"\ufeffk":"\ufeffx"}';
     const documents = decodeText(json, text);
     expect(JSON.stringify(Object.keys(documents[0]?.value as object))).toBe(

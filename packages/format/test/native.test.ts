@@ -25,7 +25,7 @@ function withoutExact({ ref: own, value }: ResourceDocument): ResourceDocument {
 }
 
 describe("native", () => {
-  test("what was decoded comes back byte for byte, also where it is not written as we would", () => {
+  test("decoded input is re-encoded byte for byte, even if not canonical", () => {
     // The list in two bytes, the keys of the reference not sorted, a float that would fit in less.
     const mark = Buffer.from(encode("revoada/resource/1")).toString("hex");
     const odd = fromHex(`9803${mark}a2646e616d65636f6e65646b696e64655468696e67a16178fb3ff8000000000000`);
@@ -35,7 +35,7 @@ describe("native", () => {
     expect(native.encode(documents.map(withoutExact))).not.toEqual(odd);
   });
 
-  test("any documents come back, bytes too, and several stand one after another", () => {
+  test("any documents round-trip, including bytes and concatenated documents", () => {
     const value = fc.oneof(plainValue, fc.uint8Array(), fc.record({ blob: fc.uint8Array(), rest: plainValue }));
     const document = value.map((plain): ResourceDocument => ({ ref, value: plain }));
     fc.assert(
@@ -49,7 +49,7 @@ describe("native", () => {
     );
   });
 
-  test("a value says the same in every format", () => {
+  test("a value is equal in every format", () => {
     const [document] = yamlFormat().decode(
       bytesOf("apiVersion: v1\nkind: Pod\nmetadata: {name: p}\nspec: {x: [1, 2.5]}"),
       "pod.yaml",
@@ -58,7 +58,7 @@ describe("native", () => {
     expect(jsonFormat().decode(jsonFormat().encode([again as ResourceDocument]), "json")).toEqual([document]);
   });
 
-  test("kept bytes are written only while they say what the document says", () => {
+  test("retained bytes are written only while they match the document", () => {
     const [document] = native.decode(native.encode([{ ref, value: 1 }]), "body") as [ResourceDocument];
     const changed = { ...document, value: 2 };
     expect(native.decode(native.encode([changed]), "again")[0]?.value).toBe(2);
@@ -141,12 +141,12 @@ describe("native", () => {
     });
   });
 
-  test("a value that calls itself otherwise is not written", () => {
+  test("a value whose name differs from its reference is not written", () => {
     const value = { apiVersion: "v1", kind: "Pod", metadata: { name: "b" } };
     expect(() => native.encode([{ ref, value }])).toThrow(expect.objectContaining({ code: "FORMAT_INVALID" }));
   });
 
-  test("bytes that are no envelope never raise anything but FORMAT_INVALID", () => {
+  test("a malformed envelope only ever raises FORMAT_INVALID", () => {
     const whole = native.encode([{ ref, value: { a: [1, "x", new Uint8Array(3)] } }]);
     fc.assert(
       fc.property(fc.nat(whole.length - 1), fc.nat(255), (at, byte) => {

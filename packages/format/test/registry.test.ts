@@ -7,7 +7,7 @@ test("the default registry speaks yaml, json and native", () => {
   for (const format of formats.formats()) expect(formats.get(format).format).toBe(format);
 });
 
-test("a format that nobody speaks is refused by name, with those that are there", () => {
+test("an unknown format is refused with its name and the known formats", () => {
   const unsupported = {
     code: "FORMAT_UNSUPPORTED",
     message: 'format "hcl" is not supported, expected one of yaml, json',

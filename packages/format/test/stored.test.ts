@@ -30,7 +30,7 @@ describe("a stored resource", () => {
     expect(native.decode(native.encode([{ ref, value }]), "x")[0]?.value).toEqual(value);
   });
 
-  test("of more than a megabyte is compressed, and comes back", () => {
+  test("above a megabyte is compressed and round-trips", () => {
     const value = { text: "a text of one field that is described\n".repeat(50_000) };
     const stored = encodeStored("yaml", { ref, value });
     expect(stored.length).toBeLessThan(100_000);

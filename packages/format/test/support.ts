@@ -64,7 +64,7 @@ const scalar = fc.oneof(
   ),
 );
 
-/** Plain values that JSON and YAML can say. */
+/** Plain values that JSON and YAML can represent. */
 export const plainValue: fc.Arbitrary<PlainValue> = fc.letrec<{ node: PlainValue }>((tie) => ({
   node: fc.oneof(
     { depthSize: "small", withCrossShrink: true },

@@ -53,13 +53,13 @@ describe("yaml", () => {
     ]);
   });
 
-  test.each(readByKubectl.map(({ yaml: text, data }) => [text, data]))("%j means what kubectl reads", (text, data) => {
+  test.each(readByKubectl.map(({ yaml: text, data }) => [text, data]))("%j is parsed as kubectl parses it", (text, data) => {
     const body = `apiVersion: v1\nkind: X\nmetadata: {name: a}\ndata:\n${text.replace(/^(?=.)/gm, "  ")}`;
     const value = decodeText(yaml, body)[0]?.value as Readonly<Record<string, PlainValue>>;
     expect(JSON.parse(writeJson(value["data"] ?? null))).toEqual(data);
   });
 
-  test("whole numbers of 64 bits keep all digits, and come back", () => {
+  test("64-bit integers round-trip with all digits", () => {
     const documents = decodeText(
       yaml,
       "kind: A\nname: a\nx: [9007199254740993, -9223372036854775808, 0x7fffffffffffffff]",
@@ -68,7 +68,7 @@ describe("yaml", () => {
     expect(yaml.decode(yaml.encode(documents), "again")).toEqual(documents);
   });
 
-  test("the items of a List are resources, and take over what a typed list says of them", () => {
+  test("the items of a List are resources, and inherit the type of a typed list", () => {
     const list = "apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Pod, metadata: {name: a}}\n";
     expect(decodeText(yaml, list).map(({ ref }) => ref)).toEqual([{ kind: "Pod", name: "a" }]);
     const typed = "apiVersion: apps/v1\nkind: DeploymentList\nitems:\n- metadata: {name: b}\n";
@@ -97,22 +97,22 @@ describe("yaml", () => {
     expect(yaml.decode(Uint8Array.from([...mark, ...units]), "utf16.yaml")[0]?.value).toMatchObject({ x: "\ufeffé" });
   });
 
-  test("an alias is what its anchor last stood for", () => {
+  test("an alias resolves to the latest definition of its anchor", () => {
     expect(spec("x: &a {deep: [1]}\ny: &b 1\nz: &b 2\nspec: [*a, *b]")).toEqual([{ deep: [1] }, 2]);
   });
 
-  test("a namespace without a value is none", () => {
+  test("a namespace without a value is treated as absent", () => {
     expect(decodeText(yaml, "apiVersion: v1\nkind: Node\nmetadata:\n  name: a\n  namespace:\n")[0]?.ref).toEqual({
       kind: "Node",
       name: "a",
     });
   });
 
-  test("a byte order mark and lines that end as on Windows are read", () => {
+  test("a byte order mark and CRLF line ends are accepted", () => {
     expect(decodeText(yaml, "\ufeffkind: A\r\nname: a\r\n")[0]?.value).toEqual({ kind: "A", name: "a" });
   });
 
-  test("any plain documents come back, and mean the same as JSON", () => {
+  test("any plain documents round-trip and match their JSON form", () => {
     const json = jsonFormat();
     fc.assert(
       fc.property(fc.array(plainDocument, { minLength: 1, maxLength: 3 }), (documents) => {
@@ -224,7 +224,7 @@ describe("yaml", () => {
     );
   });
 
-  test("aliases that stay small are no bomb", () => {
+  test("aliases with a small expansion are accepted", () => {
     expect(decodeText(yaml, billionLaughs(4))).toHaveLength(1);
   });
 
@@ -235,7 +235,7 @@ describe("yaml", () => {
     );
   });
 
-  test("bytes that are no YAML never raise anything but FORMAT_INVALID", () => {
+  test("malformed YAML only ever raises FORMAT_INVALID", () => {
     const piece = fc.constantFrom(
       "kind: A\n",
       "name: a\n",

@@ -1,5 +1,5 @@
 /**
- * What somebody who was let in may try: each attempt is refused and counted, or comes to nothing, and leaves what is held as it was.
+ * Attacks by an admitted node. Each is refused and counted, or has no effect, and leaves the stored state unchanged.
  */
 import { expect, test } from "vitest";
 import type { GossipCore } from "../src/core/core.ts";
@@ -119,7 +119,7 @@ test("a flood of fake nodes is bounded by the admission policy and the member li
   const guarded = coreOf(0, { isKnown: (node) => range(6).some((number) => id(number) === node) });
   for (const number of range(60, 100)) tell(guarded, 1, [signedRecord(number)]);
   expect(guarded.size).toBe(1);
-  // What was turned away is not asked for again.
+  // Refused items are not requested again.
   const liar = coreOf(1);
   tell(
     liar,
@@ -149,7 +149,7 @@ test("a request for everything gets one frame within the size limit", () => {
   expect(answer.length).toBeLessThanOrEqual(limits.frameMaxBytes);
 });
 
-test("two liars have a node dead for no longer than it takes the node to answer", () => {
+test("two false accusers keep a node dead only until it refutes them", () => {
   const core = victim();
   const accused = coreOf(4);
   tell(
@@ -162,7 +162,7 @@ test("two liars have a node dead for no longer than it takes the node to answer"
   const lies = [signedVerdict(1, 4, "closed"), signedVerdict(2, 4, "closed")];
   tell(core, 1, lies, 10);
   expect(core.member(id(4))?.standing.status).toBe("dead");
-  // It speaks, and is told what is said of it.
+  // It gossips and learns of the accusations.
   accused.round(now(20));
   const beat = encodeFrame(clusterId, { type: "beat", generation, incarnation: 0, sequence: 1 });
   core.received(id(4), beat, now(20));

@@ -3,7 +3,7 @@ import { identityOf } from "./identities.ts";
 import { range, World } from "./world.ts";
 
 test.each([5, 9, 10, 20, 50])(
-  "%i nodes that start from one seed all come to know each other, without one false suspicion",
+  "%i nodes with one seed converge without a false suspicion",
   async (count) => {
     await using world = new World(count);
     await world.startAll(count);
@@ -30,7 +30,7 @@ test("a node's keys reach all members in order", async () => {
   expect(tookMs).toBeLessThanOrEqual(300);
 });
 
-test("the last word of a node that shuts down right after is heard", async () => {
+test("an update made just before shutdown is delivered", async () => {
   await using world = new World(2);
   await world.startAll(3);
   const all = range(3);

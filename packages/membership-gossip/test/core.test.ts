@@ -58,7 +58,7 @@ test("one exchange synchronizes two nodes, whichever starts it", () => {
   );
 });
 
-test("two nodes that hold the same exchange one frame each way and no more", () => {
+test("two synchronized nodes exchange exactly one frame each way", () => {
   const left = coreOf(0);
   const right = coreOf(1);
   exchange(left, id(0), right, id(1), 0);
@@ -73,7 +73,7 @@ test("two nodes that hold the same exchange one frame each way and no more", () 
   expect(digest.length).toBeLessThan(100);
 });
 
-test("news rides along with the frame that opens a round and with its answer, before anything is compared", () => {
+test("updates are piggybacked on a round's first frame and its response", () => {
   const left = coreOf(0);
   const right = coreOf(1);
   exchange(left, id(0), right, id(1), 0);
@@ -98,7 +98,7 @@ test("a record is renewed before it expires and after a clock jump", () => {
   expect(core.incarnation).toBe(0);
 });
 
-test("news grows old and is carried no more", () => {
+test("old updates are no longer piggybacked", () => {
   const core = coreOf(0);
   core.set("zone", "l", now(0));
   const fresh = core.openRound().length;
@@ -243,7 +243,7 @@ test("the accused refutes by raising its incarnation, and is alive again once it
   expect(accused.incarnation).toBe(1);
   exchange(judge, id(1), accused, id(0), 400);
   expect(judge.member(id(0))?.record.incarnation).toBe(1);
-  // Its observer wants to hear it as well: twice.
+  // Its observer also needs two heartbeats.
   const heard = [1, 2].map((sequence) => {
     const frame = encodeFrame(clusterId, { type: "beat", generation, incarnation: 1, sequence });
     judge.received(id(0), frame, now(400 + sequence * 100));
@@ -252,7 +252,7 @@ test("the accused refutes by raising its incarnation, and is alive again once it
   expect(heard).toEqual(["suspect", "alive"]);
 });
 
-test("leaving is not dying, cannot be taken back within a generation, and can with the next", () => {
+test("a departure is not a failure, and only a new generation reverses it", () => {
   const core = coreOf(0);
   population(core, 2);
   tell(core, 2, [signedRecord(2, { version: 2, status: "left" })]);
@@ -263,7 +263,7 @@ test("leaving is not dying, cannot be taken back within a generation, and can wi
   expect(core.member(id(2))?.standing.status).toBe("alive");
 });
 
-test("the forgotten stay in their graves until they speak for themselves", () => {
+test("a forgotten node stays tombstoned until it publishes a new record", () => {
   const core = coreOf(0);
   population(core, 2);
   tell(core, 1, [signedVerdict(1, 2, "closed")]);
@@ -272,7 +272,7 @@ test("the forgotten stay in their graves until they speak for themselves", () =>
   expect(core.member(id(2))).toBeUndefined();
   expect(tell(core, 1, [signedRecord(2, { version: 900 })])).toEqual(["grave"]);
   for (let round = 1; round <= 20; round++) core.round(now(round));
-  // The buried node lives after all: it is shown what it died of, refutes it and is back.
+  // The tombstoned node is alive after all. It learns of its death, refutes it and returns.
   const zombie = coreOf(2);
   tell(zombie, 1, [signedRecord(1)]);
   exchange(zombie, id(2), core, id(0), 100);
@@ -281,7 +281,7 @@ test("the forgotten stay in their graves until they speak for themselves", () =>
   expect(core.member(id(2))?.standing.status).toBe("alive");
 });
 
-test("the grave of a node that left holds for its whole generation", () => {
+test("the tombstone of a departed node covers its whole generation", () => {
   const core = coreOf(0);
   tell(core, 2, [signedRecord(2)]);
   tell(core, 2, [signedRecord(2, { version: 2, status: "left" })]);
@@ -290,7 +290,7 @@ test("the grave of a node that left holds for its whole generation", () => {
   expect(tell(core, 1, [signedRecord(2, { generation: generation + 1 })])).toEqual([]);
 });
 
-test("a grave outlives every record of its node", () => {
+test("a tombstone outlives every record of its node", () => {
   const core = coreOf(0);
   tell(core, 2, [signedRecord(2, { status: "left" })]);
   core.forget(id(2), now(0));
@@ -312,7 +312,7 @@ test("a conflicting record under the local key is superseded a limited number of
   expect(core.incarnation).toBeLessThan(20);
 });
 
-test("a record that a second process left behind is surpassed later, though there was a long fight with it", () => {
+test("a second process's leftover record is eventually superseded, even after a long conflict", () => {
   const core = coreOf(0);
   const twin = (): number => {
     const record = { generation: core.generation, incarnation: core.incarnation + 1, version: 1 };
@@ -327,7 +327,7 @@ test("a record that a second process left behind is surpassed later, though ther
   expect(core.incarnation).toBeGreaterThan(last);
 });
 
-test("quotas are refused at set, and what was set before stands", () => {
+test("set refuses values over quota and keeps earlier ones", () => {
   const core = coreOf(0);
   const quota = { code: "MEMBERSHIP_QUOTA" };
   for (const key of ["", "Zone", "k".repeat(65), "a b", "a/b"])
@@ -349,7 +349,7 @@ test("quotas are refused at set, and what was set before stands", () => {
   expect(() => small.set("k64", "v", now(0))).toThrow(expect.objectContaining(quota));
 });
 
-test("random frames and random items never do more than being refused", () => {
+test("random frames and items are refused without other effects", () => {
   const core = coreOf(0);
   population(core, 3);
   const before = [...core.members()].map(({ record, standing }) => [record.id, standing.status]);
@@ -366,7 +366,7 @@ test("random frames and random items never do more than being refused", () => {
   expect([...core.members()].map(({ record, standing }) => [record.id, standing.status])).toEqual(before);
 });
 
-test("watchers are bounded and strangers are none", () => {
+test("watchers are bounded, and non-members cannot watch", () => {
   const core = coreOf(0);
   for (let number = 1; number <= 90; number++) tell(core, 1, [signedRecord(number)]);
   const watch = encodeFrame(clusterId, { type: "watch" });

@@ -99,7 +99,7 @@ function refusalOf(body: () => unknown): string {
   return "believed";
 }
 
-test("every frame comes back as it was sent", () => {
+test("every frame round-trips", () => {
   fc.assert(
     fc.property(frame, (sent) => {
       expect(decodeFrame(encodeFrame(clusterId, sent), clusterId)).toEqual(sent);
@@ -107,7 +107,7 @@ test("every frame comes back as it was sent", () => {
   );
 });
 
-test("every frame is the one encoding in CBOR of what it holds", () => {
+test("every frame is canonical CBOR", () => {
   fc.assert(
     fc.property(frame, (sent) => {
       const sentBytes = encodeFrame(clusterId, sent);
@@ -116,7 +116,7 @@ test("every frame is the one encoding in CBOR of what it holds", () => {
   );
 });
 
-test("every head, page and verdict comes back as it was signed", () => {
+test("every signed head, page and verdict round-trips", () => {
   fc.assert(
     fc.property(record, (sent) => {
       expect(decodeItem(encodeRecord(clusterId, sent), clusterId)).toEqual({ kind: "record", record: sent });

@@ -19,7 +19,7 @@ function verdictOf(sequence: number): { readonly verdict: Verdict; readonly sign
     incarnation: 0,
     opinion: "suspect",
   };
-  // Of a Buffer, `slice` would be a view.
+  // `Buffer.slice` would return a view.
   const payload = new Uint8Array(encodeVerdict(clusterId, verdict));
   return { verdict, signed: { payload, signature: new Uint8Array(observer.sign(payload)) } };
 }
@@ -31,7 +31,7 @@ function itemsOf(reader: RememberingReader, bytes: Uint8Array): readonly SignedI
   return frame.type === "news" ? frame.items : [];
 }
 
-test("an item that was read lately comes out of the next frame as the same object, with what it says", () => {
+test("a recently decoded item is returned as the same object from the next frame", () => {
   const reader = new RememberingReader();
   const { verdict, signed } = verdictOf(1);
   const [first] = itemsOf(reader, newsOf(signed));
@@ -40,7 +40,7 @@ test("an item that was read lately comes out of the next frame as the same objec
   const [again] = itemsOf(reader, newsOf(signed));
   expect(again).toBe(read.signed);
   expect(reader.item(again as SignedItem, clusterId)).toBe(read);
-  // Also where it comes as bytes of its own.
+  // Also if it arrives in a separate buffer.
   expect(reader.item({ payload: signed.payload.slice(), signature: signed.signature.slice() }, clusterId)).toBe(read);
 });
 
@@ -63,7 +63,7 @@ test("an item that differs from a known one in a single bit is another item", ()
   );
 });
 
-test("frames read the same with a memory and without", () => {
+test("frames decode identically with and without the cache", () => {
   const memory = new ItemMemory(8);
   const items = Array.from({ length: 5 }, (_, sequence) => verdictOf(sequence));
   for (const { verdict, signed } of items.slice(0, 3)) memory.remember(signed, { kind: "verdict", verdict });
@@ -73,7 +73,7 @@ test("frames read the same with a memory and without", () => {
   expect(plain(decodeFrame(bytes, clusterId, memory))).toEqual(plain(decodeFrame(bytes, clusterId)));
 });
 
-test("of more items than fit the oldest are forgotten", () => {
+test("a full cache evicts the oldest items", () => {
   const memory = new ItemMemory(2);
   const items = [1, 2, 3].map(verdictOf);
   for (const { verdict, signed } of items) memory.remember(signed, { kind: "verdict", verdict });

@@ -10,7 +10,7 @@ import { range } from "./world.ts";
 const generation = Math.floor(wallMs / 1_000);
 const id = (number: number) => identityOf(number).id;
 
-/** A core among `count` nodes that has worked out whom it observes. */
+/** A core among `count` nodes that has computed its subjects. */
 function among(count: number): GossipCore {
   const core = coreOf(0);
   tell(
@@ -26,7 +26,7 @@ function beat(core: GossipCore, from: number, sequence: number, nowMs: number): 
   core.received(id(from), encodeFrame(clusterId, { type: "beat", generation, incarnation: 0, sequence }), now(nowMs));
 }
 
-/** What the core itself said of others, among the effects not yet taken. */
+/** The core's own verdicts among its pending effects. */
 function spoken(core: GossipCore): readonly string[] {
   const said: string[] = [];
   for (const effect of core.takeEffects()) {
@@ -41,7 +41,7 @@ function spoken(core: GossipCore): readonly string[] {
   return [...new Set(said)];
 }
 
-/** Somebody of twenty whom node 0 does not observe. */
+/** One of twenty nodes that node 0 does not observe. */
 function unobserved(): number {
   const plan = new ObserverPlan(range(20).map((number) => ({ id: id(number), zone: "", hash: idHash(id(number)) })));
   const found = range(19, 1).find((number) => !plan.observes(id(0), id(number)));
@@ -94,7 +94,7 @@ test("a bystander accepts two reports of silence only after a delay", () => {
   expect(core.member(id(subject))?.standing).toMatchObject({ status: "dead", evidence: "silent" });
 });
 
-test("an observer that vouches outweighs any number of accusers of a silence, until it takes that back", () => {
+test("a vouching observer outweighs any number of silence reports until it retracts", () => {
   const subject = unobserved();
   const core = among(20);
   const others = range(19, 1).filter((number) => number !== subject);
@@ -126,7 +126,7 @@ test("a vouching observer that is itself accused by two does not count: two dead
   expect([status(core, subject), status(core, voucher)]).toEqual(["dead", "dead"]);
 });
 
-test("a death once found stands when its finders are forgotten", () => {
+test("a death verdict persists after its accusers are forgotten", () => {
   const core = among(6);
   tell(core, 1, [signedVerdict(1, 5, "closed"), signedVerdict(2, 5, "closed")], 100);
   expect(status(core, 5)).toBe("dead");
@@ -152,7 +152,7 @@ test("one report of a closed port does not override local heartbeats", () => {
   core.round(now(1_100));
   tell(core, 1, [signedVerdict(1, 2, "closed", { sequence: 2 })], 1_110);
   expect(status(core, 2)).toBe("alive");
-  // What this node finds for itself needs nobody else.
+  // First-hand evidence needs no confirmation.
   core.closed(id(2), { generation, incarnation: 0 }, now(1_120));
   expect(core.member(id(2))?.standing).toMatchObject({ status: "dead", evidence: "closed" });
 });
@@ -174,7 +174,7 @@ test("a beat of an older process of a peer is refused, and one of a newer counts
   expect(core.takeEffects()).toEqual([]);
 });
 
-test("an observer that was refuted waits, unless somebody else accuses too", () => {
+test("a refuted observer backs off unless another observer also accuses", () => {
   const accusedAgainAt = (seconded: boolean): number => {
     const core = among(5);
     let sequence = 0;

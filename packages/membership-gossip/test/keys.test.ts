@@ -35,7 +35,7 @@ test("a typed key returns the value that was set", () => {
   expect(memberKeys.power.get(undefined)).toBeUndefined();
 });
 
-test("a value that is not of its key's type is refused and not said", () => {
+test("a value of the wrong type is refused and not published", () => {
   const { membership, said } = recorder();
   const refused = expect.objectContaining({ code: "MEMBERSHIP_INVALID_VALUE" });
   for (const load of [Number.NaN, -1, Number.POSITIVE_INFINITY, 2 ** 60])

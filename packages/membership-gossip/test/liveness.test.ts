@@ -61,7 +61,7 @@ test("a pause longer than the suspicion is a silent death, and the paused node c
   expect(world.node(0).membership.view().members.get(world.node(4).id)?.incarnation).toBeGreaterThan(0);
 });
 
-test.each([1_000, 3_000, 10_000, 30_000])("an observer that stalls for %i ms accuses nobody", async (durationMs) => {
+test.each([1_000, 3_000, 10_000, 30_000])("an observer that stalls for %i ms accuses no peer", async (durationMs) => {
   await using world = await settled(5, durationMs);
   world.pause(2, durationMs);
   await world.clock.advanceAsync(durationMs + 20_000);
@@ -71,7 +71,7 @@ test.each([1_000, 3_000, 10_000, 30_000])("an observer that stalls for %i ms acc
   expect(world.allSee(range(5), range(5), "alive")).toBe(true);
 });
 
-test("after a stall a host says so: frozen, then healthy again", async () => {
+test("after a stall a host reports frozen, then healthy", async () => {
   await using world = await settled(3, 12);
   const { membership } = world.node(1);
   world.pause(1, 3_000);
@@ -99,7 +99,7 @@ test("a partition 2|3 is seen as silence on both sides and heals by itself", asy
   await world.clock.runUntil(() => world.allSee(range(5), range(5), "alive"), { withinMs: 20_000 });
   await world.clock.advanceAsync(10_000);
   expect(world.allSee(range(5), range(5), "alive")).toBe(true);
-  // What each side had said of the other is old news by now: it makes nobody doubt those whom it hears.
+  // The accusations from the partition are stale and must not cast doubt on reachable nodes.
   const sameSide = ({ observer, member }: { observer: number; member: number }) =>
     left.includes(observer) === left.includes(member);
   expect(accusations(world).filter(sameSide)).toEqual([]);
@@ -154,7 +154,7 @@ test("a node heard by a single peer stays alive without flapping", async () => {
   );
   const bystanders = range(11).filter((number) => !plan.observes(identityOf(number).id, identityOf(11).id));
   expect(bystanders).toHaveLength(3);
-  // heartbeats go to observers, so it is one of them that hears and can vouch.
+  // Heartbeats go to observers, so only an observer can vouch.
   expect(bystanders).not.toContain(hearer);
   expect(accusations(world).filter(({ observer }) => bystanders.includes(observer))).toEqual([]);
   expect(accusations(world).length).toBeGreaterThan(0);
@@ -162,7 +162,7 @@ test("a node heard by a single peer stays alive without flapping", async () => {
   expect(world.node(11).membership.view().members.get(world.node(11).id)?.incarnation).toBeLessThan(20);
 });
 
-test("a node that one other heard only, and that then falls silent, is found dead", async () => {
+test("a node heard by a single peer is declared dead when it falls silent", async () => {
   await using world = await settled(5, 16);
   for (const observer of [1, 2, 3]) world.deafen(observer, [4]);
   await world.clock.advanceAsync(15_000);
@@ -262,7 +262,7 @@ test("two that fall silent at once are both found dead, although each had vouche
   await world.clock.runUntil(() => world.allSee([0, 1, 2], [3, 4], "dead/silent"), { withinMs: 30_000 });
 });
 
-test("a rolling restart of every node leaves everybody alive", async () => {
+test("all nodes are alive after a rolling restart", async () => {
   await using world = await settled(5, 26);
   for (const number of range(5)) {
     world.kill(number);

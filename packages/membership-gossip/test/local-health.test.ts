@@ -7,7 +7,7 @@ function ticking(untilMs: number): LocalHealthMonitor {
   return health;
 }
 
-test("an even tick is a healthy host", () => {
+test("a host with regular ticks is healthy", () => {
   const health = ticking(10_000);
   expect(health.report(10_000)).toEqual({ score: 0, lastStallMs: 0, frozen: false });
   expect(health.lagMs(10_050)).toBe(0);
@@ -47,7 +47,7 @@ test("a stall is found by whichever timer runs first, and once", () => {
   expect(health.lagMs(3_000)).toBe(1_900);
 });
 
-test("a host that never runs out of input thaws all the same", () => {
+test("a host with constant input still unfreezes", () => {
   const health = ticking(1_000);
   health.observe(3_000, true);
   let turns = 0;
@@ -55,7 +55,7 @@ test("a host that never runs out of input thaws all the same", () => {
   expect(turns).toBeLessThan(1_000);
 });
 
-test("the score lies between 0 and 7 and is forgiven with time", () => {
+test("the score stays between 0 and 7 and decays over time", () => {
   const health = ticking(1_000);
   for (let blame = 0; blame < 20; blame++) health.blame(1_000, 1);
   expect(health.report(1_000).score).toBe(7);
@@ -64,7 +64,7 @@ test("the score lies between 0 and 7 and is forgiven with time", () => {
   expect(health.report(20_000).score).toBe(0);
 });
 
-test("an unfit host suspects nobody, but for a minute at most", () => {
+test("an unhealthy host withholds suspicions for at most a minute", () => {
   const health = ticking(1_000);
   let suspectedMs: number | undefined;
   for (let nowMs = 1_100; nowMs <= 100_000; nowMs += 100) {

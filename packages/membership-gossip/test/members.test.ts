@@ -74,7 +74,7 @@ test("members stay indexed by id, prefix, bucket and position under churn", () =
   );
 });
 
-test("digests name a member by the beginning of its id", () => {
+test("digests identify a member by id prefix", () => {
   const members = new Members();
   const ids = [1, 2, 3].map((number) => `${String(number).repeat(16)}${"0".repeat(48)}` as NodeId);
   for (const id of ids) members.add(subjectOf(id));
@@ -82,7 +82,7 @@ test("digests name a member by the beginning of its id", () => {
   expect(members.named("4".repeat(16))).toBeUndefined();
 });
 
-test("cores that read the same head share what it says as long as there is nothing else to know of its node", () => {
+test("cores share the state of a member while they know only its head", () => {
   const reader = new RememberingReader();
   const [left, right] = [new Members(), new Members()];
   for (const members of [left, right]) {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { News } from "../src/core/news.ts";
 import { signedRecord } from "./cores.ts";
 
-/** How many rounds an item rides along where others tell it again so often in each. */
+/** The number of rounds for which an item is piggybacked, given how often peers repeat it per round. */
 function rides(timesHeard: number, population: number): number {
   const news = new News();
   const item = signedRecord(1);
@@ -15,7 +15,7 @@ function rides(timesHeard: number, population: number): number {
   throw new RangeError("it rides along for ever");
 }
 
-test("news rides along for more rounds the more nodes there are, and for fewer the more of them tell it again", () => {
+test("updates are piggybacked for more rounds in larger clusters, and fewer when peers repeat them", () => {
   expect(rides(0, 1_000)).toBeGreaterThan(rides(0, 10));
   expect(rides(2, 1_000)).toBe(rides(0, 1_000) / 2);
   expect(rides(6, 1_000)).toBe(2);

@@ -43,7 +43,7 @@ test("observers are spread over the zones", () => {
   }
 });
 
-test("a node that goes changes the observers of those only whom it observed", () => {
+test("removing a node changes only the observers of its subjects", () => {
   const { plan: before, ids } = plan(60);
   const gone = ids[17]!;
   const after = new ObserverPlan(ids.filter((id) => id !== gone).map((id) => ({ id, zone: "z0", hash: idHash(id) })));

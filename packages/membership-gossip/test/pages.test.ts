@@ -12,7 +12,7 @@ const generation = Math.floor(wallMs / 1_000);
 const id = (number: number) => identityOf(number).id;
 const keyOf = (core: GossipCore, of: number, key: string) => core.member(id(of))?.keys.get(key);
 
-/** A core that says as much of itself as it may. */
+/** A core that uses its whole key quota. */
 function talkative(number: number): GossipCore {
   const core = coreOf(number);
   for (let key = 0; key < 30; key++) core.set(`k${key}`, `${key}`.padEnd(500, "x"), now(0));
@@ -53,7 +53,7 @@ test("a large record spreads over several rounds within the frame limit", () => 
   expect(right.member(id(2))?.keys).toEqual(owner.member(id(2))?.keys);
 });
 
-test("many members that say much fit frames of 16 KiB, over as many rounds as it takes", () => {
+test("many large records spread over several rounds in frames of 16 KiB", () => {
   const left = coreOf(0);
   for (let number = 2; number < 10; number++) reconcile(left, 0, talkative(number), number);
   const right = coreOf(1);
@@ -63,7 +63,7 @@ test("many members that say much fit frames of 16 KiB, over as many rounds as it
     expect(right.member(id(number))?.keys).toEqual(left.member(id(number))?.keys);
 });
 
-test("a key that changes takes its own page with it, and no other", () => {
+test("changing a key updates only its own page", () => {
   const owner = talkative(2);
   const other = coreOf(0);
   reconcile(other, 0, owner, 2);
@@ -133,14 +133,14 @@ test("while a page is on its way, the one that it replaces is shown", () => {
   expect(keyOf(core, 2, "load")).toBe("2");
 });
 
-test("a reset that was cut short shows nothing of the life before, and what it holds only ever rises", () => {
+test("an interrupted reset shows no data of the previous generation, and versions only increase", () => {
   const core = coreOf(0);
   tell(core, 1, [
     signedRecord(2, { version: 9, pages: [9] }),
     signedPage(2, { version: 9, keys: new Map([["a", "1"]]) }),
   ]);
   const reborn = generation + 1;
-  // Of the new life one of two pages arrives.
+  // One of the new generation's two pages arrives.
   tell(core, 1, [
     signedRecord(2, { generation: reborn, version: 2, pages: [1, 2] }),
     signedPage(2, { generation: reborn, number: 2, version: 2, keys: new Map([["b", "2"]]) }),

@@ -33,7 +33,7 @@ test("more silence never means less suspicion", () => {
   );
 });
 
-test("the window forgets what is more than 200 intervals ago", () => {
+test("the window keeps only the last 200 intervals", () => {
   const window = new IntervalWindow(100);
   for (let index = 0; index < 300; index++) window.add(5_000);
   for (let index = 0; index < 200; index++) window.add(100);

@@ -9,7 +9,7 @@ const peer = identityOf(1).id;
 const closing: TransportEvent = { type: "disconnected", peer, channel: "gossip", reason: "closed" };
 const connecting: TransportEvent = { type: "connected", peer, channel: "gossip" };
 
-/** A prober whose knocks are answered as the script says. */
+/** A prober with scripted probe results. */
 function proberWith(answers: ProbeResult[], onKnock: (prober: PortProber) => void = () => {}) {
   const clock = virtualClock();
   const core = coreOf(0);
@@ -28,7 +28,7 @@ function proberWith(answers: ProbeResult[], onKnock: (prober: PortProber) => voi
   return { prober, clock, core, found, knocks: () => knocks };
 }
 
-test("a closed connection and two refused knocks are a closed death", async () => {
+test("a closed connection and two refused probes are a closed death", async () => {
   const { prober, clock, found } = proberWith(["refused", "refused"]);
   prober.transportEvent(connecting);
   prober.transportEvent(closing);
@@ -47,7 +47,7 @@ test.each<ProbeResult[]>([["open"], ["unreachable"], ["refused", "open"], ["refu
   },
 );
 
-test("who connects while its door is being tried is not accused", async () => {
+test("a peer that connects during a probe is not accused", async () => {
   const { prober, clock, found } = proberWith(["refused", "refused"], (self) => self.transportEvent(connecting));
   prober.transportEvent(closing);
   await clock.advanceAsync(1_000);
@@ -55,7 +55,7 @@ test("who connects while its door is being tried is not accused", async () => {
 });
 
 test.each(["timeout", "local", "error"] as const)(
-  "a connection that ended by %s is no reason to knock",
+  "a connection that ended by %s triggers no probe",
   async (reason) => {
     const { prober, clock, knocks } = proberWith(["refused", "refused"]);
     prober.transportEvent(connecting);
@@ -65,7 +65,7 @@ test.each(["timeout", "local", "error"] as const)(
   },
 );
 
-test("a suspicion is a reason to knock only where a connection once was and is no more", async () => {
+test("a suspicion triggers a probe only if a connection was lost", async () => {
   const never = proberWith(["refused", "refused"]);
   never.prober.suspect(peer);
   await never.clock.advanceAsync(1_000);
@@ -81,7 +81,7 @@ test("a suspicion is a reason to knock only where a connection once was and is n
   expect(connected.found).toEqual([peer]);
 });
 
-test("a host that doubts itself knocks later", async () => {
+test("an unhealthy host delays its probes", async () => {
   const { prober, clock, core, found, knocks } = proberWith(["refused", "refused"]);
   prober.transportEvent(connecting);
   await clock.advanceAsync(5_000);
@@ -97,7 +97,7 @@ test("a host that doubts itself knocks later", async () => {
   expect(found).toEqual([peer]);
 });
 
-test("nobody is knocked at twice at once, nor after the end", async () => {
+test("a peer is not probed twice at once, or after shutdown", async () => {
   const { prober, clock, knocks } = proberWith(["open", "open", "open"]);
   prober.transportEvent(closing);
   prober.transportEvent(closing);

@@ -1,6 +1,6 @@
 /**
- * What has broken others, one test for each; those that have a place of their own by subject stand in `liveness.test.ts`,
- * `convergence.test.ts`, `core.test.ts` and `pages.test.ts`.
+ * Regressions known from other implementations. More are in `liveness.test.ts`, `convergence.test.ts`, `core.test.ts`
+ * and `pages.test.ts`.
  */
 import { expect, test } from "vitest";
 import { encodeFrame } from "../src/core/frames.ts";
@@ -23,7 +23,7 @@ async function settled(count: number, seed: number): Promise<World> {
 
 const accusations = (world: World) => world.sightings.filter(({ status }) => status === "dead" || status === "suspect");
 
-test("restart with the same id and a newer generation: alive, with nothing of the life before", async () => {
+test("a restart with the same id and a newer generation is alive, without its previous state", async () => {
   await using world = await settled(5, 101);
   world.node(4).membership.set("only", "before");
   await world.clock.advanceAsync(500);
@@ -50,7 +50,7 @@ test("a restart before detection replaces the generation without a death", async
   expect(world.allSee(range(5), range(5), "alive")).toBe(true);
 });
 
-test("an address that another id has taken over leads to that id only, and the one before stays what it was", () => {
+test("a reused address leads only to the new id, and the previous member is unaffected", () => {
   const core = coreOf(0);
   tell(core, 1, [signedRecord(2, { addresses: ["10.0.0.9:7000"] }), signedRecord(3)]);
   core.takeEffects();
@@ -150,7 +150,7 @@ test("delayed relayed heartbeats do not keep the dead alive: a beat counts for t
   expect(core.phi(id(3), 8_000)).toBeGreaterThan(8);
 });
 
-test("beats that were on their way when their sender died do not revive it", async () => {
+test("heartbeats in flight when their sender died do not revive it", async () => {
   await using world = await settled(5, 107);
   world.kill(4);
   await world.clock.runUntil(() => world.allSee(range(4), [4], "dead/closed"), { withinMs: 5_000 });

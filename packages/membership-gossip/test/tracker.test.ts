@@ -20,7 +20,7 @@ test("a silence becomes a suspicion, and after suspicionMs a silent death", () =
   expect(tracker.evaluate(at(7_701))).toBe("silent");
 });
 
-test("nothing is suspected before the failure-detector timeout, whatever phi says", () => {
+test("no node is suspected before the failure detector timeout, regardless of phi", () => {
   const tracker = new BeatTracker({ ...homelab, failureDetectorTimeoutMs: 1_500 }, 0, 0);
   for (let beat = 1; beat <= 50; beat++) tracker.beat(at(beat * 100), beat);
   expect(tracker.phi(at(6_000))).toBeGreaterThan(8);
@@ -28,7 +28,7 @@ test("nothing is suspected before the failure-detector timeout, whatever phi say
   expect(tracker.evaluate(at(6_500))).toBe("suspect");
 });
 
-test("one beat after a suspicion puts the death off and two end it", () => {
+test("one heartbeat after a suspicion delays the death, and two clear it", () => {
   const tracker = beating(5_000);
   tracker.evaluate(at(6_000));
   tracker.beat(at(7_500), 51);
@@ -39,7 +39,7 @@ test("one beat after a suspicion puts the death off and two end it", () => {
   expect(tracker.evaluate(at(9_560))).toBe("heard");
 });
 
-test("duplicates and late beats count for nothing", () => {
+test("duplicate and late heartbeats are ignored", () => {
   const tracker = beating(5_000);
   tracker.evaluate(at(5_900));
   expect(tracker.beat(at(5_950), 50)).toBe(false);
@@ -47,13 +47,13 @@ test("duplicates and late beats count for nothing", () => {
   expect(tracker.evaluate(at(8_000))).toBe("silent");
 });
 
-test("the host's own lag is no silence", () => {
+test("local lag does not count as silence", () => {
   const tracker = beating(5_000);
   expect(tracker.evaluate(at(8_000, { lagMs: 2_900 }))).toBe("heard");
   expect(tracker.evaluate(at(8_700, { lagMs: 2_900 }))).toBe("suspect");
 });
 
-test("a frozen host judges nothing and an unfit one suspects nobody", () => {
+test("a frozen host makes no verdicts, and an unhealthy one raises no suspicions", () => {
   const tracker = beating(5_000);
   expect(tracker.evaluate(at(60_000, { frozen: true }))).toBe("heard");
   expect(tracker.evaluate(at(60_000, { maySuspect: false }))).toBe("heard");
@@ -89,7 +89,7 @@ test("accusations of an unheard subject back off unless another observer agrees"
   expect(accusedAt(lastMs + 100) - lastMs).toBeLessThan(1_000);
 });
 
-test("a stalled interval is no sample", () => {
+test("a stalled interval is not sampled", () => {
   const stalled = beating(5_000);
   stalled.beat(at(8_000, { lagMs: 2_900 }), 51);
   const steady = beating(5_000);

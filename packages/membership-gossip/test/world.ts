@@ -13,7 +13,7 @@ import { homelab } from "./cores.ts";
 import { clusterId, CountingVerifier, identityOf } from "./identities.ts";
 
 export interface StartOptions {
-  /** Numbers of the nodes that are given as seeds; node 0 unless told. */
+  /** The numbers of the seed nodes. Default: node 0. */
   readonly seeds?: readonly number[];
   readonly generation?: number;
   readonly keys?: Readonly<Record<string, string>>;
@@ -129,7 +129,7 @@ export class World implements AsyncDisposable {
     return node;
   }
 
-  /** What `observer` sees of `member`. */
+  /** `observer`'s view of `member`. */
   sees(observer: number, member: number): string {
     const seen = this.node(observer).membership.view().members.get(identityOf(member).id);
     if (seen === undefined) return "unknown";
@@ -148,7 +148,7 @@ export class World implements AsyncDisposable {
     return observers.every((observer) => this.sees(observer, member).split("/")[0] === status);
   }
 
-  /** SIGKILL: the process is gone and its kernel closes what it had open. */
+  /** Simulates SIGKILL: the kernel closes the process's connections. */
   kill(number: number): void {
     const node = this.node(number);
     this.network.down(node.id);

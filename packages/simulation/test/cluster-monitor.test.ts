@@ -57,13 +57,13 @@ function command(index: number, text: string, term = 1): AppliedEntry<Uint8Array
 
 const broken = (invariant: string): unknown => expect.objectContaining({ invariant });
 
-test("two leaders of one term are seen", () => {
+test("two leaders in one term are detected", () => {
   const watch = monitor();
   watch.observe(a, status(a, { role: "leader" }));
   expect(() => watch.observe(b, status(b, { role: "leader" }))).toThrow(broken("election-safety"));
 });
 
-test("a term, a commit index or an applied index that goes back is seen", () => {
+test("a decreasing term, commit index or applied index is detected", () => {
   const watch = monitor();
   watch.observe(
     a,
@@ -80,20 +80,20 @@ test("a term, a commit index or an applied index that goes back is seen", () => 
   );
 });
 
-test("a leader without what is committed is seen", () => {
+test("a leader that lacks committed entries is detected", () => {
   const watch = monitor();
   watch.applying(a, [command(1, "x")], undefined);
   expect(() => watch.observe(b, status(b, { role: "leader", term: 2 as Term }))).toThrow(broken("leader-completeness"));
 });
 
-test("two replicas that apply different entries at one index are seen", () => {
+test("different entries applied at one index are detected", () => {
   const watch = monitor();
   watch.applying(a, [command(1, "x")], undefined);
   expect(() => watch.applying(b, [command(1, "y")], undefined)).toThrow(broken("state-machine-safety"));
   expect(() => watch.applying(b, [command(1, "x", 2)], undefined)).toThrow(broken("state-machine-safety"));
 });
 
-test("an entry that is applied before a majority holds it is seen", () => {
+test("an entry applied before a majority holds it is detected", () => {
   const watch = monitor();
   expect(() => watch.applying(a, [command(1, "x")], status(a))).toThrow(broken("committed-on-quorum"));
   const durable = monitor();
@@ -107,7 +107,7 @@ test("an entry of an older term at the same index does not count as held", () =>
   expect(() => watch.applying(a, [command(1, "x", 2)], status(a))).toThrow(broken("committed-on-quorum"));
 });
 
-test("an even number of voters in the log is seen", () => {
+test("an even number of voters in the log is detected", () => {
   const watch = monitor();
   const even: Configuration = { ...configuration, voters: [...configuration.voters, { id: b, storeId: store }] };
   const entry: AppliedEntry<Uint8Array> = {
@@ -136,7 +136,7 @@ const put = (revision: number, value: string) => ({
   ],
 });
 
-test("a lost, a doubled and a refused write that is there after all are seen", () => {
+test("lost, duplicated and refused-but-applied writes are detected", () => {
   const history = readHistory("n", [put(1, "one"), put(2, "two")]);
   checkWrites("n", [{ key: "k", value: "one", outcome: "acknowledged", revision: 1 }], history);
   checkWrites("n", [{ key: "k", value: "three", outcome: "unknown" }], history);
@@ -156,7 +156,7 @@ test("a lost, a doubled and a refused write that is there after all are seen", (
   expect(() => readHistory("n", [put(2, "one"), put(2, "two")])).toThrow(broken("watch-order"));
 });
 
-test("a second vote in one term, and a durable term or vote that a log has lost, are seen", () => {
+test("a second vote in one term, and a lost durable term or vote, are detected", () => {
   const commitIndex = 0 as LogIndex;
   const watch = monitor();
   watch.hardStateDurable(a, { term: 3 as Term, vote: a, commitIndex });
@@ -185,7 +185,7 @@ function formation(
   };
 }
 
-test("two keys of one machine that both vote are seen, in the formation and in the log", () => {
+test("two voting keys of one machine are detected, in the formation and in the log", () => {
   const watch = monitor();
   const voter = { replica: "voter" } as const;
   watch.observeFormation(formation(1, { [a]: voter, [b]: {} }));
@@ -210,7 +210,7 @@ test("a removed node that returns and a missing tombstone are detected", () => {
   expect(() => watch.observeFormation(formation(7, { [a]: {} }))).toThrow(broken("tombstones-hold"));
 });
 
-test("a limited node with another role, or with a vote, is seen", () => {
+test("a limited node with another role or a vote is detected", () => {
   const watch = monitor();
   watch.observeFormation(
     formation(1, { [a]: { limitedTo: "worker" }, [b]: { limitedTo: "observer", role: "observer" } }),
@@ -223,7 +223,7 @@ test("a limited node with another role, or with a vote, is seen", () => {
   );
 });
 
-test("a machine that forgets its vote when its key changes is seen", () => {
+test("a vote forgotten during a key rotation is detected", () => {
   const watch = monitor();
   const commitIndex = 0 as LogIndex;
   watch.hardStateDurable(a, { term: 3 as Term, vote: a, commitIndex });
@@ -243,17 +243,17 @@ function fenced(...writes: readonly (readonly [grantedAt: number, logIndex: numb
   return () => checkFencedWrites(a, history, [5, 9], (number) => writes[number]?.[1]);
 }
 
-test("writes of one holder after the other are in order", () => {
+test("writes of successive holders are accepted", () => {
   expect(fenced([5, 6], [5, 8], [9, 10])()).toBe(3);
 });
 
-test("a write of a former holder that was taken is seen, whether or not the next one had written before", () => {
+test("an accepted write of a former holder is detected, whether or not its successor has written", () => {
   expect(fenced([5, 6], [9, 10], [5, 11])).toThrow(broken("tokens-rise"));
   expect(fenced([5, 6], [5, 10])).toThrow(broken("no-stale-write"));
   expect(fenced([5, undefined])).toThrow(broken("fenced-in-log"));
 });
 
-test("a fenced write is told from any other by its value", () => {
+test("a fenced write is recognized by its value", () => {
   expect(parseFencedWrite(`\0${fencedValue({ grantedAt: 12, number: 34 })}\0`)).toEqual({ grantedAt: 12, number: 34 });
   expect(parseFencedWrite("key-1=34")).toBeUndefined();
 });

@@ -11,7 +11,7 @@ const kept = JSON.parse(
 ) as ConsensusRunOptions[];
 
 describe("a simulated minute of the replicated log", () => {
-  test.each(corpus)("breaks no promise from seed %i", { timeout: 60_000 }, async (seed) => {
+  test.each(corpus)("violates no invariant from seed %i", { timeout: 60_000 }, async (seed) => {
     const result = await runConsensusSeed({ seed });
     expect(result.violation).toBeUndefined();
     expect(result.totals.operations).toBeGreaterThanOrEqual(1000);
@@ -19,7 +19,7 @@ describe("a simulated minute of the replicated log", () => {
     expect(result.virtualMs).toBeGreaterThanOrEqual(60_000);
   });
 
-  test.runIf(kept.length > 0).each(kept)("holds where it once did not: %j", { timeout: 60_000 }, async (options) => {
+  test.runIf(kept.length > 0).each(kept)("passes the regression case %j", { timeout: 60_000 }, async (options) => {
     expect((await runConsensusSeed(options)).violation).toBeUndefined();
   });
 });
@@ -35,7 +35,7 @@ test("two seeds give two traces", { timeout: 60_000 }, async () => {
   expect(second.traceHash).not.toBe(first.traceHash);
 });
 
-test("a part of the planned events is a run of its own, and the same each time", { timeout: 60_000 }, async () => {
+test("a subset of the planned events gives a distinct, deterministic run", { timeout: 60_000 }, async () => {
   const options: ConsensusRunOptions = { seed: 45, only: [0, 1, 2, 30, 31] };
   const [first, second] = [await runConsensusSeed(options), await runConsensusSeed(options)];
   expect(second.traceHash).toBe(first.traceHash);
@@ -43,6 +43,6 @@ test("a part of the planned events is a run of its own, and the same each time",
   expect(first.totals.operations).toBeLessThan(1000);
 });
 
-test.each([1, 2, 7])("%i nodes hold as five do", { timeout: 60_000 }, async (nodes) => {
+test.each([1, 2, 7])("%i nodes violate no invariant", { timeout: 60_000 }, async (nodes) => {
   expect((await runConsensusSeed({ seed: 46, nodes })).violation).toBeUndefined();
 });

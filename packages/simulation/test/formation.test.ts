@@ -17,7 +17,7 @@ describe("a minute of chaos about a formation", () => {
     expect(totals.chainsVerified).toBe(seeds.length);
   });
 
-  test("gives one trace from one seed, and another from another", () => {
+  test("gives a trace that depends on the seed alone", () => {
     const [first, second, third] = [33, 33, 42].map((seed) => runFormationSeed({ seed, chaosMs: 10_000 }).traceHash);
     expect(second).toBe(first);
     expect(third).not.toBe(first);

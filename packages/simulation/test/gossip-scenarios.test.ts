@@ -26,7 +26,7 @@ test.each([0.1, 0.2, 0.3])(
 );
 
 test.each([1_000, 3_000, 10_000, 30_000])(
-  "event-loop stall of %i ms on a tenth of the nodes: the stallers accuse nobody, and all are alive again by themselves",
+  "a stall of %i ms on a tenth of the nodes: they accuse no peer, and all recover",
   { timeout: 120_000 },
   (durationMs) => {
     const world = settledWorld({ seed: 41, nodes: 40 });
@@ -39,7 +39,7 @@ test.each([1_000, 3_000, 10_000, 30_000])(
     expect(world.until(() => world.isWhole, 60_000, 50)).toBeDefined();
     world.advance(5_000);
     expect(world.isWhole).toBe(true);
-    // Whatever anybody ever saw was of those who did stand still.
+    // All sightings concerned stalled nodes.
     expect(world.sightings.filter(({ member }) => !isStalled(member))).toEqual([]);
   },
 );
@@ -72,7 +72,7 @@ test(
   },
 );
 
-test("one reachable peer only: nobody dies, and bystanders never flap", { timeout: 60_000 }, () => {
+test("one reachable peer only: no node is declared dead, and bystanders never flap", { timeout: 60_000 }, () => {
   const world = settledWorld({ seed: 44, nodes: 30 });
   const subject = 17;
   const observers = [...world.node(subject).listeners].map((id) => world.numberOf(id));

@@ -16,7 +16,7 @@ test(
   { timeout: 240_000 },
   () => {
     const world = settledWorld({ seed: 1, nodes: 1_000 }, 400);
-    // Both throw where it takes longer, or where anybody dies meanwhile.
+    // Both throw if it takes longer or any node is declared dead.
     for (const loss of [0, 0.3]) {
       const { rounds, idealRounds: ideal } = measureSpread(world, loss, 1);
       expect(rounds.every((each) => each > 0)).toBe(true);
@@ -25,7 +25,7 @@ test(
   },
 );
 
-test("the ideal is that of the theory: some rounds more for each tenfold, and more where frames are lost", () => {
+test("the ideal grows by a few rounds per tenfold size, and with frame loss", () => {
   const random = seededRandom("ideal");
   const mean = (nodes: number, loss: number): number =>
     Array.from({ length: 10 }, () => idealRounds(nodes, loss, random)).reduce((sum, each) => sum + each, 0) / 10;
@@ -53,7 +53,7 @@ test("a run of forty nodes is deterministic and covers every event without a vio
   expect(runGossipSeed({ seed: 2, nodes: 40, keys: 1, losses: [0] }).traceHash).not.toBe(first.traceHash);
 });
 
-test("a world whose signatures are real ones keeps the same promises", { timeout: 120_000 }, () => {
+test("a world with real signatures violates no invariant", { timeout: 120_000 }, () => {
   const { violation, totals } = runGossipSeed({ seed: 5, nodes: 16, keys: 2, signatures: realSignatures() });
   expect(violation).toBeUndefined();
   expect(gossipEvents.filter((event) => totals[event] === 0)).toEqual([]);
@@ -67,8 +67,8 @@ test("a world is the same whether each frame is read from its bytes or one in 64
   expect(few?.totals).toEqual(all?.totals);
 });
 
-test("a run that breaks a promise says which one, and where", { timeout: 60_000 }, () => {
-  // Nobody's suspicion can be shorter than the time that beats take in heavy weather.
+test("a failing run reports the invariant and its location", { timeout: 60_000 }, () => {
+  // The suspicion timeout cannot be shorter than the heartbeat delay on a bad network.
   const hasty = { phiThreshold: 0.5, gossipCadenceMs: 100, failureDetectorTimeoutMs: 101, suspicionMs: 150 };
   const { violation } = runGossipSeed({ seed: 1, nodes: 20, keys: 2, strategy: hasty });
   expect(violation?.message).toMatch(/^no death without a reason|^nobody is accused at rest|^who stalls briefly/);

@@ -2,7 +2,7 @@ import { applyCall, checkLinearizable, emptyValue, type Call, type Operation } f
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
-/** Writes histories down: `[from, to]` are moments, `to` is Infinity where nobody knows what became of it. */
+/** A history entry. `[from, to]` are times, and `to` is Infinity if the outcome is unknown. */
 type Line = readonly [from: number, to: number, call: Call, answer?: string, key?: string];
 
 const get: Call = { kind: "get" };
@@ -198,7 +198,7 @@ describe("the checker refuses", () => {
   });
 });
 
-test("a refusal names the register and operations around the place where no order goes on", () => {
+test("a violation names the register and the operations around the point of failure", () => {
   const verdict = checkLinearizable(historyOf(bad["one register of several"] ?? []));
   expect(verdict).toMatchObject({ key: "y" });
   expect(verdict.verdict === "linearizable" ? [] : verdict.stuckAt.map(({ id }) => id)).toContain(2);
@@ -207,7 +207,7 @@ test("a refusal names the register and operations around the place where no orde
 test("a history that exceeds the budget is undecided", () => {
   const lines = Array.from({ length: 12 }, (_, at): Line => [1, 20, append(String.fromCodePoint(97 + at))]);
   const history = historyOf([...lines, [21, 22, get, "zz"]]).map((operation) =>
-    // Known to have happened, with answers that nobody has kept.
+    // Known to have completed, but the responses were not recorded.
     operation.call.kind === "append" ? { ...operation, respondedAt: 20 } : operation,
   );
   expect(checkLinearizable(history, { budget: 100 }).verdict).toBe("undecided");
@@ -279,7 +279,7 @@ const anyHistory: fc.Arbitrary<readonly Operation[]> = fc
     });
   });
 
-test("the checker and one that tries every order agree", () => {
+test("the checker agrees with a brute-force search", () => {
   let [fine, broken] = [0, 0];
   fc.assert(
     fc.property(anyHistory, (history) => {

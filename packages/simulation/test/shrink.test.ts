@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 
 const all = Array.from({ length: 64 }, (_, event) => event);
 
-test("two events that break something together are what is left", async () => {
+test("a failure that needs two events shrinks to those two", async () => {
   const { events } = await shrinkEvents(all, async (tried) => tried.includes(7) && tried.includes(42));
   expect(events).toEqual([7, 42]);
 });
@@ -24,7 +24,7 @@ test("the shrunk set still fails when attempts run out", async () => {
   expect(await fails(events)).toBe(true);
 });
 
-test("a search that is late ends with what it has", async () => {
+test("a search past its deadline returns the best result so far", async () => {
   let asked = 0;
   const { events } = await shrinkEvents(all, async () => true, {
     isLate: () => {
@@ -45,6 +45,6 @@ test.each([
   expect(formatEvents(events)).toBe(text);
 });
 
-test.each(["a", "3,", "5-2", "-1", "3;4"])("%j is no list of events", (text) => {
+test.each(["a", "3,", "5-2", "-1", "3;4"])("%j is rejected as an event list", (text) => {
   expect(parseEvents(text)).toBeUndefined();
 });

@@ -1,9 +1,11 @@
 import { measureReplacement, runWorkloadSeed } from "@revoada/simulation";
 import { expect, test } from "vitest";
 
-/** Seeds that found a bug each: claims that nobody gave up, ends that nobody heard of, placements after a restored backup, starts that were due a moment too late. */
+/**
+ * Regression seeds: unreleased claims, unreported exits, placements after a restored backup, and slightly late starts.
+ */
 test.each([3, 23, 55, 58, 1032, 1061])(
-  "seed %i: no program runs twice, and everything runs again once all is mended",
+  "seed %i: no singleton runs twice, and all pods recover after healing",
   { timeout: 60_000 },
   async (seed) => {
     const { violation } = await runWorkloadSeed({ seed });
@@ -19,7 +21,7 @@ test.each(["power", "network", "daemon", "stall"] as const)(
   },
 );
 
-test("one seed gives one trace, and another another", { timeout: 60_000 }, async () => {
+test("the trace depends on the seed alone", { timeout: 60_000 }, async () => {
   const traces: string[] = [];
   for (const seed of [7, 7, 8]) traces.push((await runWorkloadSeed({ seed, chaosMs: 15_000 })).traceHash);
   expect(traces[1]).toBe(traces[0]);

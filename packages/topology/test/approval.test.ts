@@ -15,7 +15,7 @@ function formed(): FormationModel {
   return world;
 }
 
-/** What the reactor says of this cluster if operators sign in it, and five are to vote. */
+/** The reactor's decisions for this cluster with operator keys and five voters. */
 function decided(world: FormationModel): readonly ShiftDecision[] {
   const { consensus, ...strategy } = prescribedHomelab();
   const observation: Observation = world.observation();

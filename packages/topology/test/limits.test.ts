@@ -3,7 +3,7 @@ import { cluster3mnw, meshAllPeers, quorum3m } from "@revoada/topology";
 import { describe, expect, test } from "vitest";
 import { FormationModel, modelNode as nodeId } from "@revoada/topology/testing";
 
-/** Three masters, and then the limited nodes that are told. */
+/** Three masters, followed by the given limited nodes. */
 function world(limits: Readonly<Record<number, "worker" | "observer">>, topology = cluster3mnw()): FormationModel {
   const made = new FormationModel({ topology, strategy: prescribedHomelab() });
   for (const n of [2, 3]) made.admit(n);
@@ -17,7 +17,7 @@ function roleOf({ formation }: FormationModel, n: number): string | undefined {
 }
 
 describe("nodes whose token limits them", () => {
-  test("do what they were let in for, and neither vote nor stand by to vote", () => {
+  test("get only their permitted role, and are neither voters nor standby voters", () => {
     const made = world({ 4: "worker", 5: "observer" });
     expect([roleOf(made, 4), roleOf(made, 5)]).toEqual(["worker", "observer"]);
     expect(replicasOf(made.formation, "voter")).toEqual([1, 2, 3].map(nodeId));
@@ -58,12 +58,12 @@ describe("nodes whose token limits them", () => {
   });
 });
 
-describe("a node that goes on under its next key", () => {
+describe("a node that rotates to its next key", () => {
   function voterBut(made: FormationModel, id: NodeId): NodeId {
     return made.rolesOf("master").find((other) => other !== id) as NodeId;
   }
 
-  test("waits until the next key lives, and then has the place at once", () => {
+  test("hands over its place as soon as the next key is alive", () => {
     const made = world({});
     made.admit(4);
     made.admit(5);
@@ -79,7 +79,7 @@ describe("a node that goes on under its next key", () => {
     expect(made.decisions.filter(({ kind }) => kind === "inherit")).toHaveLength(1);
   });
 
-  test("loses its seat like everybody who stays away, and gets what is left of its place", () => {
+  test("loses its seat like any absent node, and inherits the rest of its place", () => {
     const made = world({});
     made.admit(4);
     made.settle();
@@ -95,7 +95,7 @@ describe("a node that goes on under its next key", () => {
     expect(replicasOf(made.formation, "voter")).toHaveLength(3);
   });
 
-  test("is given up where the next key never comes, after as long as a failed node is waited for", () => {
+  test("is abandoned if the next key does not appear within the dead node timeout", () => {
     const made = world({});
     made.admit(4);
     made.settle();

@@ -29,7 +29,7 @@ function placesOfVoters(model: FormationModel, places: readonly string[]): reado
 describe("a strategy with minZones", () => {
   const strategy = placed({ policy: "zone-aware", minZones: 3 });
 
-  test("forms no first shape before the nodes stand in that many zones", () => {
+  test("forms no first shape until the nodes span that many zones", () => {
     const model = modelOf(strategy, ["a", "b", "a", "b"]);
     model.settle();
     expect(replicasOf(model.formation, "voter")).toEqual([modelNode(1)]);

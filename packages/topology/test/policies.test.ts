@@ -31,7 +31,7 @@ interface Wishes {
   readonly policies?: readonly Policy[];
 }
 
-/** A formation of `nodes`, settled; all in one zone unless told. */
+/** A settled formation of `nodes`, by default in one zone. */
 function formed(nodes: number, wishes: Wishes = {}): FormationModel {
   const { topology = cluster3mnw(), strategy = prescribedHomelab(), zones = [], ...rest } = wishes;
   const made = new FormationModel({ topology, strategy, zone: zones[0] ?? "z", ...rest });
@@ -87,7 +87,7 @@ describe("a vote", () => {
     expect(voters(made)).toHaveLength(3);
   });
 
-  test("waits again after its heir was silent for a moment", () => {
+  test("waits again after its successor was briefly silent", () => {
     const made = formed(4);
     const victim = follower(made);
     made.blink(nodeId(4));
@@ -98,7 +98,7 @@ describe("a vote", () => {
     expect(voters(made)).toContain(nodeId(4));
   });
 
-  test("goes to the steadier of two heirs, and to the one that was heard last where both are as steady", () => {
+  test("goes to the more stable of two successors, with ties broken by latest contact", () => {
     const made = formed(5, { topology: quorum3m() });
     const victim = follower(made);
     made.kill(victim);
@@ -109,7 +109,7 @@ describe("a vote", () => {
     const nodes = new Map(observation.formation.nodes);
     const fourth = nodes.get(nodeId(4));
     if (fourth === undefined) throw new Error("there is no fourth node");
-    // It was taken for dead before, though it lived.
+    // It was falsely declared dead before.
     nodes.set(nodeId(4), { ...fourth, incarnation: 2 });
     expect(takes({ formation: { ...observation.formation, nodes } })).toBe(nodeId(5));
     const silentMs = new Map([[nodeId(4), 3000]]);
@@ -127,7 +127,7 @@ describe("a vote", () => {
   });
 
   test.each([cluster3mnw(), meshAllPeers()])(
-    "of $name waits where all others are cordoned, and everything else goes on",
+    "of $name waits if all other nodes are cordoned, without blocking other decisions",
     (topology) => {
       const made = formed(5, { topology });
       const others = learners(made);
@@ -169,7 +169,7 @@ describe("a vote", () => {
   });
 });
 
-test("a quorum of five that is to be one of three gives up two votes in one step, and the leader's is none of them", () => {
+test("shrinking from five voters to three removes two votes in one step, never the leader's", () => {
   const made = formed(6, { topology: quorum({ masters: 5 }), strategy: prescribedDatacenter() });
   const reactor = topologyReactor({ topology: quorum3m() });
   const observation = { ...made.observation(), strategy: prescribedHomelab() };
@@ -183,7 +183,7 @@ test("a quorum of five that is to be one of three gives up two votes in one step
   expect(voters(made)).toHaveLength(3);
 });
 
-test("two votes are taken away only where the topology lets those who are left vote beside each other", () => {
+test("two votes are removed only if the topology allows the remaining voters together", () => {
   const inMinority: TopologyStrategy["mayVote"] = ({ zone }, others, seats) =>
     others.filter((voter) => voter.zone === zone).length + 1 <= Math.floor(seats / 2);
   const topology = { ...quorum({ masters: 5 }), mayVote: inMinority };
@@ -249,7 +249,7 @@ describe("zones", () => {
     made.tick();
     const last = made.decisions.findLast(({ kind }) => kind === "replace");
     expect(last?.inputs).toMatchObject({ from: victim, fromZone: zoneOf(made, victim), toZone: zoneOf(made, victim) });
-    // The zone has nobody left: the next loss in it goes elsewhere.
+    // The zone has no spare left, so its next loss is replaced from elsewhere.
     made.settle();
     const heir = last?.inputs["to"] as NodeId;
     made.kill(heir);
@@ -264,7 +264,7 @@ describe("an upgrade", () => {
     for (const n of numbers) made.say(nodeId(n), "version", "2.0");
   };
 
-  test("gives newer nodes no vote until enough of them are there, and then all, one seat at a time and the leader's last", () => {
+  test("waits for enough upgraded nodes, then moves all votes one at a time, the leader's last", () => {
     const made = formed(3, { topology: quorum3m() });
     for (const n of [4, 5]) made.admit(n, "z");
     newer(made, 4, 5);
@@ -281,7 +281,7 @@ describe("an upgrade", () => {
     expect(moves[2]?.transitions).toEqual([{ verb: "demote", node: nodeId(1) }]);
   });
 
-  test("takes a newer node for a lost vote where no other is there", () => {
+  test("gives a lost vote to an upgraded node if no other is available", () => {
     const made = formed(3, { topology: quorum3m() });
     made.admit(4, "z");
     newer(made, 4);
@@ -303,7 +303,7 @@ describe("an upgrade", () => {
     expect(voters(made)).not.toContain(nodeId(4));
   });
 
-  test("is ignored where the strategy says so", () => {
+  test("is ignored if the strategy disables it", () => {
     const strategy = { ...prescribedHomelab(), autopilot: { upgradeMigration: false } };
     const made = formed(6, { topology: quorum3m(), strategy });
     const before = voters(made);
@@ -375,7 +375,7 @@ describe("a node that steps back", () => {
     expect(voters(made)).not.toContain(leaver);
     made.settle();
     expect(made.formation.nodes.get(leaver)?.state).toBe("standby");
-    // The quorum is whole again once somebody comes.
+    // The quorum is restored once another node arrives.
     made.admit(6, "z");
     made.settle();
     expect(voters(made)).toHaveLength(5);
@@ -396,7 +396,7 @@ describe("a node that steps back", () => {
     expect(after(30_000)).toContain("force-out");
   });
 
-  test("is replaced by anybody who is caught up then, however short its standing", () => {
+  test("is then replaced by any caught-up node, even one that is not yet stable", () => {
     const made = formed(3, { topology: quorum3m(), limits: { stabilizationMs: 3_600_000 } });
     made.admit(4, "z");
     const leaver = follower(made);
@@ -411,7 +411,7 @@ describe("a node that steps back", () => {
     expect(voters(made)).toEqual([1, 2, 3, 4].map(nodeId).filter((id) => id !== leaver));
   });
 
-  test("loses its role and goes on voting where too few would be left", () => {
+  test("loses its role but keeps voting if too few voters would remain", () => {
     const made = formed(3, { topology: quorum3m() });
     const leaver = follower(made);
     made.order([
@@ -462,7 +462,7 @@ describe("a replica that does not catch up", () => {
     expect(made.rolesOf("master")).toHaveLength(3);
     made.settle();
     made.lag(slow, false);
-    // It is passed over although it keeps up again, until the while is over.
+    // It is skipped until the retry time has passed, although it has caught up.
     for (const id of learners(made)) made.kill(id);
     made.settle();
     made.kill(follower(made));
@@ -484,7 +484,7 @@ describe("a replica that does not catch up", () => {
     expect(second).not.toBe(first);
     made.lag(second as NodeId, true);
     tickFor(made, 120_000);
-    // There is nobody left who was not tried: it goes on with who it has.
+    // All candidates have been tried, so it continues with the current ones.
     expect(learners(made)).toEqual([second]);
     tickFor(made, 300_000);
     expect(learners(made)).toEqual([first]);
@@ -503,7 +503,7 @@ test("a node that restarted with another disk while there was no leader is evict
   const made = formed(5);
   const [standby] = learners(made) as [NodeId];
   const lost = made.formation.nodes.get(standby)?.storeId;
-  // Its death and its return are both over before anybody decides again.
+  // It dies and returns before the next decision.
   made.kill(standby);
   made.revive(standby, { wiped: true });
   made.tick();
@@ -560,7 +560,7 @@ describe("policies", () => {
     },
   };
 
-  test("of others take their place among ours, and their decisions say whose they are", () => {
+  test("of third parties run among the built-in ones, and their decisions name them", () => {
     const policies = [cordonSpares, ...defaultPolicies];
     const made = formed(5, { policies, topology: quorum3m(), zones: ["z", "spare", "z", "z", "z"] });
     expect(made.formation.nodes.get(nodeId(2))).toMatchObject({ flags: ["cordoned"], state: "standby" });
@@ -592,7 +592,7 @@ describe("policies", () => {
     const tried = (policy: Policy): readonly ShiftDecision[] =>
       topologyReactor({ topology: quorum3m(), policies: [policy] }).observe(made.observation());
     const seat = (node: NodeId, replica: "voter" | "none") => ({ verb: "seat", node, replica }) as const;
-    // An even number of voters, more than the quorum, and a majority that nobody reaches.
+    // An even number of voters, more than the quorum, and an unreachable majority.
     tried(reckless({ kind: "x", transitions: [seat(first, "none")] }));
     const promote = (node: NodeId) => ({ verb: "promote", node, role: "master", replica: "voter" }) as const;
     tried(reckless({ kind: "x", transitions: learners(made).map(promote) }));
@@ -609,7 +609,7 @@ describe("policies", () => {
     expect(asked.at(-1)).toBe(true);
   });
 
-  test("that ask for what the table does not list are named, and so are those without a name of their own", () => {
+  test("with illegal transitions or without a unique name are reported", () => {
     const made = formed(3);
     const broken: Policy = {
       name: "broken",
@@ -626,7 +626,7 @@ describe("policies", () => {
   });
 });
 
-test("limits are what the strategy says of its autopilot, else follow from it", () => {
+test("limits come from the strategy's autopilot, with defaults derived from the strategy", () => {
   expect(reactorLimits(prescribedHomelab())).toMatchObject({
     stabilizationMs: 2000,
     minQuorum: 3,

@@ -27,7 +27,7 @@ import { FormationModel, modelNode as nodeId, ReactorPromises } from "@revoada/t
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
-/** A stranger's: three masters, of which no zone holds two. */
+/** A third-party topology: three masters in distinct zones. */
 function onePerZone(): TopologyStrategy {
   const shape = shapedTopology({ name: "one_per_zone", minNodes: 3, targetMasters: () => 3 });
   return {
@@ -77,7 +77,7 @@ const events = fc.array(
 );
 
 describe("under any history of losses, returns, upgrades and orders", () => {
-  test.each(cases)("the policies keep the promises of a reactor for %s", (_name, make, strategy) => {
+  test.each(cases)("the policies keep the reactor's invariants for %s", (_name, make, strategy) => {
     fc.assert(
       fc.property(events, fc.integer({ min: 1, max: 9 }), (history, nodes) => {
         const model = new FormationModel({ topology: make(), strategy });
@@ -104,7 +104,7 @@ function tick(model: FormationModel, promises: ReactorPromises): void {
   const before = model.decisions.length;
   model.tick();
   for (const decision of model.decisions.slice(before)) promises.committed(decision, model.nowMs);
-  // What is left to decide now, in the situation that these have made.
+  // The decisions that remain after these.
   if (model.hasQuorum() && model.isAlive(model.leader)) {
     const observation = model.observation();
     promises.decided(observation, model.decide(observation), model.decide(observation));
@@ -147,7 +147,7 @@ function play(model: FormationModel, what: string, n: number, promises: ReactorP
   }
 }
 
-/** Consensus survives only what leaves a majority: a history that breaks it says nothing about the reactor. */
+/** Keeps a majority alive, since a history without one does not test the reactor. */
 function kill(model: FormationModel, id: NodeId): void {
   const voters = replicasOf(model.formation, "voter");
   const left = voters.filter((voter) => voter !== id && model.isAlive(voter)).length;
@@ -210,7 +210,7 @@ describe("a reactor that breaks a promise is found out", () => {
     judged(observation, [], [voted(nodeId(4))]).toThrow(/^idempotent: /);
   });
 
-  test("by what it does of its own will", () => {
+  test("by its voluntary decisions", () => {
     const observation = observe();
     const demote: ShiftDecision = {
       kind: "step-back",
@@ -227,7 +227,7 @@ describe("a reactor that breaks a promise is found out", () => {
   });
 });
 
-test("a policy of a stranger is held to the promises as ours are", () => {
+test("a third-party policy is checked against the same invariants", () => {
   const greedy: Policy = {
     name: "greedy",
     decide({ draft }) {

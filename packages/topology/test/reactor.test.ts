@@ -114,7 +114,7 @@ describe("the loss of a master", () => {
   });
 });
 
-test("a node that says it restarts keeps its place for a while", () => {
+test("a node that announces a restart keeps its place for a while", () => {
   const world = formed();
   const victim = replicasOf(world.formation, "voter").find((id) => id !== world.leader) as NodeId;
   const observation = world.observation();
@@ -162,7 +162,7 @@ describe("under any history of losses and returns", () => {
   );
 
   test.each(topologies.map((topology) => [topology.name, topology] as const))(
-    "%s keeps its promises",
+    "%s keeps the invariants",
     (name, topology) => {
       const strategy =
         name === "solo" ? prescribedSolo() : name === "quorum_5m" ? prescribedDatacenter() : prescribedHomelab();
@@ -192,7 +192,7 @@ function play(world: FormationModel, what: string, id: NodeId, n: number): void 
   const machine = world.formation.nodes.get(id);
   const voters = replicasOf(world.formation, "voter");
   if (what === "kill" && machine !== undefined) {
-    // Consensus survives only what leaves a majority: a history that breaks it says nothing about the reactor.
+    // Keep a majority alive, since a history without one does not test the reactor.
     const left = voters.filter((voter) => voter !== id && world.isAlive(voter)).length;
     if (!voters.includes(id) || left > voters.length / 2) world.kill(id);
   }
@@ -224,7 +224,7 @@ function whole(world: FormationModel, topology: (typeof topologies)[number]): vo
     alive.flatMap(([id, record]) => (record.role === undefined ? [] : [[id, record.role] as const])),
   );
   if (alive.length < topology.minNodes || world.rolesOf("bootstrap").length > 0) return;
-  // A dead voter may keep its seat only where nobody could take it; an arbiter that votes cannot be a master.
+  // A dead voter may keep its seat only if no node could take it. A voting arbiter cannot be a master.
   if (holders.size >= topology.minNodes && !replicasOf(world.formation, "voter").some((id) => !world.isAlive(id))) {
     expect(topology.validate(holders)).toEqual([]);
   }

@@ -187,7 +187,7 @@ describe("100,000 frames", () => {
       expect(rise(before, after, counted)).toBe(expected);
     });
 
-    test(`${connections * framesEach} ${name} ones of a stranger are never looked at, and its greetings are counted`, async () => {
+    test(`${connections * framesEach} ${name} ones of an unknown peer are never parsed, and its greetings are counted`, async () => {
       const { before, after } = await survive(async () => {
         for (let index = 0; index < connections; index++) {
           const foreigner = new Foreigner(victim.address, credentials(keys.stranger));

@@ -77,7 +77,7 @@ describe("streams", () => {
       expect(expected).toBe(20);
       return seen;
     };
-    // Of more than one segment, and of one.
+    // Messages of several segments and of one.
     for (const bytesEach of [300_000, 65_536]) {
       expect((await memories(true, bytesEach)).size).toBeLessThan(20);
       expect((await memories(false, bytesEach)).size).toBe(20);
@@ -116,7 +116,7 @@ describe("streams", () => {
     expect(taken).toBe(64 * message.length);
   });
 
-  test("a message larger than the window passes, and another stream is not held up by one that nobody reads", async () => {
+  test("a message larger than the window passes, and an unread stream does not block another", async () => {
     await using nodes = new Nodes();
     const [left, right] = await nodes.pair({ limits: { streamWindowBytes: 256 * 1024 } });
     const streams: Duplex[] = [];
@@ -183,7 +183,7 @@ describe("streams", () => {
     expect(arrived).toEqual([size, size, size, size]);
   });
 
-  test("an abort breaks both directions at once and rejects what was not sent", async () => {
+  test("an abort closes both directions and rejects unsent messages", async () => {
     await using nodes = new Nodes();
     const { near, far } = await streamPair(nodes);
     const stuck = Array.from({ length: 5 }, () => near.send(new Uint8Array(1024 * 1024)));

@@ -57,7 +57,7 @@ async function hopped(nodes: Nodes, hop: Hop) {
 }
 
 describe("deadlines", () => {
-  test("a request without an answer is rejected at its own deadline, and others go on", async () => {
+  test("an unanswered request is rejected at its own deadline, without affecting others", async () => {
     await using nodes = new Nodes();
     const clock = new ManualClock();
     const [left, right] = await nodes.pair({ clock });
@@ -85,7 +85,7 @@ describe("deadlines", () => {
     expect(outcomes).toEqual(["1000 TRANSPORT_TIMEOUT", "2000 TRANSPORT_TIMEOUT", "3000 TRANSPORT_TIMEOUT"]);
   });
 
-  test("a dial that nobody answers ends at its deadline", async () => {
+  test("an unanswered dial ends at its deadline", async () => {
     await using nodes = new Nodes();
     const clock = new ManualClock();
     const left = await nodes.start(1, { clock });
@@ -104,7 +104,7 @@ describe("deadlines", () => {
     await new Promise((resolve) => silent.close(resolve));
   });
 
-  test("an acceptor that proves its key and then says nothing ends at the handshake's deadline", async () => {
+  test("an acceptor that proves its key and then stays silent hits the handshake deadline", async () => {
     await using nodes = new Nodes();
     const clock = new ManualClock();
     const left = await nodes.start(1, { clock });
@@ -483,7 +483,7 @@ describe("dialling again", () => {
   });
 });
 
-test("the certificate is renewed before it expires, for those who dial and those who are dialled", async () => {
+test("the certificate is renewed before it expires, for outbound and inbound connections", async () => {
   await using nodes = new Nodes();
   const clock = new ManualClock();
   const limits = { certificateValidityMs: 60_000, pingIntervalMs: 1_000_000 };

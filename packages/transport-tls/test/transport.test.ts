@@ -356,7 +356,7 @@ describe("life cycle", () => {
     expect(text(await left.request(right.localId, echo, bytes("hi")))).toBe("hi");
   });
 
-  test("statistics tell channels, bytes and the round trip of each peer", async () => {
+  test("statistics report each peer's channels, bytes and round-trip time", async () => {
     await using nodes = new Nodes();
     const [left, right] = await nodes.pair();
     right.handle(echo, { onRequest: async (payload) => payload });

@@ -1,4 +1,4 @@
-// Writes transactions without end and says, a line at a time, up to which one everything has been flushed.
+// Writes transactions forever and prints the last flushed one, a line at a time.
 import { writeSync } from "node:fs";
 import { fileStore } from "@revoada/catalog/file";
 

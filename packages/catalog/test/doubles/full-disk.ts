@@ -1,4 +1,4 @@
-// Fills a store until the file may not grow any more, and says what happened, a line at a time.
+// Fills a store up to the file size limit and prints one line per event.
 import { writeSync } from "node:fs";
 import { fileStore } from "@revoada/catalog/file";
 

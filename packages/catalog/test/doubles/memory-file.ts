@@ -1,12 +1,12 @@
 import type { WritableFile } from "../../src/store/tree/tree-writer.ts";
 
-/** A file in memory that can fail, and that knows what a power cut would leave of it. */
+/** An in-memory file that simulates failures and power cuts. */
 export class MemoryFile implements WritableFile {
   #bytes: Buffer;
-  /** What was written since the last sync, oldest first. */
+  /** Writes since the last sync, oldest first. */
   #unsynced: { readonly at: number; readonly before: Buffer }[] = [];
   syncs = 0;
-  /** Called before each sync; what it throws is what the sync fails with. */
+  /** Called before each sync. Throw to fail the sync. */
   beforeSync: (sync: number) => void = () => undefined;
   /** The same for reads. */
   beforeRead: (at: number, length: number) => void = () => undefined;
@@ -50,7 +50,7 @@ export class MemoryFile implements WritableFile {
     return new MemoryFile(Buffer.from(this.#bytes));
   }
 
-  /** What is on the disk after a power cut: of each write that was not synced, `isKept` says whether it got there. */
+  /** The contents after a power cut. `isKept` decides which unsynced writes survive. */
   afterPowerCut(isKept: (write: number) => boolean): MemoryFile {
     const bytes = Buffer.from(this.#bytes);
     const writes = this.#unsynced;

@@ -97,7 +97,7 @@ export class ClusterKit {
   }
 }
 
-/** One node: its layers are doubles that write down what is taken of them. */
+/** A node whose layers are doubles that record their use. */
 export class TestNode {
   readonly name: string;
   readonly kit: ClusterKit;
@@ -113,7 +113,7 @@ export class TestNode {
   /** How it understands a declaration that was committed since the founding. */
   understands = async (bytes: Uint8Array): Promise<ClusterDeclaration> =>
     ClusterDeclaration.decode(bytes, topologyByName);
-  /** Whose disk it runs over: its own unless told. */
+  /** The node whose disk it uses. Default: its own. */
   readonly disk: string;
   /** The host that it runs on, with a wall clock of its own. */
   readonly host: VirtualHost;
@@ -135,7 +135,7 @@ export class TestNode {
     return transport;
   }
 
-  /** Asks to be let in, from a transport of its own. */
+  /** Requests admission over a separate transport. */
   async ask(token: JoinToken): Promise<Joined> {
     const transport = await this.stranger();
     try {

@@ -3,7 +3,7 @@ import type { ApplyContext, StoreReader, StoreTransaction, SubMachine } from "@r
 const tree = "counter";
 const key = new TextEncoder().encode("total");
 
-/** A catalog's place filled by a counter: it adds the command's bytes up, where the mode lets it, and caches the sum. */
+/** A stand-in for the catalog: sums the command bytes if writable, and caches the sum. */
 export class CounterMachine implements SubMachine {
   readonly name = "counter";
   readonly trees: readonly string[] = [tree];

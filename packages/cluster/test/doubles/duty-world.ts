@@ -91,7 +91,7 @@ class WorldLeases {
   }
 }
 
-/** What a node's duty was seen to do. */
+/** An observed run of a node's duty. */
 export interface SeenRun {
   readonly node: string;
   readonly context: DutyContext;
@@ -170,7 +170,7 @@ export class DutyWorld {
     });
   }
 
-  /** Runs that go on. */
+  /** The active runs. */
   get running(): readonly string[] {
     return this.runs.filter(({ ended }) => !ended).map(({ node }) => node);
   }

@@ -21,7 +21,7 @@ export function storeId(name: string): StoreId {
   return digest("store", name).slice(0, 32) as StoreId;
 }
 
-/** 64 bytes that only a test takes for a signature: whoever knows the id can make them. */
+/** A fake 64-byte signature that can be computed from the id alone. */
 export function signatureOf(signer: string, message: Uint8Array): Uint8Array {
   return new Uint8Array(Buffer.from(digest("s1", signer, message) + digest("s2", signer, message), "hex"));
 }

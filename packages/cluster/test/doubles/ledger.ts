@@ -1,19 +1,19 @@
 import { FabricError } from "@revoada/fabric";
 
-/** What was told to fail did. */
+/** An injected failure. */
 export class PlannedFailure extends FabricError {
   constructor(step: string) {
     super("TEST_PLANNED", `${step} was told to fail`);
   }
 }
 
-/** Writes down what was taken and given back, in order, and lets any step fail. */
+/** Records acquisitions and releases in order, and can fail any step. */
 export class Ledger {
   readonly events: string[] = [];
   readonly #open: string[] = [];
   readonly failing = new Set<string>();
 
-  /** One step; throws where it was told to fail. */
+  /** Records one step. Throws if a failure was injected for it. */
   step(name: string): void {
     this.events.push(name);
     if (this.failing.has(name)) throw new PlannedFailure(name);
@@ -32,7 +32,7 @@ export class Ledger {
     this.step(`${what} given back`);
   }
 
-  /** What is still held. */
+  /** The resources not yet released. */
   held(): readonly string[] {
     return [...this.#open];
   }

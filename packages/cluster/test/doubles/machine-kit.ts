@@ -176,7 +176,7 @@ export class MachineKit {
     return this.send("seal", this.sealBytes(signers, head));
   }
 
-  /** Lets these nodes in, each by a token of its own. */
+  /** Admits these nodes, each with its own token. */
   admitAll(names: readonly string[]): void {
     for (const name of names) {
       const token = tokenRecord(1000 + this.machine.position().index, { expiresMs: Number.MAX_SAFE_INTEGER });

@@ -139,7 +139,7 @@ function voterIds(formation: Formation): ReadonlySet<NodeId> {
   return new Set([...formation.nodes].filter(([, record]) => record.replica === "voter").map(([id]) => id));
 }
 
-/** The chain's rules, told once more and apart from the machine that is tested against them (see ADR 0003). */
+/** An independent implementation of the chain rules, to test the machine against (see ADR 0003). */
 class Follower implements ChainFollower {
   readonly #genesis: Genesis;
   #blocks: readonly { readonly head: ChainHead; readonly formation: Formation }[];
@@ -357,7 +357,7 @@ function verifyChain(bytes: Uint8Array, clusterId: ClusterId): ChainVerdict {
   }
 }
 
-/** An attestor whose keys are no secrets: deterministic, quick, and strict about what it reads. */
+/** A fast, deterministic attestor with fake keys and strict decoding. */
 export function testAttestor(name: string): Attestor {
   const identity = identityOf(name);
   const signed = (kind: string, value: unknown): Uint8Array => {

@@ -28,7 +28,7 @@ class LogRefusal extends FabricError {}
 
 const nobody: Configuration = { voters: [], learners: [], generation: 0 as Generation };
 
-/** The replicated log of one cluster in one place: whoever is told to lead leads, and what is proposed is committed at once. */
+/** An in-process replicated log. The test chooses the leader, and proposals commit immediately. */
 export class TestLog {
   readonly entries: AppliedEntry<Uint8Array>[] = [];
   readonly replicas = new Map<NodeId, TestConsensus>();
@@ -37,7 +37,7 @@ export class TestLog {
   configuration: Configuration = nobody;
   leader: NodeId | undefined;
   term = 0;
-  /** Replicas that have acknowledged everything and are silent since, in milliseconds: nobody can hand leadership to them. */
+  /** Milliseconds of silence of fully caught-up replicas. Leadership transfers to them fail. */
   readonly silentMs = new Map<NodeId, number>();
   /** True: a replica that starts has not applied the log yet, and does with the next entry. */
   appliesLate = false;
@@ -104,7 +104,7 @@ export class TestConsensus implements Consensus<Uint8Array, Uint8Array> {
     if (!this.#log.appliesLate) this.catchUp();
   }
 
-  /** Applies what the log holds, where this node has a place in it. */
+  /** Applies the log's entries if this node is a replica. */
   catchUp(): void {
     const machine = this.#machine;
     if (machine === undefined || this.#stopped || !this.#log.holds(this.#self.id)) return;
@@ -167,7 +167,7 @@ export class TestConsensus implements Consensus<Uint8Array, Uint8Array> {
       configuration: log.configuration,
       configurationIndex: last,
       quorum: log.leader !== undefined,
-      // For longer than anybody waits for.
+      // Longer than any timeout.
       quorumSinceMs: log.leader === undefined ? 0 : 3_600_000,
       progress,
       storage: "ok",

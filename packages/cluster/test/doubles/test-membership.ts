@@ -9,7 +9,7 @@ import {
 } from "@revoada/fabric";
 import type { Ledger } from "./ledger.ts";
 
-/** What all nodes of a test know of each other, at once. */
+/** Membership shared instantly by all nodes of a test. */
 export class TestGossip {
   readonly #known = new Map<NodeId, Member>();
   readonly #sinceMs = new Map<NodeId, number>();
@@ -30,7 +30,7 @@ export class TestGossip {
     );
   }
 
-  /** Says something of a member, to everybody. */
+  /** Updates a member in every node's view. */
   say(id: NodeId, facts: Partial<Member>): void {
     const before = this.#known.get(id);
     if (before === undefined || (facts.status ?? before.status) !== before.status) this.#sinceMs.set(id, this.#nowMs());
@@ -132,7 +132,7 @@ export class TestMembership implements Membership {
     return this.shutdown();
   }
 
-  /** As gossip is: who has left says nothing more. */
+  /** As in real gossip, a node that has left cannot publish. */
   #requireLiving(operation: string): void {
     if (this.#stopped || this.#left) throw new FabricError("MEMBERSHIP_STOPPED", `${operation}: it has left`);
   }

@@ -16,7 +16,7 @@ function copyOf(trees: Trees): Trees {
   return new Map([...trees].map(([name, tree]) => [name, new Map(tree)]));
 }
 
-/** A process that dies: what is thrown where it does, and not an error of ours. */
+/** Thrown to simulate process death. Deliberately not a `FabricError`. */
 export class ProcessDied extends Error {}
 
 class Reader implements StoreReader {
@@ -83,7 +83,7 @@ class Transaction extends Reader implements StoreTransaction {
   }
 }
 
-/** An ordered store in memory that keeps what it flushed through a crash and can be made to fail at any write. */
+/** An ordered in-memory store whose flushed data survives a crash. Any write can be made to fail. */
 export class TestStore extends Reader implements MachineStore {
   readonly durable = true;
   /** Writes made inside transactions, over the store's life. */
@@ -159,7 +159,7 @@ export class TestStore extends Reader implements MachineStore {
     return new TestStore(copyOf(this.source));
   }
 
-  /** As {@link reopened}, after a crash that lost what was not flushed. */
+  /** Like {@link reopened}, after a crash that lost unflushed data. */
   afterCrash(): TestStore {
     return new TestStore(copyOf(this.#flushed));
   }

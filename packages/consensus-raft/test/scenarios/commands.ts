@@ -21,7 +21,7 @@ function limitsOf(words: Words): Partial<CoreLimits> {
   return limits;
 }
 
-/** Nodes draw the middle of what their timer may be, a millisecond apart: 150, 151, 152 … */
+/** Election timeouts are in the middle of their range, a millisecond apart: 150, 151, 152 … */
 function nodeOptions(n: number, numbers: readonly number[], words: Words): NodeOptions {
   const [base] = words.positions("base");
   const voters = words.members("voters") ?? numbers.map((each) => replica(each));
@@ -101,7 +101,7 @@ const events: Record<string, Command> = {
 };
 
 const time: Record<string, Command> = {
-  /** One node's time, or everybody's. */
+  /** Advances time on one node or on all. */
   advance: (world, words) => {
     const ms = words.number(words.words.length - 1);
     const numbers = words.words.length > 1 ? [words.number(0)] : world.numbers;
@@ -183,7 +183,7 @@ const questions: Record<string, Command> = {
 
 const commands: Record<string, Command> = { ...events, ...time, ...network, ...storage, ...questions };
 
-/** Makes what runs the commands of one file and answers what they brought about. */
+/** Creates the runner that executes one file's commands and returns their output. */
 export function scenario(): (lines: readonly string[]) => string {
   const world = new ScenarioWorld();
   return (lines) => {

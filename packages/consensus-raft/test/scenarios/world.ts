@@ -3,7 +3,7 @@ import type { Event, Message } from "../../src/core/types.ts";
 import { nodeId, storeIdOf, TestNode, type NodeOptions } from "../support/cluster.ts";
 import { messageText, traceText } from "./trace.ts";
 
-/** Real cores, whose messages wait until they are delivered or lost on purpose. Says what happened, line by line. */
+/** Real cores whose messages are explicitly delivered or dropped. Logs one line per event. */
 export class ScenarioWorld {
   readonly #nodes = new Map<number, TestNode>();
   #flying: Message[] = [];
@@ -22,7 +22,7 @@ export class ScenarioWorld {
 
   add(n: number, options: NodeOptions): TestNode {
     const node = new TestNode(n, options);
-    // Held writes and held applying show each of their steps; what completes at once goes without saying.
+    // Log each step of held writes and applies, but not those that complete immediately.
     node.onTrace = (item) => {
       if (item.kind !== "durable" || node.holdWrites) this.say(`${n}: ${traceText(node, item)}`);
     };
@@ -59,7 +59,7 @@ export class ScenarioWorld {
     this.#cut = new Set(numbers);
   }
 
-  /** Takes the messages that `matches` from what is in progress. */
+  /** Removes the matching in-flight messages. */
   #take(matches: (message: Message) => boolean): readonly Message[] {
     const taken = this.#flying.filter(matches);
     this.#flying = this.#flying.filter((message) => !taken.includes(message));
@@ -70,7 +70,7 @@ export class ScenarioWorld {
     for (const message of this.#take(matches)) this.say(`lost ${messageText(message)}`);
   }
 
-  /** Delivers what is in progress now and matches, but nothing that follows from it. True if there was something. */
+  /** Delivers the matching in-flight messages, but none that they trigger. Returns true if there were any. */
   deliver(matches: (message: Message) => boolean): boolean {
     const batch = this.#take(matches);
     for (const message of batch) this.#receive(message);
@@ -86,7 +86,7 @@ export class ScenarioWorld {
     this.step(to, { type: "message", message });
   }
 
-  /** Delivers to these nodes, and completes what is held there, until nothing is left to be done. */
+  /** Delivers messages to these nodes and completes their held work until they are idle. */
   stabilize(numbers: readonly number[]): void {
     const ids = new Set(numbers.map(nodeId));
     for (let round = 0; round < 100; round += 1) {

@@ -4,7 +4,7 @@ import { memoryDisk, seededRandom, type MemoryDisk } from "@revoada/fabric/memor
 import { walLogStore } from "@revoada/consensus-raft";
 import { nodeId, T, type Member, type MemberOptions, type World } from "./replicas.ts";
 
-/** What may happen to a group of three. */
+/** The faults of a three-node group. */
 export type Mishap =
   | { readonly kind: "cut"; readonly n: number }
   | { readonly kind: "heal" }
@@ -99,7 +99,7 @@ export class Backoff {
     }
   }
 
-  /** Waits until every replica of the healed group holds what the others hold, and gives that. */
+  /** Waits until the replicas of the healed group agree, and returns their contents. */
   async settle(): Promise<readonly string[]> {
     const { world } = this;
     world.network.heal();

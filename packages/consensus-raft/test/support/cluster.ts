@@ -80,7 +80,7 @@ export interface NodeOptions {
   readonly stallToleranceMs?: number;
 }
 
-/** What a disk holds: written only by persist effects that have completed. */
+/** The disk contents, written only by completed persist effects. */
 export interface StoredLog {
   term: number;
   vote: string | undefined;
@@ -94,13 +94,13 @@ export interface StoredLog {
 type Persist = Extract<Effect, { readonly type: "persist" }>;
 type Apply = Extract<Effect, { readonly type: "apply" }>;
 
-/** What a node did, in order. */
+/** One entry of a node's trace. */
 export type TraceItem =
   | { readonly kind: "effect"; readonly effect: Effect }
   | { readonly kind: "durable"; readonly seq: number }
   | { readonly kind: "released"; readonly message: Message };
 
-/** One core with a disk and a machine that complete when they are told to. */
+/** One core with a disk and a machine that complete on demand. */
 export class TestNode {
   readonly number: number;
   readonly options: NodeOptions;
@@ -232,7 +232,7 @@ export class TestNode {
     if (effect.type === "read-log") this.#readLog(effect);
   }
 
-  /** Lets the machine finish what it was given. */
+  /** Completes the pending apply. */
   completeApply(): void {
     const effect = this.pendingApply;
     if (effect === undefined) return;
@@ -302,7 +302,7 @@ export class TestNode {
     stored.entries.push(...write.entries);
   }
 
-  /** Takes what was sent since the last time. */
+  /** Returns the messages sent since the last call. */
   takeSent(): readonly Message[] {
     const sent = this.sent;
     this.sent = [];
@@ -318,7 +318,7 @@ export class TestNode {
   }
 }
 
-/** Cores on a network that loses what it is told to lose and keeps the order of the rest. */
+/** Cores on an ordered network that drops messages on demand. */
 export class TestCluster {
   readonly nodes: Map<NodeId, TestNode> = new Map();
   /** True if a message gets through. */
@@ -365,7 +365,7 @@ export class TestCluster {
 
   elect(n: number): TestNode {
     const node = this.node(n);
-    // Whoever followed another leader must have lost it first.
+    // Followers of another leader must time out first.
     for (const each of this.nodes.values()) each.nowMs += electionTimeoutMs;
     node.step({ type: "campaign" });
     this.settle();
@@ -378,7 +378,7 @@ export class TestCluster {
     this.node(n).step({ type: "propose", id: 1, payloads });
   }
 
-  /** Nobody hears these nodes and they hear nobody but each other. */
+  /** Partitions these nodes from the rest. */
   isolate(...numbers: readonly number[]): void {
     const cut = new Set(numbers.map(nodeId));
     this.passes = (message) => cut.has(message.from) === cut.has(message.to);

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 /**
- * Tests whose text is data: commands, a line `----`, what they must answer, a blank line. Lines that begin with `#`, and blank
- * ones, stand between blocks as they are.
+ * Data-driven tests: commands, a `----` line, the expected output, a blank line. Blank lines and `#` comments between
+ * blocks are preserved.
  *
- * `REVOADA_REWRITE=1` writes what was answered into the files, to be read and committed.
+ * `REVOADA_REWRITE=1` writes the actual output into the files, for review.
  */
 export interface Block {
   readonly commands: readonly string[];
@@ -55,7 +55,7 @@ export function dataFiles(folder: string): readonly string[] {
     .toSorted();
 }
 
-/** One test per data file of `folder`. `runner` makes what answers one file's commands. */
+/** Defines one test per data file in `folder`. `runner` creates each file's command handler. */
 export function testDataFiles(folder: string, runner: () => (commands: readonly string[]) => string): void {
   for (const name of dataFiles(folder)) {
     test(name, () => {

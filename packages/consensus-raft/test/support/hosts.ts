@@ -50,7 +50,7 @@ export interface Seat {
   readonly machine: ListMachine;
 }
 
-/** One process: a host, what it stands on, and its replicas by name of the group. */
+/** One process: a host, its dependencies, and its replicas by group name. */
 export interface Site {
   readonly n: number;
   readonly id: NodeId;
@@ -111,7 +111,7 @@ export class Hosts {
     return seat;
   }
 
-  /** Starts one replica over what its host has on the disk. */
+  /** Starts one replica from its host's disk. */
   async seatOf(
     n: number,
     name: string,
@@ -165,7 +165,7 @@ export class Hosts {
     await this.found(names);
   }
 
-  /** Ends a host as `kill -9` does; its disk keeps what was durable. */
+  /** Kills a host like `kill -9`. Durable data survives. */
   kill(n: number): Site {
     const site = this.site(n);
     this.network.down(site.id);

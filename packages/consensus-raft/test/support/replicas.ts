@@ -199,7 +199,7 @@ export class World {
     return { id, storeId };
   }
 
-  /** Ends a node as `kill -9` does; its disk keeps what was durable. */
+  /** Kills a node like `kill -9`. Durable data survives. */
   kill(n: number): Member {
     const member = this.member(n);
     this.network.down(member.id);

@@ -1,7 +1,7 @@
 import type { MachinePosition, MachineSnapshot, Metrics } from "@revoada/fabric";
 import { ListMachine, type Member, type MemberOptions, type World } from "./replicas.ts";
 
-/** Remembers what was counted, by name and labels, and the highest value of each gauge. */
+/** Records counters by name and labels, and the maximum of each gauge. */
 export class Counts implements Metrics {
   readonly #values = new Map<string, number>();
 
@@ -60,13 +60,13 @@ export class WatchedMachine extends ListMachine {
   }
 }
 
-/** What each node of these tests is made with: a log that is cut soon, and chunks that are small. */
+/** Node settings for these tests: early compaction and small chunks. */
 export const small = {
   snapshotIntervalEntries: 20,
   limits: { trailingEntries: 5, snapshotChunkBytes: 100 },
 } as const;
 
-/** Voters whose log has been cut: whoever joins them needs a snapshot. */
+/** Voters with a compacted log, so that a new node needs a snapshot. */
 export interface Ahead {
   readonly leader: Member;
   readonly machine: WatchedMachine;
@@ -88,12 +88,12 @@ export async function runAhead(world: World, options: MemberOptions = {}, voters
   return { leader, machine, counts };
 }
 
-/** Small limits, and what a test wants beyond them. */
+/** Small limits plus the test's overrides. */
 export function settings(options: MemberOptions): MemberOptions {
   return { ...small, ...options, limits: { ...small.limits, ...options.limits } };
 }
 
-/** One that joined, and what is known of it. */
+/** A node that has joined. */
 export interface Joined {
   readonly member: Member;
   readonly machine: WatchedMachine;

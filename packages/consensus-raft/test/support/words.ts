@@ -1,6 +1,6 @@
 import { replica } from "./cluster.ts";
 
-/** The words of one command of a data file: those with `=` are options, the others stand in order. */
+/** The words of one command: options contain `=`, and the others are positional. */
 export class Words {
   readonly words: readonly string[];
   readonly #options = new Map<string, string>();
@@ -32,7 +32,7 @@ export class Words {
     return text === undefined ? undefined : Number(text);
   }
 
-  /** What stands between commas. */
+  /** Parses a comma-separated list. */
   list(name: string): readonly string[] | undefined {
     return this.option(name)
       ?.split(",")

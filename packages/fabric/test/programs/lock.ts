@@ -1,6 +1,6 @@
 /**
- * Waits for the lock of a directory, says so, checks that nobody else is inside, and then does as it is told: `wait` for the
- * end of its input, or `die` without releasing.
+ * Acquires a directory lock, reports it, and checks that it is the only holder. Then `wait` waits for the end of its
+ * input, and `die` exits without releasing.
  */
 import { open, unlink } from "node:fs/promises";
 import { join } from "node:path";

@@ -20,7 +20,7 @@ async function failuresOf(cases: readonly ContractCase[]): Promise<readonly stri
     try {
       await run();
     } catch (error) {
-      // A kit may also give up waiting: virtual time says so in its own words.
+      // A kit may also time out, which the virtual clock reports with its own error.
       if (!isFabricError(error)) throw new Error(`"${name}" broke instead of failing`, { cause: error });
       failed.push(name);
     }

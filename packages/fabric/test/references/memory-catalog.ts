@@ -90,7 +90,7 @@ export class MemoryCatalog implements Catalog {
   readonly #leases: MemoryLeases | undefined;
   readonly leases: Leases;
 
-  /** Has leases where it is given a clock to count them by. */
+  /** Supports leases if given a clock. */
   constructor(defect?: CatalogDefect, clock?: Clock) {
     this.#defect = defect;
     const host = {

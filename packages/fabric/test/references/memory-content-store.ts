@@ -19,7 +19,7 @@ export type ContentDefect =
 
 const chunkBytes = 256 * 1024;
 
-/** The stores of a fixture: what peers can be asked for. */
+/** The stores of a fixture, which fetch from each other. */
 export type Swarm = Set<MemoryContentStore>;
 
 /** The smallest store that keeps the contract: blobs in a map, peers in a set. */

@@ -106,7 +106,7 @@ export class MemoryFace implements Face {
     return applied;
   }
 
-  /** Nobody else writes here: what is read is never old. */
+  /** There are no other writers, so reads are never stale. */
   #age({ consistency }: FaceReadOptions): { readonly ageMs?: number } {
     return consistency === "stale" && this.#defect !== "hides the age of stale reads" ? { ageMs: 0 } : {};
   }

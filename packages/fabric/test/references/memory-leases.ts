@@ -27,7 +27,7 @@ export type LeaseDefect =
   | "tells nobody of duties"
   | "takes leases of any duration";
 
-/** What the leases need of the catalog that they belong to. */
+/** The catalog operations that leases need. */
 export interface LeaseHost {
   keysOf(lease: LeaseId): readonly Uint8Array[];
   remove(keys: readonly Uint8Array[]): Promise<void>;

@@ -48,7 +48,7 @@ const nothing: Picture = {
 
 let media = 0;
 
-/** Something that keeps pictures of a log: the durable one is what a crash leaves. */
+/** Holds images of a log. Only the durable one survives a crash. */
 export class LogMedium {
   durable: Picture = nothing;
   /** Rises with each crash: a store of an older life is dead. */

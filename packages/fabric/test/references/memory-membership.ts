@@ -42,12 +42,12 @@ interface Stream {
   wake: () => void;
 }
 
-/** Where the memberships of a fixture meet: it hands their words round, and knows who is cut off. */
+/** Relays gossip between the memberships of a fixture and tracks partitions. */
 export class Gossip {
   readonly clock: VirtualClock;
   readonly running: Map<NodeId, MemoryMembership> = new Map();
   readonly silenced: Set<NodeId> = new Set();
-  /** Last words of those who left. */
+  /** The final records of departed nodes. */
   readonly left: Map<NodeId, number> = new Map();
   #over = false;
 
@@ -71,7 +71,7 @@ export class Gossip {
   }
 }
 
-/** The smallest membership that keeps the contract. Everybody hears everybody once in a round. */
+/** A minimal membership that meets the contract. Every node hears from every other once per round. */
 export class MemoryMembership implements Membership {
   readonly #gossip: Gossip;
   readonly #self: NodeId;
@@ -180,7 +180,7 @@ export class MemoryMembership implements Membership {
     return this.shutdown();
   }
 
-  /** Hears everybody who can be heard, and judges the others. */
+  /** Reads all reachable members and updates the status of the others. */
   round(): void {
     const nowMs = this.#gossip.clock.monotonicMs();
     for (const [id, peer] of this.#gossip.running) {
@@ -223,7 +223,7 @@ export class MemoryMembership implements Membership {
     if (!same) this.#put(next);
   }
 
-  /** What others tell of somebody whom this node does not know. */
+  /** Relayed information about a member that this node does not know. */
   #relayed(news: Member): void {
     if (this.#members.has(news.id) || news.generation <= (this.#graves.get(news.id) ?? -1)) return;
     this.#put(news);

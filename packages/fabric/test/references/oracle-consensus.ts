@@ -59,7 +59,7 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-/** The one log that all replicas share, and who of them can talk to whom. What is in the log is committed. */
+/** The log shared by all replicas, and their connectivity. Every entry is committed. */
 export class Oracle {
   readonly clock: VirtualClock;
   readonly defect: ConsensusDefect | undefined;
@@ -305,7 +305,7 @@ export class OracleReplica implements Consensus<Bytes, Bytes> {
     this.#machine = undefined;
   }
 
-  /** Applies what is in the log, where a leader can be heard. */
+  /** Applies the log if a leader is reachable. */
   catchUp(): void {
     const leader = this.#leader();
     const known = [...this.#oracle.configuration.voters, ...this.#oracle.configuration.learners].some(
@@ -385,7 +385,7 @@ export class OracleReplica implements Consensus<Bytes, Bytes> {
             waiting.done = true;
             resolve(value);
           });
-          // What is in the log is there for good: it must not be tried again.
+          // An appended command is committed and must not be retried.
           if (leader.#oracle.log.length > before) waiting.done = true;
         },
       };

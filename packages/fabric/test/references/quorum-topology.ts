@@ -19,7 +19,7 @@ export type TopologyDefect =
 const masters = 3;
 const byId = (left: Candidate, right: Candidate): number => (left.id < right.id ? -1 : 1);
 
-/** The smallest topology that keeps the contract: three masters, everybody else a worker. */
+/** A minimal topology that meets the contract: three masters, and all other nodes workers. */
 export function threeMasters(defect?: TopologyDefect): TopologyStrategy {
   let asked = 0;
 

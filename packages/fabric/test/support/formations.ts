@@ -12,7 +12,7 @@ export function storeOf(node: NodeId): StoreId {
   return node.slice(0, 32) as StoreId;
 }
 
-/** Lets a node in, in its first life unless told. */
+/** Admits a node, by default in its first generation. */
 export function admit(
   node: NodeId,
   facts: { readonly generation?: number; readonly limitedTo?: "worker" | "observer" } = {},

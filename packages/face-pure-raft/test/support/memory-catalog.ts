@@ -43,17 +43,17 @@ export class MemoryCatalog implements Catalog {
   });
   /** Called before each transaction is looked at, so that a test can come first. */
   beforeTxn: (() => void) | undefined;
-  /** What the next transaction rejects with. */
+  /** The error for the next transaction. */
   refusal: FabricError | undefined;
   /** Entries that a stale read sees instead of the newest. */
   staleAt: number | undefined;
-  /** How old a stale read says that it is. */
+  /** The age that stale reads report. */
   ageMs = 0;
   transactions = 0;
   #changes: Change[] = [];
   #revision = 0;
   #floor = 0;
-  /** The revision of the last restore: what is older cannot be told. */
+  /** The revision of the last restore. Older history is unavailable. */
   #base = 0;
   #watchers = new Set<() => void>();
   #cached: { readonly at: number; readonly changes: unknown; readonly entries: readonly CatalogEntry[] } = {

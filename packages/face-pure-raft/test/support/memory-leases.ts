@@ -10,7 +10,7 @@ import {
   type Revision,
 } from "@revoada/fabric";
 
-/** What the leases need of the catalog that they belong to. */
+/** The catalog operations that leases need. */
 export interface LeaseHost {
   keysOf(lease: LeaseId): readonly Uint8Array[];
   remove(keys: readonly Uint8Array[]): Revision;

@@ -2,7 +2,7 @@ import type { Revision } from "../../ids.ts";
 import { bytesOf, check, equal, textOf } from "../case.ts";
 import { type Body, brief, everything, put, remove, Watcher, write } from "./kit.ts";
 
-/** The first revision to watch, after any initial contents of the fixture's catalog. */
+/** A write made before the watch begins. */
 const first = put("before", "x");
 
 /** Watching. */
