@@ -54,15 +54,15 @@ const defects: Readonly<Record<ConsensusDefect, readonly string[]>> = {
   "skips no-ops": ["a proposal on the leader resolves"],
   "stops with the machine of another": ["a machine that throws stops its own replica"],
   "lets two lead": ["three voters agree on one leader"],
-  "tells no listener": ["a change of leader is told to listeners"],
+  "tells no listener": ["listeners are notified of leader changes until they unsubscribe"],
   "takes commands of any size": ["a command beyond any bound"],
   "looks at no signal": ["a proposal whose signal has aborted"],
-  "serves after its end": ["a replica that was shut down is stopped"],
+  "serves after its end": ["a replica that was shut down refuses with RAFT_STOPPED"],
   "hands over to anyone": ["leadership cannot be handed over by a follower, nor to one that does not vote"],
   "hands over to nobody": ["leadership is handed over to the voter"],
   "lets followers change voters": ["only the leader changes voters"],
   "changes no voters": ["a dead voter is replaced", "a learner is brought up to date"],
-  "writes down what is in force already": ["a configuration that is in force already"],
+  "writes down what is in force already": ["a change to the active configuration is a no-op"],
 };
 
 describe("a consensus that is broken on purpose is found out: it", () => {

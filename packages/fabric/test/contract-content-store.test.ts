@@ -28,16 +28,16 @@ describe("a content store in memory", () => {
 const defects: Readonly<Record<ContentDefect, readonly string[]>> = {
   "names blobs by their length": ["a blob's hash is BLAKE3"],
   "yields whole blobs": ["a read yields chunks of at most 1 MiB"],
-  "trusts its peers": ["bytes that are not the blob's are never yielded", "one honest holder is enough"],
+  "trusts its peers": ["corrupt bytes are never yielded", "one honest holder is enough"],
   "asks the first holder only": ["one honest holder is enough"],
-  "collects what is pinned": ["collecting drops what is not pinned", "each pin counts by itself"],
-  "counts a pin twice taken away": ["each pin counts by itself"],
+  "collects what is pinned": ["collect drops unpinned blobs and returns their number", "pins are counted separately"],
+  "counts a pin twice taken away": ["pins are counted separately"],
   "collects what is being read": ["a blob that is being read is in use"],
   "keeps what was aborted": ["a blob whose source fails"],
   "ends an aborted read in order": ["a read whose signal aborts"],
-  "calls a missing blob corrupt": ["a blob that nobody holds", "a blob that its only holder has dropped"],
-  "serves after its end": ["a holder that has gone is no holder"],
-  "says that it has everything": ["a blob that nobody holds", "a blob that another store holds"],
+  "calls a missing blob corrupt": ["a blob that no store holds is CONTENT_NOT_FOUND", "a blob that its only holder has dropped"],
+  "serves after its end": ["a store that has gone no longer counts as a holder"],
+  "says that it has everything": ["a blob that no store holds is CONTENT_NOT_FOUND", "a blob that another store holds"],
 };
 
 describe("a content store that is broken on purpose is found out: it", () => {

@@ -8,14 +8,14 @@ describe("a source in memory", () => {
 });
 
 const defects: Readonly<Record<DiscoveryDefect, readonly string[]>> = {
-  "finds nobody": ["what is there is found", "a second start does nothing"],
-  "names no source": ["what is there is found"],
-  "gives what is no address": ["what is there is found"],
+  "finds nobody": ["an existing node is found", "a second start does nothing"],
+  "names no source": ["an existing node is found"],
+  "gives what is no address": ["an existing node is found"],
   "forgets what was found before": ["a stream that begins late"],
   "goes on after the signal": ["a stream ends when its signal aborts"],
   "ends all streams with one": ["a stream ends when its signal aborts"],
-  "streams for ever": ["shutting down ends the streams"],
-  "cannot be stopped twice": ["shutting down ends the streams"],
+  "streams for ever": ["shutting down ends open and future streams"],
+  "cannot be stopped twice": ["shutting down ends open and future streams"],
 };
 
 describe("a source that is broken on purpose is found out: it", () => {

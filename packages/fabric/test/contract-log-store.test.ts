@@ -27,8 +27,8 @@ describe("a log store in memory", () => {
 });
 
 const defects: Readonly<Record<LogStoreDefect, readonly string[]>> = {
-  "acknowledges before it is durable": ["what append has acknowledged survives a crash", "a vote survives a crash"],
-  "splits a batch": ["a batch that a crash meets is there whole"],
+  "acknowledges before it is durable": ["an acknowledged append survives a crash", "a vote survives a crash"],
+  "splits a batch": ["a batch interrupted by a crash is atomic"],
   "writes the term apart from the vote": [
     "the last hard state holds",
     "a vote survives a crash together with its term",
@@ -47,7 +47,7 @@ const defects: Readonly<Record<LogStoreDefect, readonly string[]>> = {
   "reorders overlapping appends": ["overlapping appends are kept in the order"],
   "takes a cut behind the end for one of the end": ["truncateFrom behind the last entry"],
   "forgets the vote with a truncation": ["a vote outlives truncations"],
-  "tells of configurations that are gone": ["configurations that are told at opening"],
+  "tells of configurations that are gone": ["the configurations reported on opening match the stored ones"],
   "drops an entry with each compaction": ["compacting to the base once more"],
 };
 

@@ -41,8 +41,8 @@ describe("a membership in memory", () => {
 });
 
 const defects: Readonly<Record<MembershipDefect, readonly string[]>> = {
-  "hears nothing that others say": ["what a node says of itself reaches everybody"],
-  "shows views that change": ["a view is a picture"],
+  "hears nothing that others say": ["a node's keys reach all members"],
+  "shows views that change": ["a view is a snapshot that later changes do not affect"],
   "takes any key": ["keys and values beyond their bounds"],
   "measures values in characters": ["keys and values beyond their bounds"],
   "begins streams without a snapshot": ["a stream of changes begins with a snapshot"],
@@ -50,13 +50,13 @@ const defects: Readonly<Record<MembershipDefect, readonly string[]>> = {
   "kills in silence without suspecting": ["a silent node is suspected first"],
   "calls silence closed": ["a silent node is suspected first"],
   "accuses bystanders": ["a killed node is dead on closed evidence everywhere"],
-  "never forgives": ["a node that was taken for dead in silence comes back"],
-  "takes leaving for death": ["a node that leaves has left"],
-  "keeps what a former life said": ["what a node says after its restart"],
+  "never forgives": ["a node declared dead for silence recovers by itself"],
+  "takes leaving for death": ["a node that leaves is reported as left"],
+  "keeps what a former life said": ["a restarted node's keys replace its earlier ones"],
   "keeps no graves": ["a forgotten member is gone"],
   "raises everybody's incarnation": ["raising the incarnation is seen"],
-  "suspects strangers": ["phi is 0 for whoever is unknown"],
-  "believes itself unfit": ["a healthy node believes itself"],
+  "suspects strangers": ["phi is 0 for an unknown member and small for a recently heard one"],
+  "believes itself unfit": ["a healthy node reports itself healthy"],
   "streams on after its end": ["shutting down ends streams"],
   "knows no addresses": ["members have generations, addresses"],
 };

@@ -8,17 +8,17 @@ describe("a topology of three masters", () => {
 });
 
 const defects: Readonly<Record<TopologyDefect, readonly string[]>> = {
-  "promotes the lost": ["no lost node is ever given a role", "losing everybody leaves nobody"],
+  "promotes the lost": ["no lost node is ever given a role", "losing all nodes leaves an empty assignment"],
   "promotes strangers": ["it gives roles to eligible nodes only", "no lost node is ever given a role"],
   "deals roles in the order of the list": ["the same nodes in another order"],
   "starts anew at every loss": ["masters that survive stay masters"],
   "starts anew for every newcomer": ["a newcomer takes no role away"],
-  "forgets to replace": ["after a loss that leaves enough nodes the shape stands again"],
-  "finds every shape right": ["what is not the shape is said"],
-  "names no code": ["what is not the shape is said"],
-  "changes what it is given": ["it leaves what it is given"],
-  "wants more masters than there are": ["it wants at least one master", "it gives the number of masters"],
-  "makes one master more than it says": ["it gives the number of masters that it says"],
+  "forgets to replace": ["after a loss that leaves enough nodes the shape is restored"],
+  "finds every shape right": ["an invalid assignment is reported with a code and a message"],
+  "names no code": ["an invalid assignment is reported with a code and a message"],
+  "changes what it is given": ["it does not modify its input"],
+  "wants more masters than there are": ["it wants at least one master", "it assigns its target number of masters"],
+  "makes one master more than it says": ["it assigns its target number of masters"],
   "gives out the bootstrap role": ["it gives roles to eligible nodes only"],
   "is never the same twice": ["the same nodes in another order", "reacting is deterministic"],
 };

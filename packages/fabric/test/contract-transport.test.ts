@@ -40,7 +40,7 @@ const defects: Readonly<Record<string, { readonly fails: readonly string[]; read
     defect: () => ({ request: async () => bytes("pong") }),
   },
   "cuts payloads at 64 KiB": {
-    fails: ["payloads from none to 4 MiB"],
+    fails: ["payloads from 0 bytes to 4 MiB round-trip"],
     defect: (transport) => ({
       request: (peer, protocol, payload, options) =>
         transport.request(peer, protocol, payload.slice(0, 65_536), options),
@@ -110,7 +110,7 @@ const defects: Readonly<Record<string, { readonly fails: readonly string[]; read
     }),
   },
   "claims to have sent everything": {
-    fails: ["messages that no queue can hold are refused", "send never throws, and says false"],
+    fails: ["messages that no queue can hold are refused", "send never throws"],
     defect: (transport) => ({
       send(...call) {
         transport.send(...call);
@@ -147,11 +147,11 @@ const defects: Readonly<Record<string, { readonly fails: readonly string[]; read
     }),
   },
   "does not listen to who is back": {
-    fails: ["a peer that is said to be back is dialled"],
+    fails: ["redial reconnects only the channels that were lost"],
     defect: () => ({ redial: () => {} }),
   },
   "writes over a message that is still looked at": {
-    fails: ["a consumer that lets each message be written over"],
+    fails: ["with reuse"],
     defect: (transport) => ({
       async open(...call) {
         const stream = await transport.open(...call);
@@ -228,7 +228,7 @@ const defects: Readonly<Record<string, { readonly fails: readonly string[]; read
     }),
   },
   "hears of no connection": {
-    fails: ["connections are told of on both sides", "a peer that ends is a disconnect"],
+    fails: ["both sides report connections with peer and channel", "a peer that ends is a disconnect"],
     defect: () => ({ onEvent: () => () => {} }),
   },
   "takes every end for a timeout": {
@@ -242,7 +242,7 @@ const defects: Readonly<Record<string, { readonly fails: readonly string[]; read
     fails: ["probing finds a listener open without connecting, and a gone one refused"],
     defect: () => ({ probe: async () => "open" }),
   },
-  "counts nothing": { fails: ["statistics tell connections"], defect: () => ({ statistics: () => [] }) },
+  "counts nothing": { fails: ["statistics report each peer's connections"], defect: () => ({ statistics: () => [] }) },
   "still listens after its end": {
     fails: ["a transport that was shut down refuses"],
     defect: (transport) => {

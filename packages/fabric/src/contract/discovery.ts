@@ -50,7 +50,7 @@ async function untilFound(reading: Reading, { time, expected }: DiscoveryFixture
 }
 
 const cases: Readonly<Record<string, Body>> = {
-  "what is there is found, with a source and with addresses of host and port": async (fixture) => {
+  "an existing node is found, with a source and host:port addresses": async (fixture) => {
     const reading = new Reading(fixture.source);
     await fixture.time.run(fixture.source.start());
     await untilFound(reading, fixture);
@@ -62,7 +62,7 @@ const cases: Readonly<Record<string, Body>> = {
     check(fixture.source.name.length > 0, "the source has no name");
   },
 
-  "a stream that begins late gets what was found before": async (fixture) => {
+  "a stream that begins late gets the earlier hints": async (fixture) => {
     const early = new Reading(fixture.source);
     await fixture.time.run(fixture.source.start());
     await untilFound(early, fixture);
@@ -70,7 +70,7 @@ const cases: Readonly<Record<string, Body>> = {
     await untilFound(late, fixture);
   },
 
-  "a stream ends when its signal aborts, and another goes on": async (fixture) => {
+  "a stream ends when its signal aborts, without affecting another": async (fixture) => {
     const { source, time } = fixture;
     const [first, second] = [new Reading(source), new Reading(source)];
     await time.run(source.start());
@@ -94,7 +94,7 @@ const cases: Readonly<Record<string, Body>> = {
     await untilFound(new Reading(fixture.source), fixture);
   },
 
-  "shutting down ends the streams that are open and those that come, and may be done again": async (fixture) => {
+  "shutting down ends open and future streams, and is idempotent": async (fixture) => {
     const { source, time } = fixture;
     const open = new Reading(source);
     await time.run(source.start());
@@ -107,7 +107,7 @@ const cases: Readonly<Record<string, Body>> = {
     await time.run(Promise.resolve(source[Symbol.asyncDispose]()));
   },
 
-  "a source that was never started shuts down all the same": async ({ source, time }) => {
+  "a source that was never started can be shut down": async ({ source, time }) => {
     await time.run(source.shutdown());
   },
 };

@@ -42,7 +42,7 @@ export function servedFaceContract(create: () => Promise<ServedFaceFixture>): re
       check(manifest.api !== "", "the manifest names no API");
     },
 
-    "a started face listens on loopback unless told otherwise": async (fixture) => {
+    "a started face listens on loopback by default": async (fixture) => {
       await using face = await start(fixture);
       for (const endpoint of face.endpoints) {
         if (endpoint.type !== "tcp") continue;
@@ -59,7 +59,7 @@ export function servedFaceContract(create: () => Promise<ServedFaceFixture>): re
         equal(await fixture.time.run(fixture.askAnonymously(endpoint)), "refused", "an anonymous request");
     },
 
-    "a face whose endpoint is in use does not start, and the other one goes on": async (fixture) => {
+    "a face whose endpoint is in use does not start, and the other one keeps running": async (fixture) => {
       await using face = await start(fixture);
       const endpoint = first(face);
       const second = await start(fixture, endpoint).then(

@@ -68,14 +68,14 @@ const leaseLifeCases: Readonly<Record<string, Body>> = {
     equal(await time.run(catalog.leases.list()), [], "the list after its end");
   }),
 
-  "an entry says which lease it was put with": leased(async (fixture) => {
+  "an entry reports its lease": leased(async (fixture) => {
     const lease = await grant(fixture);
     await write(fixture, leasedPut("a", "1", lease.id), put("b", "1"));
     equal((await find(fixture, "a"))?.lease, lease.id, "the lease of the key that has one");
     equal((await find(fixture, "b"))?.lease, undefined, "the lease of the key that has none");
   }),
 
-  "the keys of a revoked lease go in one revision, and no others": leased(async (fixture) => {
+  "revoking a lease deletes exactly its keys, in one revision": leased(async (fixture) => {
     const { catalog, time } = fixture;
     const lease = await grant(fixture);
     const { revision } = await write(
@@ -116,7 +116,7 @@ const leaseLifeCases: Readonly<Record<string, Body>> = {
     },
   ),
 
-  "a lease that is not renewed expires with its keys, one that is goes on": leased(async (fixture) => {
+  "a lease expires with its keys unless it is renewed": leased(async (fixture) => {
     const { catalog, time } = fixture;
     const [renewed, left, bell] = [
       await grant(fixture, { ttlMs: 3_000 }),
@@ -137,7 +137,7 @@ const leaseLifeCases: Readonly<Record<string, Body>> = {
     );
   }),
 
-  "a lease that there is none of is CATALOG_LEASE_NOT_FOUND, and nothing is written": leased(async (fixture) => {
+  "an unknown lease is CATALOG_LEASE_NOT_FOUND, and nothing is written": leased(async (fixture) => {
     const { catalog, time } = fixture;
     const code = ["CATALOG_LEASE_NOT_FOUND"];
     await rejects(write(fixture, put("b", "1"), leasedPut("a", "1", noSuchLease)), code, "a put");
@@ -176,7 +176,7 @@ const dutyCases: Readonly<Record<string, Body>> = {
     }
   }),
 
-  "those who listen are told when a duty is taken and when it becomes free": leased(async (fixture) => {
+  "listeners are notified when a duty is acquired and released": leased(async (fixture) => {
     const { catalog, time } = fixture;
     const seen: (readonly string[])[] = [];
     const stop = catalog.leases.onDutiesChange(() => seen.push(catalog.leases.duties().map(({ duty }) => duty)));
@@ -188,7 +188,7 @@ const dutyCases: Readonly<Record<string, Body>> = {
     equal(seen, [["contract"], []], "what was told");
   }),
 
-  "a write of the holder is taken, one of a former holder is CATALOG_FENCED and does nothing": leased(
+  "the holder's write is accepted, and a former holder's is CATALOG_FENCED without effect": leased(
     async (fixture) => {
       const { catalog, time } = fixture;
       const code = ["CATALOG_FENCED"];

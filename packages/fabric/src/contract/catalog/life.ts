@@ -44,7 +44,7 @@ export const lifeCases: Readonly<Record<string, Body>> = {
     equal((await write(fixture, put("d", "4"))).revision, revision + 1, "the next revision");
   },
 
-  "a snapshot is the picture of one revision, whatever is written meanwhile": async (fixture) => {
+  "a snapshot reflects one revision despite concurrent writes": async (fixture) => {
     const { catalog, time } = fixture;
     const names = Array.from({ length: 50 }, (_, index) => `key ${String(index).padStart(2, "0")}`);
     await write(fixture, ...names.map((name) => put(name, "old")));
@@ -70,7 +70,7 @@ export const lifeCases: Readonly<Record<string, Body>> = {
     equal(await contents(fixture), [], "the contents");
   },
 
-  "watchers are told of a restore by a reset with the new state": async (fixture) => {
+  "a restore sends watchers a reset with the new state": async (fixture) => {
     const { catalog, time } = fixture;
     await write(fixture, put("a", "1"));
     const chunks = await time.run(collect(catalog.snapshot()));
@@ -87,7 +87,7 @@ export const lifeCases: Readonly<Record<string, Body>> = {
     await watcher.stop();
   },
 
-  "a snapshot with a wrong byte, a missing end or something behind it is refused, and nothing changes": async (
+  "a snapshot with a wrong byte, a missing end or trailing bytes is refused, and nothing changes": async (
     fixture,
   ) => {
     const { catalog, time } = fixture;

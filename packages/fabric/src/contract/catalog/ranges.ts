@@ -64,7 +64,7 @@ export const rangeCases: Readonly<Record<string, Body>> = {
     equal([entry?.value.length, entry?.modRevision, entry?.version], [0, revision, 1], "value, revision and version");
   },
 
-  "a range at an older revision is what was there then": async (fixture) => {
+  "a range at an older revision returns the entries of that revision": async (fixture) => {
     const first = await write(fixture, put("a", "1"), put("b", "2"));
     const second = await write(fixture, put("a", "10"), put("c", "3"));
     const third = await write(fixture, remove("a"), remove("b"));
@@ -108,14 +108,14 @@ export const rangeCases: Readonly<Record<string, Body>> = {
     );
   },
 
-  "a revision that has not been is CATALOG_FUTURE_REVISION": async (fixture) => {
+  "a future revision is CATALOG_FUTURE_REVISION": async (fixture) => {
     await write(fixture, put("a", "1"));
     const revision = (fixture.catalog.revision() + 1) as Revision;
     const request = fixture.catalog.range({ ...everything, revision });
     await rejects(fixture.time.run(request), ["CATALOG_FUTURE_REVISION"], "the range");
   },
 
-  "a compacted revision is CATALOG_COMPACTED, the floor and what is above can be read": async (fixture) => {
+  "a compacted revision is CATALOG_COMPACTED, and revisions from the floor on are readable": async (fixture) => {
     const revisions: Revision[] = [];
     for (const value of ["1", "2", "3"]) revisions.push((await write(fixture, put("a", value))).revision);
     const [first, second, third] = revisions as [Revision, Revision, Revision];
@@ -149,7 +149,7 @@ export const rangeCases: Readonly<Record<string, Body>> = {
     equal(brief((await range(fixture, everything)).entries), ["a=1"], "what is there");
   },
 
-  "reads are linearizable unless asked otherwise, and say how old they are": async (fixture) => {
+  "reads are linearizable by default and report their age": async (fixture) => {
     const { catalog, time } = fixture;
     for (let round = 0; round < 10; round += 1) {
       const { revision } = await write(fixture, put("a", String(round)));

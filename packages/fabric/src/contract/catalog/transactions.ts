@@ -63,7 +63,7 @@ export const transactionCases: Readonly<Record<string, Body>> = {
     equal(fixture.catalog.revision(), revision, "the catalog's revision");
   },
 
-  "results stand in the order of the operations: what was replaced, how many were deleted, what was read": async (
+  "results follow the order of the operations: previous values, deletion counts, entries read": async (
     fixture,
   ) => {
     await write(fixture, put("a", "1"), put("b", "2"), put("c", "3"));
@@ -188,7 +188,7 @@ export const transactionCases: Readonly<Record<string, Body>> = {
     equal(await find(fixture, "other"), undefined, "its other write");
   },
 
-  "what is larger than its limit is CATALOG_TOO_LARGE, and what just fits is taken": async (fixture) => {
+  "input above a limit is CATALOG_TOO_LARGE, and input at the limit is accepted": async (fixture) => {
     const { catalog, time } = fixture;
     const large = (bytes: number): ReturnType<typeof catalog.txn> =>
       catalog.txn({ compare: [], then: [{ type: "put", key: bytesOf("a"), value: new Uint8Array(bytes) }], else: [] });
@@ -216,7 +216,7 @@ export const transactionCases: Readonly<Record<string, Body>> = {
     equal(catalog.counts().keys, maxOperations + 1, "how many keys there are");
   },
 
-  "empty values and bytes of any kind come back as they were": async ({ catalog, time }) => {
+  "empty values and arbitrary bytes round-trip": async ({ catalog, time }) => {
     const key = Uint8Array.of(0, 255, 0, 128);
     const value = Uint8Array.from({ length: 256 }, (_, byte) => byte);
     await time.run(

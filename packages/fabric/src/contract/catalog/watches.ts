@@ -7,7 +7,7 @@ const first = put("before", "x");
 
 /** Watching. */
 export const watchCases: Readonly<Record<string, Body>> = {
-  "a watch yields what changes after it began": async (fixture) => {
+  "a watch yields the changes made after it began": async (fixture) => {
     await write(fixture, first);
     const next = (fixture.catalog.revision() + 1) as Revision;
     const watcher = new Watcher(fixture.catalog, fixture.time, { ...everything, fromRevision: next });
@@ -29,7 +29,7 @@ export const watchCases: Readonly<Record<string, Body>> = {
     await watcher.stop();
   },
 
-  "a watch from an older revision tells the history since, then goes on": async (fixture) => {
+  "a watch from an older revision replays history, then continues live": async (fixture) => {
     const { revision } = await write(fixture, put("a", "1"));
     await write(fixture, put("b", "2"));
     const watcher = new Watcher(fixture.catalog, fixture.time, { ...everything, fromRevision: revision });
@@ -53,7 +53,7 @@ export const watchCases: Readonly<Record<string, Body>> = {
     await watcher.stop();
   },
 
-  "events carry what was there before": async (fixture) => {
+  "events carry the previous value": async (fixture) => {
     await write(fixture, put("a", "1"));
     const from = (fixture.catalog.revision() + 1) as Revision;
     await write(fixture, put("a", "2"));
@@ -108,7 +108,7 @@ export const watchCases: Readonly<Record<string, Body>> = {
     await Promise.all(watchers.map((watcher) => watcher.stop()));
   },
 
-  "a watch from a compacted revision begins with a reset that carries what is there": async (fixture) => {
+  "a watch from a compacted revision begins with a reset that carries the current state": async (fixture) => {
     await write(fixture, put("a", "1"), put("gone", "x"));
     await write(fixture, put("b", "2"), remove("gone"));
     const now = fixture.catalog.revision();
@@ -124,7 +124,7 @@ export const watchCases: Readonly<Record<string, Body>> = {
     await watcher.stop();
   },
 
-  "a watch from a revision that is still to come waits for it": async (fixture) => {
+  "a watch from a future revision waits for it": async (fixture) => {
     await write(fixture, first);
     const now = fixture.catalog.revision();
     const watcher = new Watcher(fixture.catalog, fixture.time, { ...everything, fromRevision: (now + 3) as Revision });

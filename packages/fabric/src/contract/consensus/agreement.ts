@@ -6,7 +6,7 @@ const oversizeBytes = 64 * 1024 * 1024;
 
 /** Cases for agreement on one order of commands. */
 export const agreementCases: Readonly<Record<string, Body>> = {
-  "three voters agree on one leader, and each of them says who it is": async (replicas) => {
+  "three voters agree on one leader, and all report it": async (replicas) => {
     const leader = await replicas.leader();
     for (const { consensus } of replicas.voting()) {
       await replicas.time.until(() => consensus.status().leader === leader.member.id);
@@ -105,7 +105,7 @@ export const agreementCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "a change of leader is told to listeners, and no more once they left": async (replicas) => {
+  "listeners are notified of leader changes until they unsubscribe": async (replicas) => {
     const leader = await replicas.leader();
     const [follower] = replicas.others(leader);
     if (follower === undefined) return;
@@ -141,7 +141,7 @@ export const agreementCases: Readonly<Record<string, Body>> = {
     await replicas.expectCommands(["wanted"]);
   },
 
-  "a replica that was shut down is stopped and refuses with RAFT_STOPPED, and the others go on": async (replicas) => {
+  "a replica that was shut down refuses with RAFT_STOPPED, and the others continue": async (replicas) => {
     const leader = await replicas.leader();
     const [follower] = replicas.others(leader);
     if (follower === undefined) return;

@@ -40,7 +40,7 @@ export const configurationCases: Readonly<Record<string, Body>> = {
     await replicas.insist(() => replicas.leader(), "still served");
   },
 
-  "a transfer to a voter that is gone fails, and the leader goes on": async (replicas) => {
+  "a transfer to a voter that is gone fails, and the leader keeps leading": async (replicas) => {
     const leader = await replicas.leader();
     const [victim] = replicas.others(leader);
     if (victim === undefined) return;
@@ -109,7 +109,7 @@ export const configurationCases: Readonly<Record<string, Body>> = {
     await replicas.time.until(() => replicas.of(spare.id).machine.commands.includes("after"));
   },
 
-  "a configuration that is in force already is no change": async (replicas) => {
+  "a change to the active configuration is a no-op": async (replicas) => {
     const leader = await replicas.leader();
     await replicas.propose(leader, "something");
     const before = leader.consensus.status();
@@ -130,7 +130,7 @@ export const configurationCases: Readonly<Record<string, Body>> = {
     await rejects(replicas.time.run(change), ["RAFT_NOT_LEADER"], "the change");
   },
 
-  "a change survives the crash of everybody": async (replicas) => {
+  "a change survives a crash of all replicas": async (replicas) => {
     const leader = await replicas.leader();
     const { spare, voters } = replicas.fixture;
     const generation = next(leader.consensus.status().configuration.generation);

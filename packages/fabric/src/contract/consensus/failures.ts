@@ -12,7 +12,7 @@ async function leaderApartFrom(replicas: Replicas, id: string): ReturnType<Repli
 
 /** Crashes and partitions. */
 export const failureCases: Readonly<Record<string, Body>> = {
-  "when the leader crashes another takes over in a later term, and what was acknowledged is there": async (
+  "when the leader crashes another takes over in a later term, with all acknowledged commands": async (
     replicas,
   ) => {
     const leader = await replicas.leader();
@@ -39,7 +39,7 @@ export const failureCases: Readonly<Record<string, Body>> = {
     await replicas.expectCommands([...expected, "after"]);
   },
 
-  "when every replica crashes at once, everything acknowledged is there afterwards": async (replicas) => {
+  "when every replica crashes at once, no acknowledged command is lost": async (replicas) => {
     const leader = await replicas.leader();
     const expected: string[] = [];
     for (let round = 0; round < 10; round += 1) {
@@ -52,7 +52,7 @@ export const failureCases: Readonly<Record<string, Body>> = {
     await replicas.expectCommands([...expected, "after"]);
   },
 
-  "a leader that is cut off commits nothing, and says so in bounded time": async (replicas) => {
+  "a leader that is cut off commits nothing, and rejects in bounded time": async (replicas) => {
     const leader = await replicas.leader();
     await replicas.propose(leader, "before");
     replicas.fixture.isolate(leader.member.id);
@@ -64,7 +64,7 @@ export const failureCases: Readonly<Record<string, Body>> = {
     await replicas.time.until(() => !leader.consensus.status().quorum);
   },
 
-  "the majority goes on without its leader, and the one that was cut off follows when it is back": async (replicas) => {
+  "the majority continues without its partitioned leader, which rejoins as a follower": async (replicas) => {
     const leader = await replicas.leader();
     await replicas.propose(leader, "before");
     replicas.fixture.isolate(leader.member.id);
@@ -91,7 +91,7 @@ export const failureCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "a follower that is cut off is no obstacle, and deposes nobody when it is back": async (replicas) => {
+  "a follower that is cut off neither blocks commits nor deposes the leader on its return": async (replicas) => {
     const leader = await replicas.leader();
     const [follower] = replicas.others(leader);
     if (follower === undefined) return;
@@ -114,7 +114,7 @@ export const failureCases: Readonly<Record<string, Body>> = {
     equal(leader.machine.commands, [], "what was applied");
   },
 
-  "proposals that a failover meets are applied at most once, those that resolved exactly once": async (replicas) => {
+  "proposals during a failover are applied at most once, and resolved ones exactly once": async (replicas) => {
     const leader = await replicas.leader();
     const [follower] = replicas.others(leader);
     if (follower === undefined) return;

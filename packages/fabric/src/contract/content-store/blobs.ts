@@ -22,7 +22,7 @@ export const blobCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "a stored blob is held and comes back as it was": async (fixture) => {
+  "a stored blob is read back unchanged": async (fixture) => {
     const { left, time } = fixture;
     for (const length of [0, 1, 65_536, 65_537, 1024 * 1024 + 11]) {
       const bytes = pattern(length, length % 100);
@@ -32,7 +32,7 @@ export const blobCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "the pieces in which a blob comes do not matter": async (fixture) => {
+  "a blob's input chunking does not matter": async (fixture) => {
     const bytes = pattern(200_000);
     const hashes = new Set<string>();
     for (const size of [1000, 65_536, 199_999, 1_000_000]) hashes.add(await store(fixture, fixture.left, bytes, size));
@@ -49,7 +49,7 @@ export const blobCases: Readonly<Record<string, Body>> = {
     check(largest <= maxChunkBytes, `a chunk of ${largest} bytes`);
   },
 
-  "a blob that nobody holds is not held and CONTENT_NOT_FOUND": async (fixture) => {
+  "a blob that no store holds is CONTENT_NOT_FOUND": async (fixture) => {
     const { left, time } = fixture;
     equal(await time.run(left.has(unknownHash)), false, "has");
     await rejects(time.run(collect(left.read(unknownHash, { signal: never }))), ["CONTENT_NOT_FOUND"], "read");
@@ -62,7 +62,7 @@ export const blobCases: Readonly<Record<string, Body>> = {
     equal(await fixture.time.run(fixture.left.collect()), 1, "how many were collected");
   },
 
-  "a blob whose source fails, or whose storing is aborted, is not there": async (fixture) => {
+  "a blob whose source fails, or whose put is aborted, is not stored": async (fixture) => {
     const { left, time } = fixture;
     const bytes = pattern(200_000);
     const whole = await store(fixture, fixture.right, bytes);
@@ -84,7 +84,7 @@ export const blobCases: Readonly<Record<string, Body>> = {
     equal(await time.run(left.collect()), 0, "how many there were to collect");
   },
 
-  "collecting drops what is not pinned, and says how much": async (fixture) => {
+  "collect drops unpinned blobs and returns their number": async (fixture) => {
     const { left, time } = fixture;
     const [kept, dropped] = [await store(fixture, left, pattern(1000)), await store(fixture, left, pattern(2000))];
     const unpin = left.pin(kept);
@@ -96,7 +96,7 @@ export const blobCases: Readonly<Record<string, Body>> = {
     equal(await time.run(left.has(kept)), false, "what was pinned is held");
   },
 
-  "each pin counts by itself, and is taken away once": async (fixture) => {
+  "pins are counted separately, and each is released once": async (fixture) => {
     const { left, time } = fixture;
     const hash = await store(fixture, left, pattern(1000));
     const [first, second] = [left.pin(hash), left.pin(hash)];
@@ -108,7 +108,7 @@ export const blobCases: Readonly<Record<string, Body>> = {
     equal(await time.run(left.collect()), 1, "how many were dropped with none left");
   },
 
-  "a blob may be pinned before it is there": async (fixture) => {
+  "a blob may be pinned before it is stored": async (fixture) => {
     const { left, time } = fixture;
     const hash = await store(fixture, fixture.right, pattern(1000));
     const unpin = left.pin(hash);

@@ -27,7 +27,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "bytes that are not the blob's are never yielded: with no other holder it is CONTENT_CORRUPT": async (fixture) => {
+  "corrupt bytes are never yielded, and without another holder the read is CONTENT_CORRUPT": async (fixture) => {
     const { left, right, time } = fixture;
     const bytes = pattern(1024 * 1024 + 1000);
     const hash = await store(fixture, right, bytes);
@@ -62,7 +62,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
     await rejects(time.run(collect(left.read(hash, { signal: never }))), ["CONTENT_NOT_FOUND"], "the read");
   },
 
-  "a holder that has gone is no holder": async (fixture) => {
+  "a store that has gone no longer counts as a holder": async (fixture) => {
     const { left, right, time } = fixture;
     const hash = await store(fixture, right, pattern(1000));
     await time.run(Promise.resolve(right[Symbol.asyncDispose]()));

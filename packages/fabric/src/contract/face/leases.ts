@@ -60,7 +60,7 @@ export const leaseCases: Readonly<Record<string, Body>> = {
     equal((await get(fixture, ref)).ref, ref, "what is there");
   },
 
-  "what was applied with a lease says so, and goes with it; everything else stays": leased(async (fixture) => {
+  "a resource reports its lease and is deleted with it, while others remain": leased(async (fixture) => {
     const { face, selector, time } = fixture;
     const lease = await grant(fixture);
     for (const name of ["a", "b"]) await applyWith(fixture, name, 1, { lease: lease.id });
@@ -97,7 +97,7 @@ export const leaseCases: Readonly<Record<string, Body>> = {
     );
   }),
 
-  "another lease is a change, also where the content is the same, and none frees what had one": leased(
+  "changing only the lease is an update, and applying without one detaches the resource": leased(
     async (fixture) => {
       const { face, time } = fixture;
       const [one, other] = [await grant(fixture), await grant(fixture)];
@@ -115,7 +115,7 @@ export const leaseCases: Readonly<Record<string, Body>> = {
     },
   ),
 
-  "a lease is told, renewed and listed while it lives, and is CATALOG_LEASE_NOT_FOUND afterwards": leased(
+  "a live lease can be read, renewed and listed, and is CATALOG_LEASE_NOT_FOUND afterwards": leased(
     async (fixture) => {
       const { face, time } = fixture;
       const lease = await grant(fixture, { holder: "somebody" });
@@ -136,7 +136,7 @@ export const leaseCases: Readonly<Record<string, Body>> = {
     },
   ),
 
-  "leases and what is attached to one come in pages": leased(async (fixture) => {
+  "leases and their resources are paginated": leased(async (fixture) => {
     const { face, time } = fixture;
     const leases = [await grant(fixture), await grant(fixture), await grant(fixture)];
     const [first] = leases as [Lease];
@@ -167,7 +167,7 @@ export const leaseCases: Readonly<Record<string, Body>> = {
     equal(seen, names, "the names on all pages");
   }),
 
-  "a fence lets the holder of a duty write, and nobody who held it before": leased(async (fixture) => {
+  "a fence lets the holder of a duty write, but no former holder": leased(async (fixture) => {
     const { face, time } = fixture;
     const former = await grant(fixture, { duty: "contract" });
     await rejects(grant(fixture, { duty: "contract" }), ["CATALOG_DUTY_HELD"], "a second holder");

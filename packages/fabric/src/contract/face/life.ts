@@ -28,12 +28,12 @@ async function expectNotRunning(fixture: FaceFixture): Promise<void> {
 
 /** Starting and stopping, counts, snapshots. */
 export const lifeCases: Readonly<Record<string, Body>> = {
-  "a face that was only made does not run, and every verb is FACE_NOT_RUNNING": async (fixture) => {
+  "before start every verb is FACE_NOT_RUNNING": async (fixture) => {
     equal(fixture.face.isRunning(), false, "isRunning");
     await expectNotRunning(fixture);
   },
 
-  "start brings it to running, shutdown back, and both again": async (fixture) => {
+  "a face can be started and shut down repeatedly": async (fixture) => {
     const { face, time } = fixture;
     const { ref } = fixture.sample("a", 1);
     for (let round = 0; round < 2; round += 1) {
@@ -58,7 +58,7 @@ export const lifeCases: Readonly<Record<string, Body>> = {
     equal(face.isRunning(), false, "after disposing");
   },
 
-  "the manifest says which face it is and which formats it speaks": async ({ face }) => {
+  "the manifest names the face and its formats": async ({ face }) => {
     const { manifest } = face;
     check(manifest.face.name.length > 0, "the face has no name");
     check(manifest.face.kind.protocol.length > 0, "the face has no protocol");
@@ -85,7 +85,7 @@ export const lifeCases: Readonly<Record<string, Body>> = {
     equal(count(), [1, 0], "after a deletion and the watch's end");
   },
 
-  "a snapshot brings back what was there": async (fixture) => {
+  "a snapshot restores the earlier resources": async (fixture) => {
     const { face, selector, time } = fixture;
     await running(fixture);
     const a = fixture.sample("a", 1);

@@ -20,7 +20,7 @@ export const resourceCases: Readonly<Record<string, Body>> = {
     equal((await get(fixture, first.ref)).revision, updated.revision, "the revision that is read");
   },
 
-  "what get gives can be applied again and changes nothing": async (fixture) => {
+  "applying the output of get changes nothing": async (fixture) => {
     await running(fixture);
     const sample = fixture.sample("a", 1);
     const { revision } = await apply(fixture, sample);
@@ -29,7 +29,7 @@ export const resourceCases: Readonly<Record<string, Body>> = {
     equal((await apply(fixture, { body: stored.body })).outcome, "unchanged", "the outcome of applying it");
   },
 
-  "a stale read says how old it is, and any other does not": async (fixture) => {
+  "only a stale read reports its age": async (fixture) => {
     await running(fixture);
     const { ref } = await apply(fixture, fixture.sample("a", 1)).then(() => fixture.sample("a", 1));
     for (const consistency of ["stale", "linearizable"] as const) {
@@ -92,7 +92,7 @@ export const resourceCases: Readonly<Record<string, Body>> = {
     equal(fixture.face.counts().resources, 0, "how many resources there are");
   },
 
-  "a resource that is not there is FACE_RESOURCE_NOT_FOUND, reading and deleting, before and after": async (
+  "a missing or deleted resource is FACE_RESOURCE_NOT_FOUND on get and delete": async (
     fixture,
   ) => {
     const { face, time } = fixture;
@@ -155,7 +155,7 @@ export const resourceCases: Readonly<Record<string, Body>> = {
     equal(fixture.face.counts().resources, 0, "how many resources there are");
   },
 
-  "a list holds what the selector matches, each with its body and revision": async (fixture) => {
+  "a list holds the matching resources, each with its body and revision": async (fixture) => {
     const { face, selector, time } = fixture;
     await running(fixture);
     equal((await time.run(face.list(selector))).items, [], "an empty list");
@@ -177,7 +177,7 @@ export const resourceCases: Readonly<Record<string, Body>> = {
     equal(nothing.items, [], "a list of another kind");
   },
 
-  "pages of a list show one revision, whatever is written meanwhile": async (fixture) => {
+  "pages of a list show one revision despite concurrent writes": async (fixture) => {
     const { face, selector, time } = fixture;
     await running(fixture);
     const names = Array.from({ length: 10 }, (_, index) => `name-${index}`);
@@ -199,7 +199,7 @@ export const resourceCases: Readonly<Record<string, Body>> = {
     equal(revisions.size, 1, "how many revisions the pages have");
   },
 
-  "a page token that nobody gave is refused": async (fixture) => {
+  "an invalid page token is refused": async (fixture) => {
     await running(fixture);
     await apply(fixture, fixture.sample("a", 1));
     await rejects(fixture.time.run(fixture.face.list(fixture.selector, { next: "not a token" })), [], "the list");

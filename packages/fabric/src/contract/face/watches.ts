@@ -8,7 +8,7 @@ const label = (fixture: FaceFixture, name: string): string => formatResourceRef(
 
 /** Watching. */
 export const watchCases: Readonly<Record<string, Body>> = {
-  "a watch begins with what is there as added and goes on with what changes": async (fixture) => {
+  "a watch yields the existing resources as added, then the changes": async (fixture) => {
     await running(fixture);
     await apply(fixture, fixture.sample("a", 1));
     const watcher = new FaceWatcher(fixture);
@@ -34,7 +34,7 @@ export const watchCases: Readonly<Record<string, Body>> = {
     await watcher.stop();
   },
 
-  "an application that changes nothing is no event": async (fixture) => {
+  "a no-op apply causes no event": async (fixture) => {
     await running(fixture);
     const watcher = new FaceWatcher(fixture);
     await apply(fixture, fixture.sample("a", 1));
@@ -45,7 +45,7 @@ export const watchCases: Readonly<Record<string, Body>> = {
     await watcher.stop();
   },
 
-  "a watch from a revision tells what came since, revisions never falling": async (fixture) => {
+  "a watch from a revision yields the changes since, in revision order": async (fixture) => {
     await running(fixture);
     const { revision } = await apply(fixture, fixture.sample("a", 1));
     await apply(fixture, fixture.sample("b", 1));
@@ -77,7 +77,7 @@ export const watchCases: Readonly<Record<string, Body>> = {
     await Promise.all([watcher.stop(), other.stop()]);
   },
 
-  "a gap in history is a reset, and what is there follows as added": async (fixture) => {
+  "a gap in history is a reset, followed by the current resources as added": async (fixture) => {
     // A fixture that cannot compact cannot make a gap.
     if (fixture.compact === undefined) return;
     await running(fixture);

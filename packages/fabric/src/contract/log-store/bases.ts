@@ -28,7 +28,7 @@ export const baseCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 6, term: 2 }, entries(7, 10, 2));
   },
 
-  "compaction up to the last entry leaves an empty log that goes on from there": async (fixture) => {
+  "compaction up to the last entry leaves an empty log that accepts appends": async (fixture) => {
     const store = await opened(fixture);
     await fixture.time.run(store.append({ entries: entries(1, 4, 3) }));
     await fixture.time.run(store.compact({ index: at(4), term: inTerm(3) }));
@@ -39,7 +39,7 @@ export const baseCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 4, term: 3 }, entries(5, 6, 4));
   },
 
-  "compacting step by step keeps what was asked for last": async (fixture) => {
+  "repeated compaction keeps the latest base": async (fixture) => {
     let store = await opened(fixture);
     for (let round = 0; round < 10; round += 1) {
       await fixture.time.run(store.append({ entries: entries(round * 10 + 1, round * 10 + 10, round + 1) }));

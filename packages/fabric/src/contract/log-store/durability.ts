@@ -17,7 +17,7 @@ function flood(store: LogStore, batches: number): () => number {
 
 /** Cases for crash durability. */
 export const durabilityCases: Readonly<Record<string, Body>> = {
-  "what append has acknowledged survives a crash": async (fixture) => {
+  "an acknowledged append survives a crash": async (fixture) => {
     const store = await opened(fixture);
     await fixture.time.run(store.append({ entries: entries(1, 5, 1) }));
     await fixture.time.run(store.append({ truncateFrom: at(4), entries: entries(4, 9, 2) }));
@@ -36,7 +36,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     equal(recovered.hardState, { term: inTerm(3), vote: "3".repeat(64), commitIndex: at(0) }, "the hard state");
   },
 
-  "a batch that a crash meets is there whole or not at all, and none before it is missing": async (fixture) => {
+  "a batch interrupted by a crash is atomic, and no earlier batch is lost": async (fixture) => {
     const store = await opened(fixture);
     const acknowledged = flood(store, 20);
     await fixture.time.until(() => acknowledged() > 0);
@@ -50,7 +50,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 0, term: 0 }, expected.flat());
   },
 
-  "nothing that was never acknowledged has to be there, and the log goes on after it": async (fixture) => {
+  "unacknowledged entries may be lost, and the log still accepts appends": async (fixture) => {
     const store = await opened(fixture);
     await fixture.time.run(store.append({ entries: entries(1, 3, 1) }));
     void started(store.append({ entries: entries(4, 6, 1) }));
@@ -72,7 +72,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, second.store, { index: 0, term: 0 }, [...entries(1, 49, 1), ...entries(50, 60, 2)]);
   },
 
-  "a finished compaction and what was appended after it survive a crash": async (fixture) => {
+  "a finished compaction and later appends survive a crash": async (fixture) => {
     const store = await opened(fixture);
     await fixture.time.run(store.append({ entries: entries(1, 20, 1) }));
     await fixture.time.run(store.compact({ index: at(15), term: inTerm(1) }));
@@ -82,7 +82,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 15, term: 1 }, [...entries(16, 20, 1), ...entries(21, 22, 2)]);
   },
 
-  "a compaction that a crash interrupts has happened or has not": async (fixture) => {
+  "a compaction that a crash interrupts is atomic": async (fixture) => {
     const store = await opened(fixture);
     await fixture.time.run(store.append({ entries: entries(1, 20, 1) }));
     void started(store.compact({ index: at(15), term: inTerm(1) }));
@@ -92,7 +92,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: base, term: base === 0 ? 0 : 1 }, entries(base + 1, 20, 1));
   },
 
-  "a finished reset survives a crash, and what it replaced stays away": async (fixture) => {
+  "a finished reset survives a crash, and the replaced entries do not return": async (fixture) => {
     const store = await opened(fixture);
     await fixture.time.run(store.append({ entries: entries(1, 40, 1) }));
     const hardState = { term: inTerm(6), vote: "f".repeat(64), commitIndex: at(30) };
@@ -103,7 +103,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 30, term: 5 }, []);
   },
 
-  "a reset that a crash interrupts has happened or has not": async (fixture) => {
+  "a reset that a crash interrupts is atomic": async (fixture) => {
     const store = await opened(fixture);
     const before = { term: inTerm(1), vote: "a".repeat(64), commitIndex: at(10) };
     const after = { term: inTerm(9), commitIndex: at(99) };
@@ -119,7 +119,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "opening writes nothing that a second crash could turn against the log": async (fixture) => {
+  "a second crash after opening does not damage the log": async (fixture) => {
     const store = await opened(fixture);
     await fixture.time.run(store.append({ entries: entries(1, 10, 1) }));
     void started(store.append({ entries: entries(11, 15, 1) }));
@@ -130,7 +130,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "a failed sync rejects with LOG_FAILED, and so does every append until the store is opened anew": async (fixture) => {
+  "a failed sync rejects with LOG_FAILED, and so does every append until the store is reopened": async (fixture) => {
     // Not applicable without fault injection.
     if (fixture.failNextSync === undefined) return;
     const store = await opened(fixture);

@@ -4,7 +4,7 @@ import { at, type Body, entries, entry, expectLog, inTerm, opened, plenty, reope
 
 /** Reading and writing entries and the hard state. */
 export const entryCases: Readonly<Record<string, Body>> = {
-  "an empty store opens at the beginning of everything": async (fixture) => {
+  "an empty store opens in its initial state": async (fixture) => {
     const recovered = await fixture.time.run(fixture.store().open());
     equal(recovered.hardState.term, 0, "the term");
     equal(recovered.hardState.vote, undefined, "the vote");
@@ -156,7 +156,7 @@ export const entryCases: Readonly<Record<string, Body>> = {
     equal(recovered.lastIndex, 4, "the last index");
   },
 
-  "configurations that are told at opening are those that are held": async (fixture) => {
+  "the configurations reported on opening match the stored ones": async (fixture) => {
     const configuration = (index: number, term: number): LogEntry => ({ ...entry(index, term), kind: "configuration" });
     const store = await opened(fixture);
     const first = [configuration(1, 1), entry(2, 1), configuration(3, 1), entry(4, 1), configuration(5, 1)];
@@ -169,7 +169,7 @@ export const entryCases: Readonly<Record<string, Body>> = {
     if (after.configurations !== undefined) equal([...after.configurations], [6], "the configurations behind the base");
   },
 
-  "truncating again and again leaves what was written last": async (fixture) => {
+  "repeated truncation leaves the last entries written": async (fixture) => {
     const store = await opened(fixture);
     for (let term = 1; term <= 30; term += 1) {
       await fixture.time.run(store.append({ truncateFrom: at(term), entries: entries(term, term + 5, term) }));

@@ -6,7 +6,7 @@ const stranger = "f".repeat(64) as NodeId;
 
 /** Cases for the dissemination of gossip keys. */
 export const factCases: Readonly<Record<string, Body>> = {
-  "everybody comes to see everybody alive, oneself included": async (fixture) => {
+  "every node eventually sees all nodes alive, including itself": async (fixture) => {
     await untilAllAlive(fixture);
     for (const id of fixture.ids) {
       const view = fixture.member(id).view();
@@ -26,7 +26,7 @@ export const factCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "a view is a picture: later changes leave it as it is": async (fixture) => {
+  "a view is a snapshot that later changes do not affect": async (fixture) => {
     await untilAllAlive(fixture);
     const one = fixture.member(nodeAt(fixture, 0));
     const before = one.view();
@@ -38,7 +38,7 @@ export const factCases: Readonly<Record<string, Body>> = {
     equal(before.members.get(before.self)?.keys.size, keys, "how many keys it shows");
   },
 
-  "what a node says of itself reaches everybody, and the last word counts": async (fixture) => {
+  "a node's keys reach all members, and the latest value wins": async (fixture) => {
     await untilAllAlive(fixture);
     const [speaker, ...others] = fixture.ids as [NodeId, ...NodeId[]];
     const heard = (key: string): readonly (string | undefined)[] =>
@@ -51,7 +51,7 @@ export const factCases: Readonly<Record<string, Body>> = {
       equal(seenBy(fixture, speaker, id)?.keys.get("zone"), undefined, "what others said of themselves");
   },
 
-  "keys and values beyond their bounds are MEMBERSHIP_QUOTA, and those at their bounds are taken": async (fixture) => {
+  "keys and values beyond their bounds are MEMBERSHIP_QUOTA, and those at their bounds are accepted": async (fixture) => {
     const member = fixture.member(nodeAt(fixture, 0));
     const wrong: readonly (readonly [string, string])[] = [
       ["", "x"],
@@ -75,7 +75,7 @@ export const factCases: Readonly<Record<string, Body>> = {
     equal(own?.keys.get("accents"), "é".repeat(256), "the value of 512 bytes");
   },
 
-  "a stream of changes begins with a snapshot and goes on with what changes": async (fixture) => {
+  "a stream of changes begins with a snapshot, followed by updates": async (fixture) => {
     await untilAllAlive(fixture);
     const [observer, subject] = [nodeAt(fixture, 0), nodeAt(fixture, 1)];
     const reader = new ChangeReader(fixture.member(observer), fixture.time);
@@ -119,7 +119,7 @@ export const factCases: Readonly<Record<string, Body>> = {
     await fixture.time.run(stream.next().catch(() => {}));
   },
 
-  "raising the incarnation is seen by everybody, and only the subject's is raised": async (fixture) => {
+  "raising the incarnation is seen by all members and affects only that node": async (fixture) => {
     await untilAllAlive(fixture);
     const subject = nodeAt(fixture, 0);
     const before = fixture.ids.map((id) => seenBy(fixture, subject, id)?.incarnation ?? -1);
@@ -134,7 +134,7 @@ export const factCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "phi is 0 for whoever is unknown, and small for whoever is fresh": async (fixture) => {
+  "phi is 0 for an unknown member and small for a recently heard one": async (fixture) => {
     await untilAllAlive(fixture);
     const member = fixture.member(nodeAt(fixture, 0));
     equal(member.phi(stranger), 0, "the phi of a stranger");
@@ -142,7 +142,7 @@ export const factCases: Readonly<Record<string, Body>> = {
     check(phi >= 0 && phi < 8, `the phi of a fresh member is ${phi}`);
   },
 
-  "a healthy node believes itself to be healthy": async (fixture) => {
+  "a healthy node reports itself healthy": async (fixture) => {
     await untilAllAlive(fixture);
     const { score, lastStallMs, frozen } = fixture.member(nodeAt(fixture, 0)).health();
     check(score >= 0 && score <= 7, `the score is ${score}`);

@@ -3,7 +3,7 @@ import { type Body, ChangeReader, nodeAt, othersThan, seenBy, statusOf, untilAll
 
 /** Cases for failure detection and leaving. */
 export const statusCases: Readonly<Record<string, Body>> = {
-  "a killed node is dead on closed evidence everywhere, and nobody else is accused": async (fixture) => {
+  "a killed node is dead on closed evidence everywhere, and no other node is accused": async (fixture) => {
     await untilAllAlive(fixture);
     const victim = nodeAt(fixture, 4);
     const others = othersThan(fixture, victim);
@@ -62,7 +62,7 @@ export const statusCases: Readonly<Record<string, Body>> = {
     await reader.stop();
   },
 
-  "a node that was taken for dead in silence comes back by itself": async (fixture) => {
+  "a node declared dead for silence recovers by itself": async (fixture) => {
     await untilAllAlive(fixture);
     const victim = nodeAt(fixture, 4);
     fixture.silence(victim);
@@ -87,7 +87,7 @@ export const statusCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "what a node says after its restart replaces what it said before": async (fixture) => {
+  "a restarted node's keys replace its earlier ones": async (fixture) => {
     await untilAllAlive(fixture);
     const [observer, victim] = [nodeAt(fixture, 0), nodeAt(fixture, 4)];
     for (let count = 0; count < 20; count += 1) fixture.member(victim).set("life", `first ${count}`);
@@ -100,7 +100,7 @@ export const statusCases: Readonly<Record<string, Body>> = {
     );
   },
 
-  "a node that leaves has left, and is no failure to anybody": async (fixture) => {
+  "a node that leaves is reported as left, never as failed": async (fixture) => {
     await untilAllAlive(fixture);
     const leaver = nodeAt(fixture, 4);
     const others = othersThan(fixture, leaver);
@@ -127,7 +127,7 @@ export const statusCases: Readonly<Record<string, Body>> = {
     await untilAllAlive(fixture);
   },
 
-  "a forgotten member is gone from the view, and old news of others does not bring it back": async (fixture) => {
+  "a forgotten member is gone from the view, and stale gossip does not revive it": async (fixture) => {
     await untilAllAlive(fixture);
     const victim = nodeAt(fixture, 4);
     const [observer, ...others] = othersThan(fixture, victim);
@@ -149,7 +149,7 @@ export const statusCases: Readonly<Record<string, Body>> = {
     await reader.stop();
   },
 
-  "a minority that is cut off takes the others for gone, and all find together again": async (fixture) => {
+  "a minority that is cut off loses the other members, and all reconverge after healing": async (fixture) => {
     await untilAllAlive(fixture);
     const lonely = nodeAt(fixture, 4);
     fixture.silence(lonely);

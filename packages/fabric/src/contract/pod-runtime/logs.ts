@@ -28,7 +28,7 @@ export const logCases: Readonly<Record<string, Body>> = {
     check(/^(\d{4}-\d\d-\d\dT[\d:.]+Z (one|two)\n){2}$/.test(text), `unexpected lines: ${JSON.stringify(text)}`);
   },
 
-  async "following goes on until the program ends, and misses nothing"(fixture) {
+  async "following continues until the program ends, and misses nothing"(fixture) {
     const { runtime, time } = fixture;
     const spec = fixture.shell("main", "for i in 1 2 3 4 5 6 7 8 9; do echo $i; sleep 0.01; done");
     await runtime.prepare(pod);

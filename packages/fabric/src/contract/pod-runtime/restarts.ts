@@ -18,7 +18,7 @@ export const restartCases: Readonly<Record<string, Body>> = {
     equal(await logOf(fixture, "main"), lines, "log");
   },
 
-  async "an end that nobody heard is told afterwards"(fixture) {
+  async "a missed exit is reported afterwards"(fixture) {
     await runToEnd(fixture, fixture.shell("main", "exit 5"));
     const runtime = await fixture.reopen();
     equal((await runtime.pods())[0]?.runs[0]?.exitCode, 5, "exit code");

@@ -87,7 +87,7 @@ export const runCases: Readonly<Record<string, Body>> = {
     equal(fixture.processes("3600.25"), 0, "processes that are left");
   },
 
-  async "a program that wants more memory than its limit is killed, and the cause is told"(fixture) {
+  async "a program that wants more memory than its limit is killed, and the cause is reported"(fixture) {
     if (!fixture.runtime.manifest.memoryLimits) return;
     // The shell itself holds the text: no other program is needed.
     const script = "x=0123456789abcdef; while :; do x=$x$x; done";

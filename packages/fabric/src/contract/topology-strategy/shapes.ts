@@ -107,7 +107,7 @@ export const shapeCases: Readonly<Record<string, Body>> = {
     for (const size of sizes(strategy)) expectShape(strategy, strategy.assign(nodes(size)), `${size} nodes`);
   },
 
-  "it gives the number of masters that it says": (strategy, nodes) => {
+  "it assigns its target number of masters": (strategy, nodes) => {
     for (const size of sizes(strategy)) {
       const masters = holders(strategy.assign(nodes(size)), "master").length;
       equal(masters, strategy.targetMasters(size), `masters of ${size} nodes`);
@@ -136,7 +136,7 @@ export const shapeCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "it leaves what it is given as it is": (strategy, nodes) => {
+  "it does not modify its input": (strategy, nodes) => {
     const eligible = nodes(strategy.minNodes + 2);
     const before = JSON.stringify(eligible);
     const current = strategy.assign(eligible);
@@ -149,7 +149,7 @@ export const shapeCases: Readonly<Record<string, Body>> = {
     equal(lost.size, 1, "the lost");
   },
 
-  "a shape that stands is kept": (strategy, nodes) => {
+  "a valid shape is kept": (strategy, nodes) => {
     for (const size of sizes(strategy)) {
       const eligible = nodes(size);
       const current = strategy.assign(eligible);
@@ -179,7 +179,7 @@ export const shapeCases: Readonly<Record<string, Body>> = {
     });
   },
 
-  "after a loss that leaves enough nodes the shape stands again": (strategy, nodes) => {
+  "after a loss that leaves enough nodes the shape is restored": (strategy, nodes) => {
     eachLoss(strategy, nodes, ({ survivors, next, lost }) => {
       if (survivors.length < strategy.minNodes) return;
       expectShape(strategy, next, `${survivors.length} survivors of ${lost.size} losses`);
@@ -202,7 +202,7 @@ export const shapeCases: Readonly<Record<string, Body>> = {
     });
   },
 
-  "losing nobody changes nothing": (strategy, nodes) => {
+  "losing no node changes nothing": (strategy, nodes) => {
     for (const size of sizes(strategy)) {
       const eligible = nodes(size);
       const current = strategy.assign(eligible);
@@ -211,13 +211,13 @@ export const shapeCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "losing everybody leaves nobody": (strategy, nodes) => {
+  "losing all nodes leaves an empty assignment": (strategy, nodes) => {
     const eligible = nodes(strategy.minNodes + 1);
     const current = strategy.assign(eligible);
     equal(strategy.reactToLoss(current, new Set(eligible.map(({ id }) => id)), []).size, 0, "how many roles are left");
   },
 
-  "what is not the shape is said, with code and message": (strategy, nodes) => {
+  "an invalid assignment is reported with a code and a message": (strategy, nodes) => {
     const whole = strategy.assign(nodes(strategy.minNodes));
     const masters = new Set(holders(whole, "master"));
     const wrong: readonly (readonly [string, Assignment])[] = [

@@ -71,7 +71,7 @@ export const boundCases: Readonly<Record<string, Body>> = {
     equal(sizes, [maxPayloadBytes, 0], "the sizes that arrived");
   },
 
-  "a stream that nobody reads does not hold up another channel": async ({ left, right, time }) => {
+  "an unread stream does not block another channel": async ({ left, right, time }) => {
     right.handle(kitProtocol("bulk"), { onStream: (_stream, context) => untilAborted(context).then(() => {}) });
     right.handle(kitProtocol("consensus"), { onRequest: async (payload) => payload });
     const stream = await time.run(left.open(right.localId, kitProtocol("bulk")));

@@ -12,14 +12,14 @@ const nobody = "0".repeat(64) as NodeId;
 
 /** Cases for identities, admission and the connection lifecycle. */
 export const peerCases: Readonly<Record<string, Body>> = {
-  "a transport that has started says where it listens": async ({ left, right, stranger }) => {
+  "a started transport reports its listen addresses": async ({ left, right, stranger }) => {
     const all = [left, right, stranger].flatMap((transport) => transport.listening());
     check(all.length >= 3, "one of them listens nowhere");
     equal(new Set(all).size, all.length, "how many addresses differ");
     for (const address of all) check(/^.+:[1-9]\d*$/.test(address), `${address} is not host:port with a real port`);
   },
 
-  "a peer without a known address is TRANSPORT_NO_ADDRESS, and known once it is told": async (fixture) => {
+  "a peer without a known address is TRANSPORT_NO_ADDRESS until one is set": async (fixture) => {
     const { left, stranger, time } = fixture;
     const protocol = kitProtocol();
     stranger.handle(protocol, { onRequest: echo });
@@ -40,7 +40,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
     await rejects(time.run(elsewhere), ["TRANSPORT_NO_ADDRESS"], "a channel without a connection");
   },
 
-  "an address where another key answers is TRANSPORT_WRONG_PEER, and that one hears nothing": async (fixture) => {
+  "an address where another key answers is TRANSPORT_WRONG_PEER, and receives no data": async (fixture) => {
     const { left, right, time } = fixture;
     const protocol = kitProtocol();
     let heard = 0;
@@ -55,7 +55,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
     equal(heard, 0, "how much the other key heard");
   },
 
-  "an address where nobody listens is TRANSPORT_UNREACHABLE": async ({ left, stranger, time }) => {
+  "an address without a listener is TRANSPORT_UNREACHABLE": async ({ left, stranger, time }) => {
     left.setAddresses(stranger.localId, stranger.listening());
     await time.run(stranger.shutdown());
     const request = left.request(stranger.localId, kitProtocol(), bytesOf(""));
@@ -132,7 +132,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
     );
   },
 
-  "a peer that is said to be back is dialled on the channels that were lost, and on no others": async (fixture) => {
+  "redial reconnects only the channels that were lost": async (fixture) => {
     const { left, right, time } = fixture;
     for (const channel of ["gossip", "consensus", "bulk"] as const)
       right.handle(kitProtocol(channel), { onRequest: echo });
@@ -156,7 +156,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
     equal(left.statistics()[0]?.connected.toSorted(), ["consensus", "gossip"], "the connections then");
   },
 
-  "connections are told of on both sides, with peer and channel, and no more once nobody listens": async (fixture) => {
+  "both sides report connections with peer and channel, until the listener unsubscribes": async (fixture) => {
     const { left, right, time } = fixture;
     const [seenLeft, seenRight, unwanted]: TransportEvent[][] = [[], [], []];
     left.onEvent((event) => seenLeft?.push(event));
@@ -170,7 +170,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
     equal(unwanted, [], "what a listener that left saw");
   },
 
-  "a peer that ends is a disconnect with the reason closed, and what waits for it is TRANSPORT_CLOSED": async (
+  "a peer that ends is a disconnect with the reason closed, and pending calls are TRANSPORT_CLOSED": async (
     fixture,
   ) => {
     const { left, right, time } = fixture;
@@ -225,7 +225,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
     equal(await time.run(left.probe(right.localId)), "refused", "the second probe");
   },
 
-  "statistics tell connections, bytes and round trips of each peer": async ({ left, right, time }) => {
+  "statistics report each peer's connections, bytes and round-trip time": async ({ left, right, time }) => {
     right.handle(kitProtocol(), { onRequest: async () => new Uint8Array(3000) });
     await time.run(left.request(right.localId, kitProtocol(), new Uint8Array(1000)));
     const found = left.statistics().find(({ peer }) => peer === right.localId);
@@ -250,7 +250,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
     await time.run(Promise.resolve(left[Symbol.asyncDispose]()));
   },
 
-  "shutting down rejects the own requests that wait with TRANSPORT_CLOSED": async ({ left, right, time }) => {
+  "shutting down rejects pending outbound requests with TRANSPORT_CLOSED": async ({ left, right, time }) => {
     let asked = false;
     right.handle(kitProtocol(), {
       onRequest: (_payload, context) => {

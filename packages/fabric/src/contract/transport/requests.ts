@@ -22,7 +22,7 @@ export function untilAborted({ signal }: PeerContext): Promise<Uint8Array> {
 
 /** Requests and one-way messages. */
 export const requestCases: Readonly<Record<string, Body>> = {
-  "a request is answered by the other side's handler, which knows who asks": async ({ left, right, time }) => {
+  "a request is answered by the other side's handler, which gets the caller's id": async ({ left, right, time }) => {
     const protocol = kitProtocol();
     const seen: string[] = [];
     right.handle(protocol, {
@@ -36,7 +36,7 @@ export const requestCases: Readonly<Record<string, Body>> = {
     equal(seen, [left.localId, protocol.name, "ping"], "what the handler saw");
   },
 
-  "both sides may ask, whoever dialled": async ({ left, right, time }) => {
+  "both sides may send requests, regardless of which one dialled": async ({ left, right, time }) => {
     const protocol = kitProtocol();
     left.handle(protocol, { onRequest: async () => bytesOf("from left") });
     right.handle(protocol, { onRequest: async () => bytesOf("from right") });
@@ -62,7 +62,7 @@ export const requestCases: Readonly<Record<string, Body>> = {
     );
   },
 
-  "payloads from none to 4 MiB come and go unchanged": async ({ left, right, time }) => {
+  "payloads from 0 bytes to 4 MiB round-trip": async ({ left, right, time }) => {
     const protocol = kitProtocol("bulk");
     right.handle(protocol, { onRequest: echo });
     for (const length of [0, 1, 65_535, 65_536, 4 * 1024 * 1024]) {
@@ -204,7 +204,7 @@ export const requestCases: Readonly<Record<string, Body>> = {
     );
   },
 
-  "send never throws, and says false once the transport is shut down": async ({ left, right, stranger, time }) => {
+  "send never throws, and returns false once the transport is shut down": async ({ left, right, stranger, time }) => {
     const protocol = kitProtocol("gossip");
     const send = (to: NodeId, text: string): boolean => {
       try {
@@ -219,7 +219,7 @@ export const requestCases: Readonly<Record<string, Body>> = {
     equal(send(right.localId, "too late"), false, "send after shutdown");
   },
 
-  "a message handler that throws does not stop what comes after": async ({ left, right, time }) => {
+  "a message handler that throws does not block later messages": async ({ left, right, time }) => {
     const protocol = kitProtocol("gossip");
     const got: number[] = [];
     right.handle(protocol, {

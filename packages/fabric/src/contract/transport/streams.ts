@@ -40,7 +40,7 @@ export const streamCases: Readonly<Record<string, Body>> = {
     equal(await fixture.time.run(exchange(theirs, ours)), names, "what arrived here");
   },
 
-  "a consumer that lets each message be written over sees it as it was sent until it asks for the next": async (
+  "with reuse, a message stays intact until the next one is requested": async (
     fixture,
   ) => {
     const { ours, theirs } = await openPair(fixture);
