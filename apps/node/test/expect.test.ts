@@ -25,7 +25,7 @@ describe("an expectation", () => {
     }
   });
 
-  test("is refused where it could not work", () => {
+  test("is refused if it could not work", () => {
     const stranger = identityFromSeed(new Uint8Array(32).fill(9)).id;
     expect(() => expectation({ count: 2 })).toThrow(invalid);
     expect(() => expectation({ self: stranger })).toThrow(invalid);
@@ -95,7 +95,7 @@ describe("a list of expected nodes", () => {
   });
 });
 
-test("a record of a promise is read back whole, and refused where it is damaged", () => {
+test("a record of a promise is read back whole, and refused if it is damaged", () => {
   const path = join("data", "expect.rvd");
   const bytes = encodeExpectRecord(Uint8Array.of(1, 2, 3));
   expect(decodeExpectRecord(bytes, path)).toEqual(Uint8Array.of(1, 2, 3));

@@ -26,8 +26,8 @@ export interface StoredIdentity {
 /**
  * Reads the identity in a key file.
  *
- * Rejects with `ATTEST_KEY_PERMISSIONS` where other users can access the file (not checked on Windows), with `ATTEST_KEY_INVALID` where it holds no
- * key, and with `ATTEST_KEY_UNAVAILABLE` where it cannot be read.
+ * Rejects with `ATTEST_KEY_PERMISSIONS` if other users can access the file (not checked on Windows), with `ATTEST_KEY_INVALID` if it holds no
+ * key, and with `ATTEST_KEY_UNAVAILABLE` if it cannot be read.
  */
 export async function loadIdentity(path: string): Promise<StoredIdentity> {
   const bytes = await readKeyFile(path);
@@ -113,7 +113,7 @@ function isPublicKey(bytes: Uint8Array): boolean {
   return /^[0-9a-f]{32,}\s?$/.test(Buffer.from(bytes).toString("latin1"));
 }
 
-/** Writes the file durably under another name and links it into place. False where another process was first. */
+/** Writes the file durably under another name and links it into place. False if another process was first. */
 async function createKeyFile(path: string, bytes: Uint8Array): Promise<boolean> {
   const temporary = `${path}.${randomBytes(8).toString("hex")}.tmp`;
   try {

@@ -29,7 +29,7 @@ export function portableVerifier(): SignatureVerifier {
   };
 }
 
-/** True where `[s]B - [k]A` encodes to the very bytes of R. */
+/** True if `[s]B - [k]A` encodes to the very bytes of R. */
 function holds(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
   const key = Point.fromBytes(publicKey);
   const r = signature.subarray(0, 32);

@@ -121,7 +121,7 @@ export class SignatureThreads implements SignatureVerifier {
     this.#wake?.();
   }
 
-  /** True where a thread has room for more work. */
+  /** True if a thread has room for more work. */
   get hasRoom(): boolean {
     return this.#idlest().sent.length < batchesPerThread;
   }

@@ -20,7 +20,7 @@ export interface ParallelOptions extends VerifyOptions {
  * Gives the same verdict as `verifyChainWith` with the native ed25519, but `jobs` threads check signatures while the chain is replayed here. The
  * queue is bounded, however long the chain is.
  *
- * Resolves with a verdict for any bytes. Rejects with `ATTEST_CHECK_FAILED` where a thread fails, with `FABRIC_INVALID_VALUE` for an invalid number
+ * Resolves with a verdict for any bytes. Rejects with `ATTEST_CHECK_FAILED` if a thread fails, with `FABRIC_INVALID_VALUE` for an invalid number
  * of jobs, and with the signal's reason.
  */
 export async function verifyChainInParallel(

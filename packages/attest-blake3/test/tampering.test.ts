@@ -74,7 +74,7 @@ describe("making blocks", () => {
     command,
   } as never as Parameters<ReturnType<typeof node>["makeBlock"]>[0];
 
-  test("two replicas make the same bytes, also where one reuses its buffer for the next command", () => {
+  test("two replicas make the same bytes, even if one reuses its buffer for the next command", () => {
     const buffer = Buffer.from(command);
     const block = node("a").makeBlock({ ...input, command: buffer });
     expect(node("b").makeBlock(input)).toEqual(block);

@@ -2,7 +2,7 @@ import type { Attestor, Declared, Logger, TopologyStrategy } from "@revoada/fabr
 import { shapedTopology, topologyByName } from "@revoada/topology";
 import { ClusterDeclaration } from "./declaration.ts";
 
-/** Decodes a committed declaration. Rejects where it names a topology that this node does not have. */
+/** Decodes a committed declaration. Rejects if it names a topology that this node does not have. */
 export type UnderstandDeclaration = (bytes: Uint8Array) => Promise<ClusterDeclaration>;
 
 /** The gossip key under which a node publishes the start of the hash of the declaration that it follows. */
@@ -47,7 +47,7 @@ export interface ActiveDeclarationOptions {
 }
 
 /**
- * The declaration that this node follows. When another one is committed, the node decodes it first, which may take a moment and fails where its
+ * The declaration that this node follows. When another one is committed, the node decodes it first, which may take a moment and fails if its
  * topology is not installed. Until then it keeps the previous one and does not act on the new one.
  */
 export class ActiveDeclaration {
@@ -73,7 +73,7 @@ export class ActiveDeclaration {
     return this.#bytes;
   }
 
-  /** Why the committed declaration cannot be followed on this node; undefined where it is followed or still being decoded. */
+  /** Why the committed declaration cannot be followed on this node; undefined if it is followed or still being decoded. */
   get refusal(): string | undefined {
     return this.#refusal;
   }
@@ -83,7 +83,7 @@ export class ActiveDeclaration {
     return this.#options.attestor.hash(bytes).slice(0, 16);
   }
 
-  /** True where this node follows the declaration that the formation has committed. */
+  /** True if this node follows the declaration that the formation has committed. */
   follows(declared: Declared | undefined): boolean {
     return declared === undefined || sameDeclaration(declared.declaration, this.#bytes);
   }

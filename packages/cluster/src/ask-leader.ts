@@ -31,7 +31,7 @@ export interface LeaderRequest<T> {
 const retryPauseMs = 100;
 
 /**
- * Sends one request to the leader. Rejects with a retryable `RAFT_NO_QUORUM` where no leader is known, and with the error that the leader answers.
+ * Sends one request to the leader. Rejects with a retryable `RAFT_NO_QUORUM` if no leader is known, and with the error that the leader answers.
  */
 export async function askLeader<T>(link: LeaderLink, request: LeaderRequest<T>): Promise<T> {
   const { protocol, payload, decode, onLeader, signal, timeoutMs } = request;

@@ -284,7 +284,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Removes a node for good: its seat goes to another node first, then its key is refused. Resolves once that is committed and sealed. Rejects with
+   * Removes a node permanently: its seat goes to another node first, then its key is refused. Resolves once that is committed and sealed. Rejects with
    * `CLUSTER_UNKNOWN_NODE`, `CLUSTER_REMOVE_REFUSED`, or `CLUSTER_REMOVE_TIMEOUT`; the formation shows how far the removal got.
    */
   async remove(node: NodeId, options: { readonly timeoutMs: number }): Promise<void> {
@@ -297,7 +297,7 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Commits `successor` as this node's next key, signed by the current one. The node must then be restarted under it, over the same store, and takes
-   * its old place. Safe to repeat. Rejects with `CLUSTER_ROTATE_REFUSED` where the other voters have no majority without this node, or
+   * its old place. Safe to repeat. Rejects with `CLUSTER_ROTATE_REFUSED` if the other voters have no majority without this node, or
    * `CLUSTER_ROTATE_TIMEOUT`.
    */
   async nameSuccessor(successor: NodeId, options: { readonly timeoutMs: number }): Promise<void> {
@@ -322,7 +322,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Changes the role or the flags of one node, or, with `dryRun`, returns what would change. Rejects with `CLUSTER_SHIFT_REFUSED` where no live node
+   * Changes the role or the flags of one node, or, with `dryRun`, returns what would change. Rejects with `CLUSTER_SHIFT_REFUSED` if no live node
    * could take the seat of a voter, `CLUSTER_UNKNOWN_NODE`, `TOPOLOGY_ILLEGAL_TRANSITION`, or `RAFT_NO_QUORUM` after the timeout.
    */
   async shift(order: ShiftOrder, options: { readonly timeoutMs: number }): Promise<ShiftOutcome> {
@@ -335,7 +335,7 @@ export class Cluster implements AsyncDisposable {
    * health} shows what is still missing. The leader reverts the switch if it is not complete `withinMs` later (1 minute by default; a new leader
    * starts to count again).
    *
-   * Throws what {@link ClusterDeclaration.create} throws. Rejects with `CLUSTER_SWITCH_REFUSED` where another switch is pending, there are too few
+   * Throws what {@link ClusterDeclaration.create} throws. Rejects with `CLUSTER_SWITCH_REFUSED` if another switch is pending, there are too few
    * nodes, or a setting would change that is fixed for the life of a cluster; with the leader's error where it does not know the topology; or with
    * `RAFT_NO_QUORUM` after the timeout.
    */
@@ -353,7 +353,7 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * What awaits an operator's signature: changes that no failure forces, and sealed blocks that no operator has signed. Rejects with
-   * `CLUSTER_NO_OPERATORS` where the cluster was founded without operator keys, or `RAFT_NO_QUORUM`.
+   * `CLUSTER_NO_OPERATORS` if the cluster was founded without operator keys, or `RAFT_NO_QUORUM`.
    */
   pending(options: { readonly timeoutMs: number }): Promise<PendingApprovals> {
     return this.#withinTime(options, (signal) => this.#require().approvals.pending({ signal }));
@@ -369,7 +369,7 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Commits a change that an operator has approved; resolves with the generation after it. Rejects with `TOPOLOGY_NOT_AN_OPERATOR`, with
-   * `CHAIN_OTHER_APPROVAL` where the signature is for something else or for an older head, or as {@link shift} does.
+   * `CHAIN_OTHER_APPROVAL` if the signature is for something else or for an older head, or as {@link shift} does.
    */
   approve(
     statement: ApprovalStatement,
@@ -396,7 +396,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Archives the next segment of the sealed chain and has the cluster drop its blocks. Resolves with undefined where too few blocks may be archived.
+   * Archives the next segment of the sealed chain and has the cluster drop its blocks. Resolves with undefined if too few blocks may be archived.
    * Needs a replica on this node. Rejects with the error of the sink, `CHAIN_ARCHIVE_BROKEN` or `CHAIN_DROP_REFUSED`; nothing was dropped then.
    */
   archive(order: ArchiveOrder, options: { readonly signal: AbortSignal }): Promise<ArchivedSegment | undefined> {

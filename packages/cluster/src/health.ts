@@ -51,9 +51,9 @@ export interface ClusterHealth {
   readonly reason?: string;
   /** `read-only` while the cluster forms and while there is no quorum. */
   readonly mode: "read-write" | "read-only";
-  /** This node's state in the formation; `joining` before it is admitted, `removed` after it was removed for good. */
+  /** This node's state in the formation; `joining` before it is admitted, `removed` after it was removed permanently. */
   readonly state: NodeState | "removed";
-  /** The disk that holds this node's log and store; absent where the layers do not report it. */
+  /** The disk that holds this node's log and store; absent if the layers do not report it. */
   readonly disk?: DiskReport;
   /** The condition that a forming cluster waits for. Absent once there are enough nodes. */
   readonly awaits?: string;
@@ -108,7 +108,7 @@ function countBy<K extends string>(keys: readonly K[], values: Iterable<K>): Rec
 }
 
 /**
- * True where a node holds a replica, by the log and by the newest formation that it can prove. A node that was cut off before its seat was given away
+ * True if a node holds a replica, by the log and by the newest formation that it can prove. A node that was cut off before its seat was given away
  * still has itself in its log.
  */
 export function hasPlace(
@@ -145,7 +145,7 @@ export function conditionOf(input: ConditionInput): ClusterCondition {
   return degradedBy(input) === undefined ? "healthy" : "degraded";
 }
 
-/** The most severe reason why the cluster or this node is degraded; undefined where there is none. */
+/** The most severe reason why the cluster or this node is degraded; undefined if there is none. */
 function degradedBy({ declaration, formation, status, disk, isRemoved }: ConditionInput): string | undefined {
   if (isRemoved === true) return removedText;
   if (disk?.isFull === true) return diskText(disk);

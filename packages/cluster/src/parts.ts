@@ -104,7 +104,7 @@ export interface ClusterLayers {
   /** The face of a node that holds no replica. */
   readonly remoteFace?: (parts: RemoteFaceParts) => Face;
   /**
-   * Decodes a declaration that was committed after the founding. Rejects where its topology is not installed; the node does not act on it then.
+   * Decodes a declaration that was committed after the founding. Rejects if its topology is not installed; the node does not act on it then.
    * Built-in topologies only, if absent.
    */
   readonly declarations?: (bytes: Uint8Array) => Promise<ClusterDeclaration>;

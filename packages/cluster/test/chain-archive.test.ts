@@ -153,7 +153,7 @@ describe("a dropped prefix", () => {
     ).toBe(false);
   });
 
-  test("is refused where it is unsealed, goes back, leaves too few blocks, or is not signed by a voter", () => {
+  test("is refused if it is unsealed, goes back, leaves too few blocks, or is not signed by a voter", () => {
     const kit = grown(40);
     const sealed = sealedHeights(kit);
     const [one, two] = [sealed[2] as number, sealed[4] as number];

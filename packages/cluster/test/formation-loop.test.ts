@@ -179,7 +179,7 @@ describe("the loop of the leader", () => {
     await kit.clock.runUntil(() => !configured(kit).includes(victim) && isSettled(kit), { withinMs: 60_000 });
   });
 
-  test("seals a change of voters at once, also where a seal of a lower head is under way, and moves voters only then", async () => {
+  test("seals a change of voters at once, even if a seal of a lower head is under way, and moves voters only then", async () => {
     const { kit } = await formed("b", "c", "d", "e");
     await kit.clock.runUntil(() => state(kit.founder).sealed.height === state(kit.founder).head.height);
     const from = configured(kit).find((id) => id !== nodeId("a"));
@@ -377,7 +377,7 @@ describe("leave", () => {
     expect(formation(kit).nodes.get(first as NodeId)?.state).toBe("active");
   });
 
-  test("is refused where the only standby is cordoned, which is given no seat", async () => {
+  test("is refused if the only standby is cordoned, which is given no seat", async () => {
     const { kit, nodes } = await formed("b", "c", "d");
     await kit.clock.advanceAsync(6000);
     const [leaving] = configured(kit).filter((id) => id !== nodeId("a"));
@@ -388,7 +388,7 @@ describe("leave", () => {
     expect(formation(kit).nodes.get(leaving as NodeId)?.state).toBe("active");
   });
 
-  test("is refused where no node can take the seat", async () => {
+  test("is refused if no node can take the seat", async () => {
     const { kit, nodes } = await formed("b", "c");
     const refused = expect.objectContaining({ code: "CLUSTER_LEAVE_REFUSED" });
     for (const node of nodes) await expect(kit.run(node.cluster.leave({ timeoutMs: 5000 }))).rejects.toThrow(refused);

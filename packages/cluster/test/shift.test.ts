@@ -117,7 +117,7 @@ describe("an operator's order", () => {
     expect(kit.founder.cluster.formation().nodes).toEqual(before.nodes);
   });
 
-  test("is refused where the only replacement is dead", async () => {
+  test("is refused if the only replacement is dead", async () => {
     const { kit } = await formed("b", "c", "d");
     kit.gossip.say(worker(kit), { status: "dead" });
     await expect(shift(kit, "quarantine", voter(kit))).rejects.toThrow(refused);

@@ -186,7 +186,7 @@ describe("a log of many groups", () => {
 });
 
 describe("a dropped group", () => {
-  test("is gone for good: its id is refused, across restarts and segments, and its room is freed", async () => {
+  test("is gone permanently: its id is refused, across restarts and segments, and its room is freed", async () => {
     const disk = memoryDisk();
     const { wal, stores } = await openedStores(disk, ["gone", "stays"]);
     const [gone, stays] = stores as [WalLogStore, WalLogStore];

@@ -8,7 +8,7 @@ interface Step {
   readonly formation: Formation;
 }
 
-/** True where a voter's seat may be given away without an approval: the node failed, is leaving, or was quarantined. */
+/** True if a voter's seat may be given away without an approval: the node failed, is leaving, or was quarantined. */
 function hasLostItsSeat(record: NodeRecord | undefined): boolean {
   if (record === undefined || record.flags.includes("quarantined")) return true;
   return record.state !== "active" && record.state !== "standby";
@@ -71,7 +71,7 @@ function movesSeats(before: Formation, after: Formation, steps: readonly Step[])
 }
 
 /**
- * True where a command does something that no failure forces. With operator keys in the cluster it then needs an operator's approval.
+ * True if a command does something that no failure forces. With operator keys in the cluster it then needs an operator's approval.
  *
  * The result depends only on the formation and the transitions, so leaders, replicas and verifiers agree. Forced is the replacement of nodes that
  * failed, leave or were quarantined, one seat for one. Admissions, learners, work for nodes without a vote and the completion of pending steps need
@@ -85,7 +85,7 @@ export function needsApproval(before: Formation, steps: readonly Step[]): boolea
 }
 
 /**
- * True where a command changes roles or seats without a failure that forces it. During a switch it needs no approval of its own; whether it leads
+ * True if a command changes roles or seats without a failure that forces it. During a switch it needs no approval of its own; whether it leads
  * towards the declaration is checked where the declaration can be decoded.
  */
 export function dealsRolesOrSeats(before: Formation, steps: readonly Step[]): boolean {

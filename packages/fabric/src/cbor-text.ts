@@ -1,5 +1,5 @@
 /**
- * True where the CBOR item at `offset` is a text that begins with U+FEFF. `TextDecoder` without `ignoreBOM` drops that character, so decoders that
+ * True if the CBOR item at `offset` is a text that begins with U+FEFF. `TextDecoder` without `ignoreBOM` drops that character, so decoders that
  * use it must restore it.
  */
 export function beginsWithByteOrderMark(bytes: Uint8Array, offset: number): boolean {

@@ -18,14 +18,14 @@ export interface SealingVoters {
 /** The state that the chain rules read. Replicas store it; verifiers derive it from the blocks. */
 export interface ChainRuleState {
   readonly formation: Formation;
-  /** The last block; genesis where there is none. */
+  /** The last block; genesis if there is none. */
   readonly head: ChainHead;
   /** Committed time, the largest of all commands so far: milliseconds since the epoch. */
   readonly timeMs: number;
   readonly sealing: SealingVoters;
   /** The recovery blocks, by which one node continued alone after a majority was lost, in order; usually none. */
   readonly recoveries: readonly ChainHead[];
-  /** The highest head that an operator signed or approved the command of; genesis where there is none. */
+  /** The highest head that an operator signed or approved the command of; genesis if there is none. */
   readonly operatorSigned: ChainHead;
 }
 
@@ -34,7 +34,7 @@ export interface AllowedCommand {
   readonly command: FormationCommand;
   /** The command's time, or the committed one where that is later. */
   readonly timeMs: number;
-  /** One for each block; empty where the command changes nothing. */
+  /** One for each block; empty if the command changes nothing. */
   readonly steps: readonly FormationStep[];
   readonly sealing: SealingVoters;
 }

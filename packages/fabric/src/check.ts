@@ -19,7 +19,7 @@ export class FieldReader {
     return `${this.#path}.${name}`;
   }
 
-  /** The raw value of a field; undefined where it is missing. */
+  /** The raw value of a field; undefined if it is missing. */
   take(name: string): unknown {
     this.#seen.add(name);
     return Object.hasOwn(this.#fields, name) ? this.#fields[name] : undefined;

@@ -4,7 +4,7 @@
  * A `code` is stable across releases and is what callers match on (see {@link isFabricError}); the message is for people.
  */
 export interface FabricErrorOptions {
-  /** True where the same call may succeed later without a change by the caller. */
+  /** True if the same call may succeed later without a change by the caller. */
   readonly retryable?: boolean;
   readonly cause?: unknown;
 }
@@ -23,7 +23,7 @@ export class FabricError extends Error {
 }
 
 /**
- * True where `error` is a `FabricError` and, when codes are given, has one of them.
+ * True if `error` is a `FabricError` and, when codes are given, has one of them.
  *
  * Packages may be installed twice in one tree, so this checks the shape and never uses `instanceof`.
  *

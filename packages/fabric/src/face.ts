@@ -1,6 +1,6 @@
 /** Guarantees that any face can declare. */
 interface FacePromise {
-  /** True where users of the face rely on operator signatures. */
+  /** True if users of the face rely on operator signatures. */
   readonly requiresOperatorSignature?: boolean;
 }
 

@@ -61,7 +61,7 @@ export interface Formation {
   readonly tombstones: ReadonlySet<NodeId>;
   /** Absent only in formations that were not made from a genesis with a declaration. */
   readonly declared?: Declared;
-  /** The present operator keys, each with the generation in which it was added. Absent where the cluster was founded without any. */
+  /** The present operator keys, each with the generation in which it was added. Absent if the cluster was founded without any. */
   readonly operators?: ReadonlyMap<NodeId, Generation>;
 }
 
@@ -112,13 +112,13 @@ export type Transition =
       readonly verb: "demote" | "settle" | "depart" | "evict" | "forget" | "cordon" | "quarantine" | "restore";
       readonly node: NodeId;
     }
-  /** An operator removes a node for good: it leaves a tombstone. */
+  /** An operator removes a node permanently: it leaves a tombstone. */
   | { readonly verb: "remove"; readonly node: NodeId }
   /** Adds a node's next key on the same disk, without a vote. `signature`: 64 bytes, made with the previous key. */
   | { readonly verb: "succeed"; readonly node: NodeId; readonly predecessor: NodeId; readonly signature: Uint8Array }
   /** The next key inherits the place, role and vote of the previous key, which leaves a tombstone. */
   | { readonly verb: "inherit"; readonly node: NodeId }
-  /** A majority is lost for good: the proposer continues alone, and all other nodes leave a tombstone. */
+  /** A majority is lost permanently: the proposer continues alone, and all other nodes leave a tombstone. */
   | { readonly verb: "recover"; readonly node: NodeId }
   /**
    * An operator's order, given at `node`, to switch to another declaration, 1 to {@link maxDeclarationBytes} canonical bytes. It takes effect at once
@@ -135,7 +135,7 @@ export type Transition =
    * (`revert`).
    */
   | { readonly verb: "confirm" | "revert"; readonly node: NodeId }
-  /** `node` is an operator's key, not a node's: it is added (`enrol`) or removed for good (`revoke`). */
+  /** `node` is an operator's key, not a node's: it is added (`enrol`) or removed permanently (`revoke`). */
   | { readonly verb: "enrol" | "revoke"; readonly node: NodeId };
 
 /** An operator key and its signature, 64 bytes of ed25519. */
@@ -179,7 +179,7 @@ export interface Candidate {
   /** True for a replica within the trailing-log bound that has been alive for long enough to vote. */
   readonly caughtUp: boolean;
   /**
-   * Its rank among the candidates for a new role, 0 for the first: by zone, steadiness and last contact. Absent where the candidates were not ranked.
+   * Its rank among the candidates for a new role, 0 for the first: by zone, steadiness and last contact. Absent if the candidates were not ranked.
    */
   readonly preference?: number;
   /** The only role that it may get. Topologies are asked about candidates without a limit only. */
@@ -210,10 +210,10 @@ export interface ReplicationView {
   readonly configurationGeneration: Generation;
   /** True during a joint change. */
   readonly joint: boolean;
-  /** Milliseconds since the leader last heard from each replica; absent where unknown. */
+  /** Milliseconds since the leader last heard from each replica; absent if unknown. */
   readonly silentMs?: ReadonlyMap<NodeId, number>;
   /** For how many milliseconds each replica has been behind the trailing bound; others are left out. */
   readonly behindMs?: ReadonlyMap<NodeId, number>;
-  /** For how many milliseconds the leader has had a quorum; absent where unknown. */
+  /** For how many milliseconds the leader has had a quorum; absent if unknown. */
   readonly quorumMs?: number;
 }

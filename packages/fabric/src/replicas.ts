@@ -20,7 +20,7 @@ export function configurationOf(formation: Formation): Pick<Configuration, "vote
   return { voters: of("voter"), learners: of("learner") };
 }
 
-/** True where both lists have the same replicas with the same stores, in any order. */
+/** True if both lists have the same replicas with the same stores, in any order. */
 export function sameReplicas(a: readonly ReplicaId[], b: readonly ReplicaId[]): boolean {
   const text = (replicas: readonly ReplicaId[]): string =>
     replicas
@@ -30,7 +30,7 @@ export function sameReplicas(a: readonly ReplicaId[], b: readonly ReplicaId[]): 
   return text(a) === text(b);
 }
 
-/** True where the log's configuration matches the formation and no joint change is in progress. */
+/** True if the log's configuration matches the formation and no joint change is in progress. */
 export function hasFollowed({ voters, learners, outgoing }: Configuration, formation: Formation): boolean {
   const wanted = configurationOf(formation);
   return outgoing === undefined && sameReplicas(voters, wanted.voters) && sameReplicas(learners, wanted.learners);

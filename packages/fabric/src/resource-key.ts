@@ -122,7 +122,7 @@ export function resourceRange(selector: ResourceSelector): { readonly start: Uin
   return { start: prefix.length === 0 ? Uint8Array.of(0) : Uint8Array.from(prefix), end: Uint8Array.from(end) };
 }
 
-/** True where a selector matches this resource. */
+/** True if a selector matches this resource. */
 export function matchesSelector(selector: ResourceSelector, ref: ResourceRef): boolean {
   return (
     (selector.group === undefined || selector.group === (ref.group ?? "")) &&
@@ -155,7 +155,7 @@ export function resourcePrefixes(key: Uint8Array): readonly Uint8Array[] {
 }
 
 /**
- * Where a scan continues after a key that does not match: it skips groups, kinds and namespaces outside the selector. Undefined where no match can
+ * Where a scan continues after a key that does not match: it skips groups, kinds and namespaces outside the selector. Undefined if no match can
  * follow.
  */
 export function nextMatchingKey(selector: ResourceSelector, key: Uint8Array): Uint8Array | undefined {

@@ -1,7 +1,7 @@
 import type { Revision } from "./ids.ts";
 import type { LeaseId } from "./seams/lease.ts";
 
-/** The name of a resource. `group` and `namespace` are absent where there is none. */
+/** The name of a resource. `group` and `namespace` are absent if there is none. */
 export interface ResourceRef {
   readonly group?: string;
   readonly kind: string;

@@ -83,7 +83,7 @@ export function isRecovery(command: Pick<FormationCommand, "transitions">): bool
   return command.transitions[0]?.verb === "recover";
 }
 
-/** True where no limit and no pending succession keep the node from a vote and any role. */
+/** True if no limit and no pending succession keep the node from a vote and any role. */
 export function mayVote(record: NodeRecord): boolean {
   return record.limitedTo === undefined && record.succeeds === undefined;
 }
@@ -96,9 +96,9 @@ export interface FormationStep {
 }
 
 /**
- * Applies a whole command or nothing. Throws `TOPOLOGY_COMMAND_REFUSED` where the base generation is outdated or the result would have no voter or an
- * even number of them, `TOPOLOGY_ILLEGAL_TRANSITION` for the first illegal transition, `TOPOLOGY_UNAPPROVED_SHIFT` where an operator's approval is
- * missing, and `TOPOLOGY_NOT_AN_OPERATOR` where it is by an unknown key. The approval's signature is checked by the caller, who knows the head of the
+ * Applies a whole command or nothing. Throws `TOPOLOGY_COMMAND_REFUSED` if the base generation is outdated or the result would have no voter or an
+ * even number of them, `TOPOLOGY_ILLEGAL_TRANSITION` for the first illegal transition, `TOPOLOGY_UNAPPROVED_SHIFT` if an operator's approval is
+ * missing, and `TOPOLOGY_NOT_AN_OPERATOR` if it is by an unknown key. The approval's signature is checked by the caller, who knows the head of the
  * chain.
  */
 export function applyFormationCommand(formation: Formation, command: FormationCommand): readonly FormationStep[] {

@@ -96,7 +96,7 @@ function applied(formation: Formation, transitions: readonly Transition[], appro
   }
 }
 
-test("without an operator votes only move one for one from nodes that do not serve, and nothing is removed for good", () => {
+test("without an operator votes only move one for one from nodes that do not serve, and nothing is removed permanently", () => {
   let moved = 0;
   fc.assert(
     fc.property(commands, (story) => {

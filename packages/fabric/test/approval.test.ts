@@ -188,7 +188,7 @@ describe("a shift that is forced by a failure or moves no seat", () => {
 });
 
 describe("operator keys", () => {
-  test("are enrolled and revoked for good, by one generation each", () => {
+  test("are enrolled and revoked permanently, by one generation each", () => {
     const two = apply(three(), { verb: "enrol", node: second });
     expect(two.operators).toEqual(
       new Map([

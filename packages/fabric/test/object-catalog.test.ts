@@ -95,7 +95,7 @@ test("a watch from a compacted revision ends with CATALOG_COMPACTED", async () =
   await expect(watch[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: "CATALOG_COMPACTED" });
 });
 
-test("an update that loses against another writer begins anew", async () => {
+test("an update that loses to another writer is retried", async () => {
   const { objects, put } = fixture();
   await put(pod("a"), { size: 1 });
   let looks = 0;

@@ -6,7 +6,7 @@ import { nativeFormat } from "./native.ts";
 import { yamlFormat } from "./yaml.ts";
 
 /**
- * A registry of these adapters, in this order. Throws `FABRIC_INVALID_VALUE` where two are for one format.
+ * A registry of these adapters, in this order. Throws `FABRIC_INVALID_VALUE` if two are for one format.
  *
  * @example
  * ```ts

@@ -136,14 +136,14 @@ export class World implements AsyncDisposable {
     return seen.evidence === undefined ? seen.status : `${seen.status}/${seen.evidence}`;
   }
 
-  /** True where each of `observers` sees `status` of each of `members`, themselves left out. */
+  /** True if each of `observers` sees `status` of each of `members`, themselves left out. */
   allSee(observers: readonly number[], members: readonly number[], status: string): boolean {
     return observers.every((observer) =>
       members.every((member) => observer === member || this.sees(observer, member) === status),
     );
   }
 
-  /** True where each of `observers` sees `member` in `status`, whatever the evidence. */
+  /** True if each of `observers` sees `member` in `status`, whatever the evidence. */
   nodesSee(observers: readonly number[], member: number, status: MemberStatus): boolean {
     return observers.every((observer) => this.sees(observer, member).split("/")[0] === status);
   }

@@ -53,7 +53,7 @@ describe("a strategy with minZones", () => {
     expect(new Set(placesOfVoters(model, places)).size).toBe(4);
   });
 
-  test("replaces a lost voter also where its zone has no other node", () => {
+  test("replaces a lost voter even if its zone has no other node", () => {
     const model = modelOf(strategy, ["a", "b", "c", "a", "b"]);
     model.settle();
     model.kill(modelNode(3));

@@ -203,7 +203,7 @@ describe("zones", () => {
       .map((id) => zoneOf(made, id))
       .toSorted((a, b) => (a < b ? -1 : 1));
 
-  test("have one voter each while zones allow, also where the standby of the zone was not the warm one", () => {
+  test("have one voter each while zones allow, even if the standby of the zone was not the warm one", () => {
     const made = formed(7, { zones: ["a", "b", "c", "a", "a", "b", "c"] });
     expect(spread(made)).toEqual(["a", "b", "c"]);
     for (const id of [...voters(made)].filter((voter) => voter !== made.leader)) {

@@ -65,7 +65,7 @@ export function signExport(parts: Omit<ChainExport, "signature" | "exporter">, i
 
 const listOfEight = 0x88;
 
-/** True where bytes begin as an export of any version does. */
+/** True if bytes begin as an export of any version does. */
 export function beginsAsExport(bytes: Uint8Array): boolean {
   const prefix = "revoada/export/";
   // A head of the list, a head of the text: one byte each.

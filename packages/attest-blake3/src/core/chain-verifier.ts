@@ -99,7 +99,7 @@ export class ChainVerifier {
     this.#state = stateAtGenesis(genesis);
   }
 
-  /** The last block that was accepted; genesis where there is none. */
+  /** The last block that was accepted; genesis if there is none. */
   head(): ChainHead {
     return this.#state.rules.head;
   }
@@ -110,7 +110,7 @@ export class ChainVerifier {
     return (leap ?? rules).head.height;
   }
 
-  /** The highest sealed head; undefined where no block is sealed. */
+  /** The highest sealed head; undefined if no block is sealed. */
   sealed(): ChainHead | undefined {
     return this.#state.sealed;
   }
@@ -120,7 +120,7 @@ export class ChainVerifier {
     return this.#state.rules.formation;
   }
 
-  /** The formation at the sealed head; that of genesis where nothing is sealed. */
+  /** The formation at the sealed head; that of genesis if nothing is sealed. */
   sealedFormation(): Formation {
     return this.#state.sealedFormation;
   }
@@ -143,7 +143,7 @@ export class ChainVerifier {
   }
 
   /**
-   * The highest head that an operator has signed, or whose command one has approved; genesis where there is none. It may be above the sealed head.
+   * The highest head that an operator has signed, or whose command one has approved; genesis if there is none. It may be above the sealed head.
    */
   operatorSigned(): ChainHead {
     return this.#state.rules.operatorSigned;
@@ -166,7 +166,7 @@ export class ChainVerifier {
   }
 
   /**
-   * A checkpoint of the last sealed head at the end of a command, for another verifier to continue from. Undefined where nothing is sealed yet, or
+   * A checkpoint of the last sealed head at the end of a command, for another verifier to continue from. Undefined if nothing is sealed yet, or
    * the last sealed block is a recovery.
    */
   checkpoint(): Uint8Array | undefined {

@@ -20,7 +20,7 @@ const decoder = new TextDecoder("utf-8", { fatal: true });
 const space = new Set([" ", "\t", "\n", "\r"]);
 const anySignature = { verify: (): boolean => true };
 
-/** True where bytes can be nothing but a JSON object. */
+/** True if bytes can be nothing but a JSON object. */
 export function beginsAsJson(bytes: Uint8Array): boolean {
   const first = bytes.find((byte) => !space.has(String.fromCodePoint(byte)));
   return first === 0x7b;
@@ -225,7 +225,7 @@ function checkSame(given: Json | undefined, expected: Json, path: string): void 
   if (extra !== undefined) wrong(path, "no other fields", describeValue(extra));
 }
 
-/** True where two JSON texts differ only in white space. */
+/** True if two JSON texts differ only in white space. */
 function sameButForSpace(left: string, right: string): boolean {
   const [rest, others] = [new Parts(left), new Parts(right)];
   for (;;) {

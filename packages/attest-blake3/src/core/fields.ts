@@ -8,7 +8,7 @@ const encoder = new TextEncoder();
 // One line for people and terminals: no control characters, no line or paragraph separators.
 const controlCharacters = /[\p{Cc}\u2028\u2029]/u;
 
-/** True where a text has at most this many bytes in UTF-8. Each UTF-16 unit has at most three. */
+/** True if a text has at most this many bytes in UTF-8. Each UTF-16 unit has at most three. */
 function fitsInto(text: string, maxBytes: number): boolean {
   return text.length * 3 <= maxBytes || encoder.encode(text).length <= maxBytes;
 }
@@ -146,7 +146,7 @@ export class FieldList {
     return this.#skipNull() ? undefined : this.list(name, count);
   }
 
-  /** True where items are left, for optional fields at the end of a record. */
+  /** True if items are left, for optional fields at the end of a record. */
   hasMore(): boolean {
     return this.#next < this.#items.length;
   }

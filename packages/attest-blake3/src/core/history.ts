@@ -104,7 +104,7 @@ function splitOf(size: number): number {
   return split;
 }
 
-/** The root for a leaf and its audit path; undefined where the path has a wrong length (RFC 9162 §2.1.3.2). */
+/** The root for a leaf and its audit path; undefined if the path has a wrong length (RFC 9162 §2.1.3.2). */
 export function rootFromPath(leaf: Hash, index: number, size: number, path: readonly Hash[]): Hash | undefined {
   if (index >= size) return undefined;
   let [position, last] = [index, size - 1];

@@ -117,7 +117,7 @@ export function wayTo(
 }
 
 /**
- * The root for a path; undefined where it cannot be the path of `id`: its bits do not rise, or its leaf belongs elsewhere. A leaf of another id
+ * The root for a path; undefined if it cannot be the path of `id`: its bits do not rise, or its leaf belongs elsewhere. A leaf of another id
  * proves that `id` is absent.
  */
 export function rootFromWay(

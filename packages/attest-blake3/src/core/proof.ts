@@ -29,7 +29,7 @@ export interface ProvenHeader {
   readonly path: readonly Hash[];
 }
 
-/** The path of an id in one of the trees of a state; absent where the tree is empty. */
+/** The path of an id in one of the trees of a state; absent if the tree is empty. */
 export type ProvenWay =
   | { readonly id: Uint8Array; readonly value: Uint8Array; readonly steps: readonly WayStep[] }
   | undefined;
@@ -43,9 +43,9 @@ export interface ProofParts {
   readonly node: NodeId;
   readonly atMs: number;
   readonly hops: readonly ProofHop[];
-  /** The last block of the last command up to that moment; absent where that is genesis. */
+  /** The last block of the last command up to that moment; absent if that is genesis. */
   readonly last: (ProvenHeader & { readonly state: Uint8Array }) | undefined;
-  /** The next command, which is later: its first block, and its last one with the state. Absent where none is sealed. */
+  /** The next command, which is later: its first block, and its last one with the state. Absent if none is sealed. */
   readonly next:
     | { readonly first: ProvenHeader; readonly end: ProvenHeader & { readonly state: Uint8Array } }
     | undefined;
@@ -173,7 +173,7 @@ export type ProofVerdict =
       readonly atMs: number;
       /** The node's record, if it was in the formation. */
       readonly record?: NodeRecord;
-      /** True where the node had been removed: it can never come back. */
+      /** True if the node had been removed: it can never come back. */
       readonly removed: boolean;
       /** The formation's generation at that moment. */
       readonly generation: number;
@@ -182,12 +182,12 @@ export type ProofVerdict =
       /** The committed time of that block. */
       readonly fromMs: number;
       /**
-       * When the next command came: this formation lasted until then. Absent where nothing later is sealed: then the formation is proven for `fromMs`
+       * When the next command came: this formation lasted until then. Absent if nothing later is sealed: then the formation is proven for `fromMs`
        * only, and the bytes do not show that nothing changed until `atMs`.
        */
       readonly untilMs?: number;
       /**
-       * True where a change of the node, or the end of this formation, is within {@link timeBoundMs} of the moment, so that their order is uncertain.
+       * True if a change of the node, or the end of this formation, is within {@link timeBoundMs} of the moment, so that their order is uncertain.
        */
       readonly borderline: boolean;
       /** The sealed block that covers all of it. */

@@ -26,7 +26,7 @@ export type SequenceVerdict =
   | {
       readonly ok: false;
       readonly fault: ChainFault;
-      /** The index of the faulty file; absent where no single one is. */
+      /** The index of the faulty file; absent if no single one is. */
       readonly file?: number;
     };
 
@@ -88,7 +88,7 @@ export function verifySequenceWith(
   }
 }
 
-/** Joins chain files into one, in the order of their heights. Throws `CHAIN_INVALID` where they are not contiguous. Their content is not verified. */
+/** Joins chain files into one, in the order of their heights. Throws `CHAIN_INVALID` if they are not contiguous. Their content is not verified. */
 export function joinChain(files: readonly Uint8Array[], clusterId: ClusterId): Uint8Array {
   try {
     return encodeChainFile(joined(inOrder(piecesOf(files, clusterId))));

@@ -7,7 +7,7 @@ import { idBytes } from "./hash.ts";
 /** Length of an ed25519 signature (RFC 8032). */
 export const signatureLength = 64;
 
-/** The exact signed bytes and their signature; the signature is empty where there is none. */
+/** The exact signed bytes and their signature; the signature is empty if there is none. */
 export interface SignedBytes {
   readonly body: Uint8Array;
   readonly signature: Uint8Array;

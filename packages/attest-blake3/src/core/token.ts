@@ -141,7 +141,7 @@ export function proveToken(
   return identityOf(token.seed).sign(proofStatement(token.tokenId, token.clusterId, channelBinding, node));
 }
 
-/** True where `proof` was made with the token's key for this connection, cluster and node. The caller checks expiry and uses. */
+/** True if `proof` was made with the token's key for this connection, cluster and node. The caller checks expiry and uses. */
 export function checkTokenProof(
   record: TokenRecord,
   claim: {

@@ -277,7 +277,7 @@ function addRecord(verifier: ChainVerifier, record: ChainRecord, height: number)
 
 /**
  * Encodes genesis, blocks, seals and cosignatures as a file, each seal right after its block and each cosignature after its seal. With a base, its
- * hops and checkpoint come first. Throws `CHAIN_INVALID` where the heights have gaps or a seal covers none of the blocks; signatures are not checked.
+ * hops and checkpoint come first. Throws `CHAIN_INVALID` if the heights have gaps or a seal covers none of the blocks; signatures are not checked.
  */
 export function exportChainFile(parts: {
   readonly genesis: Uint8Array;

@@ -171,7 +171,7 @@ function placeAt(proof: ProofParts, genesis: ReturnType<typeof openGenesis>, anc
   return { height: header.height, hash: header.hash, state };
 }
 
-/** When the next command came; undefined where the proof has none, which is valid only if nothing above is sealed. */
+/** When the next command came; undefined if the proof has none, which is valid only if nothing above is sealed. */
 function untilOf(proof: ProofParts, place: Place, anchor: Anchor): number | undefined {
   const { next } = proof;
   if (next === undefined) {

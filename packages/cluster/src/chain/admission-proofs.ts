@@ -30,7 +30,7 @@ export interface ProofOptions {
   readonly cadenceMs: () => number;
   /** Members of the formation that gossip cannot reach. Some may have been down while other nodes joined. */
   readonly unheard: () => readonly NodeId[];
-  /** True where this node should send proofs: only nodes that hold a replica do. */
+  /** True if this node should send proofs: only nodes that hold a replica do. */
   readonly shows: () => boolean;
 }
 

@@ -137,7 +137,7 @@ export class ChainArchiver implements DutyChain {
     return undefined;
   }
 
-  /** Undefined where no verifier could continue from that height: after a recovery, until another block follows. */
+  /** Undefined if no verifier could continue from that height: after a recovery, until another block follows. */
   #condense(
     state: FormationState,
     from: ChainBase | undefined,

@@ -78,7 +78,7 @@ export class CondensedChain {
     return undefined;
   }
 
-  /** Undefined where no verifier could continue from that height: after a recovery, until another block follows. */
+  /** Undefined if no verifier could continue from that height: after a recovery, until another block follows. */
   #condense(base: ChainBase | undefined, height: number): ChainBase | undefined {
     const { attestor, genesis, store, logger } = this.#options;
     const records = [...keptRecords(store, base?.head.height ?? 0, height, { cosignatures: false })];
@@ -94,7 +94,7 @@ export class CondensedChain {
   }
 }
 
-/** All records, or undefined where they exceed the limit; reading stops there. */
+/** All records, or undefined if they exceed the limit; reading stops there. */
 function within(records: Iterable<ChainRecord>, maxBytes: number): readonly ChainRecord[] | undefined {
   const taken: ChainRecord[] = [];
   let bytes = 0;

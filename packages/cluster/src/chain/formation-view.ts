@@ -96,7 +96,7 @@ export class FormationView {
     return applied !== undefined && applied.generation >= followed.generation ? applied : followed;
   }
 
-  /** True where the node is in the formation. */
+  /** True if the node is in the formation. */
   isKnown(id: NodeId): boolean {
     return this.formation().nodes.has(id);
   }
@@ -145,7 +145,7 @@ export class FormationView {
     return this.#known();
   }
 
-  /** True where there was something to take. Other work gets a turn between the pieces. */
+  /** True if there was something to take. Other work gets a turn between the pieces. */
   async #takeAllOwn(): Promise<boolean> {
     let took = false;
     while (this.#takeOwn() && !this.#stopped) {
@@ -170,7 +170,7 @@ export class FormationView {
     this.#take(answer);
   }
 
-  /** Takes a piece of the sealed chain from this node's own store. True where there was one. */
+  /** Takes a piece of the sealed chain from this node's own store. True if there was one. */
   #takeOwn(): boolean {
     const { machine, store, logger } = this.#options;
     const { height } = this.#follower.head();

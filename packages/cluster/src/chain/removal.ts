@@ -32,7 +32,7 @@ export class RemovalNotice {
     this.#withdraw();
   }
 
-  /** True where this node was removed, according to its own chain or to a member. A removed key is never admitted again. */
+  /** True if this node was removed, according to its own chain or to a member. A removed key is never admitted again. */
   isRemoved(): boolean {
     const { tombstones, self } = this.#options;
     if (!this.#isRemoved && tombstones().has(self)) this.#note();

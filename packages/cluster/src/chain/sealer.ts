@@ -53,7 +53,7 @@ export class Sealer {
     this.#withdraw = options.transport.handle(protocols.seal, { onRequest: async (payload) => this.#sign(payload) });
   }
 
-  /** True where there are blocks above the sealed head. */
+  /** True if there are blocks above the sealed head. */
   isDue(): boolean {
     const state = this.#options.machine.formation.state;
     return state !== undefined && state.head.height > state.sealed.height;
@@ -61,7 +61,7 @@ export class Sealer {
 
   /**
    * Leader only. Seals the head, or a change of voters that is not sealed yet, which comes first. Calls during a seal share its outcome, which may be
-   * for a lower head. Rejects with `CHAIN_SEAL_INCOMPLETE` where too few voters sign.
+   * for a lower head. Rejects with `CHAIN_SEAL_INCOMPLETE` if too few voters sign.
    */
   seal(options: { readonly signal: AbortSignal }): Promise<void> {
     this.#sealing ??= this.#sealHead(this.#abort.signal).finally(() => {

@@ -113,7 +113,7 @@ export class DutyRunner {
     this.#become("idle");
   }
 
-  /** Waits until the duty is free and it is this node's turn; undefined where this node may no longer hold it. */
+  /** Waits until the duty is free and it is this node's turn; undefined if this node may no longer hold it. */
   async #acquire(): Promise<HeldLease | undefined> {
     const { catalog, clock, logger, leaseTtlMs, node } = this.#options;
     const { name } = this.duty;

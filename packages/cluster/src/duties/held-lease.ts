@@ -39,7 +39,7 @@ export class HeldLease {
   #renewing = false;
   #isReleased = false;
 
-  /** Acquires the lease. Rejects as `Leases.grant` does, with `CATALOG_DUTY_HELD` where another node holds it. */
+  /** Acquires the lease. Rejects as `Leases.grant` does, with `CATALOG_DUTY_HELD` if another node holds it. */
   static async acquire(options: HeldLeaseOptions): Promise<HeldLease> {
     const { leases, clock, duty, holder, ttlMs, signal } = options;
     const [sentMs, wallOffsetMs] = [clock.monotonicMs(), clock.wallMs() - clock.monotonicMs()];
@@ -67,7 +67,7 @@ export class HeldLease {
     return !this.#isReleased && this.#isInTime() && !this.#wasAway();
   }
 
-  /** Throws `DUTY_LOST` where a write would certainly be refused. */
+  /** Throws `DUTY_LOST` if a write would certainly be refused. */
   requireHeld(): void {
     if (this.#isReleased || !this.#isInTime()) throw this.#lost.signal.reason ?? this.#lostBecause("it was given back");
   }
@@ -97,7 +97,7 @@ export class HeldLease {
   }
 
   /**
-   * True where the wall clock has advanced more than the monotonic clock, as after the machine was suspended. The lease counts as not held until a
+   * True if the wall clock has advanced more than the monotonic clock, as after the machine was suspended. The lease counts as not held until a
    * renewal confirms it. Setting the wall clock has the same effect and costs one renewal.
    */
   #wasAway(): boolean {

@@ -17,7 +17,7 @@ import { maxTimeMs } from "../time.ts";
 export interface ClockVerdict {
   /** How far it is ahead of their median, in milliseconds; negative where it is behind. */
   readonly aheadMs: number;
-  /** False where that is more than five seconds: the median is used in its place. */
+  /** False if that is more than five seconds: the median is used in its place. */
   readonly trusted: boolean;
 }
 
@@ -170,7 +170,7 @@ export class ClockCheck {
     if (this.#term === term && isMajority()) this.#judge(aheads);
   }
 
-  /** The least by which this clock is ahead of a voter's; undefined where the voter did not answer in time. */
+  /** The least by which this clock is ahead of a voter's; undefined if the voter did not answer in time. */
   async #askOne(voter: NodeId): Promise<number | undefined> {
     const { transport, clock, logger } = this.#options;
     const [sentMs, wallMs] = [clock.monotonicMs(), clock.wallMs()];

@@ -135,7 +135,7 @@ export class FormationLoop {
 
   /**
    * Leader only. Commits transitions as one signed command on the present formation; resolves with the generation after them. Rejects with the
-   * machine's refusal, with the errors of a proposal, and with `CLUSTER_AWAITS_OPERATOR` where the cluster has operator keys and the change needs an
+   * machine's refusal, with the errors of a proposal, and with `CLUSTER_AWAITS_OPERATOR` if the cluster has operator keys and the change needs an
    * approval: because no failure forces it, or because it was `ordered`.
    */
   async commit(transitions: readonly Transition[], reason: string, why: Why = order, ordered = false): Promise<number> {
@@ -290,7 +290,7 @@ export class FormationLoop {
     if (this.#leads()?.term === this.#term) await this.#dropOrders(this.#term);
   }
 
-  /** Carries out the next action; true where another may follow. */
+  /** Carries out the next action; true if another may follow. */
   async #round(): Promise<boolean> {
     const status = this.#leads();
     const state = this.#options.machine.formation.state;

@@ -65,7 +65,7 @@ export class SwitchWatch {
     this.#activeDeclaration = activeDeclaration;
   }
 
-  /** The transition to commit now; undefined where no switch is pending, or there is time left. */
+  /** The transition to commit now; undefined if no switch is pending, or there is time left. */
   judge(
     state: Pick<FormationState, "formation" | "sealing">,
     status: Pick<ConsensusStatus, "id" | "term" | "configuration">,

@@ -87,8 +87,8 @@ export class WaitingShifts {
   }
 
   /**
-   * True where an order must be committed as waiting. False where the cluster has no operator keys, and where nothing would change. Throws
-   * `CLUSTER_AWAITS_OPERATOR` where it waits already, and `TOPOLOGY_ILLEGAL_TRANSITION`.
+   * True if an order must be committed as waiting. False if the cluster has no operator keys, and where nothing would change. Throws
+   * `CLUSTER_AWAITS_OPERATOR` if it waits already, and `TOPOLOGY_ILLEGAL_TRANSITION`.
    */
   mustWait(state: FormationState, order: Shift): boolean {
     if (state.formation.operators === undefined) return false;
@@ -98,7 +98,7 @@ export class WaitingShifts {
     return true;
   }
 
-  /** True where the last round already decided this change. */
+  /** True if the last round already decided this change. */
   has(state: FormationState, shift: Shift): boolean {
     return state.formation.operators !== undefined && this.#held.has(this.#idOf(state, shift));
   }
@@ -138,7 +138,7 @@ export class WaitingShifts {
     }));
   }
 
-  /** Orders that have become impossible, or that no operator has approved within a week, and why. `nowMs` is absent where no clock is trusted. */
+  /** Orders that have become impossible, or that no operator has approved within a week, and why. `nowMs` is absent if no clock is trusted. */
   outdated(
     { formation, timeMs, orders }: FormationState,
     nowMs: number | undefined,

@@ -62,7 +62,7 @@ export function keepDecision(transaction: StoreTransaction, baseGeneration: numb
   for (const { key } of [...transaction.range(trees.decisions, { end })]) transaction.delete(trees.decisions, key);
 }
 
-/** The decision behind a command, found by its generation and checked against the hash in the chain; undefined where it is not stored. */
+/** The decision behind a command, found by its generation and checked against the hash in the chain; undefined if it is not stored. */
 export function decisionOf(
   store: StoreReader,
   command: { readonly baseGeneration: number; readonly decisionHash: Hash },

@@ -47,7 +47,7 @@ export function checkSwitchStep(
   );
 }
 
-/** Why a cluster cannot switch from one declaration to the other; undefined where it can. */
+/** Why a cluster cannot switch from one declaration to the other; undefined if it can. */
 export function switchFault(before: ClusterDeclaration, next: ClusterDeclaration): string | undefined {
   if (JSON.stringify(before.face) !== JSON.stringify(next.face))
     return `a cluster keeps its face: ${before.face.name}, not ${next.face.name}`;

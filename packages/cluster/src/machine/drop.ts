@@ -109,7 +109,7 @@ export function checkDrop(
   };
 }
 
-/** Why the blocks up to a height may not be dropped; undefined where they may. The same on every replica. */
+/** Why the blocks up to a height may not be dropped; undefined if they may. The same on every replica. */
 function dropFault(store: StoreReader, state: FormationState, height: number): string | undefined {
   const { base, sealed, operatorSigned, formation } = state;
   if (height <= base.height) return `blocks up to ${base.height} are dropped already, not up to ${height}`;

@@ -152,7 +152,7 @@ export class FormationMachine implements SubMachine {
     this.#state = readStored("formation", () => loadState(store, this.#attestor));
   }
 
-  /** The hash of the block at a height; undefined where there is none. */
+  /** The hash of the block at a height; undefined if there is none. */
   hashAt(store: StoreReader, height: number): Hash | undefined {
     return hashAt(store, this.#attestor, this.#require(), height);
   }

@@ -26,13 +26,13 @@ export interface FormationState extends ChainRuleState {
   readonly genesis: Genesis;
   /** The peaks over all blocks below the head, from which the next block is made. */
   readonly history: readonly Hash[];
-  /** The highest sealed head; genesis where there is none yet. */
+  /** The highest sealed head; genesis if there is none yet. */
   readonly sealed: ChainHead;
   /** True once a first shape stood. */
   readonly formed: boolean;
   /** Operators' orders that none has approved of yet. */
   readonly orders: Orders;
-  /** The last block that was archived and dropped; genesis where none was. */
+  /** The last block that was archived and dropped; genesis if none was. */
   readonly base: ChainHead;
 }
 

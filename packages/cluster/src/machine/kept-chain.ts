@@ -14,7 +14,7 @@ function hopKey(height: number): Uint8Array {
   return new Uint8Array([...hopPrefix, ...orderedKey(height)]);
 }
 
-/** The last dropped block; undefined where none was dropped. */
+/** The last dropped block; undefined if none was dropped. */
 export function baseHead(store: StoreReader): ChainHead | undefined {
   const bytes = store.get(trees.meta, keys.base);
   return bytes === undefined ? undefined : (decodeCanonical(bytes, "base") as ChainHead);
@@ -82,7 +82,7 @@ export function* keptRecords(
 /** How far a node has the chain: its head, and the height above it that hops have reached. */
 export interface KnownUpTo {
   readonly height: number;
-  /** Absent where the node has taken no hops. */
+  /** Absent if the node has taken no hops. */
   readonly reached?: number | undefined;
 }
 

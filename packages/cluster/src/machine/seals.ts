@@ -4,7 +4,7 @@ import type { FormationState } from "./formation-state.ts";
 import { MachineRefusal, type StateChange } from "./result.ts";
 import { trees } from "./trees.ts";
 
-/** The hash of the block at a height; undefined where there is none. */
+/** The hash of the block at a height; undefined if there is none. */
 export function hashAt(
   store: StoreReader,
   attestor: Attestor,

@@ -49,7 +49,7 @@ class ChunkWriter {
     this.#hash = hash;
   }
 
-  /** True where the next record fits into this chunk. A larger one gets a chunk of its own. */
+  /** True if the next record fits into this chunk. A larger one gets a chunk of its own. */
   hasRoom(length: number): boolean {
     return this.#at === 0 || this.#at + length <= this.#buffer.length;
   }

@@ -34,7 +34,7 @@ export function checkLabel(label: string): void {
   if (!printable.test(label)) throw new TokenRefusedError(labelRule);
 }
 
-/** The committed token with this id; undefined where there is none. */
+/** The committed token with this id; undefined if there is none. */
 export function readToken(store: StoreReader, id: string): TokenRecord | undefined {
   const bytes = store.get(trees.tokens, textKey(id));
   return bytes === undefined ? undefined : readStored("token", () => parseToken(decodeCanonical(bytes, "token")));

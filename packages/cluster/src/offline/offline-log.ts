@@ -118,7 +118,7 @@ export class OfflineLog {
   }
 }
 
-/** True where this node is the only voter in the log, in both halves of a joint configuration. */
+/** True if this node is the only voter in the log, in both halves of a joint configuration. */
 export function isAlone({ voters, outgoing }: Configuration, node: NodeId): boolean {
   return outgoing === undefined && voters.length === 1 && voters[0]?.id === node;
 }

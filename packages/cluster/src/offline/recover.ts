@@ -30,7 +30,7 @@ export interface RecoveryPlan {
 }
 
 /**
- * Plans how a node continues alone after a majority of the voters was lost for good: a configuration with this node as the only voter, and a signed
+ * Plans how a node continues alone after a majority of the voters was lost permanently: a configuration with this node as the only voter, and a signed
  * command that records the recovery in the chain. All entries of its log are kept, whether or not they were known to be committed.
  *
  * This is safe only if the lost nodes never come back with their disks: they could continue without this node, and two clusters would have the same

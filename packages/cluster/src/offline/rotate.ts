@@ -6,7 +6,7 @@ import { isAlone, OfflineLog, refusal, type OfflineOptions } from "./offline-log
  * Plans how the only voter of a cluster passes its place to its next key. No other voter has to agree, because this node is the majority. The old key
  * signs the new one, the change and the seal over it; the log's configuration follows.
  *
- * Rejects with `CLUSTER_OFFLINE_REFUSED` where there are other voters: such a node rotates its key while it runs. Resolves with undefined where the
+ * Rejects with `CLUSTER_OFFLINE_REFUSED` if there are other voters: such a node rotates its key while it runs. Resolves with undefined if the
  * next key is the only voter already.
  */
 export async function planLoneRotation(options: OfflineOptions, successor: NodeId): Promise<LogBatch | undefined> {

@@ -62,7 +62,7 @@ export class ApprovalServer {
 
   /**
    * Commits what an operator has approved; resolves with the generation after it. Rejects with `TOPOLOGY_NOT_AN_OPERATOR`, `CHAIN_OTHER_APPROVAL`
-   * where the signature is wrong or for an older head, `CLUSTER_SHIFT_REFUSED` where no live node could take the seat of a voter, and with the
+   * where the signature is wrong or for an older head, `CLUSTER_SHIFT_REFUSED` if no live node could take the seat of a voter, and with the
    * refusals of the transition table.
    */
   async approve(

@@ -32,7 +32,7 @@ export class DepartureServer {
     this.#withdraw();
   }
 
-  /** Asks the leader to let this node go. Rejects with `CLUSTER_LEAVE_REFUSED` where no other node can take its seat. */
+  /** Asks the leader to let this node go. Rejects with `CLUSTER_LEAVE_REFUSED` if no other node can take its seat. */
   async request({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     try {
       await askLeader(this.#options, {
@@ -66,7 +66,7 @@ export class DepartureServer {
     }
   }
 
-  /** True where this node is no longer in the log and every other member is silent. */
+  /** True if this node is no longer in the log and every other member is silent. */
   #isReleased(): boolean {
     const { membership, consensus } = this.#options;
     const { self, members } = membership.view();

@@ -42,9 +42,9 @@ export class OrderServer {
   }
 
   /**
-   * Removes a node for good. Resolves once that is committed and sealed, and at once where the node was removed before.
+   * Removes a node permanently. Resolves once that is committed and sealed, and at once where the node was removed before.
    *
-   * Rejects with `CLUSTER_UNKNOWN_NODE`, `CLUSTER_REMOVE_REFUSED` where no node can take its seat or the node is this one, and with the signal's
+   * Rejects with `CLUSTER_UNKNOWN_NODE`, `CLUSTER_REMOVE_REFUSED` if no node can take its seat or the node is this one, and with the signal's
    * reason.
    */
   async remove(node: NodeId, options: { readonly signal: AbortSignal }): Promise<void> {

@@ -5,7 +5,7 @@ import type { FormationState } from "../machine/formation-state.ts";
 import { commitOrder, formationOf, requireHeir, type OperatorTools } from "./tools.ts";
 
 /**
- * On the leader: removes a node for good. A voter's seat goes to another node first; then the node leaves the formation and its key is refused.
+ * On the leader: removes a node permanently. A voter's seat goes to another node first; then the node leaves the formation and its key is refused.
  * Resolves once that is committed and sealed.
  */
 export async function removeNode(tools: OperatorTools, node: NodeId, signal: AbortSignal): Promise<void> {
@@ -55,7 +55,7 @@ async function relieve(tools: OperatorTools, node: NodeId, state: FormationState
   return true;
 }
 
-/** False where another command was committed first: check again. */
+/** False if another command was committed first: check again. */
 async function commit(
   tools: OperatorTools,
   node: NodeId,

@@ -40,7 +40,7 @@ export interface ShiftOutcome {
 /**
  * On the leader: carries out an operator's order about one node, or returns what it would change.
  *
- * Rejects with `CLUSTER_SHIFT_REFUSED` where no live node could take the seat of a voter, with `TOPOLOGY_ILLEGAL_TRANSITION` where the table does not
+ * Rejects with `CLUSTER_SHIFT_REFUSED` if no live node could take the seat of a voter, with `TOPOLOGY_ILLEGAL_TRANSITION` if the table does not
  * allow the step, and with `CLUSTER_UNKNOWN_NODE`.
  */
 export async function shiftNode(tools: OperatorTools, order: ShiftOrder): Promise<ShiftOutcome> {

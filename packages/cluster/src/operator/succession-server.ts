@@ -39,7 +39,7 @@ export class SuccessionServer {
   /**
    * Has `successor` committed and sealed as this node's next key, and waits until this node can prove it. Safe to repeat.
    *
-   * Rejects with `CLUSTER_ROTATE_REFUSED` where the other voters have no majority while this node restarts, `TOPOLOGY_ILLEGAL_TRANSITION` where the
+   * Rejects with `CLUSTER_ROTATE_REFUSED` if the other voters have no majority while this node restarts, `TOPOLOGY_ILLEGAL_TRANSITION` if the
    * table does not allow it, and with the signal's reason.
    */
   name(successor: NodeId, given: AbortSignal): Promise<void> {

@@ -23,8 +23,8 @@ export interface SwitchOrder {
 /**
  * On the leader: commits another declaration, or checks whether it could be.
  *
- * Rejects with the fault of an invalid declaration, with `TOPOLOGY_UNKNOWN` where the leader does not know its topology, and with
- * `CLUSTER_SWITCH_REFUSED` where another switch is pending, there are too few nodes, or a setting would change that is fixed for the life of a
+ * Rejects with the fault of an invalid declaration, with `TOPOLOGY_UNKNOWN` if the leader does not know its topology, and with
+ * `CLUSTER_SWITCH_REFUSED` if another switch is pending, there are too few nodes, or a setting would change that is fixed for the life of a
  * cluster.
  */
 export async function switchDeclaration(tools: OperatorTools, order: SwitchOrder): Promise<ShiftOutcome> {

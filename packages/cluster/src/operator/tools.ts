@@ -69,7 +69,7 @@ export function livingOf({
   };
 }
 
-/** True where a node keeps its vote or may get one. A cordoned node keeps its vote but gets none; a quarantined one loses it. */
+/** True if a node keeps its vote or may get one. A cordoned node keeps its vote but gets none; a quarantined one loses it. */
 export function mayHoldSeat(record: NodeRecord): boolean {
   const isSteady = record.state === "active" || record.state === "standby";
   const isFree = record.replica === "voter" ? !record.flags.includes("quarantined") : record.flags.length === 0;
@@ -96,8 +96,8 @@ export function requireHeir(
 }
 
 /**
- * Commits transitions that are valid after any other command; `check` runs before each attempt. Rejects with `TOPOLOGY_ILLEGAL_TRANSITION` where they
- * are not valid, with a retryable `RAFT_NO_QUORUM` where another leader has to be asked, and with `CLUSTER_AWAITS_OPERATOR` where the cluster has
+ * Commits transitions that are valid after any other command; `check` runs before each attempt. Rejects with `TOPOLOGY_ILLEGAL_TRANSITION` if they
+ * are not valid, with a retryable `RAFT_NO_QUORUM` if another leader has to be asked, and with `CLUSTER_AWAITS_OPERATOR` if the cluster has
  * operator keys: the order then waits for a signature.
  */
 export async function commitOrder(

@@ -24,7 +24,7 @@ export class Ledger {
     this.#open.push(what);
   }
 
-  /** Gives something back, also where saying so fails. */
+  /** Gives something back, even if saying so fails. */
   give(what: string): void {
     const place = this.#open.indexOf(what);
     if (place < 0) throw new Error(`${what} was given back and not taken`);

@@ -87,12 +87,12 @@ export function contractCases<Fixture extends AsyncDisposable>(
   }));
 }
 
-/** Fails where `condition` is false. */
+/** Fails if `condition` is false. */
 export function check(condition: boolean, message: string): asserts condition {
   if (!condition) throw new ContractViolation(message);
 }
 
-/** Fails where two plain values differ: numbers, texts, bytes, lists, maps, sets and objects of them. */
+/** Fails if two plain values differ: numbers, texts, bytes, lists, maps, sets and objects of them. */
 export function equal(actual: unknown, expected: unknown, what: string): void {
   const path = difference(actual, expected, "");
   if (path === undefined) return;
@@ -184,7 +184,7 @@ function isPlain(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
 }
 
-/** The path at which two values first differ; undefined where they do not. */
+/** The path at which two values first differ; undefined if they do not. */
 function difference(actual: unknown, expected: unknown, path: string): string | undefined {
   if (Object.is(actual, expected)) return undefined;
   if (actual instanceof Uint8Array && expected instanceof Uint8Array) {

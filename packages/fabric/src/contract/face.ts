@@ -30,13 +30,13 @@ export interface FaceFixture extends AsyncDisposable {
   readonly face: Face;
   /** A resource of this name; another `variant` is the same resource with another content. Names are DNS labels. */
   sample(name: string, variant: number): SampleResource;
-  /** One body that holds several resources, in order. Absent where the default format holds one only. */
+  /** One body that holds several resources, in order. Absent if the default format holds one only. */
   readonly bundle?: (samples: readonly SampleResource[]) => Uint8Array;
   /** Matches every sample. */
   readonly selector: ResourceSelector;
   /** Bytes that the default format cannot read. */
   readonly malformed: Uint8Array;
-  /** Compacts the catalog at its newest revision. Absent where the fixture cannot. */
+  /** Compacts the catalog at its newest revision. Absent if the fixture cannot. */
   readonly compact?: () => Promise<void>;
 }
 

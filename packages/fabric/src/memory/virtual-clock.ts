@@ -128,7 +128,7 @@ class Time {
     return this.#queue.size;
   }
 
-  /** Runs the next callback due by `limitMs`; false where there is none. */
+  /** Runs the next callback due by `limitMs`; false if there is none. */
   step(limitMs: number): boolean {
     for (;;) {
       const next = this.#queue.peek();

@@ -26,7 +26,7 @@ export async function freeBytesAt(directory: string): Promise<number> {
   });
 }
 
-/** `askBlockBytes` is for versions of Node without `frsize`; it resolves with undefined where the block size is unknown. */
+/** `askBlockBytes` is for versions of Node without `frsize`; it resolves with undefined if the block size is unknown. */
 export async function freeBytesOf(
   { bavail, bsize, frsize }: FreeBlocks,
   askBlockBytes: () => Promise<number | undefined>,

@@ -29,7 +29,7 @@ export interface DirectoryLock extends AsyncDisposable {
 /** The content of the lock file. */
 interface Holder extends ProcessIdentity {
   readonly nonce: string;
-  /** True where the holder listens on a socket, for processes that cannot see it in `/proc`. */
+  /** True if the holder listens on a socket, for processes that cannot see it in `/proc`. */
   readonly listens: boolean;
 }
 
@@ -107,7 +107,7 @@ class HeldLock implements DirectoryLock {
   }
 }
 
-/** True where this process has the lock; false where something changed meanwhile and another attempt is worthwhile. */
+/** True if this process has the lock; false if something changed meanwhile and another attempt is worthwhile. */
 async function tryTake(place: string, record: string, own: Holder): Promise<boolean> {
   const lock = join(place, lockName);
   if (await linkNew(record, lock)) return true;
@@ -167,7 +167,7 @@ function answers(path: string): Promise<boolean> {
   });
 }
 
-/** Undefined where the file system has no sockets, or the path is too long for one. */
+/** Undefined if the file system has no sockets, or the path is too long for one. */
 function listen(path: string): Promise<Server | undefined> {
   if (Buffer.byteLength(path) > maxSocketPathBytes) return Promise.resolve(undefined);
   return new Promise((done) => {
@@ -197,7 +197,7 @@ async function writeRecord(path: string, holder: Holder): Promise<void> {
   }
 }
 
-/** Creates `path` with the content `record`; false where it existed. */
+/** Creates `path` with the content `record`; false if it existed. */
 async function linkNew(record: string, path: string): Promise<boolean> {
   try {
     await link(record, path);
@@ -208,7 +208,7 @@ async function linkNew(record: string, path: string): Promise<boolean> {
   }
 }
 
-/** Undefined where there is no such file. An empty one, as after a power cut, counts as a dead holder. */
+/** Undefined if there is no such file. An empty one, as after a power cut, counts as a dead holder. */
 async function readHolder(path: string): Promise<Holder | undefined> {
   try {
     const text = await readFile(path, "utf8");

@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 const ownersOnly = 0o700;
 
 /**
- * Creates a directory and its missing parents with access for the owner only. Resolves with the topmost one created, or undefined where the directory
+ * Creates a directory and its missing parents with access for the owner only. Resolves with the topmost one created, or undefined if the directory
  * existed. Rejects with the system's error.
  *
  * Node's recursive `mkdir` never returns where the system reports `ENOENT` although the parent exists, as procfs does.

@@ -3,7 +3,7 @@ import { readFile, readlink } from "node:fs/promises";
 /** Identifies a process even if its pid is later reused. */
 export interface ProcessIdentity {
   readonly pid: number;
-  /** Clock ticks from boot to the start of the process; undefined where unknown. */
+  /** Clock ticks from boot to the start of the process; undefined if unknown. */
   readonly startTicks?: string;
   /** Random for each boot of the machine. */
   readonly bootId?: string;

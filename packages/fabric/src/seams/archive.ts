@@ -4,7 +4,7 @@ export interface ArchiveSink {
   readonly place: string;
   /**
    * Stores bytes under a name; resolves once they would survive a power loss. Storing the same bytes again is no error. Rejects with
-   * `CHAIN_ARCHIVE_EXISTS` where the name has other bytes, or with the storage's error. Incomplete files must not be visible.
+   * `CHAIN_ARCHIVE_EXISTS` if the name has other bytes, or with the storage's error. Incomplete files must not be visible.
    */
   put(name: string, bytes: Uint8Array, options: { readonly signal: AbortSignal }): Promise<void>;
   /** Reads the bytes under a name from storage. Rejects with the storage's error. */
@@ -19,7 +19,7 @@ export interface ArchivedSegment {
   /** The name that the sink keeps it under. */
   readonly name: string;
   readonly bytes: number;
-  /** True where the cluster has dropped these blocks; false for a dry run. */
+  /** True if the cluster has dropped these blocks; false for a dry run. */
   readonly dropped: boolean;
 }
 
@@ -37,7 +37,7 @@ export interface ArchiveOrder {
 /** Chain operations available to duties. */
 export interface DutyChain {
   /**
-   * Archives the next segment: writes it to the sink, reads it back, verifies it, and has the cluster drop its blocks. Resolves with undefined where
+   * Archives the next segment: writes it to the sink, reads it back, verifies it, and has the cluster drop its blocks. Resolves with undefined if
    * there are too few blocks. Rejects with the sink's error, `CHAIN_ARCHIVE_BROKEN`, `CHAIN_DROP_REFUSED` or `DUTY_LOST`; nothing was dropped then.
    */
   archive(order: ArchiveOrder, options: { readonly signal: AbortSignal }): Promise<ArchivedSegment | undefined>;

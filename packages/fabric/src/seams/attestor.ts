@@ -143,7 +143,7 @@ export interface OperatorVerdict {
   /** The operator keys at the head, in order. */
   readonly inForce: readonly NodeId[];
   /**
-   * The highest sealed head that an operator has confirmed, by a cosignature or by approving the command before it; genesis where there is none.
+   * The highest sealed head that an operator has confirmed, by a cosignature or by approving the command before it; genesis if there is none.
    * Sealed blocks above it await an operator.
    */
   readonly signed: ChainHead;
@@ -157,7 +157,7 @@ export interface ExportVerdict {
   /** Heights of the first and the last block. */
   readonly from: number;
   readonly to: number;
-  /** True where the exporter is in the formation after the last block. */
+  /** True if the exporter is in the formation after the last block. */
   readonly isMember: boolean;
 }
 
@@ -166,7 +166,7 @@ export type ChainVerdict =
       readonly ok: true;
       readonly clusterId: ClusterId;
       readonly head: ChainHead;
-      /** The highest sealed head; undefined where no block is sealed. */
+      /** The highest sealed head; undefined if no block is sealed. */
       readonly sealed?: ChainHead;
       readonly generation: Generation;
       /** The height of the checkpoint that the verification started from, if not from genesis. */
@@ -176,9 +176,9 @@ export type ChainVerdict =
        * without an operator.
        */
       readonly recoveries: readonly ChainRecovery[];
-      /** Present where the chain was founded with operator keys. */
+      /** Present if the chain was founded with operator keys. */
       readonly operators?: OperatorVerdict;
-      /** Present where the chain came as a signed export. */
+      /** Present if the chain came as a signed export. */
       readonly export?: ExportVerdict;
     }
   | { readonly ok: false; readonly fault: ChainFault };
@@ -209,11 +209,11 @@ export interface ChainHop {
 
 /** Follows one cluster's chain from genesis, accepting only sealed blocks. */
 export interface ChainFollower {
-  /** The last block taken; genesis where there is none. */
+  /** The last block taken; genesis if there is none. */
   head(): ChainHead;
   /** The height that hops have reached on the way to a checkpoint; that of the head if there are none. */
   reached(): number;
-  /** The formation at the sealed head; that of genesis where nothing is sealed. */
+  /** The formation at the sealed head; that of genesis if nothing is sealed. */
   sealedFormation(): Formation;
   /**
    * Accepts blocks and seals that continue the chain and end with a seal over the last block, all or nothing. Hops and a checkpoint may replace
@@ -246,7 +246,7 @@ export interface JoinToken {
   readonly tokenId: string;
   /** The ed25519 seed, 32 bytes. */
   readonly seed: Uint8Array;
-  /** Hashes of the recovery blocks to trust, in order; absent where the cluster never lost its majority. */
+  /** Hashes of the recovery blocks to trust, in order; absent if the cluster never lost its majority. */
   readonly recoveries?: readonly Hash[];
 }
 

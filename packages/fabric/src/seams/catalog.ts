@@ -73,7 +73,7 @@ export interface RangeRequest {
   /** Ends the result early, with `more`, where the next entry would exceed this number of bytes. The first entry is always returned. */
   readonly maxBytes?: number;
   readonly keysOnly?: boolean;
-  /** False where `count` is not needed: it may then be the number of returned entries, which is faster for a page of a long range. */
+  /** False if `count` is not needed: it may then be the number of returned entries, which is faster for a page of a long range. */
   readonly count?: boolean;
 }
 
@@ -88,7 +88,7 @@ export interface RangeResult {
   readonly ageMs: number;
   /**
    * The revision of the last change within the range, deletions included. May be later than that change, after a restart for example, and is never
-   * earlier. Absent where the catalog does not keep track.
+   * earlier. Absent if the catalog does not keep track.
    */
   readonly changedRevision?: Revision;
 }

@@ -30,7 +30,7 @@ export type AppliedEntry<Command> =
 export interface MachinePosition {
   readonly index: LogIndex;
   readonly term: Term;
-  /** The last configuration applied; undefined where there was none. */
+  /** The last configuration applied; undefined if there was none. */
   readonly configuration?: Configuration;
 }
 
@@ -53,7 +53,7 @@ export interface MachineSnapshot {
  * after a crash either all of its entries are applied or none. A throw stops the replica.
  */
 export interface StateMachine<Command, Result> {
-  /** True where the state survives a restart; the log can then be compacted without a snapshot file. */
+  /** True if the state survives a restart; the log can then be compacted without a snapshot file. */
   readonly durable: boolean;
   /** True for an {@link AnnexStateMachine}; false by default. */
   readonly keepsAnnex?: boolean;

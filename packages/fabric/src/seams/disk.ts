@@ -5,15 +5,15 @@
  * `syncDirectory` (names). Failures reject with `DISK_FULL`, `DISK_READ_ONLY`, `DISK_IO` or `DISK_NOT_FOUND`.
  */
 export interface Disk {
-  /** Opens for reading and writing. Rejects with `DISK_NOT_FOUND` where the file is missing and `create` is not set. */
+  /** Opens for reading and writing. Rejects with `DISK_NOT_FOUND` if the file is missing and `create` is not set. */
   open(path: string, options?: { readonly create?: boolean }): Promise<DiskFile>;
-  /** Size in bytes, or undefined where there is no such file. */
+  /** Size in bytes, or undefined if there is no such file. */
   size(path: string): Promise<number | undefined>;
   /** Replaces `to` atomically; durable after `syncDirectory`. */
   rename(from: string, to: string): Promise<void>;
   /** Removes a file; a missing one is no error. */
   remove(path: string): Promise<void>;
-  /** Names of the files directly in a directory, sorted; empty where the directory is missing. */
+  /** Names of the files directly in a directory, sorted; empty if the directory is missing. */
   list(directory: string): Promise<readonly string[]>;
   /** Creates a directory and its parents. */
   makeDirectory(path: string): Promise<void>;

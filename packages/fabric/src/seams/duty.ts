@@ -12,7 +12,7 @@ export type DutyKind = "everywhere-on-masters" | "singleton";
  * The catalog as a duty may use it.
  *
  * For a singleton, `txn` and `compact` carry the fence of its lease. Once another node may hold the duty, they reject with `CATALOG_FENCED`, or with
- * `DUTY_LOST` where this node knows already; nothing was written then.
+ * `DUTY_LOST` if this node knows already; nothing was written then.
  */
 export type DutyCatalog = Pick<
   Catalog,
@@ -23,10 +23,10 @@ export type DutyCatalog = Pick<
 export interface DutyContext {
   readonly duty: string;
   readonly node: NodeId;
-  /** The token of the lease that this run holds; absent where the duty is no singleton. */
+  /** The token of the lease that this run holds; absent if the duty is no singleton. */
   readonly token?: FencingToken;
   readonly catalog: DutyCatalog;
-  /** The chain of formation changes; absent where there is none. */
+  /** The chain of formation changes; absent if there is none. */
   readonly chain?: DutyChain;
   readonly clock: Clock;
   readonly logger: Logger;

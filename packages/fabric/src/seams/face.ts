@@ -12,7 +12,7 @@ export interface FaceManifest {
   readonly face: FabricFace;
   /** Formats that `apply` takes and `get` gives, the first being the default. */
   readonly formats: readonly ResourceFormat[];
-  /** True where the face has a network endpoint of its own. */
+  /** True if the face has a network endpoint of its own. */
   readonly listens: boolean;
 }
 
@@ -70,7 +70,7 @@ export interface LeaseResourcePage {
  * by id and by key. Pages do not share a snapshot, so changes between two pages may not be reflected.
  */
 export interface FaceLeases extends Pick<Leases, "grant" | "keepAlive" | "revoke" | "timeToLive"> {
-  /** False where the face has no leases: every call, and every write with a lease or a fence, then rejects with `CATALOG_LEASES_UNSUPPORTED`. */
+  /** False if the face has no leases: every call, and every write with a lease or a fence, then rejects with `CATALOG_LEASES_UNSUPPORTED`. */
   readonly supported: boolean;
   list(options?: LeaseOptions & { readonly after?: LeaseId; readonly limit?: number }): Promise<LeasePage>;
   /** The resources attached to a lease. Other catalog keys are left out. */

@@ -51,7 +51,7 @@ export interface LeaseStatus extends Lease {
 export interface LeaseRequest {
   /** From 1,000 milliseconds to 30 days. */
   readonly ttlMs: number;
-  /** The duty that the lease is for. Rejects with `CATALOG_DUTY_HELD` where another lease holds it. */
+  /** The duty that the lease is for. Rejects with `CATALOG_DUTY_HELD` if another lease holds it. */
   readonly duty?: string;
   /** At most 128 characters; empty by default. */
   readonly holder?: string;
@@ -72,7 +72,7 @@ export interface LeaseOptions {
  * keys per lease.
  */
 export interface Leases {
-  /** False where this catalog has no leases: every other call then rejects with `CATALOG_LEASES_UNSUPPORTED`. */
+  /** False if this catalog has no leases: every other call then rejects with `CATALOG_LEASES_UNSUPPORTED`. */
   readonly supported: boolean;
   grant(request: LeaseRequest, options?: LeaseOptions): Promise<Lease>;
   /** Renews the lease; resolves with its new duration in milliseconds. Count it from *before* the call. Adds no entry to the log. */
@@ -92,7 +92,7 @@ export interface Leases {
 
 /** Tells the lease manager whether this node leads, and which node does otherwise. */
 export interface Leadership {
-  /** The term in which this node leads, as far as it knows; undefined where it does not. */
+  /** The term in which this node leads, as far as it knows; undefined if it does not. */
   term(): Term | undefined;
   onChange(listener: () => void): () => void;
   /**

@@ -48,7 +48,7 @@ export interface StoreReplacement {
 
 /** Storage for the replicated state: one ordered store, one writer, atomic transactions. */
 export interface MachineStore extends StoreReader, AsyncDisposable {
-  /** True where flushed transactions survive the process. */
+  /** True if flushed transactions survive the process. */
   readonly durable: boolean;
   /** Runs `body` as one atomic transaction; a throw leaves nothing behind and is passed on. Never nested. */
   transact<T>(body: (transaction: StoreTransaction) => T): T;

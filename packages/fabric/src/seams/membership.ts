@@ -16,7 +16,7 @@ export type DeathEvidence = "closed" | "silent";
 export interface Member {
   readonly id: NodeId;
   readonly status: MemberStatus;
-  /** Present where `status` is `dead`. */
+  /** Present if `status` is `dead`. */
   readonly evidence?: DeathEvidence;
   readonly generation: number;
   readonly incarnation: number;

@@ -23,12 +23,12 @@ export interface TopologyStrategy {
   /** The shape after `lost` are gone; `survivors` are the eligible ones. Never gives a lost node a role. */
   reactToLoss(current: Assignment, lost: ReadonlySet<NodeId>, survivors: readonly Candidate[]): Assignment;
   /**
-   * False where this node must not take a seat beside `voters`, of `seats` in all; absent: any node may. Asked for new voters only; `voters` includes
+   * False if this node must not take a seat beside `voters`, of `seats` in all; absent: any node may. Asked for new voters only; `voters` includes
    * dead ones that still have their seats. A seat that no node may take stays with its holder, and the cluster forms only once every seat can be
    * taken.
    */
   mayVote?(candidate: Candidate, voters: readonly Candidate[], seats: number): boolean;
-  /** Empty where the assignment is correct. */
+  /** Empty if the assignment is correct. */
   validate(assignment: Assignment): readonly TopologyViolation[];
 }
 

@@ -18,7 +18,7 @@ export interface PeerContext {
   readonly protocol: Protocol;
   /**
    * Random for each start of the peer's transport, equal on all of its connections. A change means that the peer restarted, or that a second process
-   * uses its key. Absent where a transport does not know it.
+   * uses its key. Absent if a transport does not know it.
    */
   readonly session?: string;
   /** Aborts when the connection ends or the transport shuts down. */
@@ -27,7 +27,7 @@ export interface PeerContext {
 
 /** How a consumer takes the messages of a stream. */
 export interface ReceiveOptions {
-  /** True where a message's memory may be reused once the next one is requested. False by default. */
+  /** True if a message's memory may be reused once the next one is requested. False by default. */
   readonly reuse?: boolean;
 }
 
@@ -89,7 +89,7 @@ export interface PeerStatistics {
  * Messages between nodes that have proven their keys to each other.
  *
  * Every queue is bounded in bytes; when it is full, calls reject with `TRANSPORT_BACKPRESSURE`. Other rejections: `TRANSPORT_NO_ADDRESS` for peers
- * without a known address, `TRANSPORT_UNREACHABLE`, `TRANSPORT_WRONG_PEER` where another key answers, `TRANSPORT_NOT_ADMITTED`. If the answer to a
+ * without a known address, `TRANSPORT_UNREACHABLE`, `TRANSPORT_WRONG_PEER` if another key answers, `TRANSPORT_NOT_ADMITTED`. If the answer to a
  * request is lost, it rejects with `TRANSPORT_CLOSED`, or `TRANSPORT_TIMEOUT` at its deadline; the other side may have acted.
  */
 export interface Transport extends AsyncDisposable {
@@ -105,7 +105,7 @@ export interface Transport extends AsyncDisposable {
     payload: Uint8Array,
     options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
   ): Promise<Uint8Array>;
-  /** Sends without an answer, best effort. False where it was dropped at once; true guarantees nothing. Never throws. */
+  /** Sends without an answer, best effort. False if it was dropped at once; true guarantees nothing. Never throws. */
   send(peer: NodeId, protocol: Protocol, payload: Uint8Array): boolean;
   open(peer: NodeId, protocol: Protocol, options?: { readonly signal?: AbortSignal }): Promise<Duplex>;
   /** Offers a protocol; the returned function withdraws it. A second offer of one name throws `TRANSPORT_DUPLICATE_PROTOCOL`. */

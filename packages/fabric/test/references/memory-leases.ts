@@ -111,7 +111,7 @@ export class MemoryLeases implements Leases {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Throws where a put names a lease that is not there, or a fence does not hold. */
+  /** Throws if a put names a lease that is not there, or a fence does not hold. */
   check(leases: readonly LeaseId[], fence: Fence | undefined): void {
     if (this.#defect !== "takes leases that there are none of") for (const id of leases) this.#require(id);
     if (fence === undefined || this.#defect === "takes writes of former holders") return;

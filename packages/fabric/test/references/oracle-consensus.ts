@@ -94,7 +94,7 @@ export class Oracle {
     return one === other || (!this.isolated.has(one) && !this.isolated.has(other));
   }
 
-  /** True where most voters of `configuration` run and can be reached from `from`. */
+  /** True if most voters of `configuration` run and can be reached from `from`. */
   hasMajority(from: NodeId, configuration: Configuration = this.configuration): boolean {
     if (this.defect === "needs no majority") return true;
     const voters = [

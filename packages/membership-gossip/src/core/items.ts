@@ -250,7 +250,7 @@ export function entryBytes(key: string, value: string): number {
   return 1 + textBytes(utf8Length(key)) + textBytes(utf8Length(value));
 }
 
-/** True where a view would show no difference. */
+/** True if a view would show no difference. */
 export function hasSameContent(left: GossipRecord, right: GossipRecord): boolean {
   if (left.generation !== right.generation || left.incarnation !== right.incarnation || left.status !== right.status)
     return false;

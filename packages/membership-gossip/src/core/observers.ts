@@ -69,7 +69,7 @@ export class ObserverPlan {
     }
   }
 
-  /** True where `observer` is to watch over `subject`. */
+  /** True if `observer` is to watch over `subject`. */
   observes(observer: NodeId, subject: NodeId): boolean {
     const watcher = this.#find(observer);
     const watched = this.#find(subject);

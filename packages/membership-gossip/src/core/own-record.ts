@@ -94,7 +94,7 @@ export class OwnRecord {
     };
   }
 
-  /** True where the record should be signed again: half its life is over, or the wall clock has jumped. */
+  /** True if the record should be signed again: half its life is over, or the wall clock has jumped. */
   stale(wallMs: number): boolean {
     const leftMs = this.#notAfterMs - wallMs;
     return leftMs < limits.recordLifeMs / 2 || leftMs > limits.recordLifeMs * 1.5;

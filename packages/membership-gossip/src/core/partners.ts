@@ -6,7 +6,7 @@ import type { Subject } from "./subject.ts";
 
 const occasionally = 0.2;
 
-/** True where it is neither dead nor gone. */
+/** True if it is neither dead nor gone. */
 export function isLive(subject: Subject): boolean {
   return subject.status === "alive" || subject.status === "suspect";
 }

@@ -22,7 +22,7 @@ export class ItemBasket {
     this.#bytesLeft = budgetBytes;
   }
 
-  /** False where the item does not fit any more. */
+  /** False if the item does not fit any more. */
   add(item: SignedItem): boolean {
     const bytes = itemBytes(item);
     if (bytes > this.#bytesLeft || this.items.length >= limits.itemsPerFrameMax) return false;

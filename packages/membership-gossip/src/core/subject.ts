@@ -96,7 +96,7 @@ export class Subject {
     return undefined;
   }
 
-  /** True where the page is the one that the head names. */
+  /** True if the page is the one that the head names. */
   #isCurrent(held: HeldPage | undefined): held is HeldPage {
     return held !== undefined && this.record.pages[held.page.number - 1] === held.page.version;
   }

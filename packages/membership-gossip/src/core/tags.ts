@@ -32,7 +32,7 @@ export function toggleTag(tags: Uint8Array, offset: number, high: number, low: n
   }
 }
 
-/** True where two tags, each at its offset, are the same. */
+/** True if two tags, each at its offset, are the same. */
 export function equalTags(left: Uint8Array, right: Uint8Array, offset: number): boolean {
   for (let index = offset; index < offset + tagBytes; index++) if (left[index] !== right[index]) return false;
   return true;

@@ -15,7 +15,7 @@ export interface Tombstone {
   readonly verdicts: readonly SignedItem[];
 }
 
-/** True where (generation, incarnation) lies at or below the grave. */
+/** True if (generation, incarnation) lies at or below the grave. */
 export function covers(
   grave: Pick<Tombstone, "generation" | "incarnation"> | undefined,
   generation: number,
@@ -49,7 +49,7 @@ export class Tombstones {
     if (this.#graves.size > limits.gravesMax && oldest.done !== true) this.remove(oldest.value);
   }
 
-  /** True where (generation, incarnation) lies at or below the grave. */
+  /** True if (generation, incarnation) lies at or below the grave. */
   covers(id: NodeId, generation: number, incarnation: number): boolean {
     return covers(this.#graves.get(id), generation, incarnation);
   }

@@ -123,7 +123,7 @@ export class LeaderLoop {
     return log.state.sealing.pending === undefined && hasFollowed(log.configuration, log.state.formation);
   }
 
-  /** Carries out the next action; true where another may follow. */
+  /** Carries out the next action; true if another may follow. */
   #round(leader: SimulatedMachine, nowMs: number): boolean {
     const { log } = this.#parts;
     if (!leader.acts(nowMs) || !log.canCommit(leader, nowMs)) return false;

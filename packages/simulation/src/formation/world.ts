@@ -183,7 +183,7 @@ export class FormationWorld {
     this.#strike = entries === 0 ? undefined : { happens, entries };
   }
 
-  /** An operator's order, refused where the table, the quorum or the moment does not allow it. */
+  /** An operator's order, refused if the table, the quorum or the moment does not allow it. */
   order(transitions: readonly Transition[]): boolean {
     const { leader } = this;
     if (leader === undefined || !this.log.canCommit(leader, this.nowMs)) return false;

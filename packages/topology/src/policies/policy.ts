@@ -11,7 +11,7 @@ export interface PolicyDraft {
   readonly mayMoveReplicas: boolean;
   record(id: NodeId): NodeRecord | undefined;
   /**
-   * Adds a decision; true where it was accepted. It is rejected without effect where
+   * Adds a decision; true if it was accepted. It is rejected without effect where
    *
    * - its result exists already;
    * - it moves a replica and `mayMoveReplicas` is false;
@@ -27,7 +27,7 @@ export interface PolicyDraft {
 
 /** A decision as a policy makes it. When it is committed, its inputs name the policy. */
 export interface PolicyDecision extends ShiftDecision {
-  /** True where no loss, operator or first shape forces the decision. Such changes are damped. */
+  /** True if no loss, operator or first shape forces the decision. Such changes are damped. */
   readonly voluntary?: boolean;
 }
 

@@ -12,7 +12,7 @@ import type { PolicyContext } from "../policies/policy.ts";
 import { ranked } from "./ranking.ts";
 import { candidateOf, candidatesOf, isSettled, unlimited } from "./situation.ts";
 
-/** True where the cluster has formed: any node is a master, or others than the founder vote. */
+/** True if the cluster has formed: any node is a master, or others than the founder vote. */
 export function isFormed(formation: Formation): boolean {
   const isMaster = [...formation.nodes.values()].some((record) => record.role === "master");
   return isMaster || replicasOf(formation, "voter").length > 1;

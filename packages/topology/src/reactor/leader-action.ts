@@ -9,7 +9,7 @@ export interface LeaderSituation {
   readonly awaitsSeal: boolean;
   /** Whether this node follows the committed declaration, does not yet, or cannot. */
   readonly declaration: "followed" | "pending" | "refused";
-  /** The value that members which follow the committed declaration gossip under {@link memberKeys.declared}; absent where none was committed. */
+  /** The value that members which follow the committed declaration gossip under {@link memberKeys.declared}; absent if none was committed. */
   readonly declaredMark?: string;
   /** The decision that ends a pending switch of the declaration, once it is due. */
   readonly switchEnd?: ShiftDecision;
@@ -47,7 +47,7 @@ export function nextLeaderAction(situation: LeaderSituation, reactor: TopologyRe
 }
 
 /**
- * The most advanced voter that can replace a leader which is leaving, quarantined, or unable to follow the declaration. Undefined where the leader
+ * The most advanced voter that can replace a leader which is leaving, quarantined, or unable to follow the declaration. Undefined if the leader
  * stays or no voter can replace it.
  */
 function successorOf({ observation, declaration, declaredMark }: LeaderSituation): NodeId | undefined {

@@ -37,7 +37,7 @@ export function compareVersions(a: string, b: string): number {
 }
 
 /**
- * The upgrade that is in progress among the nodes that could vote; undefined where all have the same version, or the strategy ignores versions. Newer
+ * The upgrade that is in progress among the nodes that could vote; undefined if all have the same version, or the strategy ignores versions. Newer
  * nodes count once they are settled.
  */
 export function migrationOf(context: PolicyContext, candidates: readonly Candidate[]): Migration | undefined {

@@ -14,7 +14,7 @@ export interface Move {
   make(): void;
 }
 
-/** The next voluntary move of a seat; undefined where none is needed, or a repair is in progress. Upgrades come before zones. */
+/** The next voluntary move of a seat; undefined if none is needed, or a repair is in progress. Upgrades come before zones. */
 export function nextMove(context: PolicyContext, plan: SeatPlan): Move | undefined {
   const { draft } = context;
   if (lostVoters(context).length > 0) return undefined;

@@ -20,7 +20,7 @@ export function leastDomains({ placement }: Pick<FabricStrategy, "placement">, v
 }
 
 /**
- * Why these nodes cannot hold the seats of the first shape; undefined where they are in enough zones or racks. If all are in one, the cluster is
+ * Why these nodes cannot hold the seats of the first shape; undefined if they are in enough zones or racks. If all are in one, the cluster is
  * assumed not to use any.
  */
 export function placementFault(

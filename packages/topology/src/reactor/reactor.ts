@@ -11,8 +11,8 @@ import type { Observation } from "./situation.ts";
 /** Compares the formation with its desired shape and returns what to commit next. */
 export interface TopologyReactor {
   /**
-   * The decisions to commit now, in order; each one builds on those before it. Pure and idempotent. Throws `TOPOLOGY_BROKEN` where the topology gives
-   * an invalid answer, and `TOPOLOGY_POLICY_BROKEN` where a policy does.
+   * The decisions to commit now, in order; each one builds on those before it. Pure and idempotent. Throws `TOPOLOGY_BROKEN` if the topology gives
+   * an invalid answer, and `TOPOLOGY_POLICY_BROKEN` if a policy does.
    *
    * Where the cluster has operator keys, decisions that need an approval come last, and none builds on another of them.
    *

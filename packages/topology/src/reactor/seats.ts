@@ -22,7 +22,7 @@ export interface SeatPlan extends DesiredShape {
   readonly topology: TopologyStrategy;
   /** Candidates that may not get a seat: see {@link isBarred}. */
   readonly barred: ReadonlySet<NodeId>;
-  /** The strategy with the least number of zones or racks for the voters; absent where a seat must be filled regardless. */
+  /** The strategy with the least number of zones or racks for the voters; absent if a seat must be filled regardless. */
   readonly spread?: Pick<FabricStrategy, "placement">;
 }
 
@@ -58,7 +58,7 @@ export function chooseVoters({
   return chosen;
 }
 
-/** True where the seats that remain after this candidate are enough for the missing zones or racks. */
+/** True if the seats that remain after this candidate are enough for the missing zones or racks. */
 function leavesRoom(
   strategy: Pick<FabricStrategy, "placement">,
   candidate: Candidate,
@@ -84,7 +84,7 @@ export function mayVoteBeside(
   return topology.mayVote?.(candidate, voters, seats) ?? true;
 }
 
-/** True where the topology lets each of these vote beside the others. */
+/** True if the topology lets each of these vote beside the others. */
 export function mayRemain(topology: TopologyStrategy, left: readonly Candidate[]): boolean {
   return left.every((voter) =>
     mayVoteBeside(
@@ -125,7 +125,7 @@ export function lostVoters({ draft, observation, limits }: PolicyContext): reado
     .toSorted();
 }
 
-/** True where another node has caught up and could take a seat at once. */
+/** True if another node has caught up and could take a seat at once. */
 export function canGiveUpSeat(id: NodeId, candidates: readonly Candidate[]): boolean {
   return unlimited(candidates).some(
     (candidate) => candidate.id !== id && candidate.replica === "learner" && candidate.caughtUp,
@@ -142,7 +142,7 @@ export function seatTransition(context: PolicyContext, { id }: Candidate, role: 
 
 /**
  * Moves a seat between two live nodes: the new voter gets the vote and, if it has none, the role; the old one steps back and continues to replicate.
- * Undefined where the topology does not allow it.
+ * Undefined if the topology does not allow it.
  */
 export function exchange(
   context: PolicyContext,

@@ -43,7 +43,7 @@ export const memberKeys = {
   restarting: "restarting",
 } as const;
 
-/** True where the node has a role or stands by, and is not on its way out. */
+/** True if the node has a role or stands by, and is not on its way out. */
 export function isServing(record: NodeRecord): boolean {
   return (record.state === "active" || record.state === "standby") && !record.flags.includes("quarantined");
 }
@@ -64,7 +64,7 @@ export function isReachable(id: NodeId, { view, leader }: Observation, limits: R
   return member.status === "alive" || member.status === "suspect";
 }
 
-/** True where the node is alive in gossip; required for a new role. */
+/** True if the node is alive in gossip; required for a new role. */
 export function isAlive(id: NodeId, { view, leader }: Observation): boolean {
   return id === leader || view.members.get(id)?.status === "alive";
 }
@@ -77,7 +77,7 @@ export function isCaughtUp(id: NodeId, observation: Observation, limits: Reactor
   return match !== undefined && match + limits.trailingEntries >= replication.commitIndex;
 }
 
-/** True where a member's gossip is from the run that the formation knows, or a later one. */
+/** True if a member's gossip is from the run that the formation knows, or a later one. */
 export function concerns(member: Member, record: NodeRecord): boolean {
   return (
     member.generation > record.generation ||
@@ -85,7 +85,7 @@ export function concerns(member: Member, record: NodeRecord): boolean {
   );
 }
 
-/** The store id that a member gossips; undefined where it is missing or invalid. */
+/** The store id that a member gossips; undefined if it is missing or invalid. */
 export function storeOf(member: Member): StoreId | undefined {
   const value = member.keys.get(memberKeys.storeId);
   if (value === undefined) return undefined;
@@ -139,7 +139,7 @@ export function candidatesOf(
   return candidates.toSorted((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-/** The rack that a node gossips; undefined where it has none or was never heard. */
+/** The rack that a node gossips; undefined if it has none or was never heard. */
 export function rackOf(id: NodeId, { view }: Pick<Observation, "view">): string | undefined {
   return view.members.get(id)?.keys.get(memberKeys.rack);
 }
@@ -168,7 +168,7 @@ export function unlimited(candidates: readonly Candidate[]): readonly Candidate[
   return candidates.filter(({ limitedTo }) => limitedTo === undefined);
 }
 
-/** True where the log's configuration matches the formation and no change is in progress. */
+/** True if the log's configuration matches the formation and no change is in progress. */
 export function configurationFollows({ formation, replication }: Observation): boolean {
   if (replication.joint) return false;
   for (const [id, record] of formation.nodes) {

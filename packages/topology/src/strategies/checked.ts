@@ -17,7 +17,7 @@ export class BrokenTopologyError extends FabricError {
 const roles: ReadonlySet<unknown> = new Set<Role>(["master", "worker", "observer", "arbiter"]);
 
 /**
- * Wraps a topology, which may be a third party's, and checks its answers. Throws `TOPOLOGY_BROKEN` where a role is unknown or goes to a node that is
+ * Wraps a topology, which may be a third party's, and checks its answers. Throws `TOPOLOGY_BROKEN` if a role is unknown or goes to a node that is
  * not eligible.
  */
 export function checkedTopology(topology: TopologyStrategy): TopologyStrategy {

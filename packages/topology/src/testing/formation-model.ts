@@ -52,7 +52,7 @@ interface Machine {
   store: number;
   /** When its status began, on the leader's clock. */
   sinceMs: number;
-  /** When it fell behind; undefined where it keeps up. */
+  /** When it fell behind; undefined if it keeps up. */
   behindSinceMs: number | undefined;
   readonly keys: Map<string, string>;
 }
@@ -261,7 +261,7 @@ export class FormationModel {
     }
   }
 
-  /** Carries out one action of the leader; false where there is no quorum. Throws `TOPOLOGY_BROKEN`. */
+  /** Carries out one action of the leader; false if there is no quorum. Throws `TOPOLOGY_BROKEN`. */
   tick(): boolean {
     this.#nowMs += this.#strategy.reconciliationCadenceMs;
     if (!this.hasQuorum()) return false;

@@ -13,7 +13,7 @@ export function nodeAt({ ids }: MembershipFixture, index: number): NodeId {
   return id;
 }
 
-/** How one node sees another; undefined where it does not know it. */
+/** How one node sees another; undefined if it does not know it. */
 export function seenBy(fixture: MembershipFixture, observer: NodeId, subject: NodeId): Member | undefined {
   return fixture.member(observer).view().members.get(subject);
 }
