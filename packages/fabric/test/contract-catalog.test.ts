@@ -56,7 +56,10 @@ const defects: Readonly<Record<CatalogDefect, readonly string[]>> = {
   "grants one token twice": ["a duty is held by one lease", "the holder's write is accepted"],
   "takes writes of former holders": ["the holder's write is accepted", "a fence names its duty"],
   "takes leases that there are none of": ["an unknown lease is CATALOG_LEASE_NOT_FOUND"],
-  "forgets who holds what": ["a duty is held by one lease", "listeners are notified when a duty is acquired and released"],
+  "forgets who holds what": [
+    "a duty is held by one lease",
+    "listeners are notified when a duty is acquired and released",
+  ],
   "tells nobody of duties": ["listeners are notified when a duty is acquired and released"],
   "takes leases of any duration": ["a duration beyond the bounds"],
 };

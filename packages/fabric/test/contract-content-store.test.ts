@@ -35,7 +35,10 @@ const defects: Readonly<Record<ContentDefect, readonly string[]>> = {
   "collects what is being read": ["a blob that is being read is in use"],
   "keeps what was aborted": ["a blob whose source fails"],
   "ends an aborted read in order": ["a read whose signal aborts"],
-  "calls a missing blob corrupt": ["a blob that no store holds is CONTENT_NOT_FOUND", "a blob that its only holder has dropped"],
+  "calls a missing blob corrupt": [
+    "a blob that no store holds is CONTENT_NOT_FOUND",
+    "a blob that its only holder has dropped",
+  ],
   "serves after its end": ["a store that has gone no longer counts as a holder"],
   "says that it has everything": ["a blob that no store holds is CONTENT_NOT_FOUND", "a blob that another store holds"],
 };

@@ -36,7 +36,10 @@ describe("a face without leases in memory", () => {
 });
 
 const defects: Readonly<Record<FaceDefect, readonly string[]>> = {
-  "serves before its start": ["before start every verb is FACE_NOT_RUNNING", "a face can be started and shut down repeatedly"],
+  "serves before its start": [
+    "before start every verb is FACE_NOT_RUNNING",
+    "a face can be started and shut down repeatedly",
+  ],
   "says created always": ["applying creates, applying another content updates"],
   "writes what is unchanged": ["a no-op apply causes no event"],
   "adds a byte to bodies": ["a native body comes back byte for byte"],

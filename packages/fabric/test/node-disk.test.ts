@@ -125,14 +125,11 @@ describe("a disk of this host", () => {
     expect(await codeOf(nodeDisk(join(root, "missing")).freeBytes())).toBe("DISK_NOT_FOUND");
   });
 
-  test.runIf(existsSync("/dev/full"))(
-    "reports a retryable DISK_FULL when the system is out of space",
-    async () => {
-      const file = await nodeDisk("/dev").open("full");
-      await expect(file.write(0, [bytes(1)])).rejects.toMatchObject({ code: "DISK_FULL", retryable: true });
-      await file.close();
-    },
-  );
+  test.runIf(existsSync("/dev/full"))("reports a retryable DISK_FULL when the system is out of space", async () => {
+    const file = await nodeDisk("/dev").open("full");
+    await expect(file.write(0, [bytes(1)])).rejects.toMatchObject({ code: "DISK_FULL", retryable: true });
+    await file.close();
+  });
 
   test("continues after a short write and reports the error that stops it", () => {
     // The shell's limit on file sizes makes the kernel write a part first and refuse the rest.

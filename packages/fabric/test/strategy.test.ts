@@ -102,22 +102,19 @@ describe("proveLiveness refuses", () => {
     );
   });
 
-  test.each([Number.NaN, -1, 1.5, Number.POSITIVE_INFINITY, 2 ** 31])(
-    "the number %d as any cadence",
-    (value) => {
-      for (const [, change] of zeroes) {
-        const strategy = homelabWith((s) => {
-          const before = JSON.stringify(s);
-          change(s);
-          const after = JSON.stringify(s);
-          expect(before).not.toBe(after);
-        });
-        const text = JSON.stringify(strategy).replace(/:0([,}])/, ':"here"$1');
-        const poisoned = JSON.parse(text, (_key, v) => (v === "here" ? value : v)) as FabricStrategy;
-        expect(codeOf(() => proveLiveness(poisoned))).toBe("STRATEGY_BAD_NUMBER");
-      }
-    },
-  );
+  test.each([Number.NaN, -1, 1.5, Number.POSITIVE_INFINITY, 2 ** 31])("the number %d as any cadence", (value) => {
+    for (const [, change] of zeroes) {
+      const strategy = homelabWith((s) => {
+        const before = JSON.stringify(s);
+        change(s);
+        const after = JSON.stringify(s);
+        expect(before).not.toBe(after);
+      });
+      const text = JSON.stringify(strategy).replace(/:0([,}])/, ':"here"$1');
+      const poisoned = JSON.parse(text, (_key, v) => (v === "here" ? value : v)) as FabricStrategy;
+      expect(codeOf(() => proveLiveness(poisoned))).toBe("STRATEGY_BAD_NUMBER");
+    }
+  });
 
   test.each([Number.NaN, 0, -8])("a phi threshold of %d", (value) => {
     expect(codeOf(() => proveLiveness(homelabWith((s) => (s.membership.phiThreshold = value))))).toBe(

@@ -53,11 +53,14 @@ describe("yaml", () => {
     ]);
   });
 
-  test.each(readByKubectl.map(({ yaml: text, data }) => [text, data]))("%j is parsed as kubectl parses it", (text, data) => {
-    const body = `apiVersion: v1\nkind: X\nmetadata: {name: a}\ndata:\n${text.replace(/^(?=.)/gm, "  ")}`;
-    const value = decodeText(yaml, body)[0]?.value as Readonly<Record<string, PlainValue>>;
-    expect(JSON.parse(writeJson(value["data"] ?? null))).toEqual(data);
-  });
+  test.each(readByKubectl.map(({ yaml: text, data }) => [text, data]))(
+    "%j is parsed as kubectl parses it",
+    (text, data) => {
+      const body = `apiVersion: v1\nkind: X\nmetadata: {name: a}\ndata:\n${text.replace(/^(?=.)/gm, "  ")}`;
+      const value = decodeText(yaml, body)[0]?.value as Readonly<Record<string, PlainValue>>;
+      expect(JSON.parse(writeJson(value["data"] ?? null))).toEqual(data);
+    },
+  );
 
   test("64-bit integers round-trip with all digits", () => {
     const documents = decodeText(

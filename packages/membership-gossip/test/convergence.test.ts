@@ -2,20 +2,16 @@ import { expect, test } from "vitest";
 import { identityOf } from "./identities.ts";
 import { range, World } from "./world.ts";
 
-test.each([5, 9, 10, 20, 50])(
-  "%i nodes with one seed converge without a false suspicion",
-  async (count) => {
-    await using world = new World(count);
-    await world.startAll(count);
-    const all = range(count);
-    await world.clock.runUntil(
-      () => all.every((number) => world.node(number).membership.view().members.size === count),
-      { withinMs: 10_000 },
-    );
-    await world.clock.advanceAsync(3_000);
-    expect(world.sightings.filter(({ status }) => status !== "alive")).toEqual([]);
-  },
-);
+test.each([5, 9, 10, 20, 50])("%i nodes with one seed converge without a false suspicion", async (count) => {
+  await using world = new World(count);
+  await world.startAll(count);
+  const all = range(count);
+  await world.clock.runUntil(() => all.every((number) => world.node(number).membership.view().members.size === count), {
+    withinMs: 10_000,
+  });
+  await world.clock.advanceAsync(3_000);
+  expect(world.sightings.filter(({ status }) => status !== "alive")).toEqual([]);
+});
 
 test("a node's keys reach all members in order", async () => {
   await using world = new World(1);

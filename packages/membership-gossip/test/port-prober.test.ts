@@ -54,16 +54,13 @@ test("a peer that connects during a probe is not accused", async () => {
   expect(found).toEqual([]);
 });
 
-test.each(["timeout", "local", "error"] as const)(
-  "a connection that ended by %s triggers no probe",
-  async (reason) => {
-    const { prober, clock, knocks } = proberWith(["refused", "refused"]);
-    prober.transportEvent(connecting);
-    prober.transportEvent({ ...closing, reason });
-    await clock.advanceAsync(1_000);
-    expect(knocks()).toBe(0);
-  },
-);
+test.each(["timeout", "local", "error"] as const)("a connection that ended by %s triggers no probe", async (reason) => {
+  const { prober, clock, knocks } = proberWith(["refused", "refused"]);
+  prober.transportEvent(connecting);
+  prober.transportEvent({ ...closing, reason });
+  await clock.advanceAsync(1_000);
+  expect(knocks()).toBe(0);
+});
 
 test("a suspicion triggers a probe only if a connection was lost", async () => {
   const never = proberWith(["refused", "refused"]);

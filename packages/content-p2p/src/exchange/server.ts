@@ -159,8 +159,7 @@ export class Server {
       const { recipients } = this.#swarm(file.tree.hash);
       const piece = Math.floor(first / pieceGroups);
       const peers = recipients.get(piece)?.filter((peer) => peer !== stream.peer) ?? [];
-      if (peers.length > 0 && !request.boolean("force", false))
-        return stream.send(encode({ type: "refer", peers }));
+      if (peers.length > 0 && !request.boolean("force", false)) return stream.send(encode({ type: "refer", peers }));
       recipients.set(piece, [...peers, stream.peer].slice(-namedRecipients));
     }
     const buffer = this.#spareBuffers.pop() ?? Buffer.allocUnsafeSlow(pieceGroups * groupBytes);

@@ -188,38 +188,32 @@ const dutyCases: Readonly<Record<string, Body>> = {
     equal(seen, [["contract"], []], "what was told");
   }),
 
-  "the holder's write is accepted, and a former holder's is CATALOG_FENCED without effect": leased(
-    async (fixture) => {
-      const { catalog, time } = fixture;
-      const code = ["CATALOG_FENCED"];
-      const former = await grant(fixture, { duty: "contract" });
-      await time.run(catalog.txn(fencedPut("a", "former", fenceOf(former))));
-      await time.run(catalog.leases.revoke(former.id));
-      await rejects(
-        time.run(catalog.txn(fencedPut("a", "late", fenceOf(former)))),
-        code,
-        "a write while nobody holds it",
-      );
-      const holder = await grant(fixture, { duty: "contract" });
-      const before = catalog.revision();
-      await rejects(
-        time.run(catalog.txn(fencedPut("a", "late", fenceOf(former)))),
-        code,
-        "a write of the former holder",
-      );
-      await rejects(
-        time.run(catalog.compact(before, { fence: fenceOf(former) })),
-        code,
-        "a compaction of the former holder",
-      );
-      const neither = { ...fencedPut("b", "1", fenceOf(former)), compare: [], else: [put("c", "1")] };
-      await rejects(time.run(catalog.txn(neither)), code, "both branches");
-      equal([catalog.revision(), catalog.counts().keys], [before, 1], "the revision and the keys");
-      const taken = await time.run(catalog.txn(fencedPut("a", "holder", fenceOf(holder))));
-      equal(taken.revision, before + 1, "the revision of the holder's write");
-      await time.run(catalog.compact(taken.revision, { fence: fenceOf(holder) }));
-    },
-  ),
+  "the holder's write is accepted, and a former holder's is CATALOG_FENCED without effect": leased(async (fixture) => {
+    const { catalog, time } = fixture;
+    const code = ["CATALOG_FENCED"];
+    const former = await grant(fixture, { duty: "contract" });
+    await time.run(catalog.txn(fencedPut("a", "former", fenceOf(former))));
+    await time.run(catalog.leases.revoke(former.id));
+    await rejects(
+      time.run(catalog.txn(fencedPut("a", "late", fenceOf(former)))),
+      code,
+      "a write while nobody holds it",
+    );
+    const holder = await grant(fixture, { duty: "contract" });
+    const before = catalog.revision();
+    await rejects(time.run(catalog.txn(fencedPut("a", "late", fenceOf(former)))), code, "a write of the former holder");
+    await rejects(
+      time.run(catalog.compact(before, { fence: fenceOf(former) })),
+      code,
+      "a compaction of the former holder",
+    );
+    const neither = { ...fencedPut("b", "1", fenceOf(former)), compare: [], else: [put("c", "1")] };
+    await rejects(time.run(catalog.txn(neither)), code, "both branches");
+    equal([catalog.revision(), catalog.counts().keys], [before, 1], "the revision and the keys");
+    const taken = await time.run(catalog.txn(fencedPut("a", "holder", fenceOf(holder))));
+    equal(taken.revision, before + 1, "the revision of the holder's write");
+    await time.run(catalog.compact(taken.revision, { fence: fenceOf(holder) }));
+  }),
 
   "a fence names its duty: the token of another is CATALOG_FENCED": leased(async (fixture) => {
     const { catalog, time } = fixture;

@@ -87,9 +87,7 @@ export const lifeCases: Readonly<Record<string, Body>> = {
     await watcher.stop();
   },
 
-  "a snapshot with a wrong byte, a missing end or trailing bytes is refused, and nothing changes": async (
-    fixture,
-  ) => {
+  "a snapshot with a wrong byte, a missing end or trailing bytes is refused, and nothing changes": async (fixture) => {
     const { catalog, time } = fixture;
     await write(fixture, put("a", "1"), put("b", "a value of some length"));
     const chunks = await time.run(collect(catalog.snapshot()));

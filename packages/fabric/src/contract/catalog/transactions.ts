@@ -63,9 +63,7 @@ export const transactionCases: Readonly<Record<string, Body>> = {
     equal(fixture.catalog.revision(), revision, "the catalog's revision");
   },
 
-  "results follow the order of the operations: previous values, deletion counts, entries read": async (
-    fixture,
-  ) => {
+  "results follow the order of the operations: previous values, deletion counts, entries read": async (fixture) => {
     await write(fixture, put("a", "1"), put("b", "2"), put("c", "3"));
     const { results } = await write(fixture, put("a", "10"), put("new", "x"), remove("b", "d"), remove("gone"));
     const [replaced, made, deleted, none] = results;

@@ -12,9 +12,7 @@ async function leaderApartFrom(replicas: Replicas, id: string): ReturnType<Repli
 
 /** Crashes and partitions. */
 export const failureCases: Readonly<Record<string, Body>> = {
-  "when the leader crashes another takes over in a later term, with all acknowledged commands": async (
-    replicas,
-  ) => {
+  "when the leader crashes another takes over in a later term, with all acknowledged commands": async (replicas) => {
     const leader = await replicas.leader();
     const { term } = leader.consensus.status();
     for (let round = 0; round < 5; round += 1) await replicas.propose(leader, `before ${round}`);

@@ -97,44 +97,40 @@ export const leaseCases: Readonly<Record<string, Body>> = {
     );
   }),
 
-  "changing only the lease is an update, and applying without one detaches the resource": leased(
-    async (fixture) => {
-      const { face, time } = fixture;
-      const [one, other] = [await grant(fixture), await grant(fixture)];
-      equal(await applyWith(fixture, "a", 1, { lease: one.id }), "created", "the first");
-      equal(await applyWith(fixture, "a", 1, { lease: one.id }), "unchanged", "the same lease again");
-      equal(await applyWith(fixture, "a", 1, { lease: other.id }), "updated", "another lease");
-      equal(
-        [await resourcesOf(fixture, one), await resourcesOf(fixture, other)],
-        [[], ["a"]],
-        "what is attached to each",
-      );
-      equal(await applyWith(fixture, "a", 1), "updated", "no lease");
-      await time.run(face.leases.revoke(other.id));
-      equal((await get(fixture, fixture.sample("a", 1).ref)).lease, undefined, "the lease of what stayed");
-    },
-  ),
+  "changing only the lease is an update, and applying without one detaches the resource": leased(async (fixture) => {
+    const { face, time } = fixture;
+    const [one, other] = [await grant(fixture), await grant(fixture)];
+    equal(await applyWith(fixture, "a", 1, { lease: one.id }), "created", "the first");
+    equal(await applyWith(fixture, "a", 1, { lease: one.id }), "unchanged", "the same lease again");
+    equal(await applyWith(fixture, "a", 1, { lease: other.id }), "updated", "another lease");
+    equal(
+      [await resourcesOf(fixture, one), await resourcesOf(fixture, other)],
+      [[], ["a"]],
+      "what is attached to each",
+    );
+    equal(await applyWith(fixture, "a", 1), "updated", "no lease");
+    await time.run(face.leases.revoke(other.id));
+    equal((await get(fixture, fixture.sample("a", 1).ref)).lease, undefined, "the lease of what stayed");
+  }),
 
-  "a live lease can be read, renewed and listed, and is CATALOG_LEASE_NOT_FOUND afterwards": leased(
-    async (fixture) => {
-      const { face, time } = fixture;
-      const lease = await grant(fixture, { holder: "somebody" });
-      equal([lease.ttlMs, lease.keys, lease.holder], [longMs, 0, "somebody"], "the lease");
-      equal(await time.run(face.leases.keepAlive(lease.id)), { ttlMs: longMs }, "the renewal");
-      const { remainingMs, ...told } = await time.run(face.leases.timeToLive(lease.id));
-      equal(told, lease, "what is told of it");
-      check(remainingMs > 0 && remainingMs <= longMs, `${remainingMs} of ${longMs} ms remain`);
-      equal(await time.run(face.leases.list()), { leases: [lease] }, "the list");
-      await time.run(face.leases.revoke(lease.id));
-      const code = ["CATALOG_LEASE_NOT_FOUND"];
-      await rejects(time.run(face.leases.keepAlive(lease.id)), code, "a renewal after the end");
-      await rejects(time.run(face.leases.timeToLive(lease.id)), code, "a question after the end");
-      await rejects(time.run(face.leases.revoke(lease.id)), code, "a second end");
-      await rejects(time.run(face.leases.resources(lease.id)), code, "what is attached after the end");
-      await rejects(applyWith(fixture, "a", 1, { lease: lease.id }), code, "applying with it after the end");
-      equal(face.counts().resources, 0, "how many resources there are");
-    },
-  ),
+  "a live lease can be read, renewed and listed, and is CATALOG_LEASE_NOT_FOUND afterwards": leased(async (fixture) => {
+    const { face, time } = fixture;
+    const lease = await grant(fixture, { holder: "somebody" });
+    equal([lease.ttlMs, lease.keys, lease.holder], [longMs, 0, "somebody"], "the lease");
+    equal(await time.run(face.leases.keepAlive(lease.id)), { ttlMs: longMs }, "the renewal");
+    const { remainingMs, ...told } = await time.run(face.leases.timeToLive(lease.id));
+    equal(told, lease, "what is told of it");
+    check(remainingMs > 0 && remainingMs <= longMs, `${remainingMs} of ${longMs} ms remain`);
+    equal(await time.run(face.leases.list()), { leases: [lease] }, "the list");
+    await time.run(face.leases.revoke(lease.id));
+    const code = ["CATALOG_LEASE_NOT_FOUND"];
+    await rejects(time.run(face.leases.keepAlive(lease.id)), code, "a renewal after the end");
+    await rejects(time.run(face.leases.timeToLive(lease.id)), code, "a question after the end");
+    await rejects(time.run(face.leases.revoke(lease.id)), code, "a second end");
+    await rejects(time.run(face.leases.resources(lease.id)), code, "what is attached after the end");
+    await rejects(applyWith(fixture, "a", 1, { lease: lease.id }), code, "applying with it after the end");
+    equal(face.counts().resources, 0, "how many resources there are");
+  }),
 
   "leases and their resources are paginated": leased(async (fixture) => {
     const { face, time } = fixture;

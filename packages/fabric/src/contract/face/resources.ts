@@ -92,9 +92,7 @@ export const resourceCases: Readonly<Record<string, Body>> = {
     equal(fixture.face.counts().resources, 0, "how many resources there are");
   },
 
-  "a missing or deleted resource is FACE_RESOURCE_NOT_FOUND on get and delete": async (
-    fixture,
-  ) => {
+  "a missing or deleted resource is FACE_RESOURCE_NOT_FOUND on get and delete": async (fixture) => {
     const { face, time } = fixture;
     await running(fixture);
     const { ref } = fixture.sample("a", 1);

@@ -51,7 +51,9 @@ export const factCases: Readonly<Record<string, Body>> = {
       equal(seenBy(fixture, speaker, id)?.keys.get("zone"), undefined, "what others said of themselves");
   },
 
-  "keys and values beyond their bounds are MEMBERSHIP_QUOTA, and those at their bounds are accepted": async (fixture) => {
+  "keys and values beyond their bounds are MEMBERSHIP_QUOTA, and those at their bounds are accepted": async (
+    fixture,
+  ) => {
     const member = fixture.member(nodeAt(fixture, 0));
     const wrong: readonly (readonly [string, string])[] = [
       ["", "x"],

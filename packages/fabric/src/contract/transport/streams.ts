@@ -40,9 +40,7 @@ export const streamCases: Readonly<Record<string, Body>> = {
     equal(await fixture.time.run(exchange(theirs, ours)), names, "what arrived here");
   },
 
-  "with reuse, a message stays intact until the next one is requested": async (
-    fixture,
-  ) => {
+  "with reuse, a message stays intact until the next one is requested": async (fixture) => {
     const { ours, theirs } = await openPair(fixture);
     const { time } = fixture;
     const messages = ours.receive({ reuse: true })[Symbol.asyncIterator]();
