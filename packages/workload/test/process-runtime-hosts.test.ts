@@ -113,6 +113,20 @@ describe("the supervisor", () => {
     await shared.open();
   });
 
+  test("a singleton's children die with its supervisor", async ({ skip }) => {
+    await using shared = new SharedRuntime();
+    const runtime = await shared.open();
+    skip(!runtime.manifest.containment, "needs cgroups");
+    await runtime.extendSession(process.hrtime.bigint() + 60_000_000_000n);
+    await runtime.prepare(pod);
+    await runtime.start(pod.id, { ...shell("main", "setsid sleep 3608.75 & exec sleep 3608.75"), exclusive: true });
+    await expect.poll(() => processesWith("3608.75")).toBe(2);
+    await runtime[Symbol.asyncDispose]();
+    process.kill(await supervisorPid(shared.directory), "SIGKILL");
+    await expect.poll(() => processesWith("3608.75"), { timeout: 10_000 }).toBe(0);
+    await shared.open();
+  });
+
   test("a supervisor that died is replaced, which ends the programs that it held", async () => {
     await using shared = new SharedRuntime();
     const runtime = await shared.open();

@@ -4,6 +4,7 @@ import type { Readable } from "node:stream";
 import { type ControlGroup, type ControlGroups, sendSignal } from "./control-groups.ts";
 import { launch } from "./launch.ts";
 import { LogFile, type LogLimits, type LogStream } from "./log-file.ts";
+import { guardAgainstOrphans } from "./orphan-guard.ts";
 import { ProcessFamily, runMark, startTicksOf } from "./process-table.ts";
 import type { RunRecord, StartRun } from "./protocol.ts";
 import type { SupervisedRun } from "./run-keeper.ts";
@@ -41,6 +42,7 @@ export class ProgramRun implements SupervisedRun {
   readonly #child: ChildProcess;
   readonly #waiting: (() => void)[] = [];
   readonly #entered: Promise<boolean>;
+  readonly #releaseGuard: (() => Promise<void>) | undefined;
   /** The first output on standard error, which explains a failed setup. */
   #setupError = "";
   #record: RunRecord;
@@ -68,6 +70,7 @@ export class ProgramRun implements SupervisedRun {
     );
     this.#child = launched.child;
     this.#entered = launched.entered;
+    this.#releaseGuard = spec.exclusive && this.#group !== undefined ? guardAgainstOrphans(this.#group) : undefined;
     const { pid = 0 } = this.#child;
     this.#family = new ProcessFamily(this.#group, mark, pid);
     this.#record = {
@@ -162,7 +165,7 @@ export class ProgramRun implements SupervisedRun {
         this.#child.stdout?.destroy();
         this.#child.stderr?.destroy();
       }, drainMs);
-      void Promise.all(streams).then(() => {
+      void Promise.all([...streams, Promise.resolve(this.#releaseGuard?.())]).then(() => {
         clearTimeout(giveUp);
         this.#log.end(() => this.#finish(code, signal));
       });
