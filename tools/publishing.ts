@@ -22,7 +22,7 @@ if (check === undefined) {
   process.exit(2);
 }
 
-// Nobody imports an application: its types are nobody's concern.
+// Applications export no types.
 const published = publishedPackages().filter(({ folder }) => name !== "attw" || folder.startsWith("packages/"));
 const failed: string[] = [];
 for (const { folder } of published) {

@@ -69,7 +69,7 @@ class Run {
     this.figures = figuresBefore(command);
   }
 
-  /** Measures section by section. One that fails does not take the others with it, and what is measured is written at once. */
+  /** Measures each section and saves its result at once. Continues after a failure. */
   async measure(): Promise<void> {
     const { sections, quick } = this.#command;
     const etcd = etcdVersion();

@@ -253,7 +253,7 @@ export const withheldReasons: Readonly<Record<NonNullable<ConsensusStatus["withh
   outdated:
     "its data directory is an old copy; it votes again once the leader has refilled it, for which every other voter must be up",
   duplicate:
-    "another process runs with this node's key and directory, and goes on; stop one of the two, " +
+    "another process runs with this node's key and directory; stop one of the two, " +
     "or empty this data directory and join with a token",
 };
 

@@ -83,11 +83,11 @@ export class RunningCluster {
   readonly departures: DepartureServer;
   readonly proofs: AdmissionProofs;
   readonly removal: RemovalNotice;
-  /** Absent where the layers do not report free space. */
+  /** Absent if the layers do not report free space. */
   readonly disk: DiskSpace | undefined;
   readonly archiver: ChainArchiver;
   readonly catalog: Catalog;
-  /** Works on every node: over the local replica where there is one, else over that of another node. */
+  /** Uses the local replica if there is one, else a remote one. */
   readonly sharedCatalog: Catalog;
   readonly #replicaListeners = new Set<() => void>();
   readonly localFace: Face;
@@ -440,7 +440,7 @@ export class RunningCluster {
     return shared ?? this.catalog;
   }
 
-  /** Undefined where the layers name no duties. */
+  /** Undefined if the layers have no duties. */
   #createDuties(): Duties | undefined {
     const { duties, attestor, clock, metrics } = this.#layers;
     if (duties === undefined) return undefined;
@@ -465,7 +465,7 @@ export class RunningCluster {
     return this.formationView.formation().nodes.get(peer)?.limitedTo !== undefined;
   }
 
-  /** True where this node is in the log and its log runs. */
+  /** True if this node has a running replica. */
   holdsReplica(): boolean {
     const role = this.#role();
     return role !== "stopped" && hasPlace({ id: this.transport.localId, role }, this.formationView.formation());
@@ -475,12 +475,12 @@ export class RunningCluster {
     return this.consensus.role?.() ?? this.consensus.status().role;
   }
 
-  /** The face that can answer here: the local one over a replica, the remote one elsewhere. */
+  /** The local face if this node has a replica, else the remote one. */
   face(): Face {
     return this.holdsReplica() || this.remoteFace === undefined ? this.localFace : this.remoteFace;
   }
 
-  /** Which other node leads and in which term, by gossip: the log may be in a later term. Whether this node leads, `consensus` knows. */
+  /** The leader and term according to gossip, which may lag. Never this node. */
   likelyLeadership(): { readonly leader: NodeId; readonly term: number } | undefined {
     return gossipedLeadership(this.membership.view());
   }
@@ -489,7 +489,7 @@ export class RunningCluster {
     return this.likelyLeadership()?.leader;
   }
 
-  /** Asks the leader to let this node go. Rejects with `CLUSTER_LEAVE_REFUSED` where no other node can take its seat. */
+  /** Asks the leader to remove this node. Rejects with `CLUSTER_LEAVE_REFUSED` if no other node can take its seat. */
   depart(options: { readonly signal: AbortSignal }): Promise<void> {
     return this.departures.request(options);
   }
@@ -515,7 +515,7 @@ export class RunningCluster {
     return catalog;
   }
 
-  /** How long ago this replica last knew itself current. */
+  /** Milliseconds since this replica lost its quorum; 0 while it has one. */
   #ageMs(): number {
     const status = this.consensus.status();
     return status.quorum ? 0 : status.quorumSinceMs;

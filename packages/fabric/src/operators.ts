@@ -31,7 +31,8 @@ type Operators = NonNullable<Formation["operators"]>;
 function enrolled(formation: Formation, operators: Operators, transition: OperatorStep): Formation {
   const { node: key } = transition;
   if (operators.has(key)) return formation;
-  if (formation.tombstones.has(key)) throw new IllegalTransitionError(transition, "it was revoked or removed for ever");
+  if (formation.tombstones.has(key))
+    throw new IllegalTransitionError(transition, "it was revoked or removed permanently");
   if (formation.nodes.has(key)) throw new IllegalTransitionError(transition, "it is the key of a node");
   if (operators.size >= maxOperators)
     throw new IllegalTransitionError(transition, `${maxOperators} operator keys are in force, the most there can be`);

@@ -19,7 +19,7 @@ export function nextFormation(
 /** A removed key stays removed, and an operator key cannot be a node. */
 export function refuseTombstone(formation: Formation, transition: Transition): void {
   if (formation.tombstones.has(transition.node))
-    throw new IllegalTransitionError(transition, "it was removed for ever");
+    throw new IllegalTransitionError(transition, "it was removed permanently");
   if (formation.operators?.has(transition.node) === true)
     throw new IllegalTransitionError(transition, "it is an operator's key");
 }

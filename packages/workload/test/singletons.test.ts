@@ -60,7 +60,7 @@ test("a force-deleted pod does not run twice", async () => {
   expect(cluster.errors).toEqual([]);
 });
 
-test("a node that is removed for ever keeps its pod until its session has ended", async () => {
+test("a node that is removed permanently keeps its pod until its session has ended", async () => {
   await using cluster = new TestCluster(nodes);
   await start(cluster);
   await cluster.apply(statefulSet(1));

@@ -3,20 +3,20 @@ import type { DaemonHost } from "@revoada/node/unstable/fleet";
 import { noteEnding } from "../leftovers.ts";
 import { attempt, command, missing } from "./host.ts";
 
-/** Where daemons run, and what stands between them. */
+/** The network that connects the daemons. */
 export interface Network extends Disposable {
   readonly describe: string;
-  /** Where the daemon at this place runs and listens. */
+  /** The launcher and listen address of a daemon. */
   hostOf(index: number): DaemonHost;
   /** The address at which a daemon listens. */
   addressOf(index: number): { readonly host: string; readonly port: number };
-  /** Where a program of ours can listen so that every daemon reaches it. */
+  /** An address of this process that every daemon can reach. */
   readonly here: string;
   /** Replaces the rules that drop incoming packets. */
   drop(rules: readonly Drop[]): void;
 }
 
-/** Packets that do not come in: at `to`, those of `from`, or a share of all. */
+/** Drops incoming packets at `to`, optionally only those of `from` or a share of them. */
 export interface Drop {
   readonly to: number;
   readonly from?: readonly number[];
@@ -114,7 +114,7 @@ class Namespaces implements Network {
   }
 }
 
-/** All daemons beside each other on loopback: nothing can be cut. */
+/** All daemons on loopback, without packet filtering. */
 class Loopback implements Network {
   readonly describe = "loopback";
   readonly here = "127.0.0.1";
@@ -141,7 +141,6 @@ class Loopback implements Network {
   }
 }
 
-/** A port that nobody has just now. */
 async function freePort(): Promise<number> {
   const server = createServer();
   await new Promise<void>((resolve, reject) => {
@@ -155,7 +154,7 @@ async function freePort(): Promise<number> {
   return found;
 }
 
-/** Namespaces where the host gives them, else loopback. */
+/** Uses network namespaces if the host allows them, else loopback. */
 export async function makeNetwork(count: number): Promise<Network> {
   if (missing("namespaces") === undefined) return new Namespaces(count);
   const ports: number[] = [];

@@ -60,7 +60,7 @@ export async function burst(options: BurstOptions): Promise<BurstFigures> {
     const { refused, ...figures } = await ask(clients, callers, large);
     const after = await fleet.leader();
     const [from, to] = [before.status.consensus.term, after.status.consensus.term];
-    const findings = [...refused].map(([code, count]) => `${count} callers were told ${code}`);
+    const findings = [...refused].map(([code, count]) => `${count} callers got ${code}`);
     if (from !== to) findings.unshift(`the leader of term ${from} was replaced, it is term ${to} now`);
     return { ...figures, findings };
   } finally {

@@ -247,7 +247,7 @@ function requireDiscovery(expectation: Expectation, finding: Finding): void {
   const lost = expectation.others.find(({ addresses }) => addresses.length === 0);
   if (lost === undefined || finding.isLooking) return;
   throw new ExpectInvalidError(
-    `node ${lost.id} is listed without an address, and nothing is there to find it by: see --seed and --discover`,
+    `node ${lost.id} is listed without an address, and no discovery is configured: see --seed and --discover`,
   );
 }
 

@@ -149,7 +149,7 @@ async function killLeaderUnderLoad(fleet: Fleet, progress: Progress): Promise<Ki
   await victim.kill();
   const promoted = promotedSince(before, reformed);
   progress.done(
-    `writes went on after ${Math.round(writeBackMs)} ms; ${fleet.byId(promoted).name} was promoted and the formation whole after ${Math.round(reformedMs)} ms`,
+    `writes resumed after ${Math.round(writeBackMs)} ms; ${fleet.byId(promoted).name} was promoted and the formation whole after ${Math.round(reformedMs)} ms`,
   );
   const victimCaughtUpMs = await catchUp(fleet, victim, progress);
   await until(`${writesInAll} writes`, withinMs, async () =>

@@ -11,9 +11,9 @@ import { DemonstrationError } from "./failure.ts";
 
 const entry = new URL("../main.ts", import.meta.url).pathname;
 
-/** Where and how a daemon runs, where that is not simply here. */
+/** How a daemon is launched. */
 export interface DaemonHost {
-  /** Words before the program, as `ip netns exec NAME`. It must *become* the daemon: signals go to the process that is started. */
+  /** A command prefix such as `ip netns exec NAME`. It must exec the daemon, so that signals reach it. */
   readonly launcher?: readonly string[];
   /** The command that stands for `revoada`. Default: this Node.js with the sources. */
   readonly program?: readonly string[];
@@ -22,13 +22,13 @@ export interface DaemonHost {
   /** Receives stdout and stderr. Default: `DIRECTORY.log`. */
   readonly logFile?: string;
   readonly environment?: Readonly<Record<string, string>>;
-  /** Where it listens; a free port on loopback unless told. */
+  /** Default: a free port on loopback. */
   readonly listen?: string;
-  /** What it is told at every start, beside its zone. */
+  /** Passed at every start. */
   readonly extraArguments?: readonly string[];
 }
 
-/** A `revoada up` as a process of its own. */
+/** A `revoada up` child process. */
 export class Daemon {
   readonly name: string;
   readonly directory: string;
@@ -61,7 +61,7 @@ export class Daemon {
   /** Starts the daemon; its log goes to a file beside its data directory. */
   start(args: readonly string[]): void {
     const log = openSync(this.logFile, "a");
-    // A group of its own: Ctrl-C at the terminal is for the demonstration, which stops its daemons in order.
+    // Detached, so that Ctrl-C reaches only the demonstration, which then stops its daemons.
     const { launcher = [], program = [process.execPath, ...process.execArgv, entry], detached = true } = this.host;
     const [first = "", ...words] = [...launcher, ...program, "up", "--data-dir", this.directory, ...args];
     this.#child = spawn(first, words, {
@@ -77,7 +77,7 @@ export class Daemon {
     closeSync(log);
   }
 
-  /** The control client; connects where it is not connected yet. */
+  /** The control client, connected on first use. */
   async client(): Promise<NodeClient> {
     this.#client ??= await connectNode(this.directory);
     return this.#client;
@@ -87,7 +87,7 @@ export class Daemon {
     return this.ask((client) => client.status());
   }
 
-  /** Asks over the control socket; a connection that broke is thrown away and made again by the next call. */
+  /** Calls the control socket. After a broken connection, the next call reconnects. */
   async ask<T>(work: (client: NodeClient) => Promise<T>): Promise<T> {
     const client = await this.client();
     try {
@@ -101,7 +101,6 @@ export class Daemon {
   forgetClient(): void {
     const client = this.#client;
     this.#client = undefined;
-    // Nobody waits for a connection that is given up.
     void client?.[Symbol.asyncDispose]().then(undefined, () => undefined);
   }
 
@@ -109,14 +108,14 @@ export class Daemon {
     if (this.isRunning()) this.#child?.kill(signal);
   }
 
-  /** Ends the process as a power cut does, and waits until the kernel says that it is gone. */
+  /** Sends SIGKILL and waits for the exit. */
   async kill(): Promise<void> {
     this.signal("SIGKILL");
     await this.ended();
     this.forgetClient();
   }
 
-  /** Ends the daemon and every program that it runs at once, as a power cut does to a machine. Resolves with when it began, on the monotonic clock. */
+  /** Kills the daemon and all its programs. Resolves with the monotonic time of the kill. */
   async cutPower(): Promise<number> {
     const programs = await this.#programs();
     const cutMs = performance.now();
@@ -135,7 +134,7 @@ export class Daemon {
     return processRuntime({ directory: processDirectory(this.directory), address: "127.0.0.1" });
   }
 
-  /** Stops in order. */
+  /** Stops the daemon gracefully. */
   async stop(): Promise<void> {
     this.forgetClient();
     this.signal("SIGTERM");
@@ -150,7 +149,7 @@ export class Daemon {
     });
   }
 
-  /** What to say where the process ended by itself: the end of its log. Undefined while it runs. */
+  /** An error with the end of the log if the process has exited; otherwise undefined. */
   async failure(): Promise<DemonstrationError | undefined> {
     if (this.isRunning()) return undefined;
     const log = await readFile(this.logFile, "utf8").catch(() => "");

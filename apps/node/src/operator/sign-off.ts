@@ -85,7 +85,7 @@ async function approveWaiting(
       (line) => shiftId(line.statement) === id && line.statement.reason === reason,
     );
     if (now === undefined)
-      throw new NodeFailedError("CHAIN_OTHER_APPROVAL", "it does not wait any more: another shift came first");
+      throw new NodeFailedError("CHAIN_OTHER_APPROVAL", "it is no longer pending: another shift came first");
     return now.statement;
   });
 }

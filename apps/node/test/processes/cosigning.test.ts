@@ -63,7 +63,7 @@ test("with operator signatures, the first shape waits for approval but a failove
   expect(await verify()).toMatch(/the chain verifies[^]*signed up to \d+/);
 
   const gone = await revoada("node", "remove", dead, "--key", key, "--data-dir", founder.directory);
-  expect(gone).toMatchObject({ code: 0, err: "", out: `node ${dead} was removed for ever\n` });
+  expect(gone).toMatchObject({ code: 0, err: "", out: `node ${dead} was removed permanently\n` });
 
   for (const node of [founder, ...others.filter((other) => other !== victim)]) expect((await node.stop()).code).toBe(0);
 });

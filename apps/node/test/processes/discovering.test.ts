@@ -110,7 +110,7 @@ class Site {
 }
 
 describe.skipIf(why !== undefined)("five nodes that were given no seeds", () => {
-  test("find each other through the DHT, of which they know one peer, and found one cluster", async () => {
+  test("nodes that know one DHT peer form one cluster", async () => {
     const site = await Site.make();
     const { address: known } = site.machine(0);
     site.start(({ address }) => ["--libp2p-listen", `${address}:7401`, "--libp2p-peer", `/ip4/${known}/tcp/7401`]);
@@ -118,7 +118,7 @@ describe.skipIf(why !== undefined)("five nodes that were given no seeds", () => 
     await site.stop();
   });
 
-  test("found one cluster by mDNS, come up again as two islands at other addresses, and merge over a new cable", async () => {
+  test("nodes form a cluster by mDNS, and merge after a partitioned restart at new addresses", async () => {
     const site = await Site.make();
     const forged = site.forge(site.machine(1));
     site.start(() => ["--discover", "mdns"]);

@@ -48,7 +48,7 @@ test("refused joins get the same answer, and the log records each reason", async
     { name: "a revoked token", reason: "the token is unknown", token: revoked },
     { name: "a foreign token", reason: "its token is of cluster ccc", token: { ...good, clusterId: foreign } },
     { name: "another's name", reason: "it claims to be", token: good, words: { claims: member } },
-    { name: "a removed key", reason: "it was removed for ever", token: good, by: removed },
+    { name: "a removed key", reason: "it was removed permanently", token: good, by: removed },
     { name: "a removed key with its old token", reason: "the token is used up", token: used, by: removed },
   ];
   for (const { name, reason, token, words, by = new Stranger() } of attacks) {

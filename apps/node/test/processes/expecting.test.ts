@@ -18,7 +18,7 @@ async function freePort(): Promise<number> {
   return address.port;
 }
 
-test("nodes of one image found one cluster together, and a wiped one of them founds no second", async () => {
+test("identically configured nodes found one cluster, and a wiped node does not found another", async () => {
   const folder = workspace();
   const strategy = patientStrategy(folder, "homelab");
   const hosts: { readonly directory: string; readonly address: string; readonly id: string }[] = [];
@@ -63,7 +63,7 @@ test("nodes of one image found one cluster together, and a wiped one of them fou
   for (const daemon of daemons) if (daemon !== wiped) expect((await daemon.stop()).code).toBe(0);
 });
 
-test("nodes that hold different secrets found nothing, and their logs say why", async () => {
+test("nodes with different secrets form no cluster and log the reason", async () => {
   const folder = workspace();
   const hosts: { readonly directory: string; readonly address: string; readonly id: string }[] = [];
   for (const name of ["a", "b"]) {

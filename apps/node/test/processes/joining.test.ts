@@ -4,7 +4,7 @@ import { Daemon, patientStrategy, revoada, workspace } from "./revoada.ts";
 
 const listen = ["--listen", "127.0.0.1:0"];
 
-test("nodes join with a token, take their places, serve each other's resources, and one leaves for good", async () => {
+test("nodes that join with a token get roles and serve all resources, and one can leave", async () => {
   const folder = workspace();
   const directory = (name: string): string => join(folder, name);
   const strategy = patientStrategy(folder, "homelab");

@@ -10,7 +10,7 @@ export interface Host {
   readonly side: Side;
 }
 
-/** Why there can be no network of namespaces here; undefined where there can. */
+/** The reason why network namespaces are unavailable, if they are. */
 export function whyNoNamespaces(): string | undefined {
   if (process.platform !== "linux") return `network namespaces are Linux's, this is ${process.platform}`;
   if (process.getuid?.() !== 0) return "network namespaces are made by root alone";
@@ -68,7 +68,7 @@ export class Lan implements Disposable {
   address(host: Host, address: string): void {
     ip("-n", host.namespace, "addr", "flush", "dev", "eth0");
     ip("-n", host.namespace, "addr", "add", `${address}/24`, "dev", "eth0");
-    // Without a way for multicast nothing can be asked of everybody.
+    // mDNS needs a multicast route.
     ip("-n", host.namespace, "route", "replace", "224.0.0.0/4", "dev", "eth0");
   }
 

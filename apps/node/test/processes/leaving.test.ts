@@ -4,7 +4,7 @@ import { Daemon, formedCluster, revoada, workspace, write, written } from "./rev
 
 const listen = ["--listen", "127.0.0.1:0"];
 
-test("a leader that leaves hands over, gives its seat to another and goes, while writes go on", async () => {
+test("a leader that leaves transfers its seat without interrupting writes", async () => {
   const folder = workspace();
   const nodes = await formedCluster(folder, 4);
   const states = await Promise.all(nodes.map((node) => node.until(() => true)));
@@ -35,7 +35,7 @@ test("a leader that leaves hands over, gives its seat to another and goes, while
   for (const node of staying) expect((await node.stop()).code).toBe(0);
 });
 
-test("a worker's token makes workers for good, and tokens change while a node is away", async () => {
+test("a worker token limits the role permanently, and tokens rotate while a node is down", async () => {
   const folder = workspace();
   const nodes = await formedCluster(folder, 3);
   const [founder, second, away] = nodes as [Daemon, Daemon, Daemon];

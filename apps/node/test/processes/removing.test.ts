@@ -4,7 +4,7 @@ import { Daemon, patientStrategy, revoada, until, workspace } from "./revoada.ts
 
 const listen = ["--listen", "127.0.0.1:0"];
 
-test("a master that an operator removes loses its seat to another, is cut off by all, and never comes back", async () => {
+test("a removed master is replaced and cannot rejoin", async () => {
   const folder = workspace();
   const directory = (name: string): string => join(folder, name);
   const strategy = patientStrategy(folder, "homelab");
@@ -25,7 +25,7 @@ test("a master that an operator removes loses its seat to another, is cut off by
   await founder.ask(({ face }) => face.apply({ format: "yaml", body: Buffer.from(definition) }));
 
   const removed = await revoada("node", "remove", gone.slice(0, 12), "--data-dir", founder.directory);
-  expect(removed).toMatchObject({ code: 0, err: "", out: `node ${gone} was removed for ever\n` });
+  expect(removed).toMatchObject({ code: 0, err: "", out: `node ${gone} was removed permanently\n` });
   const staying = [founder, ...others.filter((node) => node !== victim)];
   for (const node of staying) {
     const { consensus } = await node.until(

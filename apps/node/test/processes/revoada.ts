@@ -18,7 +18,7 @@ const entry = new URL("../../src/main.ts", import.meta.url).pathname;
 const nodeArguments = ["--conditions=@revoada/source", entry];
 const pollMs = 50;
 
-/** How long anything may take on a machine that is busy with other things. */
+/** The default timeout, sized for a busy machine. */
 const deadlineMs = 30_000;
 
 export interface Finished {
@@ -118,7 +118,7 @@ export class Daemon {
   }
 }
 
-/** A founder and others that joined it, formed: three masters that vote, and the others at work. */
+/** Starts a cluster of three masters, with any further nodes as workers. */
 export async function formedCluster(folder: string, count: number): Promise<readonly Daemon[]> {
   const listen = ["--listen", "127.0.0.1:0"];
   const directory = (place: number): string => join(folder, `node-${place}`);
@@ -151,7 +151,7 @@ export async function written(node: Daemon): Promise<readonly string[]> {
   return items.map(({ ref }) => ref.name).toSorted();
 }
 
-/** Asks again until there is an answer. */
+/** Polls until `ask` returns a value. */
 export async function until<T>(
   what: string,
   ask: () => Promise<T | undefined>,
@@ -173,7 +173,7 @@ export function workspace(): string {
   return folder;
 }
 
-/** The file of a strategy whose elections leave room for machines that are busy. */
+/** Writes a strategy with a long election timeout, for busy machines. */
 export function patientStrategy(
   folder: string,
   kind: "solo" | "homelab",

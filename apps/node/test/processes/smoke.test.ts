@@ -115,7 +115,7 @@ describe("a node of its own", () => {
     expect((await first.stop()).code).toBe(0);
   });
 
-  test("says in one line what is wrong, and starts nothing", async () => {
+  test("reports bad arguments in one line and creates nothing", async () => {
     const directory = join(workspace(), "data");
     const wrong: readonly (readonly [number, string, ...string[]])[] = [
       [2, "CLI_UNKNOWN_FLAG", "up", "--bootstrp"],
@@ -138,7 +138,7 @@ describe("a node of its own", () => {
     expect(() => statSync(directory)).toThrow(/ENOENT/);
   });
 
-  test("says so where its output cannot be written", async () => {
+  test("reports an unwritable standard output", async () => {
     const path = join(workspace(), "output");
     writeFileSync(path, "");
     const readOnly = openSync(path, "r");

@@ -8,11 +8,11 @@ export function fileArchive(disk: Disk, place: string): ArchiveSink {
   return {
     place,
     async put(name, bytes, { signal }) {
-      if (!namePattern.test(name)) throw new ArchiveExistsError(place, name, "is no name of a file");
+      if (!namePattern.test(name)) throw new ArchiveExistsError(place, name, "is not a valid file name");
       await disk.makeDirectory("");
       if ((await disk.size(name)) !== undefined) {
         if (!same(await read(disk, name, signal), bytes))
-          throw new ArchiveExistsError(place, name, "is there already, with other bytes");
+          throw new ArchiveExistsError(place, name, "already exists with different content");
         // The writer may have stopped before the file's name was durable.
         await disk.syncDirectory("");
         return;

@@ -175,8 +175,7 @@ export class SnapshotReader {
 
   #takeHeader(bytes: Buffer): number {
     if (this.#lacks(bytes, fixedHeaderBytes)) return 0;
-    if (!bytes.subarray(0, 8).equals(magic))
-      throw new SnapshotInvalidError("this is no snapshot of a version known here");
+    if (!bytes.subarray(0, 8).equals(magic)) throw new SnapshotInvalidError("not a snapshot of a supported version");
     const id = bytes.subarray(8, 40).toString("hex");
     if (id !== this.#clusterId) throw new SnapshotInvalidError(`the snapshot is of cluster ${id}`);
     const expected = header(this.#clusterId, this.#trees);

@@ -120,7 +120,7 @@ export class SuccessionServer {
     if (2 * others > voters.length) return;
     throw new CommandRefusedError(
       "CLUSTER_ROTATE_REFUSED",
-      `${shortId(node)} votes, and ${others} other living voters are no majority of ${voters.length}: the cluster would stand still while it starts anew`,
+      `${shortId(node)} votes, and ${others} other living voters are no majority of ${voters.length}: the cluster would lose its quorum during the restart`,
     );
   }
 }

@@ -248,7 +248,7 @@ export class RunGuard {
     this.#state = "duplicate";
     this.#cancel?.();
     logger.error(
-      "another process runs with this node's key and directory, and goes on; this one takes no part any more. " +
+      "another process runs with this node's key and directory; this one has stopped participating. " +
         "Stop one of the two. To keep this machine as a node of its own, empty its data directory and let it join with a token",
       { node: shortId(id), metBy: shortId(peer) },
     );

@@ -213,7 +213,11 @@ async function replayChain(
   const { successor } = replay;
   const last = chain.at(-1) as ReadableSegment;
   if (successor !== undefined && end.kind !== "corrupt") {
-    end = { kind: "corrupt", offset: end.offset, reason: `the log goes on in segment ${successor}, which is missing` };
+    end = {
+      kind: "corrupt",
+      offset: end.offset,
+      reason: `the log continues in segment ${successor}, which is missing`,
+    };
     onDamage?.(last, end);
     replay.passDamage();
   }

@@ -169,7 +169,7 @@ function readBlockHeader(source: YamlSource): BlockHeader {
   if (!source.isAtEnd()) source.readBreak();
   const signs = found.replace(/[0-9]/, "");
   if (signs.length > 1 || found.includes("0"))
-    throw new YamlFault(`${found} is no indicator of a block of text`, start);
+    throw new YamlFault(`${found} is not a valid block scalar header`, start);
   const chomping = signs === "-" ? "strip" : signs === "+" ? "keep" : "clip";
   return { folded, chomping, indentation: Number(/[1-9]/.exec(found)?.[0] ?? 0) };
 }

@@ -135,7 +135,7 @@ export class Operators {
     note(node.id, "is to be removed");
     while (!(await this.#tryToRemove(node))) await this.#pause();
     totals.removals += 1;
-    note(node.id, "was removed for ever");
+    note(node.id, "was removed permanently");
     this.#ghosts.push(node);
     const newcomer = replace(node.index);
     nodes[node.index] = newcomer;

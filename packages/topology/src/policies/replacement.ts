@@ -97,7 +97,7 @@ function forceOut(context: PolicyContext, plan: SeatPlan): boolean {
   return draft.decide({
     kind: "force-out",
     transitions: [{ verb: "evict", node: from }],
-    reason: `${shortId(from)} is relieved of its role; nobody can take its vote`,
+    reason: `${shortId(from)} is relieved of its role; no node can take its vote`,
     inputs: { ...facts, voters: voters.length, minQuorum: limits.minQuorum },
   });
 }

@@ -211,7 +211,7 @@ function recoveryFact({ height, node, lost, timeMs }: ChainRecovery): readonly [
 
 function proofFacts(verdict: Extract<ProofVerdict, { ok: true }>): Facts {
   const { record, shift, untilMs, atMs, fromMs, sealed } = verdict;
-  const absent = verdict.removed ? "not in the formation, removed for ever" : "not in the formation";
+  const absent = verdict.removed ? "not in the formation, removed permanently" : "not in the formation";
   const place =
     record === undefined
       ? absent

@@ -51,7 +51,7 @@ export const nodeRemoveCommand: CommandSpec = {
       const isPart = ({ transitions }: Pick<FormationCommand, "transitions">): boolean =>
         transitions.every((step) => (step.verb === "quarantine" || step.verb === "remove") && step.node.startsWith(id));
       const { removed } = await (signer === undefined ? order() : orderSigned(node, signer, order, isPart));
-      show(invocation, { removed }, () => `node ${removed} was removed for ever\n`);
+      show(invocation, { removed }, () => `node ${removed} was removed permanently\n`);
       return exitCodes.ok;
     });
   },

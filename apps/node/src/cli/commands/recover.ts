@@ -48,12 +48,12 @@ function sentences(report: RecoveryReport): readonly string[] {
     return [
       ...facts,
       ...risk,
-      "nothing was changed; to go on alone: revoada recover --lost-majority --accept-data-loss",
+      "nothing was changed; to continue alone: revoada recover --lost-majority --accept-data-loss",
     ];
   return [
     ...facts,
     ...risk,
-    `${shortId(node)} is the only voter now; the chain says so in block ${report.height}`,
+    `${shortId(node)} is the only voter now; recorded in block ${report.height}`,
     "start it, make a new token on it, and let the others join with empty directories: their old ones and all old tokens are void",
   ];
 }

@@ -171,7 +171,7 @@ function renderFormation(report: FormationReport, paint: Paint): string {
     paint,
   );
   const removed =
-    report.tombstones.length === 0 ? "" : `removed for ever: ${report.tombstones.map(shortId).join(", ")}\n`;
+    report.tombstones.length === 0 ? "" : `removed permanently: ${report.tombstones.map(shortId).join(", ")}\n`;
   return `${paint("dim", `generation ${report.generation}`)}\n${table}${removed}`;
 }
 

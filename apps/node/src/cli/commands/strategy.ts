@@ -82,7 +82,7 @@ function renderDeclaration(report: DeclarationReport, paint: Paint): string {
   if (switching !== undefined)
     facts.push([
       "switching",
-      { text: `from ${switching.from}: ${switching.missing ?? "about to stand"}`, style: "yellow" },
+      { text: `from ${switching.from}: ${switching.missing ?? "almost complete"}`, style: "yellow" },
     ]);
   if (unadopted.length > 0) facts.push(["from the next start", { text: unadopted.join(", "), style: "yellow" }]);
   if (refusal !== undefined) facts.push(["not followed here", { text: refusal, style: "red" }]);

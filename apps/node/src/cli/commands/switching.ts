@@ -78,7 +78,7 @@ async function switchSigned(
 function renderReport({ from, to, dryRun, withinMs, changes, generation }: SwitchReport): string {
   if (!changes) return `the cluster is ${from} already, at generation ${generation}\n`;
   if (dryRun) return `would switch from ${from} to ${to}; the formation stays at generation ${generation}\n`;
-  return `switching from ${from} to ${to}, which has ${withinMs / 1000} s to stand\n`;
+  return `switching from ${from} to ${to}, which has ${withinMs / 1000} s to complete\n`;
 }
 
 function renderShift({ generation, verb, node, role, replica, reason }: ShiftLine): string {

@@ -154,7 +154,7 @@ function sentences(judgement: Judgement, repair: WalRepair, does: boolean): read
       ];
     case "nothing can be read":
       return [
-        "nothing was changed: no segment can be read, so there is nothing to go on with; restore a snapshot into a new cluster",
+        "nothing was changed: no segment can be read, so the log cannot be repaired; restore a snapshot into a new cluster",
       ];
     case "may be repaired":
       return [...repair.groups.map(keptAndLost), ...(does ? done(repair) : undone)];
@@ -169,9 +169,9 @@ function keptAndLost({ keptIndex, lostUpTo }: WalRepair["groups"][number]): stri
 
 const undone = [
   "clients were told that the lost writes had taken effect, and may act on that",
-  "nothing was changed; to go on without them: revoada wal repair --accept-data-loss",
+  "nothing was changed; to continue without them: revoada wal repair --accept-data-loss",
 ];
 
 function done(repair: WalRepair): readonly string[] {
-  return ["the log goes on from there", `the files as they were are in ${repair.aside}`];
+  return ["the log continues from there", `the files as they were are in ${repair.aside}`];
 }

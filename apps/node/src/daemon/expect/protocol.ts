@@ -77,7 +77,7 @@ async function followerAnswer(
   const genesis = fields.take("genesis");
   if (!(genesis instanceof Uint8Array)) return refuse("it showed no genesis");
   const opened = attestor.openGenesis(genesis);
-  if (opened.founder !== stream.peer) return refuse("it showed somebody else's genesis");
+  if (opened.founder !== stream.peer) return refuse("it sent another node's genesis");
   const before = promises.promised();
   const accepted = before === undefined || Buffer.compare(before, genesis) === 0;
   if (accepted) await promises.promise(genesis);
