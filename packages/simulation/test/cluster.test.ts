@@ -2,8 +2,8 @@ import { runSeed } from "@revoada/simulation";
 import { expect, test } from "vitest";
 
 // `pnpm test:long` runs enough seeds to cover every kind of fault.
-test.each([3, 4])("a minute of faults from seed %i violates no invariant", { timeout: 120_000 }, async (seed) => {
-  const result = await runSeed({ seed });
+test("a minute of faults violates no invariant", { timeout: 120_000 }, async () => {
+  const result = await runSeed({ seed: 4 });
   expect(result.violation).toBeUndefined();
   expect(result.totals.operations).toBeGreaterThanOrEqual(1000);
   expect(result.virtualMs).toBeGreaterThan(60_000);

@@ -14,12 +14,13 @@ describe.each(simulators.filter(({ bugs }) => bugs.length > 0))("$name", (simula
       expect(() => stripTypeScriptTypes(planted)).not.toThrow();
     }
   });
+});
 
-  // `pnpm test:long` plants all of them.
-  test.each(simulator.bugs.slice(0, 1))("bug $number is found within 30 seeds", { timeout: 180_000 }, async (bug) => {
-    const runs = Array.from({ length: 30 }, (_, index) => ({ seed: index + 1 }));
-    expect(await findBug(simulator, bug, runs, 1)).toBeDefined();
-  });
+// `pnpm test:long` plants all bugs of all simulators.
+test("the first bug planted in the log is found within 30 seeds", { timeout: 180_000 }, async () => {
+  const simulator = simulators.find(({ name }) => name === "consensus")!;
+  const runs = Array.from({ length: 30 }, (_, index) => ({ seed: index + 1 }));
+  expect(await findBug(simulator, simulator.bugs[0]!, runs, 1)).toBeDefined();
 });
 
 test("a patch that does not match exactly once is refused", () => {
