@@ -110,7 +110,7 @@ class Site {
 }
 
 describe.skipIf(why !== undefined)("five nodes that were given no seeds", () => {
-  test("nodes that know one DHT peer form one cluster", async () => {
+  test("form one cluster through one known DHT peer", async () => {
     const site = await Site.make();
     const { address: known } = site.machine(0);
     site.start(({ address }) => ["--libp2p-listen", `${address}:7401`, "--libp2p-peer", `/ip4/${known}/tcp/7401`]);
@@ -118,7 +118,7 @@ describe.skipIf(why !== undefined)("five nodes that were given no seeds", () => 
     await site.stop();
   });
 
-  test("nodes form a cluster by mDNS, and merge after a partitioned restart at new addresses", async () => {
+  test("form a cluster by mDNS, and merge after a partitioned restart at new addresses", async () => {
     const site = await Site.make();
     const forged = site.forge(site.machine(1));
     site.start(() => ["--discover", "mdns"]);

@@ -29,7 +29,7 @@ export interface Finished {
 
 /** Runs a command in this process, which saves a second of startup. */
 export async function revoada(...words: readonly string[]): Promise<Finished> {
-  const io = captureIo({ environment: process.env, signal: AbortSignal.timeout(deadlineMs) });
+  const io = captureIo({ signal: AbortSignal.timeout(deadlineMs) });
   return { code: await runCli(words, commands, io), out: io.out(), err: io.err() };
 }
 

@@ -1,4 +1,5 @@
 import { closeSync, openSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { stat } from "node:fs/promises";
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -47,7 +48,8 @@ describe("a node of its own", () => {
       consensus: { role: "leader", quorum: true },
       formation: { nodes: 1 },
     });
-    expect(statSync(join(directory, "control.sock")).mode & 0o777).toBe(0o600);
+    // After a `statSync` of a socket, Node's next `realpathSync` skips symlinks, which breaks lazy imports.
+    expect((await stat(join(directory, "control.sock"))).mode & 0o777).toBe(0o600);
     expect(readFileSync(join(directory, "join-token"), "utf8")).toMatch(/^rvd1[\w-]+\n$/);
     const file = join(folder, "manifest.yaml");
     writeFileSync(file, manifest);

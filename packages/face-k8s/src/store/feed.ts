@@ -38,7 +38,7 @@ export class KindFeed {
   readonly #readers = new Set<Reader>();
   /** The shared watch and the revision of its last change. It runs while it has readers. */
   #shared: { readonly stop: AbortController; revision: Revision } | undefined;
-  #waking: NodeJS.Immediate | undefined;
+  #isWaking = false;
 
   constructor(objects: ObjectCatalog, selector: ResourceSelector) {
     this.#objects = objects;
@@ -116,8 +116,10 @@ export class KindFeed {
 
   /** Wakes readers after the commits of this turn, so that each writes them to its socket at once. */
   #wakeReaders(): void {
-    this.#waking ??= setImmediate(() => {
-      this.#waking = undefined;
+    if (this.#isWaking) return;
+    this.#isWaking = true;
+    setImmediate(() => {
+      this.#isWaking = false;
       for (const reader of this.#readers) reader.wake?.();
     });
   }
