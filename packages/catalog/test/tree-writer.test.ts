@@ -249,3 +249,13 @@ test("a replacement is invisible until committed, and its space is freed if it i
   expect(contents(opened(file))).toEqual(sorted(new Map([...rows("b", 1_500), ...rows("c", 1_500)])));
   expect(file.length).toBeLessThan(1.5 * length);
 });
+
+test("an insertion into a tree of full leaves rewrites only its own path", () => {
+  const file = created();
+  const writer = new TreeWriter(file);
+  const keys = Array.from({ length: 50_000 }, (_, index) => `key ${100_000 + 2 * index}`);
+  writer.write(Memtable.changesOf(changesOf(new Map(keys.map((key) => [key, "v".repeat(40)])))), Infinity);
+  const { length } = file;
+  writer.write(Memtable.changesOf(changesOf(new Map([["key 100001", "v".repeat(40)]]))), Infinity);
+  expect(file.length - length).toBeLessThan(32_768);
+});

@@ -31,7 +31,7 @@ export interface TreeChanges {
 const leafBytes = 4_096;
 /** Larger than leaves, to keep the tree shallow. */
 const branchBytes = 8_192;
-/** Smaller nodes are merged with their successor. */
+/** Smaller nodes are merged with their successor if both fit into one. */
 const smallestBytes = leafBytes / 4;
 
 const fullBytes = (level: number): number => (level === 0 ? leafBytes : branchBytes);
@@ -91,8 +91,9 @@ class TreeBuilder {
   #addSubtree(level: number, branch: TreeNode, index: number): void {
     const ref = branch.refAt(index);
     const open = this.#open.slice(0, level + 1);
-    const isJoined =
-      ref.length <= fullBytes(level) && open.some(({ size, length }) => size > 0 && length < smallestBytes);
+    // A merge that overflows would leave another small node, and so rewrite every full node to the right.
+    const fits = this.#level(level).length + ref.length <= fullBytes(level);
+    const isJoined = fits && open.some(({ size, length }) => size > 0 && length < smallestBytes);
     if (isJoined) {
       const node = this.#space.read(ref, level);
       this.#space.release(ref);
