@@ -22,7 +22,7 @@ function podOf(stored: Stored): Pod {
 }
 
 /** The pod that `NAME` or `pod/NAME` means, or the first one of `deployment/NAME` and the like. */
-export async function findPod(invocation: Invocation, node: NodeClient): Promise<Pod> {
+async function findPod(invocation: Invocation, node: NodeClient): Promise<Pod> {
   const [word = ""] = invocation.arguments;
   const [target = { kind: "pods" }] = word.includes("/") ? targetsOf([word]) : [{ kind: "pods", name: word }];
   const { signal } = invocation.io;

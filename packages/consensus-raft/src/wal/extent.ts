@@ -3,7 +3,7 @@ import type { Segment } from "./segment.ts";
 /** The offsets of a contiguous range of one group's entries in one segment. A non-empty extent pins its segment. */
 export class Extent {
   readonly segment: Segment;
-  /** The index of the first entry, where `count` is not 0. */
+  /** The index of the first entry, if there is one. */
   first: number;
   count = 0;
   /** Bytes of every entry that was pushed, heads included. */
@@ -18,7 +18,7 @@ export class Extent {
     segment.pins++;
   }
 
-  /** The index behind the last entry. */
+  /** The index after the last entry. */
   get end(): number {
     return this.first + this.count;
   }
@@ -41,17 +41,17 @@ export class Extent {
     this.#bytes += bytes;
   }
 
-  /** Where the record of an entry that is held begins in the segment. */
+  /** The offset of an entry's record in the segment. */
   offsetOf(index: number): number {
     return this.#offsets[this.#start + index - this.first] as number;
   }
 
-  /** Forgets `from` and everything behind it. */
+  /** Drops the entries from `from` on. */
   truncate(from: number): void {
     this.count = Math.min(this.count, Math.max(0, from - this.first));
   }
 
-  /** Forgets everything below `index`. */
+  /** Drops the entries below `index`. */
   dropBelow(index: number): void {
     const dropped = Math.min(this.count, Math.max(0, index - this.first));
     this.#start += dropped;

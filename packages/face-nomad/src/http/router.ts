@@ -50,7 +50,7 @@ const patterns = [...new Set(Object.keys(routes).map((key) => key.replace(/^\w+ 
   .sort((a, b) => b.length - a.length)
   .map((path) => ({ path, expression: new RegExp(`^${path.replace("*", "(.*)")}$`) }));
 
-/** These answer from what the node knows, also without a quorum. */
+/** Served from local state, even without a quorum. */
 const localPaths = /^\/(v1\/(agent|status|regions|metrics|jobs\/parse)|ui|$)/;
 const corsPaths = /^\/v1\/(vars?|client\/(fs|stats|allocation|metadata))(\/|$)/;
 

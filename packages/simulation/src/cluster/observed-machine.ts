@@ -2,7 +2,7 @@ import type { AppliedEntry, Consensus, MachineStore, NodeId, StateMachine } from
 import type { ClusterMachine } from "@revoada/cluster";
 import { hashEveryEntries, type Monitor } from "./monitor.ts";
 
-/** Trees whose content is a replica's own and not replicated. */
+/** Trees that are not replicated. */
 const localTrees = new Set(["machine/position"]);
 
 interface Watch {
@@ -11,7 +11,7 @@ interface Watch {
   readonly monitor: Monitor;
 }
 
-/** The same consensus, with a machine whose every step the monitor sees. */
+/** Wraps a consensus so that the monitor sees every step of its state machine. */
 export function observedMachine(
   inner: Consensus<Uint8Array, Uint8Array>,
   watch: Watch,
