@@ -28,7 +28,7 @@ import { uuidOf } from "../helpers/uuid.ts";
 import { activate } from "./activation.ts";
 import { beginEpoch, readEpoch, writeEpoch, type Epoch } from "./epoch.ts";
 import { Inbox } from "./inbox.ts";
-import { Members } from "./members.ts";
+import { isNewRegistration, Members } from "./members.ts";
 import { nextTime } from "./next-time.ts";
 import { Mirror } from "./mirror.ts";
 import { ownKey, toTransaction } from "./transaction.ts";
@@ -227,6 +227,8 @@ export class WorkloadDriver implements AsyncDisposable {
     for (const batch of inbox.take()) {
       if (batch.type === "objects") for (const change of batch.changes) mirror.change(change);
       else for (const event of batch.events) mirror.key(event);
+      if (batch.type === "objects" && batch.changes.some((change) => isNewRegistration(change, state)))
+        inbox.nodesChanged();
     }
     if (!inbox.takeNodesChanged()) return;
     const before = state.members;

@@ -1,8 +1,22 @@
-import type { ClusterNodes } from "@revoada/fabric";
-import { providerPrefix } from "../contract/registered-node.ts";
-import type { ClusterMember } from "../core/engine/cluster-view.ts";
+import type { ClusterNodes, ObjectChange } from "@revoada/fabric";
+import { isMemberNode, providerPrefix } from "../contract/registered-node.ts";
+import type { ClusterMember, ClusterView } from "../core/engine/cluster-view.ts";
 import type { ObjectIndex } from "../core/engine/object-index.ts";
 import type { Node } from "../types/core.ts";
+
+/** True if an agent registered a Node under a name that `members` does not have for it. */
+export function isNewRegistration(
+  change: ObjectChange,
+  { index, members }: Pick<ClusterView, "index" | "members">,
+): boolean {
+  if (change.type !== "put" || change.object.ref.kind !== "Node") return false;
+  const node: Node | undefined = index.get(change.object.ref)?.object;
+  return (
+    node !== undefined &&
+    isMemberNode(node) &&
+    node.spec?.providerID !== `${providerPrefix}${members.get(node.metadata.name)?.id}`
+  );
+}
 
 /** Follows the members of the formation. */
 export class Members {
@@ -12,19 +26,21 @@ export class Members {
     this.#nodes = nodes;
   }
 
-  /** All members by name. Prefers the name of the Node object, because gossip may not know the name of a dead node. */
+  /** All members by name. If gossip has no unique name for a node, as for a dead one, uses the name that its agent registered. */
   read(index: ObjectIndex): ReadonlyMap<string, ClusterMember> {
     const names = new Map<string, string>();
     for (const { object } of index.ofKind<Node>("Node")) {
       const id = object.spec?.providerID ?? "";
-      if (id.startsWith(providerPrefix)) names.set(id.slice(providerPrefix.length), object.metadata.name);
+      // A Node without capacity was created by the controller, possibly under a placeholder name.
+      if (id.startsWith(providerPrefix) && object.status?.capacity !== undefined)
+        names.set(id.slice(providerPrefix.length), object.metadata.name);
     }
     const { nodes } = this.#nodes.formation();
     const members = new Map<string, ClusterMember>();
     for (const { id, name, isAlive, addresses, facts } of this.#nodes.list()) {
       const record = nodes.get(id);
       const rack = facts.get("rack");
-      const known = names.get(id) ?? name;
+      const known = facts.get("name") === name ? name : (names.get(id) ?? name);
       // A new machine may have taken the name of a dead one.
       if (!isAlive && members.get(known)?.isAlive === true) continue;
       members.set(known, {
