@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { type Daemon, Fleet, until } from "../../src/demo/fleet.ts";
-import { patientStrategy, revoada, workspace } from "./revoada.ts";
+import { patientStrategy, revoadaInto, workspace } from "./revoada.ts";
 
 const canRun = ["systemctl", "perl"].every((program) => spawnSync(program, ["--version"]).status === 0);
 const program = [
@@ -15,7 +15,7 @@ const program = [
 const eventually = (what: string, holds: () => boolean) => until(what, 90_000, async () => holds() || undefined);
 
 async function succeed(daemon: Daemon, ...words: string[]): Promise<string> {
-  const { code, out, err } = await revoada(...words, "--data-dir", daemon.directory);
+  const { code, out, err } = await revoadaInto("pipe", ...words, "--data-dir", daemon.directory);
   if (code !== 0) throw new Error(`revoada ${words.join(" ")}: ${err}`);
   return out.trim();
 }
