@@ -44,6 +44,24 @@ export interface ServiceAddressDependencies {
 
 const isExposed = (type: string): boolean => type === "NodePort" || type === "LoadBalancer";
 
+const isBalanced = (spec: unknown): boolean => textAt(spec, "type") === "LoadBalancer";
+
+/** Fields that only some Services use. */
+const conditionalFields: Readonly<Record<string, (spec: unknown) => boolean>> = {
+  allocateLoadBalancerNodePorts: isBalanced,
+  loadBalancerClass: isBalanced,
+  healthCheckNodePort: (spec) => isBalanced(spec) && textAt(spec, "externalTrafficPolicy") === "Local",
+  externalTrafficPolicy: (spec) =>
+    isExposed(textAt(spec, "type")) || (textAt(spec, "type") === "ClusterIP" && listAt(spec, "externalIPs").length > 0),
+  internalTrafficPolicy: (spec) => textAt(spec, "type") !== "ExternalName",
+};
+
+/** Drops unchanged fields that a change of type has made invalid. Most are defaults, which the client never set. */
+function dropUnusedFields(spec: Json, previous: unknown): void {
+  for (const [field, isUsed] of Object.entries(conditionalFields))
+    if (isUsed(previous) && !isUsed(spec) && spec[field] === at(previous, field)) delete spec[field];
+}
+
 /** Allocates cluster IPs and node ports. */
 export class ServiceAddresses implements AdmissionPlugin {
   readonly #dependencies: ServiceAddressDependencies;
@@ -56,8 +74,10 @@ export class ServiceAddresses implements AdmissionPlugin {
     const spec = object["spec"];
     if (!isService(target.kind) || target.subresource !== "" || !isMap(spec)) return;
     const type = textAt(spec, "type");
+    dropUnusedFields(spec, at(previous, "spec"));
     if (type === "ExternalName") {
       for (const field of ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"]) delete spec[field];
+      this.#givePorts(object, spec, previous, type);
       return;
     }
     const given = textAt(spec, "clusterIP") || textAt(spec, "clusterIPs", 0) || textAt(previous, "spec", "clusterIP");

@@ -28,6 +28,13 @@ const binding: Fill = (object) => {
 const autoscaler: Fill = (object) => {
   const spec = part(object, "spec");
   fill(spec, { minReplicas: 1 });
+  const behavior = spec["behavior"];
+  if (isMap(behavior)) {
+    const percent = { type: "Percent", value: 100, periodSeconds: 15 };
+    const policies = [{ type: "Pods", value: 4, periodSeconds: 15 }, percent];
+    fill(part(behavior, "scaleUp"), { stabilizationWindowSeconds: 0, selectPolicy: "Max", policies });
+    fill(part(behavior, "scaleDown"), { selectPolicy: "Max", policies: [{ ...percent }] });
+  }
   // v1 has no `metrics`; the conversion adds them.
   if (object.apiVersion !== "autoscaling/v1" && listAt(spec, "metrics").length === 0)
     spec["metrics"] = [

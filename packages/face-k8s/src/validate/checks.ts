@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, equal, isMap, type Json, listAt, mapAt, textAt, scalarText } from "../api/object.ts";
-import { checkLabelValue, checkQualifiedName } from "../api/names.ts";
+import { checkLabelValue, checkQualifiedName, type NameCheck } from "../api/names.ts";
 import { compareQuantities } from "../schema/index.ts";
 
 export type FieldErrors = readonly FieldError[];
@@ -9,6 +9,11 @@ export type FieldErrors = readonly FieldError[];
 /** One Invalid error per message. */
 export function invalidEach(path: string, value: unknown, texts: readonly string[]): FieldErrors {
   return texts.map((text) => invalid(path, value, text));
+}
+
+/** A name that may be empty. */
+export function optionalName(path: string, name: string, check: NameCheck): FieldErrors {
+  return name === "" ? [] : invalidEach(path, name, check(name));
 }
 
 /** A number that may be absent and must not be negative. */

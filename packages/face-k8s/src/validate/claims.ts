@@ -13,7 +13,8 @@ import {
   scalarText,
 } from "../api/object.ts";
 import { checkSubdomainName } from "../api/names.ts";
-import { type FieldErrors, invalidEach, oneOf, validAmount, validSelector } from "./checks.ts";
+import { type FieldErrors, invalidEach, oneOf, validAmount, validSelector, optionalName, unchanged } from "./checks.ts";
+import { nodeSelectorErrors } from "./scheduling.ts";
 
 const accessModes = ["ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"];
 const volumeModes = ["Block", "Filesystem"];
@@ -120,21 +121,31 @@ export function volumeErrors(volume: KubeObject): FieldErrors {
   if (sources.length === 0) errors.push(required("spec", "must specify a volume type"));
   if (sources.includes("local") && !isMap(spec["nodeAffinity"]))
     errors.push(required("spec.nodeAffinity", "Local volume requires node affinity"));
+  if (sources.includes("local") && textAt(spec, "local", "path") === "") errors.push(required("spec.local.path"));
+  const nodes = at(spec, "nodeAffinity", "required");
+  if (isMap(nodes)) errors.push(...nodeSelectorErrors("spec.nodeAffinity.required", nodes));
+  else if (isMap(spec["nodeAffinity"]))
+    errors.push(required("spec.nodeAffinity.required", "must specify required node constraints"));
   return [
     ...errors,
+    ...optionalName("spec.storageClassName", textAt(spec, "storageClassName"), checkSubdomainName),
     ...sources.slice(1).map((source) => forbidden(`spec.${source}`, "may not specify more than 1 volume type")),
     ...oneOf("spec.volumeMode", spec["volumeMode"], volumeModes, true),
   ];
 }
 
-/** A volume's source is immutable. */
+/** A volume's source is immutable, and so is its node affinity once set. */
 export function volumeUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   const sourceOf = (object: KubeObject): Json => {
     const spec = mapAt(object, "spec");
     return Object.fromEntries(volumeSources(spec).map((key) => [key, spec[key]]));
   };
   const isSame = equal(sourceOf(next), sourceOf(previous));
-  return isSame
-    ? []
-    : [forbidden("spec.persistentvolumesource", "spec.persistentvolumesource is immutable after creation")];
+  const affinity = at(previous, "spec", "nodeAffinity");
+  return [
+    ...(isSame
+      ? []
+      : [forbidden("spec.persistentvolumesource", "spec.persistentvolumesource is immutable after creation")]),
+    ...(affinity === undefined ? [] : unchanged("nodeAffinity", at(next, "spec", "nodeAffinity"), affinity)),
+  ];
 }

@@ -1,7 +1,7 @@
 import { forbidden, invalid, required, tooLong, type FieldError } from "../api/field-error.ts";
-import { at, equal, isMap, type KubeObject, mapAt, textAt } from "../api/object.ts";
-import { checkConfigKey } from "../api/names.ts";
-import { type FieldErrors, invalidEach, unchanged } from "./checks.ts";
+import { at, equal, type KubeObject, mapAt, textAt } from "../api/object.ts";
+import { checkConfigKey, checkLabelName, checkQualifiedName } from "../api/names.ts";
+import { type FieldErrors, invalidEach, oneOf, unchanged } from "./checks.ts";
 
 /** The size limit of a ConfigMap or Secret. */
 const maxDataBytes = 1024 * 1024;
@@ -79,8 +79,9 @@ export function secretUpdateErrors(next: KubeObject, previous: KubeObject): Fiel
 export function priorityClassErrors(priority: KubeObject): FieldErrors {
   const value = Number(at(priority, "value") ?? 0);
   const isSystem = (priority.metadata.name ?? "").startsWith("system-");
-  if (isSystem || value <= 1_000_000_000) return [];
-  return [forbidden("value", "maximum allowed value of a user defined priority is 1000000000")];
+  const policy = oneOf("preemptionPolicy", priority["preemptionPolicy"], ["PreemptLowerPriority", "Never"], true);
+  if (isSystem || value <= 1_000_000_000) return policy;
+  return [forbidden("value", "maximum allowed value of a user defined priority is 1000000000"), ...policy];
 }
 
 export function priorityClassUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
@@ -100,8 +101,21 @@ export function storageClassUpdateErrors(next: KubeObject, previous: KubeObject)
 }
 
 export function storageClassErrors(storageClass: KubeObject): FieldErrors {
-  const errors: FieldError[] = textAt(storageClass, "provisioner") === "" ? [required("provisioner")] : [];
-  return isMap(at(storageClass, "parameters")) || at(storageClass, "parameters") === undefined
-    ? errors
-    : [...errors, required("parameters")];
+  const provisioner = textAt(storageClass, "provisioner").toLowerCase();
+  return [
+    ...(provisioner === ""
+      ? [required("provisioner")]
+      : invalidEach("provisioner", provisioner, checkQualifiedName(provisioner))),
+    ...oneOf("reclaimPolicy", storageClass["reclaimPolicy"], ["Delete", "Retain"]),
+    ...oneOf("volumeBindingMode", storageClass["volumeBindingMode"], ["Immediate", "WaitForFirstConsumer"]),
+  ];
+}
+
+export function runtimeClassErrors(runtimeClass: KubeObject): FieldErrors {
+  const handler = textAt(runtimeClass, "handler");
+  return invalidEach("handler", handler, checkLabelName(handler));
+}
+
+export function runtimeClassUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
+  return unchanged("handler", next["handler"], previous["handler"]);
 }

@@ -26,7 +26,7 @@ function ownerErrors(owners: readonly OwnerReference[] = []): FieldErrors {
     const missing = (["apiVersion", "kind", "name", "uid"] as const).filter((field) => (owner[field] ?? "") === "");
     return missing.map((field) =>
       field === "apiVersion"
-        ? invalid(`${path}.version`, "", "version must not be empty")
+        ? invalid(`${path}.apiVersion`, "", "version must not be empty")
         : invalid(`${path}.${field}`, "", "must not be empty"),
     );
   });

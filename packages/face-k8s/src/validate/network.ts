@@ -1,9 +1,9 @@
 import { isIP, BlockList } from "node:net";
-import { duplicate, forbidden, invalid, required, tooLong, unsupported, type FieldError } from "../api/field-error.ts";
+import { forbidden, invalid, required, tooLong, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkPathSegment, checkSubdomainName, checkWildcardName } from "../api/names.ts";
 import { type FieldErrors, invalidEach, oneOf, unchanged, validNetwork, validPort, validSelector } from "./checks.ts";
-import { portNameTexts, protocols, validTargetPort } from "./ports.ts";
+import { portNameTexts, validTargetPort } from "./ports.ts";
 
 function backendErrors(path: string, backend: unknown): FieldErrors {
   const [service, resource] = [at(backend, "service"), at(backend, "resource")];
@@ -207,28 +207,4 @@ export function networkPolicyErrors(policy: KubeObject): FieldErrors {
       ? [invalid("spec.policyTypes", types, "may not specify more than two policyTypes")]
       : types.flatMap((type, index) => oneOf(`spec.policyTypes[${index}]`, type, ["Ingress", "Egress"]))),
   ];
-}
-
-export function endpointSliceErrors(slice: KubeObject): FieldErrors {
-  const names = new Set<string>();
-  const ports = listAt(slice, "ports").flatMap((port, index) => {
-    const [path, name] = [`ports[${index}]`, textAt(port, "name")];
-    const isTwice = names.has(name);
-    names.add(name);
-    return [
-      ...(name === "" ? [] : invalidEach(`${path}.name`, name, checkLabelName(name))),
-      ...(isTwice ? [duplicate(`${path}.name`, name)] : []),
-      ...oneOf(`${path}.protocol`, at(port, "protocol"), protocols),
-    ];
-  });
-  const endpoints = listAt(slice, "endpoints").flatMap((endpoint, index) =>
-    listAt(endpoint, "addresses").length === 0
-      ? [required(`endpoints[${index}].addresses`, "must contain at least 1 address")]
-      : [],
-  );
-  return [...oneOf("addressType", at(slice, "addressType"), ["FQDN", "IPv4", "IPv6"]), ...endpoints, ...ports];
-}
-
-export function endpointSliceUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
-  return unchanged("addressType", next["addressType"], previous["addressType"]);
 }

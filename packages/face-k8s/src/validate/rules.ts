@@ -17,18 +17,19 @@ import {
   configMapUpdateErrors,
   priorityClassErrors,
   priorityClassUpdateErrors,
+  runtimeClassErrors,
+  runtimeClassUpdateErrors,
   secretErrors,
   secretUpdateErrors,
   storageClassErrors,
   storageClassUpdateErrors,
 } from "./config.ts";
+import { endpointsErrors, endpointSliceErrors, endpointSliceUpdateErrors } from "./endpoints.ts";
 import { eventErrors } from "./events.ts";
 import type { FieldErrors } from "./checks.ts";
 import { cronJobErrors, jobErrors, jobUpdateErrors } from "./jobs.ts";
 import { disruptionBudgetErrors, leaseErrors, limitRangeErrors, quotaErrors, quotaUpdateErrors } from "./limits.ts";
 import {
-  endpointSliceErrors,
-  endpointSliceUpdateErrors,
   ingressClassErrors,
   ingressClassUpdateErrors,
   ingressErrors,
@@ -83,6 +84,7 @@ const roleBinding: Rules = {
 
 const core: Readonly<Record<string, Rules>> = {
   ConfigMap: { errors: configMapErrors, updateErrors: configMapUpdateErrors },
+  Endpoints: { errors: endpointsErrors },
   Event: { checkName: checkPathSegment, errors: eventErrors },
   LimitRange: { errors: limitRangeErrors },
   Namespace: { checkName: checkLabelName },
@@ -137,6 +139,7 @@ const others: Readonly<Record<string, Rules>> = {
   "networking.k8s.io/Ingress": { errors: ingressErrors, warnings: ingressWarnings },
   "networking.k8s.io/IngressClass": { errors: ingressClassErrors, updateErrors: ingressClassUpdateErrors },
   "networking.k8s.io/NetworkPolicy": { errors: networkPolicyErrors },
+  "node.k8s.io/RuntimeClass": { errors: runtimeClassErrors, updateErrors: runtimeClassUpdateErrors },
   "policy/PodDisruptionBudget": { checkName: checkPathSegment, errors: disruptionBudgetErrors },
   "rbac.authorization.k8s.io/ClusterRole": role,
   "rbac.authorization.k8s.io/ClusterRoleBinding": roleBinding,

@@ -123,16 +123,18 @@ function weightErrors(path: string, term: unknown): FieldErrors {
   return weight >= 1 && weight <= 100 ? [] : [invalid(`${path}.weight`, weight, "must be in the range 1-100")];
 }
 
+export function nodeSelectorErrors(path: string, selector: unknown): FieldErrors {
+  const terms = listAt(selector, "nodeSelectorTerms");
+  if (terms.length === 0) return [required(`${path}.nodeSelectorTerms`, "must have at least one node selector term")];
+  return terms.flatMap((term, index) => termErrors(`${path}.nodeSelectorTerms[${index}]`, term, true));
+}
+
 /** Validates node and pod affinity. */
 export function affinityErrors(path: string, affinity: unknown): FieldErrors {
   const node = mapAt(affinity, "nodeAffinity");
   const errors: FieldError[] = [];
-  const terms = `${path}.nodeAffinity.${requiredTerms}.nodeSelectorTerms`;
-  if (isMap(node[requiredTerms])) {
-    const given = listAt(node, requiredTerms, "nodeSelectorTerms");
-    if (given.length === 0) errors.push(required(terms, "must have at least one node selector term"));
-    errors.push(...given.flatMap((term, index) => termErrors(`${terms}[${index}]`, term, true)));
-  }
+  if (isMap(node[requiredTerms]))
+    errors.push(...nodeSelectorErrors(`${path}.nodeAffinity.${requiredTerms}`, node[requiredTerms]));
   for (const [index, term] of listAt(node, preferredTerms).entries()) {
     const own = `${path}.nodeAffinity.${preferredTerms}[${index}]`;
     errors.push(...weightErrors(own, term), ...termErrors(`${own}.preference`, at(term, "preference"), false));

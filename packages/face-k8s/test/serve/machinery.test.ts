@@ -233,3 +233,21 @@ test.each(["/api/v1/configmaps", configMaps])(
     await expectListed([]);
   },
 );
+
+test.each([
+  ["LoadBalancer", "NodePort"],
+  ["LoadBalancer", "ClusterIP"],
+  ["NodePort", "ClusterIP"],
+])("a Service changes from %s to %s, although it has the defaults of the old type", async (from, type) => {
+  const name = `${from}-${type}`.toLowerCase();
+  const created = await create(`${inDefault}/services`, {
+    metadata: { name },
+    spec: { type: from, ports: [{ port: 80 }] },
+  });
+  const { spec } = JSON.parse(created.body.toString()) as { spec: object };
+  const answer = await ask(`${inDefault}/services/${name}`, {
+    method: "PUT",
+    body: { metadata: { name }, spec: { ...spec, type } },
+  });
+  expect(answer.status, answer.body.toString()).toBe(200);
+});

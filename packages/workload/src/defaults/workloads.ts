@@ -31,7 +31,7 @@ function withUpdateStrategy(
   strategy: NonNullable<StatefulSetSpec["updateStrategy"]>,
 ): NonNullable<StatefulSetSpec["updateStrategy"]> {
   const { type, rollingUpdate } = strategy;
-  if (type === "OnDelete" || (type !== undefined && rollingUpdate === undefined)) return strategy;
+  if (type !== undefined && (type !== "RollingUpdate" || rollingUpdate === undefined)) return strategy;
   return {
     ...strategy,
     type: "RollingUpdate",

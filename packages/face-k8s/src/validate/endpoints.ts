@@ -1,0 +1,51 @@
+import { duplicate, required } from "../api/field-error.ts";
+import { checkLabelName } from "../api/names.ts";
+import { at, type KubeObject, listAt, textAt } from "../api/object.ts";
+import { type FieldErrors, oneOf, optionalName, unchanged, validAddress, validPort } from "./checks.ts";
+import { protocols } from "./ports.ts";
+
+export function endpointSliceErrors(slice: KubeObject): FieldErrors {
+  const names = new Set<string>();
+  const ports = listAt(slice, "ports").flatMap((port, index) => {
+    const [path, name] = [`ports[${index}]`, textAt(port, "name")];
+    const isTwice = names.has(name);
+    names.add(name);
+    return [
+      ...optionalName(`${path}.name`, name, checkLabelName),
+      ...(isTwice ? [duplicate(`${path}.name`, name)] : []),
+      ...oneOf(`${path}.protocol`, at(port, "protocol"), protocols),
+    ];
+  });
+  const hasIps = textAt(slice, "addressType").startsWith("IPv");
+  const endpoints = listAt(slice, "endpoints").flatMap((endpoint, index) => {
+    const [path, addresses] = [`endpoints[${index}]`, listAt(endpoint, "addresses")];
+    return [
+      ...(addresses.length === 0 ? [required(`${path}.addresses`, "must contain at least 1 address")] : []),
+      ...(hasIps ? addresses.flatMap((address, place) => validAddress(`${path}.addresses[${place}]`, address)) : []),
+      ...optionalName(`${path}.hostname`, textAt(endpoint, "hostname"), checkLabelName),
+    ];
+  });
+  return [...oneOf("addressType", at(slice, "addressType"), ["FQDN", "IPv4", "IPv6"]), ...endpoints, ...ports];
+}
+
+export function endpointSliceUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
+  return unchanged("addressType", next["addressType"], previous["addressType"]);
+}
+
+export function endpointsErrors(endpoints: KubeObject): FieldErrors {
+  return listAt(endpoints, "subsets").flatMap((subset, index) => {
+    const path = `subsets[${index}]`;
+    const addresses = ["addresses", "notReadyAddresses"].flatMap((field) =>
+      listAt(subset, field).map((address, place) =>
+        validAddress(`${path}.${field}[${place}].ip`, textAt(address, "ip")),
+      ),
+    );
+    const ports = listAt(subset, "ports").flatMap((port, place) => [
+      ...optionalName(`${path}.ports[${place}].name`, textAt(port, "name"), checkLabelName),
+      ...validPort(`${path}.ports[${place}].port`, at(port, "port") ?? 0),
+      ...oneOf(`${path}.ports[${place}].protocol`, at(port, "protocol"), protocols, true),
+    ]);
+    const missing = addresses.length === 0 ? [required(path, "must specify `addresses` or `notReadyAddresses`")] : [];
+    return [...missing, ...addresses.flat(), ...ports];
+  });
+}
