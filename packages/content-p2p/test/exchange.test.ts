@@ -4,6 +4,7 @@ import type { Clock, Duplex, Transport } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { expect, test } from "vitest";
 import { mergeValues } from "../src/hash/blake3.ts";
+import { decode, readPeers, withStream } from "../src/exchange/wire.ts";
 import { bytesOf, code, flipBit, group, mebibyte, read, testNetwork } from "./kit.ts";
 
 const bytes = bytesOf(4 * mebibyte);
@@ -219,6 +220,25 @@ test("a holder serves a node itself when those that it refers to are gone", asyn
     network.down(fetcher.id);
   }
   expect(seed.counter("sent_bytes")).toBe(3 * (bytes.length + leavesBytes));
+});
+
+test("when a recipient does not deliver, a holder sends the piece once more and refers the others there", async () => {
+  const { add, connect } = testNetwork();
+  const seed = await add();
+  const hash = await seed.put([bytes]);
+  const [slow, second, third] = [await connect(), await connect(), await connect()];
+  const ask = (transport: Transport, fields: object) => {
+    const request = { type: "groups", hash, first: 0, count: 1, ...fields };
+    const call = { peer: seed.id, request, signal: new AbortController().signal };
+    return withStream({ transport, clock: systemClock() }, call, async (stream) => {
+      const response = decode(await stream.receive());
+      return response.take("type") === "refer" ? readPeers(response) : (await stream.receive()).length;
+    });
+  };
+  expect(await ask(slow, {})).toBe(group);
+  expect(await ask(second, { force: true, peers: [slow.localId] })).toBe(group);
+  expect(await ask(third, { force: true, peers: [slow.localId] })).toEqual([slow.localId, second.localId]);
+  expect(await ask(third, { force: true })).toBe(group);
 });
 
 test("the upload limit spreads a blob over the time that its rate allows", async () => {

@@ -30,6 +30,8 @@ interface Transfer {
 }
 
 const maxTransfers = 6;
+/** After this many referrals for one piece, the holder must send it. */
+const maxReferrals = 3;
 /** Pieces are picked among this many missing ones after the reader's position. */
 const lookahead = 32;
 const tickMs = 50;
@@ -210,8 +212,7 @@ export class Download {
     const { clock } = this.#context;
     const startedMs = clock.monotonicMs();
     const run = piece === treePiece ? undefined : this.#file && missingRun(this.#file, piece);
-    const fields =
-      run === undefined ? { type: "tree" } : { type: "groups", ...run, force: source.referrals.has(piece) };
+    const fields = run === undefined ? { type: "tree" } : { type: "groups", ...run, ...forceFields(source, piece) };
     const request = { ...fields, hash: this.#hash };
     await withStream(this.#context, { peer: source.peer, request, signal }, async (stream) => {
       const response = decode(await stream.receive());
@@ -225,10 +226,8 @@ export class Download {
 
   #onRefusal(source: Source, piece: number, response: FieldReader): void {
     const nowMs = this.#context.clock.monotonicMs();
-    const type = response.oneOf(
-      "type",
-      source.referrals.has(piece) ? ["busy", "missing"] : ["busy", "missing", "refer"],
-    );
+    const count = source.referrals.get(piece)?.count ?? 0;
+    const type = response.oneOf("type", count >= maxReferrals ? ["busy", "missing"] : ["busy", "missing", "refer"]);
     if (type === "missing") return source.failed(nowMs, false);
     if (type === "busy") {
       source.pausedUntilMs = nowMs + Math.max(2 * tickMs, this.#sources.latencyMs);
@@ -236,7 +235,7 @@ export class Download {
     }
     const to = this.#sources.add(readPeers(response));
     for (const other of to) other.recommended(piece, nowMs);
-    source.referrals.set(piece, { atMs: nowMs, to });
+    source.referrals.set(piece, { atMs: nowMs, to, count: count + 1 });
   }
 
   async #receiveTree(stream: MessageStream, size: number): Promise<void> {
@@ -263,6 +262,13 @@ export class Download {
     this.cancel(error);
     throw error;
   };
+}
+
+/** Asks again after a referral. Listing the peers that were tried allows a referral to newer recipients. */
+function forceFields(source: Source, piece: number): object {
+  const referral = source.referrals.get(piece);
+  if (referral === undefined) return {};
+  return { force: true, peers: referral.count < maxReferrals ? referral.to.map(({ peer }) => peer) : [] };
 }
 
 /** The first run of missing groups in a piece. */

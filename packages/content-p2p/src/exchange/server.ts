@@ -13,7 +13,16 @@ import { ContentError } from "../errors.ts";
 import { groupBytes } from "../hash/blake3.ts";
 import type { BlobFile } from "../store/blob-file.ts";
 import type { BlobStore } from "../store/blob-store.ts";
-import { decode, encode, encodePieces, maxNamedPeers, MessageStream, pieceGroups, readInteger } from "./wire.ts";
+import {
+  decode,
+  encode,
+  encodePieces,
+  maxNamedPeers,
+  MessageStream,
+  pieceGroups,
+  readInteger,
+  readPeers,
+} from "./wire.ts";
 
 /** Serves one type of stream. */
 export type StreamHandler = (request: FieldReader, stream: MessageStream, signal: AbortSignal) => Promise<void>;
@@ -45,6 +54,16 @@ const swarmIdleMs = 30_000;
 const [maxUploads, maxSpareBuffers] = [24, 8];
 /** Unused upload allowance accumulates for this long. */
 const burstMs = 50;
+
+/**
+ * A forced request gets the piece, unless it lists the peers that it has tried and another one has received the piece since. Otherwise one slow
+ * recipient would bring the whole swarm back to the holder.
+ */
+function shouldRefer(request: FieldReader, recipients: readonly NodeId[]): boolean {
+  if (!request.boolean("force", false)) return recipients.length > 0;
+  const tried = readPeers(request);
+  return tried.length > 0 && recipients.some((peer) => !tried.includes(peer));
+}
 
 /** Answers the requests of fetching peers. It does not verify what it sends: the receiver has to, and reports corruption back. */
 export class Server {
@@ -159,7 +178,7 @@ export class Server {
       const { recipients } = this.#swarm(file.tree.hash);
       const piece = Math.floor(first / pieceGroups);
       const peers = recipients.get(piece)?.filter((peer) => peer !== stream.peer) ?? [];
-      if (peers.length > 0 && !request.boolean("force", false)) return stream.send(encode({ type: "refer", peers }));
+      if (shouldRefer(request, peers)) return stream.send(encode({ type: "refer", peers }));
       recipients.set(piece, [...peers, stream.peer].slice(-namedRecipients));
     }
     const buffer = this.#spareBuffers.pop() ?? Buffer.allocUnsafeSlow(pieceGroups * groupBytes);

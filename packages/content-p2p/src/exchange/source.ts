@@ -8,6 +8,14 @@ const reviveMs = 2_000;
 /** The most concurrent transfers from one source. */
 const maxWindow = 3;
 
+/** A holder's answer that other nodes have received a piece. */
+interface Referral {
+  readonly atMs: number;
+  readonly to: readonly Source[];
+  /** How often the holder has given this answer for the piece. */
+  readonly count: number;
+}
+
 /** A peer that may have the blob of a download. */
 export class Source {
   readonly peer: NodeId;
@@ -23,7 +31,7 @@ export class Source {
   isBanned = false;
   transfers = 0;
   /** Pieces for which it referred this node to others. */
-  readonly referrals: Map<number, { readonly atMs: number; readonly to: readonly Source[] }> = new Map();
+  readonly referrals: Map<number, Referral> = new Map();
   #window = 1;
   #failures = 0;
 

@@ -8,6 +8,7 @@
  * | stream  | `tree {hash}`                          | `{type: "data", size}`, the leaves, the last group            |
  * | stream  | `groups {hash, first, count, force}`   | `{type: "data"}` and the groups, or `{type: "refer", peers}`  |
  *
+ * A forced request may list the `peers` that it has tried, and is then referred again if another node has received the piece since.
  * Both streams may also be answered with `{type: "busy"}` or `{type: "missing"}`. Unknown fields are ignored.
  */
 import {
