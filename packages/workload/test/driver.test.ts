@@ -180,6 +180,39 @@ test("a pod that fits nowhere says why, and is placed once it fits", async () =>
   expect((await cluster.list<Pod>("Pod"))[0]?.spec.nodeName).toBe("two");
 });
 
+/** Applies a pod that must run beside a pod with these labels, and returns a function that reads its node. */
+async function follower(cluster: TestCluster, matchLabels: Record<string, string>) {
+  const term = { topologyKey: "kubernetes.io/hostname", labelSelector: { matchLabels } };
+  const affinity = { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } };
+  await cluster.apply(deployment("follower", 1, { pod: { affinity } }));
+  return async () => {
+    await cluster.clock.advanceAsync(2000);
+    return (await cluster.list<Pod>("Pod")).find(({ metadata }) => metadata.name.startsWith("follower"))?.spec.nodeName;
+  };
+}
+
+test("a pod with a required affinity is placed when a younger matching pod is bound", async () => {
+  await using cluster = new TestCluster(threeNodes);
+  await running(cluster, 1);
+  const node = await follower(cluster, { app: "cache" });
+  expect(await node()).toBeUndefined();
+  await cluster.apply(deployment("cache", 1, { pod: { nodeSelector: { "kubernetes.io/hostname": "two" } } }));
+  expect(await node()).toBe("two");
+});
+
+test("a pod with a required affinity is placed when a running pod gets the matching label", async () => {
+  await using cluster = new TestCluster(threeNodes);
+  await running(cluster, 1);
+  const { metadata, spec } = (await readyPods(cluster))[0]!;
+  const node = await follower(cluster, { role: "primary" });
+  expect(await node()).toBeUndefined();
+  await cluster.change<Pod>({ kind: "Pod", namespace: metadata.namespace!, name: metadata.name }, (pod) => ({
+    ...pod,
+    metadata: { ...pod.metadata, labels: { ...pod.metadata.labels, role: "primary" } },
+  }));
+  expect(await node()).toBe(spec.nodeName);
+});
+
 test("an invalid object gets an event and does not affect others", async () => {
   await using cluster = new TestCluster(threeNodes);
   await cluster.takeDuty();

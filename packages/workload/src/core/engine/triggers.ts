@@ -7,6 +7,7 @@ import { standingOf, type ClusterView } from "./cluster-view.ts";
 import type { Indexed } from "./object-index.ts";
 import { claimRefsOf } from "./pod-claims.ts";
 import type { Task } from "./tasks.ts";
+import { isSame } from "../../helpers/canonical.ts";
 import { controllerOf, refText } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
 import { hasLabels, matchesLabels } from "../../helpers/selectors.ts";
@@ -91,6 +92,12 @@ function ownerTasks(item: Indexed, { index }: ClusterView): readonly Task[] {
   );
 }
 
+/** True if a pod was bound, or a bound pod relabelled. Either may satisfy the affinity or spread constraint of a pending pod. */
+function changesTopology(former: Pod | undefined, next: Pod | undefined): boolean {
+  if (next?.spec.nodeName === undefined) return false;
+  return former?.spec.nodeName !== next.spec.nodeName || !isSame(former.metadata.labels, next.metadata.labels);
+}
+
 function podTasks({ before, after }: IndexChange, view: ClusterView): readonly Task[] {
   const [former, next] = [before?.object as Pod | undefined, after?.object as Pod | undefined];
   const { metadata, spec } = (next ?? former) as Pod;
@@ -98,7 +105,12 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   const isWaiting =
     next !== undefined && (next.spec.nodeName === undefined || needsClaims(view, next)) && next.spec !== former?.spec;
   const hasEnded = former !== undefined && !isPodFinished(former) && (next === undefined || isPodFinished(next));
-  if (isWaiting || hasEnded || next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp)
+  if (
+    isWaiting ||
+    hasEnded ||
+    changesTopology(former, next) ||
+    next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp
+  )
     tasks.push(scheduling);
   // The deletion of a claim may have been waiting for this pod.
   if (hasEnded) for (const ref of claimRefsOf(former)) tasks.push({ controller: "volume-claim", ref });
