@@ -41,7 +41,8 @@ export class Programs implements AsyncDisposable {
   async untilReady(): Promise<readonly Pod[]> {
     return until("the programs to run", withinMs, async () => {
       const pods = [...this.#pods.ready(webServer), ...this.#pods.ready(singleton)];
-      return pods.length === replicas + 1 ? pods : undefined;
+      if (pods.length === replicas + 1) return pods;
+      throw new DemonstrationError(this.#pods.all().map(describePod).join("; ") || "no pod was created");
     });
   }
 
@@ -146,6 +147,11 @@ function writingTimes(logBook: string): readonly { readonly firstMs: number; rea
     times.set(writer, { firstMs: times.get(writer)?.firstMs ?? lastMs, lastMs });
   }
   return [...times.values()];
+}
+
+function describePod({ metadata, status }: Pod): string {
+  const problem = status?.conditions?.find((condition) => condition.status === "False");
+  return `${metadata.name}: ${problem?.message ?? status?.phase ?? "Pending"}`;
 }
 
 function isNamed(pod: Pod, name: string): boolean {

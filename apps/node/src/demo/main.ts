@@ -105,3 +105,5 @@ await main().catch((error: unknown) => {
   process.stderr.write(`error ${code}: ${error instanceof Error ? error.message : String(error)}\n`);
   process.exitCode = 1;
 });
+// After an interrupt the daemons are stopped, but the abandoned step would keep polling them.
+if (process.exitCode === 130) process.exit();
