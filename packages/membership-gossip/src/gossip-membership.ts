@@ -285,7 +285,7 @@ class GossipMembership implements Membership {
       to,
       ...(evidence === undefined ? {} : { evidence }),
     });
-    this.#logger.info("a member's status changed", { member: shortId(id), from, to, evidence });
+    this.#logger.info("member status changed", { member: shortId(id), from, to, evidence });
   }
 
   #noteRefusal(refused: Extract<Effect, { type: "refused" }>): void {

@@ -304,7 +304,7 @@ export class NodeProcess implements RunningNode {
     try {
       cluster.running().membership.set(restartingKey, "1");
       const heir = await cluster.handOver({ timeoutMs: Math.min(maxHandOverMs, 10 * electionTimeoutMs) });
-      if (heir !== undefined) logger.info("leadership was handed over", { to: shortId(heir) });
+      if (heir !== undefined) logger.info("transferred leadership", { to: shortId(heir) });
     } catch (error) {
       logger.warn("leadership transfer failed", { error: String(error) });
     }

@@ -15,7 +15,7 @@ spec:
       labels:
         app.kubernetes.io/name: log-book
     spec:
-      # It is kept where a lamp burns.
+      # Runs on a node that also runs a web server.
       affinity:
         podAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
