@@ -32,6 +32,24 @@ export function copyBytes(source: Uint8Array, start = 0, end: number = source.le
   return copy;
 }
 
+/** Returns `source[start..end)` as a plain `Uint8Array`: a view, or a copy where that is cheaper. */
+export function viewBytes(source: Uint8Array, start: number, end: number = source.length): Uint8Array {
+  if (source.length <= onHeapBytes) return copyBytes(source, start, end);
+  return new Uint8Array(source.buffer, source.byteOffset + start, end - start);
+}
+
+/** Writes the leading ASCII characters of `text` at `offset` and returns their number. For short text it is faster than `TextEncoder`. */
+export function writeAscii(text: string, target: Uint8Array, offset: number): number {
+  const { length } = text;
+  for (let index = 0; index < length; index++) {
+    // V8 has many kinds of strings, so `text.charCodeAt` would be looked up anew for each character.
+    const code = String.prototype.charCodeAt.call(text, index);
+    if (code > 0x7f) return index;
+    target[offset + index] = code;
+  }
+  return length;
+}
+
 const encoder = new TextEncoder();
 
 /** Encodes text as UTF-8, into an array from {@link allocateBytes} if it is ASCII. */
@@ -62,7 +80,9 @@ export function decodeUtf8(bytes: Uint8Array, start: number, end: number): strin
     while (equal < length && recent.charCodeAt(equal) === bytes[start + equal]) equal++;
     if (equal === length) return recent;
   }
-  const text = decoder.decode(copyBytes(bytes, start, end));
+  const codes: number[] = [];
+  for (let at = start; at < end; at++) codes.push(bytes[at] as number);
+  const text = String.fromCharCode(...codes);
   recentTexts[slot] = text;
   return text;
 }

@@ -2,7 +2,7 @@
  * Deterministic CBOR (RFC 8949 §4.2.1, with 64-bit floats) for plain data. Every write is encoded and decoded several times on every replica, and
  * general-purpose libraries either are not deterministic or allocate per token. The tests of `@revoada/format` compare the bytes with cborg's.
  */
-import { copyBytes, decodeUtf8 } from "./bytes.ts";
+import { copyBytes, decodeUtf8, viewBytes, writeAscii } from "./bytes.ts";
 import { compareBytes } from "./compare-bytes.ts";
 import { InvalidValueError } from "./errors.ts";
 
@@ -12,15 +12,21 @@ const maxDepth = 1_000;
 const maxHeadBytes = 9;
 const scratchBytes = 65_536;
 /** Up to this length a loop is faster than a call to `TextEncoder`. */
-const shortText = 48;
+const shortText = 128;
 
 const utf8 = new TextEncoder();
-const nonAscii = /[\u0080-\uffff]/;
 const word = new DataView(new ArrayBuffer(8));
+
+interface Field {
+  readonly key: string;
+  readonly value: unknown;
+}
 
 class Writer {
   bytes = new Uint8Array(scratchBytes);
   length = 0;
+  /** The fields of the maps that are being written, outermost first. */
+  readonly #fields: Field[] = [];
 
   value(value: unknown, depth: number): void {
     this.#reserve(maxHeadBytes);
@@ -33,23 +39,31 @@ class Writer {
     else if (depth >= maxDepth) throw new InvalidValueError("value", value, `at most ${maxDepth} levels`);
     else if (Array.isArray(value)) {
       this.#head(major.array, value.length);
-      for (const item of value) this.value(item, depth + 1);
+      for (let index = 0; index < value.length; index++) this.value(value[index], depth + 1);
     } else if (value instanceof Uint8Array) this.#string(major.bytes, value);
     else this.#map(value as Readonly<Record<string, unknown>>, depth);
   }
 
   #map(fields: Readonly<Record<string, unknown>>, depth: number): void {
-    let keys = Object.keys(fields);
-    if (keys.some((key) => fields[key] === undefined)) keys = keys.filter((key) => fields[key] !== undefined);
-    // A Date, Map or Set has no enumerable fields and would become an empty map.
-    if (keys.length === 0 && Object.prototype.toString.call(fields) !== "[object Object]")
-      throw new InvalidValueError("value", fields, "plain data");
-    sortKeys(keys);
-    this.#head(major.map, keys.length);
-    for (const key of keys) {
-      this.#text(key);
-      this.value(fields[key], depth + 1);
+    const stack = this.#fields;
+    const start = stack.length;
+    // `for…in` reads the values by position, where `Object.keys` would need a lookup for each.
+    for (const key in fields) {
+      const value = fields[key];
+      if (value !== undefined && Object.prototype.hasOwnProperty.call(fields, key)) stack.push({ key, value });
     }
+    const end = stack.length;
+    // A Date, Map or Set has no enumerable fields and would become an empty map.
+    if (start === end && Object.prototype.toString.call(fields) !== "[object Object]")
+      throw new InvalidValueError("value", fields, "plain data");
+    if (end - start > 1) sortFields(stack, start);
+    this.#head(major.map, end - start);
+    for (let index = start; index < end; index++) {
+      const { key, value } = stack[index] as Field;
+      this.#text(key);
+      this.value(value, depth + 1);
+    }
+    while (stack.length > start) stack.pop();
   }
 
   #number(value: number): void {
@@ -70,14 +84,14 @@ class Writer {
 
   /** Assumes ASCII, where the length in bytes is known in advance, and starts over if the text is not. */
   #text(text: string): void {
-    this.#reserve(maxHeadBytes + text.length);
+    const { length } = text;
+    this.#reserve(maxHeadBytes + length);
     const start = this.length;
-    this.#head(major.text, text.length);
+    this.#head(major.text, length);
     const { bytes, length: at } = this;
-    let read = 0;
-    if (text.length > shortText) read = utf8.encodeInto(text, bytes.subarray(at, at + text.length)).read;
-    else for (; read < text.length && text.charCodeAt(read) < 0x80; read++) bytes[at + read] = text.charCodeAt(read);
-    if (read === text.length) this.length += read;
+    const read =
+      length > shortText ? utf8.encodeInto(text, bytes.subarray(at, at + length)).read : writeAscii(text, bytes, at);
+    if (read === length) this.length += read;
     else {
       this.length = start;
       this.#string(major.text, utf8.encode(text));
@@ -116,19 +130,27 @@ class Writer {
   }
 }
 
-/** Sorts by encoded length, then bytewise. Most maps are small, and `Array.sort` allocates about a kilobyte per call. */
-function sortKeys(keys: string[]): void {
-  if (keys.length < 2) return;
-  if (keys.some((key) => nonAscii.test(key))) keys.sort(compareKeys);
-  else if (keys.length > 16) keys.sort(compareAsciiKeys);
-  else {
-    for (let sorted = 1; sorted < keys.length; sorted++) {
-      const key = keys[sorted] as string;
-      let at = sorted;
-      for (; at > 0 && compareAsciiKeys(key, keys[at - 1] as string) < 0; at--) keys[at] = keys[at - 1] as string;
-      keys[at] = key;
-    }
+/** Sorts the fields from `start` on by encoded length of the key, then bytewise. Most maps are small, and `Array.sort` allocates about a kilobyte per call. */
+function sortFields(fields: Field[], start: number): void {
+  let areAscii = true;
+  for (let index = start; index < fields.length; index++) areAscii &&= isAscii((fields[index] as Field).key);
+  if (!areAscii || fields.length - start > 16) {
+    const compare = areAscii ? compareAsciiKeys : compareKeys;
+    for (const field of fields.splice(start).toSorted((one, other) => compare(one.key, other.key))) fields.push(field);
+    return;
   }
+  for (let sorted = start + 1; sorted < fields.length; sorted++) {
+    const field = fields[sorted] as Field;
+    let at = sorted;
+    for (; at > start && compareAsciiKeys(field.key, (fields[at - 1] as Field).key) < 0; at--)
+      fields[at] = fields[at - 1] as Field;
+    fields[at] = field;
+  }
+}
+
+function isAscii(text: string): boolean {
+  for (let index = 0; index < text.length; index++) if (text.charCodeAt(index) > 0x7f) return false;
+  return true;
 }
 
 function compareAsciiKeys(left: string, right: string): number {
@@ -158,10 +180,12 @@ export function encodeCbor(value: unknown): Uint8Array {
 
 class Reader {
   readonly #bytes: Uint8Array;
+  readonly #sharesBytes: boolean;
   #offset = 0;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, sharesBytes: boolean) {
     this.#bytes = bytes;
+    this.#sharesBytes = sharesBytes;
   }
 
   document(): unknown {
@@ -180,13 +204,19 @@ class Reader {
       case major.negative:
         return argument < Number.MAX_SAFE_INTEGER ? -1 - argument : -1n - this.#lastWord().getBigUint64(0);
       case major.bytes:
-        return copyBytes(this.#bytes, this.#take(argument), this.#offset);
+        return this.#byteString(this.#take(argument));
       case major.text:
         return decodeUtf8(this.#bytes, this.#take(argument), this.#offset);
       default:
         if (depth >= maxDepth) this.#fail(`at most ${maxDepth} levels`);
         return type === major.array ? this.#array(argument, depth + 1) : this.#map(argument, depth + 1);
     }
+  }
+
+  #byteString(start: number): Uint8Array {
+    return this.#sharesBytes
+      ? viewBytes(this.#bytes, start, this.#offset)
+      : copyBytes(this.#bytes, start, this.#offset);
   }
 
   #array(count: number, depth: number): unknown[] {
@@ -262,5 +292,10 @@ class Reader {
  * integers, non-finite floats, duplicate or non-text keys, and trailing bytes. The order of keys is not checked.
  */
 export function decodeCbor(bytes: Uint8Array): unknown {
-  return new Reader(bytes).document();
+  return new Reader(bytes, false).document();
+}
+
+/** Like {@link decodeCbor}, but byte strings may be views into `bytes`. */
+export function decodeCborInPlace(bytes: Uint8Array): unknown {
+  return new Reader(bytes, true).document();
 }

@@ -4,7 +4,7 @@ import { InvalidValueError } from "./errors.ts";
 export class FieldReader {
   readonly #path: string;
   readonly #fields: Readonly<Record<string, unknown>>;
-  readonly #seen = new Set<string>();
+  readonly #seen: string[] = [];
 
   constructor(value: unknown, path: string) {
     if (typeof value !== "object" || value === null || Array.isArray(value) || value instanceof Uint8Array) {
@@ -21,7 +21,7 @@ export class FieldReader {
 
   /** The raw value of a field; undefined if it is missing. */
   take(name: string): unknown {
-    this.#seen.add(name);
+    this.#seen.push(name);
     return Object.hasOwn(this.#fields, name) ? this.#fields[name] : undefined;
   }
 
@@ -55,11 +55,11 @@ export class FieldReader {
   /** Refuses unknown fields, so that a misspelt name is not ignored. */
   finish(): void {
     for (const name of Object.keys(this.#fields)) {
-      if (this.#seen.has(name)) continue;
+      if (this.#seen.includes(name)) continue;
       throw new InvalidValueError(
         this.at(name),
         this.#fields[name],
-        `no such field (known: ${[...this.#seen].toSorted().join(", ")})`,
+        `no such field (known: ${[...new Set(this.#seen)].toSorted().join(", ")})`,
       );
     }
   }

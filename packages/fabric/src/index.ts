@@ -7,6 +7,7 @@
  * @packageDocumentation
  */
 export { beginsWithByteOrderMark } from "./cbor-text.ts";
+export * from "./abort.ts";
 export * from "./bytes.ts";
 export * from "./cbor.ts";
 export * from "./errors.ts";
@@ -18,7 +19,9 @@ export * from "./formation.ts";
 export * from "./hint-feed.ts";
 export * from "./ids.ts";
 export * from "./liveness.ts";
+export * from "./map-async.ts";
 export * from "./object-catalog.ts";
+export * from "./serial-map.ts";
 export * from "./prescribed.ts";
 export * from "./private-keys.ts";
 export * from "./repeated-lines.ts";

@@ -1,6 +1,7 @@
 import { compareBytes } from "./compare-bytes.ts";
 import { FabricError } from "./errors.ts";
 import type { Revision } from "./ids.ts";
+import { mapAsync } from "./map-async.ts";
 import type { ResourceRef, ResourceSelector } from "./resource.ts";
 import { findResourceRef, matchesSelector, nextMatchingKey, resourceKey, resourceRange } from "./resource-key.ts";
 import type { Catalog, CatalogEntry, CatalogEvent, RangeResult } from "./seams/catalog.ts";
@@ -21,6 +22,8 @@ export interface ObjectCodec {
   encode(value: ObjectValue, ref: ResourceRef): Uint8Array;
   /** Throws for bytes that are no object. */
   decode(bytes: Uint8Array, ref: ResourceRef): ObjectValue;
+  /** False only if the encoded object has no field of this name at any depth. */
+  mayHaveField?(bytes: Uint8Array, name: string): boolean;
 }
 
 /** What a list reads at once where it has to look for what it selects. */
@@ -55,6 +58,10 @@ class DecodedObject implements CatalogObject {
   get value(): ObjectValue {
     if (this.#content instanceof Uint8Array) this.#content = this.#codec.decode(this.#content, this.ref);
     return this.#content;
+  }
+
+  mayHaveField(name: string): boolean {
+    return !(this.#content instanceof Uint8Array) || (this.#codec.mayHaveField?.(this.#content, name) ?? true);
   }
 }
 
@@ -178,24 +185,32 @@ class KeyedObjects implements ObjectCatalog {
         else: [],
         ...(fence === undefined ? {} : { fence }),
       },
-      options,
+      { ...options, brief: true },
     );
     return { succeeded, revision };
   }
 
-  async *watch(
+  watch(
     selector: ResourceSelector,
-    options: { readonly fromRevision?: Revision; readonly signal: AbortSignal },
-  ): AsyncGenerator<ObjectWatchBatch, void, undefined> {
-    for await (const batch of this.#catalog.watch({ ...resourceRange(selector), ...options })) {
-      if (batch.type === "reset") throw new WatchExpiredError(batch.reason, batch.revision);
-      if (batch.type === "progress") yield batch;
-      else {
-        const changes = batch.events.map((event) => this.#change(event, selector)).filter((one) => one !== undefined);
+    { ignores, ...options }: Parameters<ObjectCatalog["watch"]>[1],
+  ): AsyncIterable<ObjectWatchBatch> {
+    const hint = ignores && {
+      ignores: (entry: CatalogEntry): boolean => {
+        const ref = findResourceRef(entry.key);
+        return ref !== undefined && ignores(new DecodedObject(ref, entry, this.#codec));
+      },
+    };
+    return mapAsync(
+      this.#catalog.watch({ ...resourceRange(selector), ...options, ...hint }),
+      (batch): ObjectWatchBatch => {
+        if (batch.type === "reset") throw new WatchExpiredError(batch.reason, batch.revision);
+        if (batch.type === "progress") return batch;
+        const all = batch.events.map((event) => this.#change(event, selector));
+        const changes = all.every(isChange) ? all : all.filter(isChange);
         const { revision } = batch;
-        yield changes.length === 0 ? { type: "progress", revision } : { type: "changes", revision, changes };
-      }
-    }
+        return changes.length === 0 ? { type: "progress", revision } : { type: "changes", revision, changes };
+      },
+    );
   }
 
   #change(event: CatalogEvent, selector: ResourceSelector): ObjectChange | undefined {
@@ -207,6 +222,10 @@ class KeyedObjects implements ObjectCatalog {
     const object = new DecodedObject(ref, event.entry, this.#codec);
     return previous === undefined ? { type: "put", object } : { type: "put", object, previous };
   }
+}
+
+function isChange(change: ObjectChange | undefined): change is ObjectChange {
+  return change !== undefined;
 }
 
 /** True where every resource in the selector's key range matches it: it has no gap before a given part. */

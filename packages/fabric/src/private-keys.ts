@@ -74,7 +74,9 @@ export function privateCatalog(catalog: PrivateCatalog, owner: string): PrivateC
       return { ...result, results };
     },
     async *watch(request) {
-      for await (const batch of catalog.watch(outerRange(request))) {
+      const { ignores } = request;
+      const hint = ignores && { ignores: (entry: CatalogEntry) => ignores(inner(entry)) };
+      for await (const batch of catalog.watch({ ...outerRange(request), ...hint })) {
         if (batch.type === "progress") yield batch;
         else if (batch.type === "reset") yield { ...batch, entries: batch.entries.map(inner) };
         else {

@@ -1,4 +1,4 @@
-import { allocateBytes, copyBytes, decodeUtf8 } from "./bytes.ts";
+import { allocateBytes, copyBytes, decodeUtf8, writeAscii } from "./bytes.ts";
 import { compareBytes } from "./compare-bytes.ts";
 import { InvalidValueError } from "./errors.ts";
 import type { ResourceRef, ResourceSelector } from "./resource.ts";
@@ -74,7 +74,7 @@ export function resourceKey(ref: ResourceRef): Uint8Array {
   for (const part of [group, kind, namespace, name]) {
     key[at++] = part.length;
     // Valid parts are ASCII.
-    for (let index = 0; index < part.length; index++) key[at++] = part.charCodeAt(index);
+    at += writeAscii(part, key, at);
   }
   return key;
 }

@@ -1,11 +1,23 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  constants,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Disk, isFabricError } from "@revoada/fabric";
 import { memoryDisk } from "@revoada/fabric/memory";
 import { nodeDisk } from "@revoada/fabric/node";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 
 let root = "";
 beforeEach(() => {
@@ -149,3 +161,37 @@ describe("a disk of this host", () => {
     expect([content.length, content[599], content[600]]).toEqual([1024, 1, 2]);
   });
 });
+
+/** The open flags of this process's descriptors for a file. */
+function openFlagsOf(path: string): number[] {
+  return readdirSync("/proc/self/fd")
+    .filter((fd) => existsSync(`/proc/self/fd/${fd}`) && readlinkSync(`/proc/self/fd/${fd}`) === path)
+    .map((fd) => Number.parseInt(/flags:\s*(\d+)/.exec(readFileSync(`/proc/self/fdinfo/${fd}`, "utf8"))?.[1] ?? "", 8));
+}
+
+test.runIf(process.platform === "linux")(
+  "writeAndSync uses O_DSYNC on a renamed file, and fdatasync while other changes are unsynced",
+  async () => {
+    const disk = nodeDisk(root);
+    const file = await disk.open("spare", { create: true });
+    await disk.rename("spare", "log");
+    const datasync = vi.spyOn(file, "datasync");
+    const syncs: number[] = [];
+    const append = async () => {
+      await file.writeAndSync?.(syncs.length, [bytes(syncs.length + 1)]);
+      syncs.push(datasync.mock.calls.length);
+    };
+    await append();
+    await append();
+    await file.allocate(5);
+    await append();
+    await append();
+    expect(syncs).toEqual([1, 1, 2, 2]);
+    const path = realpathSync(join(root, "log"));
+    expect([...readFileSync(path)]).toEqual([1, 2, 3, 4, 0]);
+    expect(openFlagsOf(path).filter((flags) => (flags & constants.O_DSYNC) !== 0)).toHaveLength(1);
+    await file.close();
+    expect(openFlagsOf(path)).toEqual([]);
+    await expect(append()).rejects.toMatchObject({ code: "DISK_IO" });
+  },
+);

@@ -107,9 +107,20 @@ async function writeZeros(handle: FileHandle, size: number, path: string): Promi
   }
 }
 
+/** Linux only: on macOS `O_DSYNC` does not flush the drive's cache. Goes through `/proc`, because the file may have been renamed. */
+async function reopenSyncing({ fd }: FileHandle): Promise<FileHandle | null> {
+  if (process.platform !== "linux") return null;
+  return open(`/proc/self/fd/${fd}`, constants.O_WRONLY | constants.O_DSYNC).catch(() => null);
+}
+
 class NodeDiskFile implements DiskFile {
   readonly #handle: FileHandle;
   readonly #path: string;
+  /** The same file, opened with `O_DSYNC`. Null if that is not possible. */
+  #syncingHandle: Promise<FileHandle | null> | undefined;
+  /** Counts completed changes. Starts at 1, because an earlier process may have left unsynced data. */
+  #changes = 1;
+  #syncedChanges = 0;
 
   constructor(handle: FileHandle, path: string) {
     this.#handle = handle;
@@ -128,25 +139,55 @@ class NodeDiskFile implements DiskFile {
 
   async write(offset: number, buffers: readonly Uint8Array[]): Promise<void> {
     checkDiskNumber("offset", offset);
-    return attempt(this.#path, "write", () => writeAll(this.#handle, offset, buffers, this.#path));
+    return this.#change("write", () => writeAll(this.#handle, offset, buffers, this.#path));
   }
 
-  datasync(): Promise<void> {
-    return attempt(this.#path, "fdatasync", () => this.#handle.datasync());
+  async datasync(): Promise<void> {
+    const changes = this.#changes;
+    await attempt(this.#path, "fdatasync", () => this.#handle.datasync());
+    this.#syncedChanges = Math.max(this.#syncedChanges, changes);
+  }
+
+  /** With `O_DSYNC` this is one trip to the thread pool instead of two. It syncs only the written range, so the rest must be durable already. */
+  async writeAndSync(offset: number, buffers: readonly Uint8Array[]): Promise<void> {
+    checkDiskNumber("offset", offset);
+    const handle = await (this.#syncingHandle ??= reopenSyncing(this.#handle));
+    if (handle === null || this.#changes !== this.#syncedChanges) {
+      await this.write(offset, buffers);
+      return this.datasync();
+    }
+    try {
+      await writeAll(handle, offset, buffers, this.#path);
+    } catch (error) {
+      this.#changes += 1;
+      throw diskError(this.#path, "write", error);
+    }
   }
 
   async truncate(size: number): Promise<void> {
     checkDiskNumber("size", size);
-    return attempt(this.#path, "truncate", () => this.#handle.truncate(size));
+    return this.#change("truncate", () => this.#handle.truncate(size));
   }
 
   async allocate(size: number): Promise<void> {
     checkDiskNumber("size", size);
-    return attempt(this.#path, "allocate", () => writeZeros(this.#handle, size, this.#path));
+    return this.#change("allocate", () => writeZeros(this.#handle, size, this.#path));
   }
 
   close(): Promise<void> {
-    return attempt(this.#path, "close", () => this.#handle.close());
+    return attempt(this.#path, "close", async () => {
+      // The descriptor must not be reused while it is being reopened.
+      const syncing = await (this.#syncingHandle ??= Promise.resolve(null));
+      await Promise.all([this.#handle.close(), syncing?.close()]);
+    });
+  }
+
+  async #change(what: string, operation: () => Promise<void>): Promise<void> {
+    try {
+      await attempt(this.#path, what, operation);
+    } finally {
+      this.#changes += 1;
+    }
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Revision } from "../ids.ts";
+import type { ProposeOptions } from "./consensus.ts";
 import type { Fence, LeaseId, Leases } from "./lease.ts";
 
 /** One key's value at a revision. */
@@ -139,10 +140,7 @@ export interface Catalog {
   compactedRevision(): Revision;
   get(key: Uint8Array, options?: ReadOptions): Promise<CatalogEntry | undefined>;
   range(request: RangeRequest, options?: ReadOptions): Promise<RangeResult>;
-  txn(
-    transaction: CatalogTransaction,
-    options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
-  ): Promise<TransactionResult>;
+  txn(transaction: CatalogTransaction, options?: ProposeOptions): Promise<TransactionResult>;
   /**
    * Yields every change of the range from `fromRevision` on (the next one, if absent), in order and exactly once. Memory is bounded: a slow consumer
    * gets a reset.
@@ -152,6 +150,11 @@ export interface Catalog {
     readonly end?: Uint8Array;
     readonly fromRevision?: Revision;
     readonly signal: AbortSignal;
+    /**
+     * Lets the catalog skip puts that the consumer would discard. It is a hint, and is called only while the consumer waits with all earlier changes
+     * delivered. It must not throw or keep the entry.
+     */
+    readonly ignores?: (entry: CatalogEntry) => boolean;
   }): AsyncIterable<WatchBatch>;
   /** Drops history below `revision`; the newest value of each key stays. */
   compact(revision: Revision, options?: { readonly signal?: AbortSignal; readonly fence?: Fence }): Promise<void>;

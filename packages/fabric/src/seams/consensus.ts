@@ -26,6 +26,20 @@ export type AppliedEntry<Command> =
       readonly configuration: Configuration;
     };
 
+/**
+ * What the callers on this replica need of the results of a batch: nothing, as on most followers, only the required parts, or all. It differs between
+ * replicas, so the state must not depend on it.
+ */
+export type ResultDetail = "none" | "brief" | "full";
+
+/** Options of a write. */
+export interface ProposeOptions {
+  readonly signal?: AbortSignal;
+  readonly timeoutMs?: number;
+  /** Lets the state machine leave out the optional parts of the result, such as the value that a put replaced. */
+  readonly brief?: boolean;
+}
+
 /** The last entry that a machine has applied; index 0 for a new machine. */
 export interface MachinePosition {
   readonly index: LogIndex;
@@ -62,9 +76,10 @@ export interface StateMachine<Command, Result> {
   flushedIndex(): LogIndex;
   /** Makes all that was applied before the call survive a crash. `apply` may be called meanwhile. */
   flush(): Promise<void>;
-  /** One result per entry, in order; those of no-ops and configurations are ignored. */
+  /** One result per entry, in order; those of no-ops and configurations are ignored. `detail` defaults to `full`. */
   apply(
     entries: readonly AppliedEntry<Command>[],
+    detail?: ResultDetail,
   ): readonly (Result | undefined)[] | Promise<readonly (Result | undefined)[]>;
   snapshot(): Promise<MachineSnapshot>;
   /**
@@ -155,10 +170,7 @@ export interface ConsensusStatus {
 export interface Consensus<Command, Result> extends AsyncDisposable {
   /** Recovers the log and joins the group. Consensus owns the machine from then on. */
   start(machine: StateMachine<Command, Result>): Promise<void>;
-  propose(
-    command: Command,
-    options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
-  ): Promise<Committed<Result>>;
+  propose(command: Command, options?: ProposeOptions): Promise<Committed<Result>>;
   /** Resolves once the local machine holds all that was committed when this was called (read index). */
   readBarrier(options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number }): Promise<LogIndex>;
   status(): ConsensusStatus;

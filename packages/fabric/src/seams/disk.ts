@@ -31,6 +31,8 @@ export interface DiskFile {
   write(offset: number, buffers: readonly Uint8Array[]): Promise<void>;
   /** Makes contents and size durable (`fdatasync`). After a rejection the state of the file on the disk is unknown. */
   datasync(): Promise<void>;
+  /** Has the effect of `write` and then `datasync`, at a lower cost. After a rejection the state of the file on the disk is unknown. */
+  writeAndSync?(offset: number, buffers: readonly Uint8Array[]): Promise<void>;
   truncate(size: number): Promise<void>;
   /** Extends the file to `size` with zeros that really occupy space. */
   allocate(size: number): Promise<void>;

@@ -1,4 +1,5 @@
 import type { ClusterId, LogIndex, Term } from "../ids.ts";
+import type { ResultDetail } from "./consensus.ts";
 
 /** Bounds of a scan over one tree, in byte order. `start` is inclusive, `end` exclusive. */
 export interface StoreRange {
@@ -14,6 +15,8 @@ export interface StoreReader {
   range(tree: string, range?: StoreRange): Iterable<{ readonly key: Uint8Array; readonly value: Uint8Array }>;
   /** Counts the keys in a range. Present only if the store can do so without a scan. */
   count?(tree: string, range?: Pick<StoreRange, "start" | "end">): number;
+  /** Like `count`, but yields every few milliseconds so that others can run. The reader must not change meanwhile. */
+  countSteps?(tree: string, range?: Pick<StoreRange, "start" | "end">): Generator<void, number, undefined>;
   /** Names of the trees that are not empty, sorted. */
   trees(): readonly string[];
 }
@@ -74,6 +77,12 @@ export interface ApplyContext {
   readonly writable: boolean;
 }
 
+/** A command for a {@link SubMachine}. */
+export interface SubCommand {
+  readonly command: Uint8Array;
+  readonly context: ApplyContext;
+}
+
 /**
  * A part of the one machine. Its trees are its own; it writes only through the transaction that it is given.
  *
@@ -84,6 +93,12 @@ export interface SubMachine {
   readonly name: string;
   readonly trees: readonly string[];
   apply(transaction: StoreTransaction, command: Uint8Array, context: ApplyContext): Uint8Array;
+  /** Applies consecutive commands with the same effect as `apply`, at a lower cost. May leave out what `detail` does not need. */
+  applyAll?(
+    transaction: StoreTransaction,
+    commands: readonly SubCommand[],
+    detail: ResultDetail,
+  ): readonly (Uint8Array | undefined)[];
   /** Called once after the transaction that held the applied commands has committed: the moment to wake watchers. */
   committed(): void;
   /** Called after a snapshot replaced the store, and once before the first apply. Must rebuild caches. */

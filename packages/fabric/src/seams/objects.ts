@@ -20,6 +20,8 @@ export interface CatalogObject {
   readonly lease?: LeaseId;
   /** Its content. May be decoded when it is first read, and is shared between readers: never change it. */
   readonly value: ObjectValue;
+  /** False only if the content has no field of this name at any depth. Cheaper than decoding `value`. */
+  mayHaveField?(name: string): boolean;
 }
 
 /** One page of a list. All pages of a list show the same revision. */
@@ -108,7 +110,12 @@ export interface ObjectCatalog {
    */
   watch(
     selector: ResourceSelector,
-    options: { readonly fromRevision?: Revision; readonly signal: AbortSignal },
+    options: {
+      readonly fromRevision?: Revision;
+      readonly signal: AbortSignal;
+      /** The `ignores` hint of `Catalog.watch`, for objects. */
+      readonly ignores?: (object: CatalogObject) => boolean;
+    },
   ): AsyncIterable<ObjectWatchBatch>;
 }
 
