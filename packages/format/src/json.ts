@@ -1,6 +1,7 @@
 import type { FormatAdapter, PlainValue, ResourceDocument } from "@revoada/fabric";
 import { encodeUtf8, formatResourceRef } from "@revoada/fabric";
 import { FormatEmptyError, FormatInvalidError } from "./errors.ts";
+import { parseJsonNatively } from "./json-native.ts";
 import { JsonReader } from "./json-text.ts";
 import { checkCount, PlainFault, toPlain } from "./plain.ts";
 import { resourcesOf } from "./resource-identity.ts";
@@ -8,6 +9,9 @@ import { decodeText, positionOf } from "./text.ts";
 
 /** `JSON.rawJSON`, which Node has and the types of TypeScript lack. */
 const { rawJSON } = JSON as typeof JSON & { readonly rawJSON: (text: string) => unknown };
+
+/** `JSON.parse` has no limit on nesting, so its input is bounded. */
+const maxNativeLength = 262_144;
 
 /**
  * JSON: an object, concatenated objects, an array, or a Kubernetes `List`. Writes one document as an object and several
@@ -30,6 +34,24 @@ function hasBigInt(value: unknown): boolean {
 
 function decode(bytes: Uint8Array, source: string): readonly ResourceDocument[] {
   const text = decodeText(bytes, source);
+  return (text.length <= maxNativeLength ? decodeNatively(text) : undefined) ?? decodeExactly(text, source);
+}
+
+/** Returns undefined for any text that is not plainly valid. `decodeExactly` then finds the position of the error. */
+function decodeNatively(text: string): readonly ResourceDocument[] | undefined {
+  const value = parseJsonNatively(text);
+  if (value === undefined) return undefined;
+  try {
+    const documents = Array.isArray(value) ? value.flatMap(resourcesOf) : resourcesOf(value);
+    checkCount(documents);
+    return documents.length === 0 ? undefined : documents;
+  } catch (error) {
+    if (error instanceof PlainFault) return undefined;
+    throw error;
+  }
+}
+
+function decodeExactly(text: string, source: string): readonly ResourceDocument[] {
   const reader = new JsonReader(text, source);
   const documents: ResourceDocument[] = [];
   const add = (value: PlainValue, offset: number): void => {

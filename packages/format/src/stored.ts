@@ -77,6 +77,30 @@ export function decodeStored(bytes: Uint8Array, ref: ResourceRef): StoredValue {
   throw new StoredInvalidError(ref, "its content is of an unknown type");
 }
 
+/** False only if a stored resource has no field of this ASCII name at any depth. Does not decode it. */
+export function storedMayHaveField(bytes: Uint8Array, name: string): boolean {
+  const formatLength = (bytes[2] ?? 0) - 0x60;
+  const isPlainValue =
+    bytes[0] === 0x84 && bytes[1] === storedVersion && formatLength < 24 && bytes[3 + formatLength] === valueContent;
+  if (!isPlainValue) return true;
+  // Steps from one CBOR head to the next. Only strings have content in between.
+  for (let at = 0; at < bytes.length;) {
+    const initial = bytes[at++] as number;
+    const additional = initial & 31;
+    const end = at + (additional < 24 ? 0 : 1 << (additional - 24));
+    let length = additional < 24 ? additional : 0;
+    while (at < end) length = length * 256 + (bytes[at++] ?? 0);
+    if (initial >> 5 === 3 && length === name.length && hasTextAt(bytes, at, name)) return true;
+    if (initial >> 5 === 2 || initial >> 5 === 3) at += length;
+  }
+  return false;
+}
+
+function hasTextAt(bytes: Uint8Array, start: number, text: string): boolean {
+  for (let index = 0; index < text.length; index++) if (bytes[start + index] !== text.charCodeAt(index)) return false;
+  return true;
+}
+
 function inflate([, length, deflated]: readonly unknown[], ref: ResourceRef): Uint8Array {
   const isLength = typeof length === "number" && length > compressedFromBytes && length <= maxInflatedBytes;
   if (!isLength || !(deflated instanceof Uint8Array))

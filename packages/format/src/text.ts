@@ -16,7 +16,8 @@ const utf16Marks = [
 /** The text of a file in UTF-8, or in UTF-16 with a byte-order mark, without that mark. Throws `FORMAT_INVALID`. */
 export function decodeText(bytes: Uint8Array, source: string): string {
   checkSize(bytes, source);
-  const utf16 = utf16Marks.find(({ mark }) => bytes[0] === mark[0] && bytes[1] === mark[1]);
+  const utf16 =
+    (bytes[0] ?? 0) < 0xfe ? undefined : utf16Marks.find(({ mark }) => bytes[0] === mark[0] && bytes[1] === mark[1]);
   let text: string;
   try {
     text = (utf16 === undefined ? decoder : new TextDecoder(utf16.encoding, { fatal: true, ignoreBOM: true })).decode(

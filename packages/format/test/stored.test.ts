@@ -1,4 +1,11 @@
-import { decodeStored, defaultFormats, encodeStored, storedBody, storedValue } from "@revoada/format";
+import {
+  decodeStored,
+  defaultFormats,
+  encodeStored,
+  storedBody,
+  storedMayHaveField,
+  storedValue,
+} from "@revoada/format";
 import { encode } from "cborg";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -66,5 +73,27 @@ describe("a stored resource", () => {
     expect(() => decodeStored(bytes, ref)).toThrow(
       expect.objectContaining({ code, message: expect.stringContaining("Machine a") }),
     );
+  });
+});
+
+describe("a search for a field in stored bytes", () => {
+  test("finds it after any value, and only by its whole name", () => {
+    fc.assert(
+      fc.property(plainValue, (value) => {
+        const stored = encodeStored("json", { ref, value: [value, { metadata: { ownerReferences: [] } }] });
+        expect(["ownerReferences", "ownerReference"].map((name) => storedMayHaveField(stored, name))).toEqual([
+          true,
+          false,
+        ]);
+      }),
+    );
+  });
+
+  test.each([
+    ["exact", () => encodeStored("native", { ref, value: null, exact: Uint8Array.of(1) })],
+    ["compressed", () => encodeStored("json", { ref, value: "x".repeat(1_000_001) })],
+    ["encrypted", () => Buffer.from("RVDE\0\0\0\0")],
+  ])("cannot rule it out in %s content", (_, stored) => {
+    expect(storedMayHaveField(stored(), "ownerReferences")).toBe(true);
   });
 });
