@@ -1,5 +1,6 @@
+import type { StateMachine } from "@revoada/fabric";
 import { memoryDisk } from "@revoada/fabric/memory";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { ListMachine, World } from "./support/replicas.ts";
 
 test("snapshots are delayed by minSnapshotIntervalMs and then keep the entries since the previous one", async () => {
@@ -78,5 +79,22 @@ test("coalesced proposals wait for the leader's write in flight, but no longer t
   expect(appended()).toBe(3);
   blocked.resolve();
   await world.run(Promise.all(proposals), 5);
+  await world.stop();
+});
+
+test("a machine is told how much of its results the local callers need", async () => {
+  const world = new World();
+  const leader = await world.form([1, 2, 3]);
+  const follower = world.member(2);
+  const spies = [leader, follower].map(({ machine }) => vi.spyOn(machine as StateMachine<string, string>, "apply"));
+  const details = async (...proposals: Promise<unknown>[]) => {
+    await world.run(Promise.all(proposals));
+    await world.clock.advanceAsync(100);
+    return spies.map((spy) => spy.mock.lastCall?.[1]);
+  };
+  const brief = { brief: true };
+  expect(await details(leader.consensus.propose("a", brief), leader.consensus.propose("b"))).toEqual(["full", "none"]);
+  expect(await details(leader.consensus.propose("c", brief))).toEqual(["brief", "none"]);
+  expect(await details(follower.consensus.propose("d"))).toEqual(["full", "none"]);
   await world.stop();
 });

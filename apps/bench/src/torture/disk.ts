@@ -138,14 +138,16 @@ const full: Fault = {
 
 const failingSync: Fault = {
   name: "eio",
-  what: "fsync and fdatasync fail with EIO",
+  what: "syncs and writes to files fail with EIO",
   needs: "strace",
   play: async (scene) => {
     let injected: CallFault | undefined;
     return playOnLeader(scene, {
       begin: async (leader) => {
         const trace = join(scene.directory, "strace.out");
-        injected = await CallFault.inject(leader.pid ?? 0, ["fsync", "fdatasync"], "error=EIO", trace);
+        // The log is written with O_DSYNC, so a failed sync is reported by the write.
+        const calls = ["fsync", "fdatasync", "pwrite64", "pwritev"];
+        injected = await CallFault.inject(leader.pid ?? 0, calls, "error=EIO", trace);
         scene.stack.use(injected);
       },
       end: async () => injected?.release(),

@@ -3,6 +3,7 @@ import {
   type AppliedEntry,
   type LogEntry,
   type LogIndex,
+  type ResultDetail,
   type StateMachine,
   type Term,
 } from "@revoada/fabric";
@@ -16,6 +17,7 @@ export class MachineRunner<Command, Result> {
   readonly pace: ApplyPace;
   readonly #decode: (bytes: Uint8Array) => Command;
   readonly #failed: (error: RaftMachineFailedError) => void;
+  readonly #detail: () => ResultDetail;
   #tasks: { readonly run: () => Promise<void>; readonly drop: () => void }[] = [];
   #busy = false;
   #stopped = false;
@@ -26,7 +28,9 @@ export class MachineRunner<Command, Result> {
     pace: ApplyPace,
     decode: (bytes: Uint8Array) => Command,
     failed: (error: RaftMachineFailedError) => void,
+    detail: () => ResultDetail,
   ) {
+    this.#detail = detail;
     this.machine = machine;
     this.pace = pace;
     this.#decode = decode;
@@ -106,7 +110,12 @@ export class MachineRunner<Command, Result> {
   }
 
   #applyNow(entries: readonly LogEntry[]): ReturnType<StateMachine<Command, Result>["apply"]> {
-    return this.pace.measure(entries, () => this.machine.apply(entries.map((entry) => this.#applied(entry))));
+    return this.pace.measure(entries, () =>
+      this.machine.apply(
+        entries.map((entry) => this.#applied(entry)),
+        this.#detail(),
+      ),
+    );
   }
 
   #applied(entry: LogEntry): AppliedEntry<Command> {

@@ -16,7 +16,7 @@ export class Outbox {
   readonly #storeId: StoreId;
   readonly #metrics: Metrics;
   readonly #encoder = new EntriesEncoder();
-  readonly #messages = new Map<NodeId, Message[]>();
+  #messages: Message[] = [];
 
   constructor(transport: Transport, groupId: Uint8Array, storeId: StoreId, metrics: Metrics) {
     this.#transport = transport;
@@ -26,9 +26,7 @@ export class Outbox {
   }
 
   add(message: Message): void {
-    const waiting = this.#messages.get(message.to);
-    if (waiting === undefined) this.#messages.set(message.to, [message]);
-    else waiting.push(message);
+    this.#messages.push(message);
   }
 
   /** Sends a frame without messages: it makes a connection between this process and the peer. */
@@ -41,9 +39,12 @@ export class Outbox {
   }
 
   flush(): void {
-    if (this.#messages.size === 0) return;
-    for (const [to, messages] of this.#messages) this.#sendAll(to, messages);
-    this.#messages.clear();
+    while (this.#messages.length > 0) {
+      const all = this.#messages;
+      const { to } = all[0] as Message;
+      this.#messages = all.filter((message) => message.to !== to);
+      this.#sendAll(to, this.#messages.length === 0 ? all : all.filter((message) => message.to === to));
+    }
   }
 
   #sendAll(to: NodeId, messages: readonly Message[]): void {

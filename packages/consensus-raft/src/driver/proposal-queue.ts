@@ -7,6 +7,7 @@ export interface Proposal<Result> {
   readonly reject: (error: unknown) => void;
   /** When its caller stops waiting. */
   readonly deadlineMs: number;
+  readonly brief: boolean;
   /** Set if it must not be forwarded, and says when a non-leader rejects it. */
   readonly localOnly: "at once" | "once a leader is known" | undefined;
   /** Start of its wait for a leader, excluding time spent at one. */
@@ -87,7 +88,8 @@ export class ProposalQueue<Result> {
       }
       this.#head += 1;
     }
-    if (this.#head > 1024 && 2 * this.#head > this.#line.length) {
+    // Proposals that stayed in the array would keep their commands and results alive.
+    if (2 * this.#head > this.#line.length) {
       this.#line = this.#line.slice(this.#head);
       this.#head = 0;
     }

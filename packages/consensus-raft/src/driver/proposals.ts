@@ -1,11 +1,14 @@
 import {
   isFabricError,
+  onAbort,
+  SerialMap,
   type Clock,
   type Committed,
   type LogEntry,
   type LogIndex,
   type Metrics,
   type NodeId,
+  type ResultDetail,
   type Term,
 } from "@revoada/fabric";
 import type { Effect, Event } from "../core/types.ts";
@@ -26,12 +29,6 @@ interface Forwarded<Result> {
   readonly batch: readonly Proposal<Result>[];
   /** When the leader that it was sent to was replaced. */
   lostSinceMs: number | undefined;
-}
-
-/** Proposals that share an abort signal. */
-interface AbortGroup<Result> {
-  readonly together: Set<Proposal<Result>>;
-  readonly onAbort: () => void;
 }
 
 /** Dependencies of {@link Proposals}. */
@@ -75,6 +72,7 @@ const encodedOverheadBytes = 16;
 export interface SubmitOptions {
   readonly signal?: AbortSignal | undefined;
   readonly timeoutMs?: number | undefined;
+  readonly brief?: boolean | undefined;
   readonly localOnly?: Proposal<unknown>["localOnly"];
 }
 
@@ -92,17 +90,17 @@ export class Proposals<Result> {
   readonly #dependencies: ProposalDependencies<Result>;
   readonly #waiting: ProposalQueue<Result> = new ProposalQueue<Result>();
   /** In the log of this replica, by index. */
-  readonly #appended = new Map<number, Proposal<Result>>();
+  readonly #appended = new SerialMap<Proposal<Result>>();
   /** Passed to the core and not yet appended or rejected. */
-  readonly #offered = new Map<number, readonly Proposal<Result>[]>();
+  readonly #offered = new SerialMap<readonly Proposal<Result>[]>();
   #nextOffer = 1;
   /** Index of the last entry that another replica forwarded to this one. */
   lastForwardedIndex = 0;
   /** Sent to a leader, until it answers. */
   readonly #forwards = new Set<Forwarded<Result>>();
-  readonly #aborts = new Map<AbortSignal, AbortGroup<Result>>();
   /** Number of proposals with a waiting caller. */
   #pending = 0;
+  #pendingBrief = 0;
   #flushScheduled = false;
   #isHolding = false;
   /** False if no queued proposal has to be refused when this replica does not lead. */
@@ -124,6 +122,12 @@ export class Proposals<Result> {
   /** Pending proposals that no leader has accepted yet. */
   get waiting(): number {
     return this.#waiting.size;
+  }
+
+  /** What the callers need of the results of the entries that this replica appended. */
+  get resultDetail(): ResultDetail {
+    if (this.#appended.size === 0) return "none";
+    return this.#pendingBrief === this.#pending ? "brief" : "full";
   }
 
   get needsSweep(): boolean {
@@ -149,6 +153,7 @@ export class Proposals<Result> {
       resolve,
       reject,
       deadlineMs: nowMs + (options.timeoutMs ?? limits.proposalTimeoutMs),
+      brief: options.brief === true,
       localOnly: options.localOnly,
       sinceMs: nowMs,
       sentMs: nowMs,
@@ -158,6 +163,7 @@ export class Proposals<Result> {
       release: undefined,
     };
     this.#pending += 1;
+    if (proposal.brief) this.#pendingBrief += 1;
     if (proposal.localOnly !== undefined) this.#mayHoldLocalOnly = true;
     if (options.signal !== undefined) this.#listen(proposal, options.signal);
     this.#waiting.push(proposal);
@@ -178,33 +184,11 @@ export class Proposals<Result> {
     return full ? { reason: new RaftBackpressureError(`${this.#pending} proposals`) } : undefined;
   }
 
-  /** Uses one listener per signal, because `addEventListener` is linear in the number of listeners. */
   #listen(proposal: Proposal<Result>, signal: AbortSignal): void {
-    const { together, onAbort } = this.#aborts.get(signal) ?? this.#listenTo(signal);
-    together.add(proposal);
-    proposal.release = (): void => {
-      together.delete(proposal);
-      if (together.size > 0) return;
-      signal.removeEventListener("abort", onAbort);
-      if (this.#aborts.get(signal)?.together === together) this.#aborts.delete(signal);
-    };
-  }
-
-  #listenTo(signal: AbortSignal): AbortGroup<Result> {
-    const together = new Set<Proposal<Result>>();
-    const onAbort = (): void => {
-      for (const proposal of [...together]) {
-        const { reason } = signal;
-        this.#fail(
-          proposal,
-          proposal.waits ? reason : new RaftOutcomeUnknownError("its caller stopped waiting", reason),
-        );
-      }
-    };
-    const listening: AbortGroup<Result> = { together, onAbort };
-    this.#aborts.set(signal, listening);
-    signal.addEventListener("abort", onAbort, { once: true });
-    return listening;
+    proposal.release = onAbort(signal, () => {
+      const { reason } = signal;
+      this.#fail(proposal, proposal.waits ? reason : new RaftOutcomeUnknownError("its caller stopped waiting", reason));
+    });
   }
 
   #scheduleFlush(): void {
@@ -379,11 +363,11 @@ export class Proposals<Result> {
 
   /** The results of proposals covered by an installed snapshot are unknown. */
   onInstalled(index: number): void {
-    for (const [at, proposal] of this.#appended) {
-      if (at > index) continue;
+    this.#appended.forEach((proposal, at) => {
+      if (at > index) return;
       this.#appended.delete(at);
       this.#fail(proposal, new RaftOutcomeUnknownError("a snapshot replaced its log entry"));
-    }
+    });
   }
 
   /** Role, leader or term changed. */
@@ -403,11 +387,14 @@ export class Proposals<Result> {
 
   /** Fails all appended proposals with an unknown outcome. */
   abandon(why: string, cause?: unknown): void {
-    for (const proposal of this.#appended.values()) this.#fail(proposal, new RaftOutcomeUnknownError(why, cause));
-    this.#appended.clear();
-    for (const batch of this.#offered.values())
+    this.#appended.forEach((proposal, index) => {
+      this.#appended.delete(index);
+      this.#fail(proposal, new RaftOutcomeUnknownError(why, cause));
+    });
+    this.#offered.forEach((batch, id) => {
+      this.#offered.delete(id);
       for (const proposal of batch) this.#fail(proposal, new RaftOutcomeUnknownError(why, cause));
-    this.#offered.clear();
+    });
   }
 
   /** Rejects proposals whose deadline has passed. */
@@ -416,12 +403,12 @@ export class Proposals<Result> {
     if (this.#waiting.size > 0) this.#sweepWaiting(nowMs);
     const lost =
       this.#lostSinceMs !== undefined && nowMs >= this.#lostSinceMs + 2 * this.#dependencies.electionTimeoutMs;
-    for (const [index, proposal] of this.#appended) {
-      if (!lost && nowMs < proposal.deadlineMs) continue;
+    this.#appended.forEach((proposal, index) => {
+      if (!lost && nowMs < proposal.deadlineMs) return;
       this.#appended.delete(index);
       const why = lost ? "leadership was lost after it was appended" : "it did not commit in time";
       this.#fail(proposal, new RaftOutcomeUnknownError(why));
-    }
+    });
     this.#sweepForwards(nowMs);
     this.flush();
   }
@@ -469,6 +456,7 @@ export class Proposals<Result> {
   #settle(proposal: Proposal<Result>): void {
     proposal.settled = true;
     this.#pending -= 1;
+    if (proposal.brief) this.#pendingBrief -= 1;
     if (proposal.waits) this.#waiting.leave(proposal);
     proposal.release?.();
   }

@@ -9,6 +9,7 @@ import {
   type LogIndex,
   type NodeId,
   type ReplicaId,
+  type ProposeOptions,
   type StateMachine,
   type StoreId,
   type Term,
@@ -73,11 +74,12 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
     if (this.#state !== "new") throw new RaftStoppedError(new Error(`it was started before and is ${this.#state}`));
     this.#state = "starting";
     const { codec, clock, limits } = this.#options;
-    const runner = new MachineRunner(
+    const runner: MachineRunner<Command, Result> = new MachineRunner(
       machine,
       new ApplyPace(clock, limits.maxApplyBytes),
       (bytes) => codec.decodeCommand(bytes),
       (error) => replica.fail(error),
+      () => replica.proposals.resultDetail,
     );
     const replica: Replica<Command, Result> = new Replica(this.#options, runner, {
       changed: () => this.#notify(),
@@ -99,17 +101,19 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
     replica.takePart();
   }
 
-  propose(
-    command: Command,
-    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
-  ): Promise<Committed<Result>> {
+  propose(command: Command, options: ProposeOptions = {}): Promise<Committed<Result>> {
     return new Promise((resolve, reject) => {
       const { proposals } = this.#running();
       const timeoutMs = checkTimeout(options.timeoutMs);
       const payload = this.#encode(command);
       proposals.submit(
         payload,
-        { signal: options.signal, timeoutMs, localOnly: this.#options.forward ? undefined : "once a leader is known" },
+        {
+          signal: options.signal,
+          timeoutMs,
+          brief: options.brief,
+          localOnly: this.#options.forward ? undefined : "once a leader is known",
+        },
         resolve,
         reject,
       );

@@ -1,4 +1,4 @@
-import { isFabricError, type Clock, type LogIndex, type NodeId } from "@revoada/fabric";
+import { isFabricError, onAbort, SerialMap, type Clock, type LogIndex, type NodeId } from "@revoada/fabric";
 import type { Effect, Event } from "../core/types.ts";
 import { RaftBackpressureError, RaftNoQuorumError, type RaftStoppedError } from "../errors.ts";
 
@@ -47,7 +47,7 @@ const firstReadId: number = 2 ** 40;
 export class Reads {
   readonly #dependencies: ReadDependencies;
   #waiting: Reader[] = [];
-  readonly #asked = new Map<number, readonly Reader[]>();
+  readonly #asked = new SerialMap<readonly Reader[]>();
   /** Reads that wait for the machine to reach their index, in index order. */
   #behind: { readonly index: number; readonly readers: readonly Reader[] }[] = [];
   /** May be ahead of the core's applied index. */
@@ -89,11 +89,7 @@ export class Reads {
         release: undefined,
       };
       const { signal } = options;
-      if (signal !== undefined) {
-        const onAbort = (): void => this.#fail(reader, signal.reason);
-        signal.addEventListener("abort", onAbort, { once: true });
-        reader.release = (): void => signal.removeEventListener("abort", onAbort);
-      }
+      if (signal !== undefined) reader.release = onAbort(signal, () => this.#fail(reader, signal.reason));
       this.#count += 1;
       this.#waiting.push(reader);
       this.#scheduleFlush();
@@ -216,7 +212,7 @@ export class Reads {
         this.#fail(reader, new RaftNoQuorumError("read", nowMs - reader.sinceMs));
     };
     for (const reader of this.#waiting) expire(reader);
-    for (const readers of this.#asked.values()) for (const reader of readers) expire(reader);
+    this.#asked.forEach((readers) => readers.forEach(expire));
     for (const group of this.#behind) for (const reader of group.readers) expire(reader);
     this.#behind = this.#behind.filter((group) => group.readers.some((reader) => !reader.settled));
     this.flush();
@@ -224,8 +220,10 @@ export class Reads {
 
   /** Requeues the reads of a core that was replaced. */
   restart(): void {
-    for (const readers of this.#asked.values()) this.#again(readers);
-    this.#asked.clear();
+    this.#asked.forEach((readers, id) => {
+      this.#asked.delete(id);
+      this.#again(readers);
+    });
   }
 
   stop(error: RaftStoppedError): void {

@@ -109,7 +109,8 @@ export class SegmentWriter {
     const recordsBytes = sectionsBytes(sections);
     const length = batchBytes(recordsBytes);
     const withEntries = parts.some((part) => part.steps.some((step) => step.entries.length > 0));
-    await this.#makeRoom(length, withEntries, wal);
+    const needed = length + (withEntries ? this.#reserveBytes : 0);
+    if (needed > Math.min(this.roomBytes, this.#capacityBytes - this.#offset)) await this.#makeRoom(needed, wal);
     const segment = this.#segment as Segment;
     const offset = this.#offset;
     const encoded = this.#encoder.encode(sections, recordsBytes, {
@@ -117,10 +118,7 @@ export class SegmentWriter {
       offset,
       number: this.#nextBatch,
     });
-    await segment.use(this.#options.disk, async (file) => {
-      await file.write(offset, encoded.buffers);
-      await file.datasync();
-    });
+    await segment.use(this.#options.disk, (file) => writeAndSync(file, offset, encoded.buffers));
     this.#offset += length;
     this.#nextBatch++;
     segment.usedBytes = this.#offset;
@@ -146,8 +144,7 @@ export class SegmentWriter {
     return alignUp(Math.min(64 * 1024, this.#options.segmentBytes >>> 3), sectorBytes);
   }
 
-  async #makeRoom(length: number, withEntries: boolean, wal: WalImage): Promise<void> {
-    const needed = length + (withEntries ? this.#reserveBytes : 0);
+  async #makeRoom(needed: number, wal: WalImage): Promise<void> {
     if (this.#segment === undefined || this.#offset + needed > this.#capacityBytes) await this.#roll(needed, wal);
     if (this.#offset + needed <= this.#allocatedBytes) return;
     await this.#ahead;
@@ -237,10 +234,7 @@ export class SegmentWriter {
     if (this.#offset + batchBytes(recordsBytes) > this.#allocatedBytes) return;
     const at = { segmentSeed: segment.seed, offset: this.#offset, number: this.#nextBatch };
     const { buffers } = this.#encoder.encode(sections, recordsBytes, at);
-    await segment.use(this.#options.disk, async (file) => {
-      await file.write(this.#offset, buffers);
-      await file.datasync();
-    });
+    await segment.use(this.#options.disk, (file) => writeAndSync(file, this.#offset, buffers));
   }
 
   async #takeSpare(wanted: number): Promise<Spare> {
@@ -306,6 +300,10 @@ export class SegmentWriter {
 
 /** A segment is at least this many times the size of its summary. */
 const minStateShare = 4;
+
+function writeAndSync(file: DiskFile, offset: number, buffers: readonly Uint8Array[]): Promise<void> {
+  return file.writeAndSync?.(offset, buffers) ?? file.write(offset, buffers).then(() => file.datasync());
+}
 
 function sectionOf({ image, steps }: GroupSteps): Section {
   const mark = { number: image.number, kind: groupKind.section, section: image.sections + 1 };
