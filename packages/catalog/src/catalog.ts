@@ -17,6 +17,7 @@ import {
   type Metrics,
   noLeases,
   parseFence,
+  type ProposeOptions,
   type RangeRequest,
   type RangeResult,
   type ReadOptions,
@@ -56,9 +57,7 @@ export interface CatalogOptions {
   /** Commits and applies a command, and returns the machine's result. Rejects like `Consensus.propose`. */
   readonly propose: (
     command: Uint8Array,
-    options: {
-      readonly signal?: AbortSignal;
-      readonly timeoutMs?: number;
+    options: ProposeOptions & {
       /** The feature that a replica must support to apply the command. */
       readonly needs?: "leases";
     },
@@ -206,7 +205,8 @@ class LocalFront implements CatalogFront {
 
   async get(key: Uint8Array, options: ReadOptions = {}): Promise<CatalogEntry | undefined> {
     checkKey(key);
-    await this.#barrier(options);
+    const barrier = this.#barrier(options);
+    if (barrier !== undefined) await barrier;
     return readEntry(this.#store, this.#state, key);
   }
 
@@ -238,28 +238,20 @@ class LocalFront implements CatalogFront {
     }
   }
 
-  async txn(
-    transaction: CatalogTransaction,
-    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
-  ): Promise<TransactionResult> {
+  async txn(transaction: CatalogTransaction, options: ProposeOptions = {}): Promise<TransactionResult> {
     const fault = checkTransaction(transaction);
     if (fault !== undefined) throw errorOf(fault);
     if (!this.leases.supported && usesLeases({ type: "txn", transaction })) throw new LeasesUnsupportedError();
     if (!writes(transaction)) return this.#read(transaction, options.signal);
-    const outcome = await this.#propose({ type: "txn", transaction }, options);
+    const outcome = this.#outcomeOf("txn", await this.#submit({ type: "txn", transaction }, options));
     if (outcome.type !== "txn") throw unexpected(outcome);
     return outcome.result;
   }
 
-  watch(request: {
-    readonly start: Uint8Array;
-    readonly end?: Uint8Array;
-    readonly fromRevision?: Revision;
-    readonly signal: AbortSignal;
-  }): AsyncIterable<WatchBatch> {
+  watch(request: Parameters<Catalog["watch"]>[0]): AsyncIterable<WatchBatch> {
     checkRange(request.start, request.end);
     checkCounter("fromRevision", request.fromRevision);
-    const range = { start: request.start, end: request.end };
+    const range = { start: request.start, end: request.end, ignores: request.ignores };
     // The start revision is fixed at the call, not at the first iteration.
     const from = request.fromRevision ?? this.#state.revision + 1;
     return { [Symbol.asyncIterator]: () => this.#hub.watch(range, from, request.signal) };
@@ -350,15 +342,22 @@ class LocalFront implements CatalogFront {
     return consistency === "stale" ? undefined : this.#options.readBarrier(signalOf(signal));
   }
 
-  async #propose(
-    command: CatalogCommand,
-    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
-  ): Promise<CommandOutcome> {
-    const bytes = encodeCommand(command);
-    const answer = await this.#options.propose(bytes, usesLeases(command) ? { ...options, needs: "leases" } : options);
+  async #propose(command: CatalogCommand, options: ProposeOptions): Promise<CommandOutcome> {
+    return this.#outcomeOf(command.type, await this.#submit(command, options));
+  }
+
+  #submit(command: CatalogCommand, options: ProposeOptions): Promise<Uint8Array> {
+    return this.#options.propose(
+      encodeCommand(command),
+      usesLeases(command) ? { ...options, needs: "leases" } : options,
+    );
+  }
+
+  /** Throws the error of a refused command. */
+  #outcomeOf(type: CatalogCommand["type"], answer: Uint8Array): CommandOutcome {
     const outcome = decodeOutcome(answer);
     if (outcome === undefined) throw new CatalogInvalidResultError(`malformed command result (${answer.length} bytes)`);
-    this.#metrics.count("revoada_catalog_commands_total", 1, { type: command.type, outcome: outcome.type });
+    this.#metrics.count("revoada_catalog_commands_total", 1, { type, outcome: outcome.type });
     if (outcome.type === "refused") throw errorOf(outcome.refusal);
     return outcome;
   }

@@ -4,15 +4,17 @@ import {
   type CatalogEvent,
   type CatalogTransaction,
   type Lease,
+  type ResultDetail,
   type Revision,
   type StoreReader,
   type StoreTransaction,
+  type SubCommand,
   type SubMachine,
 } from "@revoada/fabric";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { decodeCommand, type CatalogCommand } from "./core/command.ts";
 import { sweep } from "./core/compaction.ts";
-import { evaluate, revisionAfter, type Change } from "./core/evaluate.ts";
+import { evaluate, type Change } from "./core/evaluate.ts";
 import { attachKey, detachAllKeys, fenceRefusal, readLease, writeLease } from "./core/lease-records.ts";
 import { expireLeases, grantLease, revokeLease, type LeaseEnd } from "./core/leasing.ts";
 import { catalogLimits } from "./core/limits.ts";
@@ -25,7 +27,7 @@ import type { RevisionEvents } from "./recent-revisions.ts";
 
 /** Notified after changes to the catalog are committed. */
 export interface CatalogMachineListener {
-  /** A batch of commands was committed. Events carry `previous` only if the command had to read it. */
+  /** A batch of commands was committed. Events carry `previous` only if the command had to read it, and share their bytes with the commands. */
   committed(revisions?: readonly RevisionEvents[]): void;
   /** The store was replaced as a whole. */
   restored(): void;
@@ -55,9 +57,7 @@ const readOnly: CommandOutcome = refused({
   message: "the cluster is still forming: start the other nodes",
 });
 
-function writeState(transaction: StoreTransaction, state: CatalogState): void {
-  transaction.put(metaTree, stateKey, encodeState(state));
-}
+const malformed: CommandOutcome = refused({ code: "CATALOG_INVALID_COMMAND", message: "malformed catalog command" });
 
 /** Writes the changes of one transaction as one revision. */
 function writeChanges(transaction: StoreTransaction, state: CatalogState, changes: readonly Change[]): CatalogState {
@@ -88,7 +88,7 @@ function writeChanges(transaction: StoreTransaction, state: CatalogState, change
     if (version === 1) keys++;
   }
   attached?.forEach((by, id) => countKeys(transaction, id, by));
-  return { ...state, revision, keys };
+  return { slot: state.slot, revision, floor: state.floor, base: state.base, keys, swept: state.swept };
 }
 
 function countKeys(transaction: StoreTransaction, id: number, by: number): void {
@@ -115,33 +115,35 @@ class BatchEffects {
   /** Writes the changes of one transaction as one revision. */
   readonly write = (transaction: StoreTransaction, state: CatalogState, changes: readonly Change[]): CatalogState => {
     const after = writeChanges(transaction, state, changes);
-    this.revisions.push({ revision: after.revision as Revision, events: changes.map((one) => eventOf(after, one)) });
+    const events = changes.map((one) => eventOf(after, one));
+    const replaced = changes.map((one) => (one.type === "put" ? one.replaced : undefined));
+    this.revisions.push({ revision: after.revision as Revision, events, replaced });
     return after;
   };
 }
 
-function applyTransaction(
-  transaction: StoreTransaction,
-  state: CatalogState,
-  command: CatalogTransaction,
-  effects: BatchEffects,
-): CommandOutcome {
+/** Consecutive commands in one store transaction. They share `state`, which is stored once after the last. */
+interface Run {
+  readonly transaction: StoreTransaction;
+  readonly effects: BatchEffects;
+  readonly detail: ResultDetail;
+  state: CatalogState;
+}
+
+function applyTransaction(run: Run, command: CatalogTransaction): CommandOutcome {
+  const { transaction, state } = run;
   const fault = checkTransaction(command);
   if (fault !== undefined) return refused(fault);
-  const evaluation = evaluate(transaction, state, command);
+  const evaluation = evaluate(transaction, state, command, run.detail === "full");
   if ("refusal" in evaluation) return refused(evaluation.refusal);
   const { succeeded, results, changes } = evaluation;
-  const revision = revisionAfter(state, evaluation);
-  if (changes.length > 0) writeState(transaction, effects.write(transaction, state, changes));
-  return { type: "txn", result: { succeeded, revision, results } };
+  if (changes.length > 0) run.state = run.effects.write(transaction, state, changes);
+  return { type: "txn", result: { succeeded, revision: run.state.revision as Revision, results } };
 }
 
 /** Compacting to a revision at or below the floor succeeds. */
-function applyCompaction(
-  transaction: StoreTransaction,
-  state: CatalogState,
-  command: Extract<CatalogCommand, { type: "compact" }>,
-): CommandOutcome {
+function applyCompaction(run: Run, command: Extract<CatalogCommand, { type: "compact" }>): CommandOutcome {
+  const { transaction, state } = run;
   const fenced = fenceRefusal(transaction, command.fence);
   if (fenced !== undefined) return refused(fenced);
   if (command.revision > state.revision) {
@@ -150,7 +152,7 @@ function applyCompaction(
   }
   const raised = { ...state, floor: Math.max(state.floor, command.revision) };
   const swept = sweep(transaction, raised, Math.min(command.sweep, catalogLimits.sweep));
-  writeState(transaction, swept);
+  run.state = swept;
   return { type: "compacted", floor: swept.floor, done: swept.swept >= swept.floor };
 }
 
@@ -166,56 +168,40 @@ function applyGrant(
   return { type: "granted", lease: granted };
 }
 
-function settleEnd(
-  transaction: StoreTransaction,
-  before: CatalogState,
-  end: LeaseEnd | { readonly refusal: Refusal },
-  effects: BatchEffects,
-): CommandOutcome {
+function settleEnd(run: Run, end: LeaseEnd | { readonly refusal: Refusal }): CommandOutcome {
   if ("refusal" in end) return refused(end.refusal);
-  if (end.state !== before) writeState(transaction, end.state);
-  effects.ended.push(...end.ended);
+  run.state = end.state;
+  run.effects.ended.push(...end.ended);
   return { type: "ended", leases: end.ended.map(({ id }) => id), revision: end.state.revision };
 }
 
-function applyRestoreCommit(
-  transaction: StoreTransaction,
-  state: CatalogState,
-  command: Extract<CatalogCommand, { type: "restore-commit" }>,
-): CommandOutcome {
-  const committed = commitStage(transaction, state, command);
-  if (committed.state !== state) {
-    writeState(transaction, committed.state);
-    detachAllKeys(transaction);
-  }
+function applyRestoreCommit(run: Run, command: Extract<CatalogCommand, { type: "restore-commit" }>): CommandOutcome {
+  const committed = commitStage(run.transaction, run.state, command);
+  if (committed.state !== run.state) detachAllKeys(run.transaction);
+  run.state = committed.state;
   return committed.outcome;
 }
 
-function applyCommand(
-  transaction: StoreTransaction,
-  command: CatalogCommand,
-  context: ApplyContext,
-  effects: BatchEffects,
-): CommandOutcome {
+function applyCommand(run: Run, command: CatalogCommand, context: ApplyContext): CommandOutcome {
   if (!context.writable && (command.type !== "txn" || writes(command.transaction))) return readOnly;
-  const state = readState(transaction);
+  const { transaction, state, effects } = run;
   switch (command.type) {
     case "txn":
-      return applyTransaction(transaction, state, command.transaction, effects);
+      return applyTransaction(run, command.transaction);
     case "compact":
-      return applyCompaction(transaction, state, command);
+      return applyCompaction(run, command);
     case "restore-begin":
       return beginStage(transaction, state, command);
     case "restore-chunk":
       return stageChunk(transaction, state, command);
     case "restore-commit":
-      return applyRestoreCommit(transaction, state, command);
+      return applyRestoreCommit(run, command);
     case "grant":
       return applyGrant(transaction, command, context, effects);
     case "revoke":
-      return settleEnd(transaction, state, revokeLease(transaction, state, command.lease, effects.write), effects);
+      return settleEnd(run, revokeLease(transaction, state, command.lease, effects.write));
     case "expire":
-      return settleEnd(transaction, state, expireLeases(transaction, state, command, context, effects.write), effects);
+      return settleEnd(run, expireLeases(transaction, state, command, context, effects.write));
   }
 }
 
@@ -228,17 +214,24 @@ export function catalogMachine(): CatalogMachine {
   const listeners = new Set<CatalogMachineListener>();
   let changed = false;
   let effects = new BatchEffects();
+  const applyAll: NonNullable<SubMachine["applyAll"]> = (transaction, commands, detail) => {
+    const state = readState(transaction);
+    const run: Run = { transaction, effects, detail, state };
+    const outcomes = commands
+      .map(({ command }) => decodeCommand(command))
+      .map((command, at) => {
+        if (command === undefined) return malformed;
+        changed = true;
+        return applyCommand(run, command, (commands[at] as SubCommand).context);
+      });
+    if (run.state !== state) transaction.put(metaTree, stateKey, encodeState(run.state));
+    return detail === "none" ? [] : outcomes.map(encodeOutcome);
+  };
   return {
     name: "catalog",
     trees: allTrees,
-    apply(transaction, bytes, context) {
-      const command = decodeCommand(bytes);
-      if (command === undefined) {
-        return encodeOutcome(refused({ code: "CATALOG_INVALID_COMMAND", message: "malformed catalog command" }));
-      }
-      changed = true;
-      return encodeOutcome(applyCommand(transaction, command, context, effects));
-    },
+    apply: (transaction, command, context) => applyAll(transaction, [{ command, context }], "full")[0] as Uint8Array,
+    applyAll,
     committed() {
       if (!changed) return;
       changed = false;

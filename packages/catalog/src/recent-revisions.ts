@@ -4,6 +4,8 @@ import type { CatalogEvent, Revision } from "@revoada/fabric";
 export interface RevisionEvents {
   readonly revision: Revision;
   readonly events: readonly CatalogEvent[];
+  /** For each event, the position in history of the value that it replaced, if known. */
+  readonly replaced?: readonly ({ readonly modRevision: number; readonly place: number } | undefined)[];
 }
 
 /** Approximate memory that an event holds. */

@@ -1,11 +1,12 @@
 import type { CatalogEntry, CatalogEvent, Clock, MachineStore, Metrics, Revision, WatchBatch } from "@revoada/fabric";
+import { copyBytes } from "@revoada/fabric";
 import { compareBytes, inRange, type KeyRange } from "./core/bytes.ts";
 import { catalogLimits } from "./core/limits.ts";
-import { rangeSteps, readHistory, readPrevious, readState, type HistoryItem } from "./core/read.ts";
+import { findEntry, rangeSteps, readHistory, readPrevious, readState, type HistoryItem } from "./core/read.ts";
 import type { CatalogState } from "./core/records.ts";
 import { inTurns } from "./in-turns.ts";
 import { keyOf, RecentRevisions, type RevisionEvents, sizeOf } from "./recent-revisions.ts";
-import { type KeySpan, Watcher, type WatchSource } from "./watcher.ts";
+import { type KeySpan, type WatchedRange, Watcher, type WatchSource } from "./watcher.ts";
 
 /** Limits of watches. Slow watchers read from the store, so they hold no memory. */
 export interface WatchLimits {
@@ -87,7 +88,11 @@ export class WatchHub implements WatchSource {
     }
   }
 
-  watch(range: KeyRange, fromRevision: number | undefined, signal: AbortSignal): AsyncIterator<WatchBatch, undefined> {
+  watch(
+    range: WatchedRange,
+    fromRevision: number | undefined,
+    signal: AbortSignal,
+  ): AsyncIterator<WatchBatch, undefined> {
     const watcher = new Watcher(this, range, fromRevision ?? this.#state.revision + 1, signal, () => {
       this.#watchers.delete(watcher);
       this.#metrics.gauge("revoada_catalog_watchers", this.#watchers.size);
@@ -125,7 +130,8 @@ export class WatchHub implements WatchSource {
       const held = this.#recent.at(at);
       if (held === undefined) return this.#scanHistory(range, at);
       looked += held.events.length;
-      const events = held.events.filter((event) => inRange(keyOf(event), range));
+      const isWatched = (event: CatalogEvent): boolean => inRange(keyOf(event), range);
+      const events = held.events.every(isWatched) ? held.events : held.events.filter(isWatched);
       if (events.length > 0) return { batch: { type: "events", revision: held.revision, events }, next: at + 1 };
     }
     return { next: at };
@@ -147,29 +153,27 @@ export class WatchHub implements WatchSource {
     const first = found[0];
     if (first === undefined) return { next: this.#state.revision + 1 };
     const revision = first.revision as Revision;
-    return {
-      batch: {
-        type: "events",
-        revision,
-        events: this.#withPrevious(
-          found.map(({ event }) => event),
-          revision,
-        ),
-      },
-      next: revision + 1,
-    };
+    const events = this.#complete({ revision, events: found.map(({ event }) => event) });
+    return { batch: { type: "events", revision, events }, next: revision + 1 };
   }
 
-  /** Adds previous values, up to `previousBytes`. */
-  #withPrevious(events: readonly CatalogEvent[], revision: number): readonly CatalogEvent[] {
+  /** Copies the events, so that they do not keep a log buffer alive, and adds previous values up to `previousBytes`. */
+  #complete({ revision, events, replaced }: RevisionEvents): readonly CatalogEvent[] {
     let bytes = 0;
-    return events.map((event) => {
-      if (bytes > catalogLimits.previousBytes) return event;
-      const previous = lacksPrevious(event)
-        ? readPrevious(this.#store, this.#state, keyOf(event), revision)
-        : event.previous;
+    return events.map((event, index) => {
+      const key = copyBytes(keyOf(event));
+      const known = replaced?.[index];
+      let previous = event.previous && { ...event.previous, key };
+      if (bytes <= catalogLimits.previousBytes && lacksPrevious(event)) {
+        previous = known
+          ? findEntry(this.#store, this.#state, { key, revision: known.modRevision, place: known.place })
+          : readPrevious(this.#store, this.#state, key, revision);
+      }
       bytes += previous?.value.length ?? 0;
-      return previous === undefined || bytes > catalogLimits.previousBytes ? event : { ...event, previous };
+      if (bytes > catalogLimits.previousBytes) previous = undefined;
+      if (event.type === "delete") return { ...event, key, ...(previous && { previous }) };
+      const entry = { ...event.entry, key, value: copyBytes(event.entry.value) };
+      return previous === undefined ? { type: "put", entry } : { type: "put", entry, previous };
     });
   }
 
@@ -177,15 +181,11 @@ export class WatchHub implements WatchSource {
   #retain(revisions: readonly RevisionEvents[]): void {
     const span = spanOf(revisions);
     if (span === undefined) return;
-    const from = (revisions[0] as RevisionEvents).revision;
     let oldest = Number.POSITIVE_INFINITY;
-    for (const watcher of this.#watchers) oldest = Math.min(oldest, watcher.skipUnrelated(from, span));
+    for (const watcher of this.#watchers) oldest = Math.min(oldest, watcher.skipUnrelated(revisions, span));
     this.#recent.dropBefore(oldest);
-    for (const item of revisions) {
-      const { revision, events } = item;
-      if (revision < oldest) continue;
-      this.#recent.push(events.some(lacksPrevious) ? { revision, events: this.#withPrevious(events, revision) } : item);
-    }
+    for (const item of revisions)
+      if (item.revision >= oldest) this.#recent.push({ revision: item.revision, events: this.#complete(item) });
   }
 
   #scheduleProgress(): void {

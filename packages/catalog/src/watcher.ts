@@ -1,6 +1,7 @@
-import type { CatalogEntry, Clock, Revision, WatchBatch } from "@revoada/fabric";
-import { boundsOf, compareBytes, type KeyRange } from "./core/bytes.ts";
+import type { CatalogEntry, CatalogEvent, Clock, Revision, WatchBatch } from "@revoada/fabric";
+import { boundsOf, compareBytes, inRange, type KeyRange } from "./core/bytes.ts";
 import type { CatalogState } from "./core/records.ts";
+import { keyOf, type RevisionEvents } from "./recent-revisions.ts";
 
 export interface WatchSource {
   readonly clock: Clock;
@@ -16,6 +17,10 @@ export interface KeySpan {
   readonly last: Uint8Array;
 }
 
+export interface WatchedRange extends KeyRange {
+  readonly ignores?: ((entry: CatalogEntry) => boolean) | undefined;
+}
+
 type Step = IteratorResult<WatchBatch, undefined>;
 const ended: Step = { done: true, value: undefined };
 
@@ -26,7 +31,7 @@ const ended: Step = { done: true, value: undefined };
  */
 export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   readonly #source: WatchSource;
-  readonly #range: KeyRange;
+  readonly #range: WatchedRange;
   readonly #bounds: ReturnType<typeof boundsOf>;
   readonly #signal: AbortSignal;
   readonly #onEnd: () => void;
@@ -45,7 +50,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   #pending: Promise<Step> | undefined;
   readonly #onAbort = (): void => this.#end();
 
-  constructor(source: WatchSource, range: KeyRange, fromRevision: number, signal: AbortSignal, onEnd: () => void) {
+  constructor(source: WatchSource, range: WatchedRange, fromRevision: number, signal: AbortSignal, onEnd: () => void) {
     this.#source = source;
     this.#range = range;
     this.#bounds = boundsOf(range);
@@ -72,13 +77,19 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     }
   }
 
-  /** Skips the revisions from `from` on if it is up to date and none of their keys is in its range. Returns the next revision it needs. */
-  skipUnrelated(from: number, { first, last }: KeySpan): number {
+  /** If it is up to date, skips the new revisions that are outside its range or ignored. Returns the next revision it needs. */
+  skipUnrelated(revisions: readonly RevisionEvents[], { first, last }: KeySpan): number {
+    if (this.#next !== revisions[0]?.revision) return this.#next;
     const { start, end } = this.#bounds;
-    if (this.#next === from && (compareBytes(last, start) < 0 || compareBytes(first, end) >= 0))
-      this.#next = this.#source.state.revision + 1;
+    const afterAll = this.#source.state.revision + 1;
+    if (compareBytes(last, start) < 0 || compareBytes(first, end) >= 0) this.#next = afterAll;
+    else if (this.#wake !== undefined)
+      this.#next = revisions.find(({ events }) => events.some(this.#isWanted))?.revision ?? afterAll;
     return this.#next;
   }
+
+  readonly #isWanted = (event: CatalogEvent): boolean =>
+    inRange(keyOf(event), this.#range) && (event.type === "delete" || this.#range.ignores?.(event.entry) !== true);
 
   async return(): Promise<Step> {
     this.#end();

@@ -21,6 +21,7 @@ import { crc32 } from "node:zlib";
 import { localCatalog } from "@revoada/catalog";
 import { fileStore } from "@revoada/catalog/file";
 import type { FabricError, MachineStore } from "@revoada/fabric";
+import { seededRandom } from "@revoada/fabric/memory";
 import { open } from "lmdb";
 import { afterAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { all, put, show, text } from "./support.ts";
@@ -463,3 +464,33 @@ async function writeUntilKilled(directory: string, flushes: number): Promise<num
   expect(signal).toBe("SIGKILL");
   return told;
 }
+
+test.each([2_000, 30_000])(
+  "lookups through a cache of %s bytes see the newest values after each flush",
+  async (cacheBytes) => {
+    await using store = await fileStore({ directory: fresh(), cacheBytes });
+    const random = seededRandom(1);
+    const keys = Array.from({ length: 300 }, (_, index) => `key-${index}`);
+    for (let round = 0; round < 5; round++) {
+      const expected = (key: string) => `${key} ${round} `.repeat(10);
+      for (const key of keys) set(store, key, expected(key));
+      await store.flush();
+      const read = keys.map(() => `key-${Math.floor(random.float() * keys.length)}`);
+      expect(read.map((key) => valueOf(store, key))).toEqual(read.map(expected));
+    }
+  },
+);
+
+test("counting many unflushed changes yields between steps and ignores later writes", async () => {
+  await using store = await fileStore({ directory: fresh() });
+  set(store, "key-0", "flushed");
+  await store.flush();
+  for (let index = 0; index < 1_000; index++) set(store, `key-${index}`, "");
+  const steps = store.view().countSteps?.("t");
+  for (const key of ["x", "y", "z"]) {
+    expect(steps?.next().done).toBe(false);
+    set(store, key, "");
+    await store.flush();
+  }
+  expect(steps?.next()).toEqual({ done: true, value: 1_000 });
+});

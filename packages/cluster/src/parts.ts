@@ -58,7 +58,12 @@ export interface CatalogParts {
   readonly store: MachineStore;
   readonly propose: (
     command: Uint8Array,
-    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number; readonly needs?: "leases" },
+    options: {
+      readonly signal?: AbortSignal;
+      readonly timeoutMs?: number;
+      readonly brief?: boolean;
+      readonly needs?: "leases";
+    },
   ) => Promise<Uint8Array>;
   /** Determines which node expires leases. */
   readonly leadership: Leadership;

@@ -498,8 +498,8 @@ export class RunningCluster {
     const { consensus, transport } = this;
     const catalog = layer.create({
       store: this.store,
-      propose: async (command, options) =>
-        (await this.consensus.propose(sealEnvelope(options.needs ?? "catalog", command), options)).result,
+      propose: (command, options) =>
+        consensus.propose(sealEnvelope(options.needs ?? "catalog", command), options).then(({ result }) => result),
       leadership: new LogLeadership({ consensus, transport, leader: () => this.#leader() }),
       readBarrier: async (options) => {
         await this.consensus.readBarrier(options);

@@ -3,9 +3,9 @@ import { decodeCbor, InvalidValueError } from "@revoada/fabric";
 export { encodeCbor as encodeCanonical } from "@revoada/fabric";
 
 /** Decodes exactly one value. Returns undefined for malformed bytes. */
-export function decodeCanonical(bytes: Uint8Array): unknown {
+export function decodeCanonical(bytes: Uint8Array, decode: typeof decodeCbor = decodeCbor): unknown {
   try {
-    return decodeCbor(bytes);
+    return decode(bytes);
   } catch (error) {
     if (error instanceof InvalidValueError) return undefined;
     throw error;

@@ -1,4 +1,5 @@
 import type { CatalogOperation, CatalogTransaction, Compare, Fence, LeaseId, LogIndex, Term } from "@revoada/fabric";
+import { decodeCborInPlace } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
 
 /** A catalog command in the replicated log. */
@@ -204,9 +205,9 @@ function isBytesOf(value: unknown, length: number): value is Uint8Array {
   return isBytes(value) && value.length === length;
 }
 
-/** Returns undefined for malformed or unknown commands. Does not check limits. */
+/** Returns undefined for malformed or unknown commands. Does not check limits. Keys and values are views into `bytes`. */
 export function decodeCommand(bytes: Uint8Array): CatalogCommand | undefined {
-  const all = decodeCanonical(bytes);
+  const all = decodeCanonical(bytes, decodeCborInPlace);
   if (!Array.isArray(all) || all[0] !== commandVersion) return undefined;
   const fields = (all as unknown[]).slice(2);
   const [first, second, third] = fields;

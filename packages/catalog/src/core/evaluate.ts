@@ -4,7 +4,6 @@ import type {
   CatalogTransaction,
   Compare,
   OperationResult,
-  Revision,
   StoreReader,
 } from "@revoada/fabric";
 import { boundsOf, compareBytes, equalBytes, type KeyRange } from "./bytes.ts";
@@ -26,6 +25,7 @@ export type Change =
       readonly lease?: number | undefined;
       /** The lease that the key was attached to before. */
       readonly leaseBefore?: number | undefined;
+      readonly replaced?: CurrentRecord | undefined;
       /** The replaced value, if it was read for the result. */
       readonly previous?: CatalogEntry | undefined;
     }
@@ -50,21 +50,11 @@ function relates(left: number, is: Compare["is"], right: number): boolean {
   }
 }
 
-/** As in etcd, a missing key has revisions and version 0, and every comparison of its value fails. */
-function holds(reader: StoreReader, state: CatalogState, compare: Compare): boolean {
-  if (compare.target === "value") {
-    const entry = readEntry(reader, state, compare.key);
-    return entry !== undefined && equalBytes(entry.value, compare.value) === (compare.is === "=");
-  }
-  const record = readCurrent(reader, state, compare.key);
-  const entry = record === undefined ? undefined : entryOf(state, compare.key, record, compare.key);
-  return relates(entry?.[compare.target] ?? 0, compare.is, compare.value);
-}
-
 /** Runs the operations of one branch in order and collects their changes. Each operation sees the earlier ones. */
 class BranchRun {
   readonly #reader: StoreReader;
   readonly #state: CatalogState;
+  readonly #readsPrevious: boolean;
   #sortedChanges: SortedMap<Change> | undefined;
   readonly #changes: Change[] = [];
   readonly #results: OperationResult[] = [];
@@ -73,7 +63,12 @@ class BranchRun {
   #resultBytes = 0;
   #previousBytes = 0;
 
-  constructor(reader: StoreReader, state: CatalogState) {
+  /** The last lookup: most transactions compare a key and then put it. */
+  #lastKey: Uint8Array | undefined;
+  #lastRecord: CurrentRecord | undefined;
+
+  constructor(reader: StoreReader, state: CatalogState, readsPrevious: boolean) {
+    this.#readsPrevious = readsPrevious;
     this.#reader = reader;
     this.#state = state;
   }
@@ -84,6 +79,17 @@ class BranchRun {
 
   get results(): readonly OperationResult[] {
     return this.#results;
+  }
+
+  /** As in etcd, a missing key has revisions and version 0, and every comparison of its value fails. */
+  holds(compare: Compare): boolean {
+    const record = this.#current(compare.key);
+    if (compare.target === "value") {
+      const entry = record && loadCurrent(this.#reader, this.#state, compare.key, record);
+      return entry !== undefined && equalBytes(entry.value, compare.value) === (compare.is === "=");
+    }
+    const entry = record && entryOf(this.#state, compare.key, record, compare.key);
+    return relates(entry?.[compare.target] ?? 0, compare.is, compare.value);
   }
 
   run(operation: CatalogOperation): Refusal | undefined {
@@ -104,11 +110,19 @@ class BranchRun {
     return sorted;
   }
 
+  #current(key: Uint8Array): CurrentRecord | undefined {
+    if (this.#lastKey === undefined || !equalBytes(key, this.#lastKey)) {
+      this.#lastRecord = readCurrent(this.#reader, this.#state, key);
+      this.#lastKey = key;
+    }
+    return this.#lastRecord;
+  }
+
   #put({ key, value, lease }: Extract<CatalogOperation, { type: "put" }>): Refusal | undefined {
-    const record = readCurrent(this.#reader, this.#state, key);
+    const record = this.#current(key);
     const fault = lease === undefined || lease === record?.lease ? undefined : this.#attach(lease);
     if (fault !== undefined) return fault;
-    const previous = record === undefined ? undefined : this.#previous(key, record);
+    const previous = record === undefined || !this.#readsPrevious ? undefined : this.#previous(key, record);
     const created = this.#state.revision + 1;
     this.#changes.push({
       type: "put",
@@ -118,6 +132,7 @@ class BranchRun {
       version: (record?.version ?? 0) + 1,
       lease,
       leaseBefore: record?.lease,
+      replaced: record,
       previous,
     });
     this.#results.push(previous === undefined ? { type: "put" } : { type: "put", previous });
@@ -202,24 +217,20 @@ class BranchRun {
   }
 }
 
-/** Computes the results and changes of a validated transaction without writing. */
+/** Computes the results and changes of a validated transaction without writing. Puts report the replaced value only if `readsPrevious`. */
 export function evaluate(
   reader: StoreReader,
   state: CatalogState,
   transaction: CatalogTransaction,
+  readsPrevious = true,
 ): Evaluation | { readonly refusal: Refusal } {
   const fenced = fenceRefusal(reader, transaction.fence);
   if (fenced !== undefined) return { refusal: fenced };
-  const succeeded = transaction.compare.every((compare) => holds(reader, state, compare));
-  const run = new BranchRun(reader, state);
+  const run = new BranchRun(reader, state, readsPrevious);
+  const succeeded = transaction.compare.every((compare) => run.holds(compare));
   for (const operation of succeeded ? transaction.then : transaction.else) {
     const refusal = run.run(operation);
     if (refusal !== undefined) return { refusal };
   }
   return { succeeded, results: run.results, changes: run.changes };
-}
-
-/** The revision increases by one if anything changed. */
-export function revisionAfter(state: CatalogState, { changes }: Evaluation): Revision {
-  return (changes.length === 0 ? state.revision : state.revision + 1) as Revision;
 }

@@ -58,13 +58,23 @@ export function entryOf(state: CatalogState, key: Uint8Array, record: CurrentRec
   return record.lease === undefined ? entry : { ...entry, lease: record.lease as LeaseId };
 }
 
-function loadEntry(reader: StoreReader, state: CatalogState, { key, revision, place }: Place): CatalogEntry {
+/** The value at a position in history, unless it was compacted. */
+export function findEntry(
+  reader: StoreReader,
+  state: CatalogState,
+  { key, revision, place }: Place,
+): CatalogEntry | undefined {
   const bytes = reader.get(slotTrees[state.slot].history, historyKey(revision, place));
-  const record = bytes === undefined ? undefined : decodeHistory(bytes);
-  if (record?.type !== "put")
-    throw new InvariantError(`catalog: revision ${revision} lacks the value of place ${place}`);
+  const record = bytes === undefined ? undefined : decodeHistory(bytes, key);
+  if (record?.type !== "put") return undefined;
   const { createRevision, version, lease } = record;
   return entryOf(state, key, { createRevision, modRevision: revision, version, place, lease }, record.value);
+}
+
+function loadEntry(reader: StoreReader, state: CatalogState, place: Place): CatalogEntry {
+  const entry = findEntry(reader, state, place);
+  if (entry !== undefined) return entry;
+  throw new InvariantError(`catalog: revision ${place.revision} lacks the value of place ${place.place}`);
 }
 
 /** Loads the value that the current record of a key points to. */
@@ -241,7 +251,8 @@ function* countSteps(
   query: RangeQuery,
 ): Generator<void, number | undefined, undefined> {
   const { revision = state.revision } = query;
-  let count = reader.count?.(slotTrees[state.slot].current, boundsOf(query));
+  const [tree, bounds] = [slotTrees[state.slot].current, boundsOf(query)];
+  let count = reader.countSteps === undefined ? reader.count?.(tree, bounds) : yield* reader.countSteps(tree, bounds);
   if (count === undefined || state.revision - revision > count) return undefined;
   let work = 0;
   for (const { event } of readHistory(reader, state, revision + 1)) {

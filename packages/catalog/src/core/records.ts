@@ -150,13 +150,13 @@ export function encodeHistory(record: HistoryRecord): Uint8Array {
 }
 
 /** Key and value are parts of the bytes, not copies. */
-export function decodeHistory(bytes: Uint8Array): HistoryRecord {
+export function decodeHistory(bytes: Uint8Array, knownKey?: Uint8Array): HistoryRecord {
   const isLeased = bytes[0] === leasedVersion;
   const head = historyHead + (isLeased ? leaseBytes : 0);
   if (bytes.length < head || (!isLeased && bytes[0] !== recordVersion)) throw corrupt("history record");
   const keyEnd = head + (bytes[2] as number) * 256 + (bytes[3] as number);
   if (keyEnd > bytes.length) throw corrupt("history record");
-  const key = bytes.subarray(head, keyEnd);
+  const key = knownKey ?? bytes.subarray(head, keyEnd);
   if (bytes[1] === deleteKind) return { type: "delete", key };
   const createRevision = readCounter(bytes, 4);
   const version = readCounter(bytes, 12);

@@ -8,6 +8,7 @@ import type {
   Term,
   TransactionResult,
 } from "@revoada/fabric";
+import { decodeCborInPlace } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
 
 /** Why a command was refused. `numbers` are the arguments of the caller's error. */
@@ -167,7 +168,7 @@ function decodeRefusal(fields: readonly unknown[]): CommandOutcome | undefined {
 
 /** Returns undefined for malformed bytes. */
 export function decodeOutcome(bytes: Uint8Array): CommandOutcome | undefined {
-  const all = decodeCanonical(bytes);
+  const all = decodeCanonical(bytes, decodeCborInPlace);
   if (!Array.isArray(all) || all[0] !== resultVersion) return undefined;
   const fields = (all as unknown[]).slice(2);
   switch (all[1]) {

@@ -26,10 +26,12 @@ import { Memtable } from "./memtable.ts";
 import { CheckedTransaction } from "./transaction.ts";
 import { decodeDirectory, type Header, readHeader } from "./tree/header.ts";
 import { isLmdbFile } from "./tree/lmdb-import.ts";
+import { LeafCache } from "./tree/leaf-cache.ts";
 import { NodeFile } from "./tree/node-file.ts";
 import { StoredTrees } from "./tree/stored-trees.ts";
 import { createStoreFile, syncDirectory, SystemFile } from "./tree/system-file.ts";
 import { WriterThread } from "./tree/thread-client.ts";
+import type { Written } from "./tree/tree-writer.ts";
 import { CopyingReader } from "./view.ts";
 
 /** Options of {@link fileStore}. */
@@ -44,7 +46,7 @@ export interface FileStoreOptions {
   readonly damaged?: "reject" | "replace";
   /** Called once if corruption is found while the store is open. It must then be reopened. */
   readonly onDamage?: (damage: FabricError) => void;
-  /** Unflushed bytes that trigger a flush. Default: 4 MiB. */
+  /** Unflushed bytes that trigger a flush. Default: 4 to 32 MiB, more the wider the writes are spread over the file. */
   readonly flushBytes?: number;
   /** Unflushed bytes above which transactions are rejected. Default: 256 MiB. */
   readonly waitingBytes?: number;
@@ -56,6 +58,8 @@ export interface FileStoreOptions {
 
 const fileName = "data.mdb";
 const mebibyte = 1_048_576;
+const minFlushBytes = 4 * mebibyte;
+const maxFlushBytes = 32 * mebibyte;
 /** The writer thread holds about 10 MiB, so it is stopped after this long without work. */
 const idleThreadMs = 15_000;
 /** Files up to this size are verified before use, larger ones in the background. */
@@ -167,7 +171,9 @@ class FileStore implements MachineStore {
   readonly #lock: DirectoryLock;
   readonly #file: SystemFile;
   readonly #nodes: NodeFile;
-  readonly #flushBytes: number;
+  readonly #leaves: LeafCache;
+  readonly #fixedFlushBytes: number | undefined;
+  #flushBytes: number;
   readonly #waitingBytes: number;
   readonly #onDamage: (damage: FabricError) => void;
   readonly #logger: Logger;
@@ -200,15 +206,18 @@ class FileStore implements MachineStore {
     this.#path = path;
     this.#lock = lock;
     this.#thread = thread;
-    this.#flushBytes = options.flushBytes ?? 4 * mebibyte;
+    this.#fixedFlushBytes = options.flushBytes;
+    this.#flushBytes = options.flushBytes ?? minFlushBytes;
     this.#waitingBytes = options.waitingBytes ?? 256 * mebibyte;
     this.#onDamage = options.onDamage ?? (() => undefined);
     this.#logger = options.logger ?? silentLogger;
     this.#metrics = options.metrics ?? silentMetrics;
     this.#file = new SystemFile(path, "r");
-    this.#nodes = new NodeFile(this.#file, options.cacheBytes ?? 8 * mebibyte, (cause) =>
+    const halfCacheBytes = Math.ceil((options.cacheBytes ?? 8 * mebibyte) / 2);
+    this.#nodes = new NodeFile(this.#file, halfCacheBytes, (cause) =>
       this.#foundDamage(new CatalogStoreCorruptError(`${path} is damaged: ${cause.message}`, { cause })),
     );
+    this.#leaves = new LeafCache(this.#nodes, halfCacheBytes);
     this.#stored = this.#stateOf(readHeader(this.#file));
     this.#committed = this.#snapshot();
     if (this.#file.length > checkedAtOnceBytes) void this.#verify();
@@ -383,12 +392,15 @@ class FileStore implements MachineStore {
     if (!isRepeated) {
       if (this.#active.isEmpty) return;
       this.#frozen = this.#active;
-      this.#active = new Memtable();
+      this.#active = new Memtable(Math.min(this.#flushBytes, maxFlushBytes));
     }
     const frozen = this.#frozen as Memtable;
     try {
       const order = { type: "write", image: frozen.image(), oldest: this.#oldestRead() } as const;
-      const header = (await this.#writer().ask(order)) as Header;
+      const header = (await this.#writer().ask(order)) as Written;
+      // Scattered writes rewrite a leaf each. Collecting more of them bounds the write amplification.
+      const wantedBytes = Math.min(header.rewrittenBytes / 2, maxFlushBytes, this.#waitingBytes / 8);
+      this.#flushBytes = this.#fixedFlushBytes ?? Math.max(wantedBytes, minFlushBytes);
       this.#stored = this.#stateOf(header);
       this.#hasDoubtfulHeader = false;
     } catch (error) {
@@ -438,7 +450,7 @@ class FileStore implements MachineStore {
   }
 
   #stateOf({ generation, directory }: Header): StoredTrees {
-    return new StoredTrees(this.#nodes, generation, decodeDirectory(this.#nodes.read(directory)));
+    return new StoredTrees(this.#nodes, generation, decodeDirectory(this.#nodes.read(directory)), this.#leaves);
   }
 
   /** The first generation of the file that is still needed. */

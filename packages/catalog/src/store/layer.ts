@@ -28,6 +28,17 @@ export function countOf(reader: StoreReader, tree: string, range: StoreRange = {
   return count;
 }
 
+/** {@link countOf}, in steps if the reader supports them. */
+export function* countStepsOf(
+  reader: StoreReader,
+  tree: string,
+  range?: StoreRange,
+): Generator<void, number, undefined> {
+  return reader.countSteps === undefined ? countOf(reader, tree, range) : yield* reader.countSteps(tree, range);
+}
+
+const changesPerStep = 256;
+
 /** Reads a layer on top of another reader. Returns views, not copies. */
 export class LayeredReader implements StoreReader {
   readonly #layer: Layer;
@@ -50,14 +61,23 @@ export class LayeredReader implements StoreReader {
     return merge(top.entries(range), below[Symbol.iterator](), range);
   }
 
+  count(tree: string, range?: Pick<StoreRange, "start" | "end">): number {
+    for (const steps = this.countSteps(tree, range); ;) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+    }
+  }
+
   /** Takes the count of the base and corrects it for each change in the range. */
-  count(tree: string, range: Pick<StoreRange, "start" | "end"> = {}): number {
+  *countSteps(tree: string, range: Pick<StoreRange, "start" | "end"> = {}): Generator<void, number, undefined> {
     const top = this.#layer.tree(tree);
     const isCleared = top?.cleared === true;
-    let count = isCleared ? 0 : countOf(this.#base, tree, range);
+    let count = isCleared ? 0 : yield* countStepsOf(this.#base, tree, range);
+    let changes = 0;
     for (const { key, value } of top?.entries(range) ?? []) {
       const existed = !isCleared && this.#base.get(tree, key) !== undefined;
       count += Number(value !== null) - Number(existed);
+      if (++changes % changesPerStep === 0) yield;
     }
     return count;
   }

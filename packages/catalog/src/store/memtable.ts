@@ -3,7 +3,7 @@
  *
  * The arena is addressed in 32-bit words, and address 0 means "none".
  *   node     key (zero-padded, before the address), newest version, key length, next node on each level
- *   head     like a node without a key, then the last node on each level
+ *   head     like a node without a key, then the last node on each level, then the free part of its chunk
  *   version  previous version, value length or -1 for a deletion, value
  */
 import type { SortedEntry, SortedRange } from "../core/sorted-map.ts";
@@ -18,11 +18,10 @@ const deleted = -1;
 /** Each level links a quarter of the nodes of the level below. */
 const levels = 9;
 const lastAt = nextAt + levels;
-const hintBits = 14;
-const filterBits = 19;
+const chunkAt = lastAt + levels;
+/** The nodes of a list are allocated from chunks of this size, apart from the values, so that a search touches few cache lines. */
+const chunkWords = 1_024;
 const minBytes = 65_536;
-/** The first growth leaves room for a whole flush. Pages that are never written cost no memory. */
-const grownBytes = 6 * 1_048_576;
 
 /** The key that is searched, padded like stored keys so that both compare by words. Longer than any stored key. */
 const probeBytes = new Uint8Array(2_048);
@@ -48,7 +47,7 @@ function wordsFor(bytes: number): number {
 /**
  * Changes that have not been flushed: one skip list per tree, in a single append-only buffer that the garbage collector need not trace.
  *
- * A write adds a version to its key. Addresses only grow, so a snapshot is the address at which it was taken.
+ * A write adds a version to its key. The addresses of versions only grow, so a snapshot is the address at which it was taken.
  */
 export class Memtable {
   #bytes: Uint8Array<ArrayBuffer>;
@@ -57,19 +56,28 @@ export class Memtable {
   /** Copied on write, because snapshots share it. */
   #lists: ReadonlyMap<string, List> = new Map();
   /** A lossy hash index of (head, node) pairs. A write looks up each of its keys several times. */
-  readonly #hints = new Int32Array(2 << hintBits);
+  readonly #hints: Int32Array;
   /** A Bloom filter with one hash function, so that most reads of flushed keys skip the search. */
-  readonly #filter = new Int32Array(1 << (filterBits - 5));
+  readonly #filter: Int32Array;
+  /** Turns a hash into an index of `#hints` and `#filter`. */
+  readonly #shift: number;
+  readonly #expectedBytes: number;
+  /** The number of leading words that the last comparison found equal. */
+  #matched = 0;
   #random = 1;
 
-  constructor(buffer: ArrayBuffer = new ArrayBuffer(minBytes)) {
+  constructor(expectedBytes: number = 4_194_304, buffer: ArrayBuffer = new ArrayBuffer(minBytes)) {
+    this.#expectedBytes = expectedBytes;
+    this.#shift = Math.clz32(Math.max(expectedBytes, minBytes) / 512);
+    this.#hints = new Int32Array(2 << (32 - this.#shift));
+    this.#filter = new Int32Array(1 << (32 - this.#shift));
     this.#bytes = new Uint8Array(buffer);
     this.#words = new Int32Array(buffer);
   }
 
   /** The changes in an image, by tree and in key order. */
   static *changesOf({ buffer, lists }: MemtableImage): Generator<TreeChanges, void, undefined> {
-    const table = new Memtable(buffer);
+    const table = new Memtable(0, buffer);
     for (const [tree, { head, cleared }] of lists)
       yield { tree, cleared, changes: table.#entries(head, {}, Number.POSITIVE_INFINITY) };
   }
@@ -169,14 +177,14 @@ export class Memtable {
     let hash = head;
     for (let word = 0; word < wordsFor(length); word++)
       hash = Math.imul(hash ^ (hash >>> 15) ^ (probeWords[word] as number), 0x9e37_79b1);
-    const bit = hash >>> (32 - filterBits);
+    const bit = hash >>> (this.#shift - 5);
     const bits = this.#filter[bit >> 5] as number;
     if (insert) this.#filter[bit >> 5] = bits | (1 << bit);
     else if ((bits & (1 << bit)) === 0) return 0;
-    const hint = 2 * (hash >>> (32 - hintBits));
+    const hint = 2 * (hash >>> this.#shift);
     let node = this.#hints[hint + 1] as number;
     if (this.#hints[hint] === head && this.#compare(node, length) === 0) return node;
-    node = this.#next(this.#before(head, key));
+    node = this.#next(this.#beforeProbe(head, length));
     if (node === 0 || this.#compare(node, length) !== 0) {
       if (!insert) return 0;
       node = this.#insert(head, key);
@@ -186,21 +194,33 @@ export class Memtable {
     return node;
   }
 
-  /** The last node below `key` (the last of all without a key), or the head. Fills `path`. */
+  /** The last node below `key` (the last of all without a key), or the head. */
   #before(head: number, key: Uint8Array | undefined): number {
+    return key === undefined ? (this.#words[head + lastAt] as number) : this.#beforeProbe(head, setProbe(key));
+  }
+
+  /** The last node below the probe, or the head. Fills `path`. */
+  #beforeProbe(head: number, length: number): number {
     const words = this.#words;
-    const length = key === undefined ? 0 : setProbe(key);
     const last = words[head + lastAt] as number;
     // History keys only ascend.
-    if (key === undefined || last === head || this.#compare(last, length) < 0) {
+    if (last === head || this.#compare(last, length) < 0) {
       for (let level = 0; level < levels; level++) path[level] = words[head + lastAt + level] as number;
       return last;
     }
     let node = head;
     let limit = 0;
+    // A prefix that the probe shares with both bounds of the search is shared by all keys in between.
+    let matchedBelow = 0;
+    let matchedAbove = this.#matched;
     for (let level = levels - 1; level >= 0; level--) {
       let next = words[node + nextAt + level] as number;
-      while (next !== limit && this.#compare(next, length) < 0) {
+      while (next !== limit) {
+        if (this.#compare(next, length, Math.min(matchedBelow, matchedAbove)) >= 0) {
+          matchedAbove = this.#matched;
+          break;
+        }
+        matchedBelow = this.#matched;
         node = next;
         next = words[node + nextAt + level] as number;
       }
@@ -210,14 +230,15 @@ export class Memtable {
     return node;
   }
 
-  /** Compares the key of a node with the probe. */
-  #compare(node: number, probeLength: number): number {
+  /** Compares the key of a node with the probe, whose first `equalWords` are known to match. */
+  #compare(node: number, probeLength: number, equalWords = 0): number {
     const words = this.#words;
     const length = words[node + keyLengthAt] as number;
     const start = node - wordsFor(length);
     const shared = wordsFor(Math.min(length, probeLength));
-    let word = 0;
+    let word = Math.min(equalWords, shared);
     while (word < shared && words[start + word] === probeWords[word]) word++;
+    this.#matched = word;
     if (word === shared) return length - probeLength;
     let at = 4 * word;
     while (this.#bytes[4 * start + at] === probeBytes[at]) at++;
@@ -228,7 +249,7 @@ export class Memtable {
   #insert(head: number, key: Uint8Array): number {
     this.#random = (Math.imul(this.#random, 1_664_525) + 1_013_904_223) | 0;
     const height = Math.min(levels, 1 + (Math.clz32(this.#random) >> 1));
-    const start = this.#allocate(wordsFor(key.length) + nextAt + height);
+    const start = this.#allocateNode(head, wordsFor(key.length) + nextAt + height);
     const node = start + wordsFor(key.length);
     const words = this.#words;
     this.#bytes.set(key, 4 * start);
@@ -267,17 +288,29 @@ export class Memtable {
   }
 
   #addList(tree: string, cleared: boolean): List {
-    const list = { head: this.#allocate(lastAt + levels), cleared };
+    const list = { head: this.#allocate(chunkAt + 2), cleared };
     this.#words.fill(list.head, list.head + lastAt, list.head + lastAt + levels);
     this.#lists = new Map(this.#lists).set(tree, list);
     return list;
+  }
+
+  #allocateNode(head: number, size: number): number {
+    let start = this.#words[head + chunkAt] as number;
+    if (start + size > (this.#words[head + chunkAt + 1] as number)) {
+      // A list with one key needs no whole chunk.
+      start = this.#allocate(start === 0 ? size : chunkWords);
+      this.#words[head + chunkAt + 1] = this.#end;
+    }
+    this.#words[head + chunkAt] = start + size;
+    return start;
   }
 
   #allocate(words: number): number {
     const address = this.#end;
     this.#end += words;
     if (this.#end > this.#words.length) {
-      const larger = new Uint8Array(Math.max(2 * this.usedBytes, grownBytes));
+      // Leaves room for a whole flush. Pages that are never written cost no memory.
+      const larger = new Uint8Array(8 * Math.max(this.#end, Math.ceil(this.#expectedBytes / 6)));
       larger.set(this.#bytes);
       this.#bytes = larger;
       this.#words = new Int32Array(larger.buffer);

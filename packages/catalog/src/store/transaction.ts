@@ -11,7 +11,6 @@ export interface ChangeSink {
 /** Validates the writes of a transaction. `reader` must show what was written to `sink`. */
 export class CheckedTransaction extends CopyingReader implements StoreTransaction {
   readonly #sink: ChangeSink;
-  readonly #checkedTrees: string[] = [];
 
   constructor(reader: StoreReader, sink: ChangeSink) {
     super(reader, "transaction");
@@ -38,8 +37,6 @@ export class CheckedTransaction extends CopyingReader implements StoreTransactio
 
   #checkTree(tree: string): void {
     this.source();
-    if (this.#checkedTrees.includes(tree)) return;
     checkTreeName(tree);
-    this.#checkedTrees.push(tree);
   }
 }

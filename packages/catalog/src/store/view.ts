@@ -1,7 +1,7 @@
 import { copyBytes, type StoreRange, type StoreReader, type StoreView } from "@revoada/fabric";
 import type { SortedEntry } from "../core/sorted-map.ts";
 import { CatalogStoreClosedError } from "../errors.ts";
-import { countOf } from "./layer.ts";
+import { countOf, countStepsOf } from "./layer.ts";
 
 /** Hands out copies of what a reader holds, until it is disposed of. */
 export class CopyingReader implements StoreView {
@@ -29,6 +29,15 @@ export class CopyingReader implements StoreView {
 
   count(tree: string, range?: StoreRange): number {
     return countOf(this.source(), tree, range);
+  }
+
+  *countSteps(tree: string, range?: StoreRange): Generator<void, number, undefined> {
+    for (const steps = countStepsOf(this.source(), tree, range); ;) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      yield;
+      this.source();
+    }
   }
 
   trees(): readonly string[] {

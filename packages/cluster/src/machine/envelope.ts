@@ -20,7 +20,9 @@ export const commandKinds = {
 export type CommandKind = keyof typeof commandKinds;
 
 const envelopeVersion = 1;
-const names = new Map(Object.entries(commandKinds).map(([name, kind]) => [kind as number, name as CommandKind]));
+const names: readonly (CommandKind | undefined)[] = Array.from({ length: 256 }, (_, kind) =>
+  (Object.keys(commandKinds) as CommandKind[]).find((name) => commandKinds[name] === kind),
+);
 
 /** A command as it stands in the log: version, kind, body. */
 export function sealEnvelope(kind: CommandKind, body: Uint8Array): Uint8Array {
@@ -49,7 +51,7 @@ function kindOf(bytes: Uint8Array): CommandKind {
   const version = bytes[0];
   const kind = bytes[1];
   if (version !== envelopeVersion) throw new NewerCommandError(`a command of version ${version ?? "none"}`);
-  const name = names.get(kind ?? 0);
+  const name = names[kind ?? 0];
   if (name === undefined) throw new NewerCommandError(`a command of kind ${kind ?? "none"}`);
   return name;
 }

@@ -9,13 +9,15 @@ import {
   type MachinePosition,
   type MachineSnapshot,
   type MachineStore,
+  type ResultDetail,
   type StateMachine,
   type StoreTransaction,
+  type SubCommand,
   type SubMachine,
   type Term,
 } from "@revoada/fabric";
 import { textKey } from "../codec.ts";
-import { isHashMarker, openEnvelope } from "./envelope.ts";
+import { type CommandKind, isHashMarker, openEnvelope } from "./envelope.ts";
 import { FormationMachine } from "./formation-machine.ts";
 import { MachineRefusal } from "./result.ts";
 import { hashTrees, SnapshotReader, writeSnapshot } from "./snapshot.ts";
@@ -94,28 +96,24 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
     if (this.durable && index > this.#flushed) this.#flushed = index;
   }
 
-  apply(entries: readonly AppliedEntry<Uint8Array>[]): readonly (Uint8Array | undefined)[] {
+  apply(
+    entries: readonly AppliedEntry<Uint8Array>[],
+    detail: ResultDetail = "full",
+  ): readonly (Uint8Array | undefined)[] {
     // Replicas batch differently, so a transaction must end at the marker.
     const end = 1 + entries.findLastIndex((entry) => entry.kind === "command" && isHashMarker(entry.command));
-    if (end === 0) return this.#applyBatch(entries);
-    const results = this.#applyBatch(entries.slice(0, end));
+    if (end === 0) return this.#applyBatch(entries, detail);
+    const results = this.#applyBatch(entries.slice(0, end), detail);
     for (const listener of this.#markerListeners) listener();
-    return end === entries.length ? results : [...results, ...this.#applyBatch(entries.slice(end))];
+    return end === entries.length ? results : [...results, ...this.#applyBatch(entries.slice(end), detail)];
   }
 
-  #applyBatch(entries: readonly AppliedEntry<Uint8Array>[]): readonly (Uint8Array | undefined)[] {
-    let position = this.#position;
+  #applyBatch(entries: readonly AppliedEntry<Uint8Array>[], detail: ResultDetail): readonly (Uint8Array | undefined)[] {
+    const position = positionAfter(this.#position, entries);
     let results: readonly (Uint8Array | undefined)[];
     try {
       results = this.#store.transact((transaction) => {
-        const applied = entries.map((entry) => {
-          if (entry.index !== position.index + 1) {
-            throw new InvariantError(`entry ${entry.index} cannot be applied behind ${position.index}`);
-          }
-          position = advance(position, entry);
-          if (entry.kind !== "command") return undefined;
-          return this.#route(transaction, entry.command, entry, position.configuration);
-        });
+        const applied = this.#applyEntries(transaction, entries, detail);
         transaction.put(trees.position, positionKey, encodePosition(position));
         return applied;
       });
@@ -173,21 +171,53 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
     }
   }
 
+  /** Passes each run of catalog commands to the catalog at once. */
+  #applyEntries(
+    transaction: StoreTransaction,
+    entries: readonly AppliedEntry<Uint8Array>[],
+    detail: ResultDetail,
+  ): readonly (Uint8Array | undefined)[] {
+    const results: (Uint8Array | undefined)[] = [];
+    let { configuration } = this.#position;
+    let run: SubCommand[] = [];
+    const endRun = (): void => {
+      if (run.length === 0) return;
+      const applied =
+        this.#catalog.applyAll?.(transaction, run, detail) ??
+        run.map(({ command, context }) => this.#catalog.apply(transaction, command, context));
+      for (let at = 0; at < run.length; at++) results.push(applied[at]);
+      run = [];
+    };
+    for (const entry of entries) {
+      if (entry.kind !== "command") {
+        endRun();
+        if (entry.kind === "configuration") configuration = entry.configuration;
+        results.push(undefined);
+        continue;
+      }
+      const { kind, body } = openEnvelope(entry.command);
+      const context = this.#contextOf(entry);
+      if (kind === "catalog" || kind === "leases") run.push({ command: body, context });
+      else {
+        endRun();
+        results.push(this.#route(transaction, kind, { command: body, context }, configuration));
+      }
+    }
+    endRun();
+    return results;
+  }
+
+  #contextOf({ index, term }: AppliedEntry<Uint8Array>): ApplyContext {
+    const state = this.formation.state;
+    return { clusterId: this.#clusterId, index, term, timeMs: state?.timeMs ?? 0, writable: state?.formed ?? false };
+  }
+
   #route(
     transaction: StoreTransaction,
-    bytes: Uint8Array,
-    entry: { readonly index: LogIndex; readonly term: Term },
+    kind: Exclude<CommandKind, "catalog" | "leases">,
+    { command: body, context }: SubCommand,
     configuration: Configuration | undefined,
   ): Uint8Array {
-    const { kind, body } = openEnvelope(bytes);
-    const state = this.formation.state;
-    const context: ApplyContext = {
-      clusterId: this.#clusterId,
-      index: entry.index,
-      term: entry.term,
-      timeMs: state?.timeMs ?? 0,
-      writable: state?.formed ?? false,
-    };
     switch (kind) {
       case "genesis":
         return this.formation.applyGenesis(transaction, body, this.#clusterId);
@@ -205,9 +235,6 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
         return this.formation.applyDrop(transaction, body);
       case "token":
         return this.#tokens.apply(transaction, body, context);
-      case "catalog":
-      case "leases":
-        return this.#catalog.apply(transaction, body, context);
     }
   }
 
@@ -237,8 +264,12 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
   }
 }
 
-function advance(position: MachinePosition, entry: AppliedEntry<Uint8Array>): MachinePosition {
-  const { index, term } = entry;
-  if (entry.kind === "configuration") return { index, term, configuration: entry.configuration };
-  return { ...position, index, term };
+function positionAfter(position: MachinePosition, entries: readonly AppliedEntry<Uint8Array>[]): MachinePosition {
+  let { index, term, configuration } = position;
+  for (const entry of entries) {
+    if (entry.index !== index + 1) throw new InvariantError(`entry ${entry.index} cannot be applied behind ${index}`);
+    ({ index, term } = entry);
+    if (entry.kind === "configuration") configuration = entry.configuration;
+  }
+  return configuration === undefined ? { index, term } : { index, term, configuration };
 }

@@ -1,4 +1,5 @@
 import {
+  allocateBytes,
   FieldReader,
   InvalidValueError,
   parseGeneration,
@@ -62,9 +63,20 @@ export interface StoredPosition {
   readonly configuration?: Configuration;
 }
 
+/** The position is stored with every batch, and its configuration rarely changes. */
+let lastConfiguration: { readonly value: Configuration; readonly bytes: Uint8Array } | undefined;
+
 export function encodePosition(position: StoredPosition): Uint8Array {
   const { index, term, configuration } = position;
-  return encodeCanonical({ index, term, ...(configuration === undefined ? {} : { configuration }) });
+  if (configuration === undefined) return encodeCanonical({ index, term });
+  if (configuration !== lastConfiguration?.value)
+    lastConfiguration = { value: configuration, bytes: encodeCanonical(configuration) };
+  // The longest key comes last, so the configuration replaces the final byte.
+  const head = encodeCanonical({ term, index, configuration: null });
+  const bytes = allocateBytes(head.length - 1 + lastConfiguration.bytes.length);
+  bytes.set(head);
+  bytes.set(lastConfiguration.bytes, head.length - 1);
+  return bytes;
 }
 
 export function decodePosition(bytes: Uint8Array): StoredPosition {

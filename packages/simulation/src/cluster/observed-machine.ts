@@ -1,4 +1,4 @@
-import type { AppliedEntry, Consensus, MachineStore, NodeId, StateMachine } from "@revoada/fabric";
+import type { AppliedEntry, Consensus, MachineStore, NodeId, ResultDetail, StateMachine } from "@revoada/fabric";
 import type { ClusterMachine } from "@revoada/cluster";
 import { hashEveryEntries, type Monitor } from "./monitor.ts";
 
@@ -34,9 +34,12 @@ function observed(
   watch: Watch,
 ): StateMachine<Uint8Array, Uint8Array> {
   const { node, store, monitor } = watch;
-  const applySlice = (entries: readonly AppliedEntry<Uint8Array>[]): readonly (Uint8Array | undefined)[] => {
+  const applySlice = (
+    entries: readonly AppliedEntry<Uint8Array>[],
+    detail?: ResultDetail,
+  ): readonly (Uint8Array | undefined)[] => {
     monitor.applying(node, entries, consensus.status());
-    const results = machine.apply(entries);
+    const results = machine.apply(entries, detail);
     const formation = machine.formation.state?.formation;
     if (formation !== undefined) monitor.observeFormation(formation);
     const last = entries.at(-1)?.index ?? 0;
@@ -54,13 +57,13 @@ function observed(
     position: () => machine.position(),
     flushedIndex: () => machine.flushedIndex(),
     flush: () => machine.flush(),
-    apply(entries) {
+    apply(entries, detail) {
       const results: (Uint8Array | undefined)[] = [];
       for (let start = 0; start < entries.length;) {
         const first = entries[start]?.index ?? 0;
         // Up to and including the next index at which states are compared.
         const end = start + ((hashEveryEntries - (first % hashEveryEntries)) % hashEveryEntries) + 1;
-        results.push(...applySlice(entries.slice(start, end)));
+        results.push(...applySlice(entries.slice(start, end), detail));
         start = end;
       }
       return results;

@@ -1,3 +1,4 @@
+import { writeUint32 } from "../../core/bytes.ts";
 import { headBytes, keyHeadBytes, type TreeNode } from "./node.ts";
 
 const firstBytes = 8_192;
@@ -6,19 +7,20 @@ const firstBytes = 8_192;
 export class NodeDraft {
   /** Number of leaf records in this subtree. */
   count = 0;
-  #records: Buffer = Buffer.allocUnsafeSlow(firstBytes);
+  #records: Uint8Array = new Uint8Array(firstBytes);
   #used = 0;
   /** Where each record ends, counted from the beginning of the first one. */
-  #ends: number[] = [];
+  readonly #ends: number[] = [];
+  #size = 0;
 
   /** Number of records. */
   get size(): number {
-    return this.#ends.length;
+    return this.#size;
   }
 
   /** Stored size in bytes. */
   get length(): number {
-    return headBytes + 4 * this.#ends.length + this.#used;
+    return headBytes + 4 * this.#size + this.#used;
   }
 
   add(key: Uint8Array, value: Uint8Array, count: number): void {
@@ -26,10 +28,11 @@ export class NodeDraft {
     const valueAt = keyAt + key.length;
     const end = valueAt + value.length;
     this.#reserve(end);
-    this.#records.writeUInt16BE(key.length, this.#used);
+    this.#records[this.#used] = key.length >>> 8;
+    this.#records[this.#used + 1] = key.length;
     this.#records.set(key, keyAt);
     this.#records.set(value, valueAt);
-    this.#ends.push(end);
+    this.#ends[this.#size++] = end;
     this.#used = end;
     this.count += count;
   }
@@ -43,44 +46,48 @@ export class NodeDraft {
     this.#reserve(end);
     node.copyRecords(this.#records, this.#used, from, to);
     for (let index = from; index < to; index++) {
-      this.#ends.push(node.startAt(index + 1) + moved);
+      this.#ends[this.#size++] = node.startAt(index + 1) + moved;
       this.count += node.countAt(index);
     }
     this.#used = end;
   }
 
   /** A copy of the lowest key. */
-  firstKey(): Buffer {
+  firstKey(): Uint8Array {
     const keyAt = keyHeadBytes;
-    return Buffer.from(this.#records.subarray(keyAt, keyAt + this.#records.readUInt16BE(0)));
+    return this.#records.slice(keyAt, keyAt + this.#firstKeyLength);
   }
 
   /** The value of the first record: a view that the next change may alter. */
-  firstValue(): Buffer {
-    const valueAt = keyHeadBytes + this.#records.readUInt16BE(0);
+  firstValue(): Uint8Array {
+    const valueAt = keyHeadBytes + this.#firstKeyLength;
     return this.#records.subarray(valueAt, this.#ends[0]);
   }
 
   /** Writes the node to `target`, which is as long as `length` says. */
-  writeTo(target: Buffer, level: number): void {
-    const size = this.#ends.length;
+  writeTo(target: Uint8Array, level: number): void {
+    const size = this.#size;
     const recordsAt = headBytes + 4 * size;
-    target.writeUInt32BE(level * 0x100_0000 + size, 0);
+    writeUint32(target, 0, level * 0x100_0000 + size);
     for (let index = 0; index < size; index++)
-      target.writeUInt32BE(recordsAt + (this.#ends[index] as number), headBytes + 4 * index);
-    this.#records.copy(target, recordsAt, 0, this.#used);
+      writeUint32(target, headBytes + 4 * index, recordsAt + (this.#ends[index] as number));
+    target.set(this.#records.subarray(0, this.#used), recordsAt);
   }
 
   clear(): void {
     this.count = 0;
     this.#used = 0;
-    this.#ends = [];
+    this.#size = 0;
+  }
+
+  get #firstKeyLength(): number {
+    return ((this.#records[0] as number) << 8) | (this.#records[1] as number);
   }
 
   #reserve(length: number): void {
     if (length <= this.#records.length) return;
-    const larger = Buffer.allocUnsafeSlow(Math.max(length, 2 * this.#records.length));
-    this.#records.copy(larger, 0, 0, this.#used);
+    const larger = new Uint8Array(Math.max(length, 2 * this.#records.length));
+    larger.set(this.#records);
     this.#records = larger;
   }
 }

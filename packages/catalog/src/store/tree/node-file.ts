@@ -55,9 +55,8 @@ export class NodeFile {
   }
 
   /** Reads a node into `room`, where it fits. */
-  readUncached({ at, length, check }: NodeRef, room?: Buffer): TreeNode {
-    const bytes =
-      room === undefined || room.length < length ? Buffer.allocUnsafeSlow(length) : room.subarray(0, length);
+  readUncached({ at, length, check }: NodeRef, room?: Uint8Array): TreeNode {
+    const bytes = room === undefined || room.length < length ? new Uint8Array(length) : room.subarray(0, length);
     let read: number;
     try {
       read = this.#file.read(bytes, at);

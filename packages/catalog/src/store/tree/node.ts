@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { readUint32 } from "../../core/bytes.ts";
+import { readUint32, writeUint32 } from "../../core/bytes.ts";
 
 /*
  * The nodes of a stored tree. The main thread and the writing thread both load this file: it imports nothing of other packages.
@@ -34,13 +34,19 @@ export const refBytes = 26;
 const refCountAt = 14;
 
 export function encodeRef({ at, length, check, count, born }: NodeRef): Uint8Array {
-  const bytes = Buffer.allocUnsafe(refBytes);
-  bytes.writeUIntBE(at, 0, 6);
-  bytes.writeUInt32BE(length, 6);
-  bytes.writeUInt32BE(check, 10);
-  bytes.writeUIntBE(count, refCountAt, 6);
-  bytes.writeUIntBE(born, 20, 6);
+  const bytes = new Uint8Array(refBytes);
+  writeUint48(bytes, 0, at);
+  writeUint32(bytes, 6, length);
+  writeUint32(bytes, 10, check);
+  writeUint48(bytes, refCountAt, count);
+  writeUint48(bytes, 20, born);
   return bytes;
+}
+
+function writeUint48(bytes: Uint8Array, offset: number, value: number): void {
+  writeUint32(bytes, offset, Math.floor(value / 0x1_0000));
+  bytes[offset + 4] = value >>> 8;
+  bytes[offset + 5] = value;
 }
 
 export function decodeRef(value: Uint8Array): NodeRef {
@@ -74,11 +80,10 @@ export class TreeNode {
   readonly #first: number;
 
   /** `bytes` must have been verified. */
-  constructor(bytes: Buffer) {
-    // `subarray` of a plain array is faster than that of a Buffer.
-    this.#bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
     this.level = bytes[0] as number;
-    this.count = bytes.readUIntBE(1, 3);
+    this.count = readUint32(bytes, 0) & 0xff_ffff;
     this.#first = headBytes + 4 * this.count;
   }
 
@@ -111,13 +116,23 @@ export class TreeNode {
   }
 
   /** The first record whose key is not below `key`; `count` where there is none. */
-  lowerBound(key: Uint8Array): number {
-    let low = 0;
+  lowerBound(key: Uint8Array, from = 0): number {
+    let low = from;
     let high = this.count;
+    // A prefix that the key shares with both bounds of the search is shared by all keys in between.
+    let matchedBelow = 0;
+    let matchedAbove = 0;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.compareKey(middle, key) < 0) low = middle + 1;
-      else high = middle;
+      const order = this.compareKey(middle, key, Math.min(matchedBelow, matchedAbove));
+      if (order === 0) return middle;
+      if (order < 0) {
+        low = middle + 1;
+        matchedBelow = -order - 1;
+      } else {
+        high = middle;
+        matchedAbove = order - 1;
+      }
     }
     return low;
   }
@@ -128,22 +143,31 @@ export class TreeNode {
     return index < this.count && this.compareKey(index, key) === 0 ? index : Math.max(index - 1, 0);
   }
 
-  compareKey(index: number, key: Uint8Array): number {
+  /** The sign is the order of the record to `key`, and the magnitude one more than their common prefix. Skips `equalBytes` that are known to match. */
+  compareKey(index: number, key: Uint8Array, equalBytes = 0): number {
     const bytes = this.#bytes;
     const start = this.startAt(index);
     const keyLength = this.#keyLength(start);
     const from = start + keyHeadBytes;
     const shared = Math.min(keyLength, key.length);
-    for (let at = 0; at < shared; at++) {
+    for (let at = equalBytes; at < shared; at++) {
       const difference = (bytes[from + at] as number) - (key[at] as number);
-      if (difference !== 0) return difference;
+      if (difference !== 0) return difference < 0 ? -at - 1 : at + 1;
     }
-    return keyLength - key.length;
+    return Math.sign(keyLength - key.length) * (shared + 1);
   }
 
   /** Where a record begins, and the one before it ends. */
   startAt(index: number): number {
-    return index === 0 ? this.#first : readUint32(this.#bytes, headBytes + 4 * (index - 1));
+    if (index === 0) return this.#first;
+    const bytes = this.#bytes;
+    const at = headBytes + 4 * (index - 1);
+    return (
+      ((bytes[at] as number) << 24) |
+      ((bytes[at + 1] as number) << 16) |
+      ((bytes[at + 2] as number) << 8) |
+      (bytes[at + 3] as number)
+    );
   }
 
   #keyLength(start: number): number {

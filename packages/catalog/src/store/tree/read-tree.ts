@@ -15,10 +15,20 @@ export interface KeyBounds {
   readonly end?: Uint8Array | undefined;
 }
 
-export function getRecord(nodes: NodeFile, root: TreeRoot | undefined, key: Uint8Array): Uint8Array | undefined {
+/** The value is valid only until the next call. */
+export function getRecord(
+  nodes: NodeFile,
+  leaves: Pick<NodeFile, "read">,
+  root: TreeRoot | undefined,
+  key: Uint8Array,
+): Uint8Array | undefined {
   if (root === undefined) return undefined;
-  let node = nodes.read(root.ref);
-  while (node.level > 0) node = nodes.read(node.refAt(node.childIndex(key)));
+  let { ref } = root;
+  for (let { level } = root; level > 0; level--) {
+    const branch = nodes.read(ref);
+    ref = branch.refAt(branch.childIndex(key));
+  }
+  const node = leaves.read(ref);
   const index = node.lowerBound(key);
   return index < node.count && node.compareKey(index, key) === 0 ? node.valueAt(index) : undefined;
 }

@@ -4,20 +4,22 @@ import type { Directory } from "./header.ts";
 import type { NodeFile } from "./node-file.ts";
 import { countRecords, getRecord, walkRecords } from "./read-tree.ts";
 
-/** Reads one state of a store's file. Gives views into its nodes. */
+/** Reads one state of a store's file. Gives views into its nodes; that of `get` is valid only until the next call. */
 export class StoredTrees implements StoreReader {
   readonly generation: number;
   readonly #nodes: NodeFile;
+  readonly #leaves: Pick<NodeFile, "read">;
   readonly #directory: Directory;
 
-  constructor(nodes: NodeFile, generation: number, directory: Directory) {
+  constructor(nodes: NodeFile, generation: number, directory: Directory, leaves: Pick<NodeFile, "read"> = nodes) {
+    this.#leaves = leaves;
     this.#nodes = nodes;
     this.generation = generation;
     this.#directory = directory;
   }
 
   get(tree: string, key: Uint8Array): Uint8Array | undefined {
-    return getRecord(this.#nodes, this.#directory.get(tree), key);
+    return getRecord(this.#nodes, this.#leaves, this.#directory.get(tree), key);
   }
 
   *range(tree: string, range: StoreRange = {}): Generator<SortedEntry<Uint8Array>, void, undefined> {

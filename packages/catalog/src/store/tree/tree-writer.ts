@@ -22,6 +22,11 @@ export interface WritableFile extends ReadableFile {
   truncate(length: number): void;
 }
 
+/** A new generation, and the size of the existing nodes that it replaced. */
+export interface Written extends Header {
+  readonly rewrittenBytes: number;
+}
+
 /** Trees that will replace all others, and their extents. */
 interface Replacement {
   readonly directory: Directory;
@@ -60,9 +65,9 @@ export class TreeWriter {
   /** How far the file has grown. */
   #length = 0;
   /** Nodes that are written together. */
-  readonly #run: Buffer = Buffer.allocUnsafeSlow(runBytes);
+  readonly #run: Uint8Array = new Uint8Array(runBytes);
   /** The leaf that is being read. */
-  readonly #room: Buffer = Buffer.allocUnsafeSlow(scratchBytes);
+  readonly #room: Uint8Array = new Uint8Array(scratchBytes);
 
   constructor(file: WritableFile) {
     this.#file = file;
@@ -91,11 +96,12 @@ export class TreeWriter {
   }
 
   /** Writes changes as one generation. `oldest` is the oldest generation that is still being read. */
-  write(changes: Iterable<TreeChanges>, oldest: number): Header {
+  write(changes: Iterable<TreeChanges>, oldest: number): Written {
     const draft = this.#begin(oldest);
     return this.#attempt(draft, () => {
       const directory = applyChanges(draft, this.#directory, changes);
-      return this.#commit(draft, directory, draft.released);
+      const rewrittenBytes = draft.released.reduce((sum, { length }) => sum + length, 0);
+      return { ...this.#commit(draft, directory, draft.released), rewrittenBytes };
     });
   }
 
@@ -213,7 +219,7 @@ export class TreeWriter {
   }
 }
 
-function* verifyTree(nodes: NodeFile, { level, ref }: TreeRoot, room: Buffer): Generator<number, void, undefined> {
+function* verifyTree(nodes: NodeFile, { level, ref }: TreeRoot, room: Uint8Array): Generator<number, void, undefined> {
   const node = nodes.readUncached(ref, level === 0 ? room : undefined);
   yield ref.length;
   if (level === 0) return;
@@ -226,8 +232,8 @@ interface DraftParts {
   readonly nodes: NodeFile;
   readonly space: Space;
   readonly generation: number;
-  readonly run: Buffer;
-  readonly room: Buffer;
+  readonly run: Uint8Array;
+  readonly room: Uint8Array;
 }
 
 /** The extents that one write allocates and releases. */
@@ -262,7 +268,7 @@ class Draft implements NodeSpace {
     if (bytes.length > this.#parts.run.length) this.#parts.file.write(bytes, at);
     // The next flush will read these branches again.
     if (level === 0) nodes.forget(at);
-    else nodes.keep({ at, born }, new TreeNode(Buffer.from(bytes)));
+    else nodes.keep({ at, born }, new TreeNode(bytes.slice()));
     return { at, length, check, count, born };
   }
 
@@ -277,9 +283,9 @@ class Draft implements NodeSpace {
   }
 
   /** The buffer to encode a node into. Extends the current run if the node is adjacent to it. */
-  #place(at: number, length: number): Buffer {
+  #place(at: number, length: number): Uint8Array {
     const { run } = this.#parts;
-    if (length > run.length) return Buffer.allocUnsafeSlow(length);
+    if (length > run.length) return new Uint8Array(length);
     const padded = length + (-length & 511);
     if (at !== this.#runAt + this.#runLength || this.#runLength + padded > run.length) {
       this.flush();

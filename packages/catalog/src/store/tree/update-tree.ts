@@ -57,8 +57,9 @@ class TreeBuilder {
     const open = this.#level(level);
     for (let index = from; index < to;) {
       const room = fullBytes(level) - open.length;
-      let end = index;
-      while (end < to && node.startAt(end + 1) - node.startAt(index) + 4 * (end - index) <= room) end += 1;
+      const start = node.startAt(index);
+      let end = to;
+      while (end > index && node.startAt(end) - start + 4 * (end - 1 - index) > room) end -= 1;
       if (end === index && open.size > 0) this.#close(level);
       else {
         end = Math.max(end, index + 1);
@@ -177,9 +178,11 @@ class TreeUpdate {
     let index = 0;
     while (this.#isBelow(end)) {
       const change = this.#next as TreeChange;
-      const at = node.lowerBound(change.key);
+      // New versions of a key are adjacent.
+      const isNext = index === node.count || node.compareKey(index, change.key) > 0;
+      const at = isNext ? index : node.lowerBound(change.key, index);
       this.#builder.addRecords(0, node, index, at);
-      index = at < node.count && node.compareKey(at, change.key) === 0 ? at + 1 : at;
+      index = !isNext && at < node.count && node.compareKey(at, change.key) === 0 ? at + 1 : at;
       this.#put(change);
     }
     this.#builder.addRecords(0, node, index, node.count);

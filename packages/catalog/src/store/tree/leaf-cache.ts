@@ -1,0 +1,45 @@
+import type { NodeFile } from "./node-file.ts";
+import { type NodeRef, TreeNode } from "./node.ts";
+
+const slotBits = 12;
+
+/** Caches the leaves of point lookups in a ring buffer, so that a miss allocates nothing that the garbage collector has to free. */
+export class LeafCache {
+  readonly #nodes: NodeFile;
+  readonly #capacity: number;
+  #ring: Uint8Array | undefined;
+  /** Bytes written to the ring so far. */
+  #written = 0;
+  /** A direct-mapped index with three numbers per slot: file offset, generation, and the value of `#written` when the leaf was read. */
+  readonly #slots = new Float64Array(3 << slotBits);
+
+  constructor(nodes: NodeFile, capacity: number) {
+    this.#nodes = nodes;
+    this.#capacity = capacity;
+  }
+
+  /** The leaf is valid only until the next call. */
+  read(ref: NodeRef): TreeNode {
+    const capacity = this.#capacity;
+    if (ref.length > capacity) return this.#nodes.readUncached(ref);
+    const slots = this.#slots;
+    const slot = 3 * (Math.imul(ref.at / 512, 0x9e37_79b1) >>> (32 - slotBits));
+    const position = slots[slot + 2] as number;
+    if (slots[slot] === ref.at && slots[slot + 1] === ref.born && this.#written - position <= capacity)
+      return new TreeNode(this.#bytesAt(position, ref.length));
+    const room = capacity - (this.#written % capacity);
+    const start = this.#written + (ref.length > room ? room : 0);
+    // Advances first, because a read that fails has overwritten older leaves too.
+    this.#written = start + ref.length;
+    const leaf = this.#nodes.readUncached(ref, this.#bytesAt(start, ref.length));
+    slots[slot] = ref.at;
+    slots[slot + 1] = ref.born;
+    slots[slot + 2] = start;
+    return leaf;
+  }
+
+  #bytesAt(position: number, length: number): Uint8Array {
+    const start = position % this.#capacity;
+    return (this.#ring ??= new Uint8Array(this.#capacity)).subarray(start, start + length);
+  }
+}
