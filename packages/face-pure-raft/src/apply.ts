@@ -3,6 +3,8 @@ import {
   type Catalog,
   type Clock,
   type CatalogEntry,
+  type CatalogOperation,
+  type CatalogTransaction,
   type Compare,
   type Face,
   type Fence,
@@ -22,10 +24,13 @@ import type { EncodedResource } from "./read-body.ts";
 const maxAttempts = 8;
 const readBatch = 256;
 
-/** The lease that the resources are attached to, and the fence that has to hold. */
-interface WriteConditions {
-  readonly lease?: LeaseId;
-  readonly fence?: Fence;
+type Entries = readonly (CatalogEntry | undefined)[];
+
+/** The validated options of an apply. */
+interface Conditions {
+  readonly ifRevision: Revision | undefined;
+  readonly lease: LeaseId | undefined;
+  readonly fence: Fence | undefined;
 }
 
 /** Applies all documents of a body in one transaction. */
@@ -34,55 +39,51 @@ export async function applyBody(
   input: Parameters<Face["apply"]>[0],
   signal: AbortSignal | undefined,
 ): Promise<readonly AppliedResource[]> {
-  const ifRevision = input.ifRevision === undefined ? undefined : parseRevision(input.ifRevision, "ifRevision");
-  const conditions: WriteConditions = {
-    ...(input.lease === undefined ? {} : { lease: parseLeaseId(input.lease) }),
-    ...(input.fence === undefined ? {} : { fence: parseFence(input.fence) }),
-  };
-  // The catalog refuses these when it writes. An apply that changes nothing has to be refused too.
-  if ((conditions.lease ?? conditions.fence) !== undefined && !parts.catalog.leases.supported)
-    throw new LeasesUnsupportedError();
-  const wanted = await parts.reader.read(input);
+  const { catalog } = parts;
+  const conditions = conditionsOf(catalog, input);
+  const reading = parts.reader.read(input);
+  const wanted = reading instanceof Promise ? await reading : reading;
+  const first = wanted[0] as EncodedResource;
+  const options = signal === undefined ? { brief: true } : { brief: true, signal };
   signal?.throwIfAborted();
   for (let attempt = 0; attempt < maxAttempts; attempt++) {
     // The first read costs no round trip. If this replica is behind, the conditions of the transaction fail and the next read is linearizable.
-    const fresh = attempt > 0;
-    const current = await readCurrent(parts, wanted, fresh, signal);
-    const conflict = wanted.find((_, index) => ifRevision !== undefined && revisionOf(current[index]) !== ifRevision);
-    if (conflict !== undefined) {
-      if (!fresh) continue;
-      const found = revisionOf(current[wanted.indexOf(conflict)]);
-      throw new FaceConflictError(
-        conflict.ref,
-        `expected revision ${ifRevision}, it is at ${found === 0 ? "none" : found}`,
-      );
-    }
-    const changed = wanted.filter(({ value }, index) => !isUnchanged(current[index], value, conditions.lease));
-    // Only a linearizable read proves that nothing changes, and only the log that a fence holds.
-    if (changed.length === 0 && !fresh) continue;
-    const revision =
-      changed.length === 0 && conditions.fence === undefined
-        ? (0 as Revision)
-        : await write(parts.catalog, { wanted, current, changed, conditions }, signal);
-    if (revision === undefined) continue;
-    return wanted.map((one, index) => outcomeOf(one, current[index], changed.includes(one), revision));
+    const isStale = attempt === 0;
+    const consistency = isStale ? "stale" : "linearizable";
+    const read: ReadOptions = signal === undefined ? { consistency } : { consistency, signal };
+    const current = wanted.length === 1 ? [await catalog.get(first.key, read)] : await readAll(parts, wanted, read);
+    const conflict = findConflict(wanted, current, conditions.ifRevision);
+    if (conflict !== undefined && !isStale) throw conflict;
+    const changed = wanted.map(({ value }, index) => !isUnchanged(current[index], value, conditions.lease));
+    const hasChanges = changed.includes(true);
+    // Only a linearizable read proves a conflict or that nothing changes, and only the log that a fence holds.
+    if (isStale && (conflict !== undefined || !hasChanges)) continue;
+    const { succeeded, revision } =
+      hasChanges || conditions.fence !== undefined
+        ? await catalog.txn(transactionOf(wanted, current, changed, conditions), options)
+        : { succeeded: true, revision: 0 as Revision };
+    if (succeeded) return wanted.map((one, index) => outcomeOf(one, current[index], changed[index] === true, revision));
   }
-  const [first] = wanted as [EncodedResource];
   throw new FaceConflictError(first.ref, `the resource was modified concurrently; ${maxAttempts} attempts failed`, {
     retryable: true,
   });
 }
 
+function conditionsOf(catalog: Catalog, input: Parameters<Face["apply"]>[0]): Conditions {
+  const ifRevision = input.ifRevision === undefined ? undefined : parseRevision(input.ifRevision, "ifRevision");
+  const lease = input.lease === undefined ? undefined : parseLeaseId(input.lease);
+  const fence = input.fence === undefined ? undefined : parseFence(input.fence);
+  // The catalog refuses these when it writes. An apply that changes nothing has to be refused too.
+  if ((lease ?? fence) !== undefined && !catalog.leases.supported) throw new LeasesUnsupportedError();
+  return { ifRevision, lease, fence };
+}
+
 /** Reads the current entries, yielding to the event loop between batches. */
-async function readCurrent(
+async function readAll(
   { catalog, clock }: { readonly catalog: Catalog; readonly clock: Clock },
   wanted: readonly EncodedResource[],
-  fresh: boolean,
-  signal: AbortSignal | undefined,
-): Promise<readonly (CatalogEntry | undefined)[]> {
-  const consistency = fresh ? "linearizable" : "stale";
-  const options: ReadOptions = signal === undefined ? { consistency } : { consistency, signal };
-  if (wanted.length === 1) return [await catalog.get((wanted[0] as EncodedResource).key, options)];
+  options: ReadOptions,
+): Promise<Entries> {
   const found: (CatalogEntry | undefined)[] = [];
   for (let start = 0; start < wanted.length; start += readBatch) {
     if (start > 0) await new Promise<void>((resolve) => clock.nextTurn(resolve));
@@ -92,33 +93,41 @@ async function readCurrent(
   return found;
 }
 
-/** Writes the changed resources if all still have the revisions that were read; else returns undefined. */
-async function write(
-  catalog: Catalog,
-  work: {
-    readonly wanted: readonly EncodedResource[];
-    readonly current: readonly (CatalogEntry | undefined)[];
-    readonly changed: readonly EncodedResource[];
-    readonly conditions: WriteConditions;
-  },
-  signal: AbortSignal | undefined,
-): Promise<Revision | undefined> {
-  const { wanted, current, changed, conditions } = work;
-  const { lease, fence } = conditions;
+function findConflict(
+  wanted: readonly EncodedResource[],
+  current: Entries,
+  ifRevision: Revision | undefined,
+): FaceConflictError | undefined {
+  const index = ifRevision === undefined ? -1 : current.findIndex((entry) => revisionOf(entry) !== ifRevision);
+  if (index < 0) return undefined;
+  const found = current[index]?.modRevision ?? "none";
+  return new FaceConflictError(
+    (wanted[index] as EncodedResource).ref,
+    `expected revision ${ifRevision}, it is at ${found}`,
+  );
+}
+
+/** Puts the changed resources if all still have the revisions that were read. */
+function transactionOf(
+  wanted: readonly EncodedResource[],
+  current: Entries,
+  changed: readonly boolean[],
+  { lease, fence }: Conditions,
+): CatalogTransaction {
   const compare = wanted.map(({ key }, index): Compare => ({
     key,
     target: "modRevision",
     is: "=",
     value: revisionOf(current[index]),
   }));
-  const attached = lease === undefined ? {} : { lease };
-  const then = changed.map(({ key, value }) => ({ type: "put", key, value, ...attached }) as const);
-  // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
-  const { succeeded, revision } = await catalog.txn(
-    { compare, then, else: [], ...(fence === undefined ? {} : { fence }) },
-    signal === undefined ? {} : { signal },
-  );
-  return succeeded ? revision : undefined;
+  const then = wanted
+    .filter((_, index) => changed[index])
+    .map(({ key, value }): CatalogOperation =>
+      lease === undefined ? { type: "put", key, value } : { type: "put", key, value, lease },
+    );
+  // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
+  const transaction = { compare, then, else: [] };
+  return fence === undefined ? transaction : { ...transaction, fence };
 }
 
 function outcomeOf(

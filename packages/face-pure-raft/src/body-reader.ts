@@ -32,7 +32,8 @@ export class BodyReader {
     this.#components = components;
   }
 
-  async read(input: BodyInput): Promise<readonly EncodedResource[]> {
+  /** Small bodies are read synchronously. */
+  read(input: BodyInput): readonly EncodedResource[] | Promise<readonly EncodedResource[]> {
     const { formats } = this.#components;
     // The thread has the formats of `@revoada/format` and no others.
     if (input.body.length <= maxInlineBytes || formats !== defaultFormats()) return readBody(formats, input);

@@ -107,11 +107,11 @@ class PureRaftFace implements Face {
     return this.shutdown();
   }
 
-  async apply(
+  apply(
     input: Parameters<Face["apply"]>[0],
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<readonly AppliedResource[]> {
-    this.#requireRunning();
+    if (this.#life === undefined) return Promise.reject(new FaceNotRunningError(this.manifest.face.name));
     return applyBody({ catalog: this.#catalog, clock: this.#clock, reader: this.#reader }, input, options.signal);
   }
 

@@ -41,7 +41,7 @@ test("slow steps run round-robin and yield after the longest slice", async () =>
 
 test.each([
   [1 / 32, 320],
-  [1 / 4, 128],
+  [8, 4],
 ])("steps of %s ms run %s to a turn", async (stepMs, expected) => {
   const clock = steppedClock();
   let steps = 0;

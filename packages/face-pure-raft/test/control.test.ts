@@ -15,8 +15,8 @@ import {
   type ControlServer,
   maxSocketPathBytes,
 } from "@revoada/face-pure-raft";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { FrameReader, frameHead, maxFrameBytes, preface } from "../src/control/frame-reader.ts";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { FrameReader, maxFrameBytes, preface } from "../src/control/frame-reader.ts";
 import { encodeWire } from "../src/wire/cbor.ts";
 import { faceFixture } from "./support/contract.ts";
 import {
@@ -396,4 +396,30 @@ test("frames are decoded identically however the bytes are split", () => {
     }
     expect(frames).toEqual(bodies);
   }
+});
+
+function frameHead(length: number): Uint8Array {
+  const head = Buffer.alloc(4);
+  head.writeUInt32BE(length);
+  return head;
+}
+
+test("cancelling a read aborts neither a concurrent nor a later one", async () => {
+  await using client = await controlClient(path);
+  const ref = { kind: "Machine", name: "a" };
+  await client.apply({ format: "json", body: Buffer.from(JSON.stringify(ref)) });
+  const get = local.face.get.bind(local.face);
+  const aborted = Promise.withResolvers<void>();
+  vi.spyOn(local.face, "get").mockImplementation(async (_, options) => {
+    options?.signal?.addEventListener("abort", () => aborted.resolve());
+    await aborted.promise;
+    options?.signal?.throwIfAborted();
+    return get(ref);
+  });
+  const controller = new AbortController();
+  const [cancelled, concurrent] = [client.get(ref, { signal: controller.signal }), client.get(ref)];
+  controller.abort(new Error("cancelled"));
+  await expect(cancelled).rejects.toThrow("cancelled");
+  expect(await concurrent).toMatchObject({ ref });
+  expect(await Promise.all([client.get(ref), client.get(ref)])).toMatchObject([{ ref }, { ref }]);
 });

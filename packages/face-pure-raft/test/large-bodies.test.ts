@@ -13,7 +13,7 @@ afterAll(() => reader.close());
 const large = machines(...Array.from({ length: 3000 }, (_, at) => `machine-${at}`));
 
 /** Turns of the event loop that pass until `work` is done. */
-async function turnsDuring(work: Promise<unknown>): Promise<number> {
+async function turnsDuring(work: unknown): Promise<number> {
   let turns = 0;
   let isDone = false;
   const count = (): void => {
@@ -36,7 +36,7 @@ test("a large body is read outside of the event loop, with the same result", asy
 test("a large body that is refused gives the code and the place that a small one gives", async () => {
   const body = bytesOf(`${"# a comment\n".repeat(5000)}kind: [`);
   const input = { format: "yaml", body, source: "web.yaml" } as const;
-  expect(await codeOf(reader.read(input))).toBe("FORMAT_INVALID");
+  expect(await codeOf(Promise.resolve(reader.read(input)))).toBe("FORMAT_INVALID");
   await expect(reader.read(input)).rejects.toThrow("web.yaml:5001");
   expect(await reader.read(large)).toHaveLength(3000);
 });
@@ -48,7 +48,7 @@ test("formats that the thread does not have are read in place", async () => {
 
 test("shutdown rejects bodies that are being parsed", async () => {
   const other = new BodyReader(components);
-  const code = codeOf(other.read(large));
+  const code = codeOf(Promise.resolve(other.read(large)));
   other.close();
   expect(await code).toBe("FACE_INTERNAL");
 });

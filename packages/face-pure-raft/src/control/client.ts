@@ -1,7 +1,15 @@
 import { type Clock, parseRevision, type PlainValue } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { parseAnswer } from "../wire/answer.ts";
-import { type FaceVerbs, inPieces, parseChunk, parseWatchEvent, unaryVerbs, watchParameters } from "../wire/verbs.ts";
+import {
+  type FaceVerbs,
+  inPieces,
+  parseChunk,
+  parseWatchEvent,
+  unaryVerbNames,
+  unaryVerbs,
+  watchParameters,
+} from "../wire/verbs.ts";
 import { type CallOptions, connectControl, type ControlConnection } from "./connection.ts";
 import { verbPrefix } from "./registry.ts";
 
@@ -32,6 +40,7 @@ export interface ControlClient extends FaceVerbs, AsyncDisposable {
 }
 
 const defaultTimeoutMs = 60_000;
+const methods = new Map(unaryVerbNames.map((verb) => [verb, `${verbPrefix}${verb}`]));
 
 /**
  * Connects to the node that serves a control socket. Rejects with `CONTROL_UNREACHABLE` where none does.
@@ -60,8 +69,12 @@ export async function controlClient(path: string, options: ControlClientOptions 
 
 function verbsOver(connection: ControlConnection, timeoutMs: number): FaceVerbs {
   return {
-    ...unaryVerbs(async (verb, parameters, signal) =>
-      connection.call(`${verbPrefix}${verb}`, parameters, { timeoutMs, ...(signal === undefined ? {} : { signal }) }),
+    ...unaryVerbs((verb, parameters, signal) =>
+      connection.call(
+        methods.get(verb) as string,
+        parameters,
+        signal === undefined ? { timeoutMs } : { timeoutMs, signal },
+      ),
     ),
     async *watch(selector, { signal, ...options }) {
       try {

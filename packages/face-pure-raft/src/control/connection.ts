@@ -1,5 +1,5 @@
 import { connect, type Socket } from "node:net";
-import type { Clock } from "@revoada/fabric";
+import { type Clock, SerialMap } from "@revoada/fabric";
 import { CarriedError, OutcomeUnknownError } from "../errors.ts";
 import { carriedError } from "../wire/failure.ts";
 import { writeVerbs } from "../wire/answer.ts";
@@ -11,11 +11,15 @@ import { verbPrefix } from "./registry.ts";
 import { checkSocketPath, systemCode } from "./socket-path.ts";
 
 /** The frame handlers of one call. */
-interface Waiting {
+interface Handlers {
   readonly onAnswer?: (value: unknown) => void;
   readonly onItem?: (value: unknown) => boolean;
   readonly onEnd?: () => void;
   readonly onCredit?: (count: number) => void;
+}
+
+interface Waiting {
+  readonly handlers: Handlers;
   readonly onError: (error: Error) => void;
 }
 
@@ -31,7 +35,7 @@ const greetingTimeoutMs = 5_000;
 export class ControlConnection {
   readonly #clock: Clock;
   readonly #socket: FramedSocket;
-  readonly #calls = new Map<number, Waiting>();
+  readonly #calls = new SerialMap<Waiting>();
   #nextId = 1;
   #ended: Error | undefined;
   #isOver = false;
@@ -50,8 +54,9 @@ export class ControlConnection {
         this.#isOver = true;
         this.#ended = error;
         onEarlyEnd(error);
-        for (const waiting of [...this.#calls.values()])
-          waiting.onError(closedError("the connection to the node ended", error, false));
+        this.#calls.forEach((waiting) =>
+          waiting.onError(closedError("the connection to the node ended", error, false)),
+        );
         closed();
       },
     });
@@ -148,7 +153,7 @@ export class ControlConnection {
         await this.#socket.send("end", call.id);
       };
       sending().catch((error: unknown) => {
-        if (!this.#calls.has(call.id)) return;
+        if (this.#calls.get(call.id) === undefined) return;
         call.finish();
         void this.#socket.send("cancel", call.id);
         reject(error);
@@ -168,7 +173,7 @@ export class ControlConnection {
     method: string,
     options: CallOptions,
     reject: (error: unknown) => void,
-    waiting: Omit<Waiting, "onError">,
+    handlers: Handlers,
   ): { readonly id: number; send(type: "call" | "open", parameters: unknown): void; finish(): void } {
     const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
     const id = this.#nextId++;
@@ -197,7 +202,7 @@ export class ControlConnection {
         if (this.#isOver) return fail(closedError("the connection to the node is closed", this.#ended, true));
         signal?.addEventListener("abort", onAbort, { once: true });
         this.#calls.set(id, {
-          ...waiting,
+          handlers,
           onError: (error) => fail(error instanceof CarriedError ? error : lostAnswer(method, error)),
         });
         try {
@@ -215,15 +220,16 @@ export class ControlConnection {
     if (waiting === undefined) return;
     switch (type) {
       case "answer":
-        return waiting.onAnswer?.(rest[0]);
+        return waiting.handlers.onAnswer?.(rest[0]);
       case "item":
-        if (waiting.onItem?.(rest[0]) === false) throw new ControlProtocolError("more items than were asked for");
+        if (waiting.handlers.onItem?.(rest[0]) === false)
+          throw new ControlProtocolError("more items than were asked for");
         return;
       case "end":
-        return waiting.onEnd?.();
+        return waiting.handlers.onEnd?.();
       case "credit":
         if (!isGrant(rest[0])) throw new ControlProtocolError("invalid credit count");
-        return waiting.onCredit?.(rest[0]);
+        return waiting.handlers.onCredit?.(rest[0]);
       case "error": {
         const error = carriedError(rest);
         if (error === undefined) throw new ControlProtocolError("an error without code");

@@ -1,3 +1,4 @@
+import { viewBytes } from "@revoada/fabric";
 import { ControlProtocolError } from "./errors.ts";
 
 /** Magic and version, sent first by both sides. */
@@ -8,11 +9,16 @@ const versionAt = preface.length - 1;
 export const maxFrameBytes: number = 16 * 1024 * 1024;
 const headBytes = 4;
 
-/** A frame's head: its length in 4 bytes, most significant first. */
-export function frameHead(length: number): Uint8Array {
-  const head = new Uint8Array(headBytes);
-  for (let at = 0; at < headBytes; at++) head[at] = length >>> (24 - 8 * at);
-  return head;
+/** Joins frames, each after its length in 4 big-endian bytes. */
+export function joinFrames(frames: readonly Uint8Array[]): Uint8Array {
+  const joined = Buffer.allocUnsafe(frames.reduce((sum, frame) => sum + headBytes + frame.length, 0));
+  let offset = 0;
+  for (const frame of frames) {
+    joined.writeUInt32BE(frame.length, offset);
+    joined.set(frame, offset + headBytes);
+    offset += headBytes + frame.length;
+  }
+  return joined;
 }
 
 /**
@@ -45,7 +51,7 @@ export class FrameReader {
     for (;;) {
       if (this.#expected === undefined) {
         if (this.#held < headBytes) return;
-        this.#expected = this.#take(headBytes).reduce((length, byte) => length * 256 + byte, 0);
+        this.#expected = this.#takeLength();
         if (this.#expected > maxFrameBytes) {
           throw new ControlProtocolError(`a frame of ${this.#expected} bytes, at most ${maxFrameBytes}`);
         }
@@ -57,22 +63,36 @@ export class FrameReader {
     }
   }
 
+  #takeLength(): number {
+    const bytes = this.#contiguous();
+    let length = 0;
+    for (let at = 0; at < headBytes; at++) length = length * 256 + (bytes[this.#offset + at] as number);
+    this.#consume(headBytes);
+    return length;
+  }
+
   #take(length: number): Uint8Array {
-    let first = this.#pieces[0] ?? new Uint8Array(0);
-    if (this.#pieces.length > 1) {
-      const { buffer, byteOffset } = Buffer.concat(this.#pieces.with(0, first.subarray(this.#offset)));
-      first = new Uint8Array(buffer, byteOffset, this.#held);
-      this.#pieces = [first];
-      this.#offset = 0;
-    }
-    const taken = first.subarray(this.#offset, this.#offset + length);
+    const taken = this.#contiguous().subarray(this.#offset, this.#offset + length);
+    this.#consume(length);
+    return taken;
+  }
+
+  /** Joins the pieces into one. */
+  #contiguous(): Uint8Array {
+    const first = this.#pieces[0] ?? new Uint8Array(0);
+    if (this.#pieces.length <= 1) return first;
+    const joined = viewBytes(Buffer.concat(this.#pieces.with(0, first.subarray(this.#offset))), 0);
+    this.#pieces = [joined];
+    this.#offset = 0;
+    return joined;
+  }
+
+  #consume(length: number): void {
     this.#held -= length;
     this.#offset += length;
-    if (this.#held === 0) {
-      this.#pieces = [];
-      this.#offset = 0;
-    }
-    return taken;
+    if (this.#held > 0) return;
+    this.#pieces = [];
+    this.#offset = 0;
   }
 }
 

@@ -2,8 +2,8 @@ import type { Socket } from "node:net";
 import { decodeWire, encodeWire } from "../wire/cbor.ts";
 import { WireFault } from "../wire/shape.ts";
 import { ControlClosedError, ControlProtocolError, ControlTooLargeError } from "./errors.ts";
-import { frameHead, FrameReader, maxFrameBytes, preface } from "./frame-reader.ts";
-import type { WorkSlices } from "./work-slices.ts";
+import { FrameReader, joinFrames, maxFrameBytes, preface } from "./frame-reader.ts";
+import { minItemBytes, stepBytes, type WorkSlices } from "./work-slices.ts";
 
 /** A protocol message: type, call id and unvalidated fields. */
 export interface Frame {
@@ -24,6 +24,7 @@ export interface FramedSocketEvents {
 }
 
 const batchBytes = 65_536;
+const ready = Promise.resolve();
 
 /** Frames over a socket, with backpressure on what is sent. A peer that breaks the protocol is cut off. */
 export class FramedSocket {
@@ -33,6 +34,7 @@ export class FramedSocket {
   #unsent: Uint8Array[] = [];
   #unsentBytes = 0;
   #closed = false;
+  #isBlocked = false;
   #fault: Error | undefined;
   #drains: (() => void)[] = [];
 
@@ -46,12 +48,13 @@ export class FramedSocket {
         while (this.#takeNext(frames));
         return;
       }
-      socket.pause();
+      let hasMore = true;
       slices.add(() => {
-        if (this.#takeNext(frames)) return true;
-        socket.resume();
-        return false;
+        hasMore = this.#takeNext(frames);
+        if (!hasMore) socket.resume();
+        return hasMore;
       });
+      if (hasMore) socket.pause();
     });
     socket.on("drain", () => this.#wake());
     socket.on("error", (error) => {
@@ -68,24 +71,24 @@ export class FramedSocket {
   /**
    * Sends a message; resolves once another may follow. Messages to a closed connection are dropped; pending calls are rejected by `onClosed`. Throws `CONTROL_TOO_LARGE` at once, with nothing sent.
    */
-  send(type: string, id: number, ...rest: readonly unknown[]): Promise<void> {
-    const bytes = encodeWire([type, id, ...rest]);
+  send(...message: [type: string, id: number, ...rest: unknown[]]): Promise<void> {
+    const bytes = encodeWire(message);
     if (bytes.length > maxFrameBytes) throw new ControlTooLargeError(bytes.length, maxFrameBytes);
-    if (this.#closed || this.#socket.writableEnded || this.#socket.destroyed) return Promise.resolve();
+    if (this.#closed) return ready;
     if (this.#unsent.length === 0) process.nextTick(() => this.#flush());
-    this.#unsent.push(frameHead(bytes.length), bytes);
+    this.#unsent.push(bytes);
     this.#unsentBytes += bytes.length;
     if (this.#unsentBytes >= batchBytes) this.#flush();
-    return this.#socket.writableNeedDrain ? new Promise((resolve) => this.#drains.push(resolve)) : Promise.resolve();
+    return this.#isBlocked ? new Promise((resolve) => this.#drains.push(resolve)) : ready;
   }
 
   /** Writes the frames of this tick with one system call. */
   #flush(): void {
     if (this.#unsent.length === 0) return;
-    const bytes = Buffer.concat(this.#unsent);
+    const bytes = joinFrames(this.#unsent);
     this.#unsent = [];
     this.#unsentBytes = 0;
-    if (this.#socket.writable) this.#socket.write(bytes);
+    if (this.#socket.writable) this.#isBlocked = !this.#socket.write(bytes);
   }
 
   /** Closes after sending the queued frames. */
@@ -100,16 +103,22 @@ export class FramedSocket {
     this.#socket.destroy();
   }
 
-  /** Handles the next frame; false if there is none. */
+  /** Handles the next few frames; false if there are no more. Passing each stage together keeps its code in the CPU's caches. */
   #takeNext(frames: Iterator<Uint8Array, void>): boolean {
     if (this.#closed || this.#socket.destroyed) return false;
     try {
       const wasGreeted = this.#reader.greeted;
-      const step = frames.next();
+      const batch: Frame[] = [];
+      let weight = 0;
+      while (weight < stepBytes) {
+        const step = frames.next();
+        if (step.done === true) break;
+        batch.push(openFrame(step.value));
+        weight += Math.max(step.value.length, minItemBytes);
+      }
       if (!wasGreeted && this.#reader.greeted) this.#events.onGreeting?.();
-      if (step.done === true) return false;
-      this.#events.onFrame(openFrame(step.value));
-      return true;
+      for (const frame of batch) this.#events.onFrame(frame);
+      return weight >= stepBytes;
     } catch (error) {
       this.destroy(error instanceof Error ? error : new ControlProtocolError("unknown fault"));
       return false;
@@ -117,6 +126,7 @@ export class FramedSocket {
   }
 
   #wake(): void {
+    this.#isBlocked = false;
     for (const drained of this.#drains.splice(0)) drained();
   }
 
@@ -136,11 +146,13 @@ function openFrame(bytes: Uint8Array): Frame {
     if (error instanceof WireFault) throw new ControlProtocolError(error.message);
     throw error;
   }
-  const [type, id, ...rest] = Array.isArray(value) ? (value as readonly unknown[]) : [];
+  const fields = Array.isArray(value) ? (value as readonly unknown[]) : [];
+  const type = fields[0];
+  const id = fields[1];
   if (typeof type !== "string" || typeof id !== "number" || !Number.isSafeInteger(id) || id < 0) {
     throw new ControlProtocolError("a frame without a type or call id");
   }
-  return { type, id, rest, bytes: bytes.length };
+  return { type, id, rest: fields.slice(2), bytes: bytes.length };
 }
 
 /** The error of calls that are pending when the connection closes. */

@@ -1,4 +1,5 @@
 import type { ControlHandler, Face, Logger, PlainValue, ResourceWatchEvent } from "@revoada/fabric";
+import { reusableAbortController, SerialMap } from "@revoada/fabric";
 import { writeVerbs } from "../wire/answer.ts";
 import { failureOf } from "../wire/failure.ts";
 import { inPieces, runUnary, runWatch, type UnaryVerb, unaryVerbNames } from "../wire/verbs.ts";
@@ -31,8 +32,11 @@ export interface SessionHost {
 interface Call {
   readonly id: number;
   readonly method: string;
+  readonly verb: UnaryVerb | (typeof streamVerbs)[number] | undefined;
   readonly streams: boolean;
   readonly controller: AbortController;
+  /** True if a later call may reuse the controller. */
+  readonly isPooled: boolean;
   /** Set for streams. */
   readonly credit: Credit | undefined;
   /** The chunks of a restore. */
@@ -42,17 +46,15 @@ interface Call {
 const streamVerbs = ["watch", "snapshot", "restore"] as const;
 /** By method name. */
 const verbs = new Map([...unaryVerbNames, ...streamVerbs].map((verb) => [`${verbPrefix}${verb}`, verb]));
-/** Unary writes pass the write gate. Other methods are never queued behind them. */
-const gatedMethods: ReadonlySet<string> = new Set(
-  [...writeVerbs].filter((verb) => verb !== "restore").map((verb) => `${verbPrefix}${verb}`),
-);
 
 /** The serving side of one connection. */
 export class Session {
   readonly #host: SessionHost;
   readonly #socket: FramedSocket;
   readonly #writes: WriteGate;
-  readonly #calls = new Map<number, Call>();
+  readonly #calls = new SerialMap<Call>();
+  /** The controllers of applies and gets that have ended without being cancelled. */
+  readonly #spareControllers: AbortController[] = [];
   #idle: (() => void) | undefined;
   #closing = false;
 
@@ -94,15 +96,15 @@ export class Session {
 
   /** The connection ended: cancels all calls. */
   abandon(): void {
-    for (const id of this.#calls.keys()) this.#cancel(id, new ControlClosedError("the connection ended"));
+    this.#calls.forEach(({ id }) => this.#cancel(id, new ControlClosedError("the connection ended")));
   }
 
   /** Ends streams at once, and resolves when the calls in progress have been answered. */
   async finish(): Promise<void> {
     this.#closing = true;
-    for (const call of this.#calls.values()) {
+    this.#calls.forEach((call) => {
       if (call.streams) this.#cancel(call.id, new ControlClosedError("the node is shutting down", { retryable: true }));
-    }
+    });
     if (this.#calls.size > 0) {
       await new Promise<void>((resolve) => {
         this.#idle = resolve;
@@ -114,7 +116,7 @@ export class Session {
     const [method, parameters] = rest;
     if (typeof method !== "string" || method.length > maxMethodLength)
       throw new ControlProtocolError("a call without method");
-    if (this.#calls.has(id)) throw new ControlProtocolError("duplicate call id");
+    if (this.#calls.get(id) !== undefined) throw new ControlProtocolError("duplicate call id");
     if (this.#calls.size >= maxCalls || this.#closing) {
       const error = this.#closing
         ? new ControlClosedError("the node is shutting down", { retryable: true })
@@ -122,17 +124,22 @@ export class Session {
       void this.#socket.send("error", id, ...(failureOf(error) ?? []));
       return;
     }
+    const verb = verbs.get(method);
+    const isPooled = !streams && (verb === "apply" || verb === "get");
     const call: Call = {
       id,
       method,
+      verb,
+      isPooled,
       streams,
-      controller: new AbortController(),
+      controller: isPooled ? (this.#spareControllers.pop() ?? reusableAbortController()) : new AbortController(),
       credit: streams ? new Credit(streamWindow) : undefined,
-      upload: verbs.get(method) === "restore" ? new Inbox(streamWindow) : undefined,
+      upload: verb === "restore" ? new Inbox(streamWindow) : undefined,
     };
     this.#calls.set(id, call);
     const start = (): Promise<void> => this.#run(call, (parameters ?? null) as PlainValue);
-    if (!gatedMethods.has(method)) return void start();
+    // Only unary writes pass the gate. Other methods are never queued behind them.
+    if (verb === undefined || verb === "restore" || !writeVerbs.has(verb)) return void start();
     this.#writes.enter(this, { bytes, start, refuse: (error) => void this.#refuse(call, error) });
   }
 
@@ -143,6 +150,7 @@ export class Session {
 
   #end(call: Call): void {
     this.#calls.delete(call.id);
+    if (call.isPooled && !call.controller.signal.aborted) this.#spareControllers.push(call.controller);
     if (this.#calls.size === 0) this.#idle?.();
   }
 
@@ -180,11 +188,10 @@ export class Session {
   }
 
   #answer(call: Call, parameters: PlainValue): Promise<unknown> {
-    const { method } = call;
+    const { method, verb } = call;
     const { signal } = call.controller;
     // It may have been cancelled while queued.
     signal.throwIfAborted();
-    const verb = verbs.get(method);
     if (verb === undefined) {
       const answered = this.#handler(method)(parameters, { signal });
       if (!isStream(answered)) return answered;
@@ -201,9 +208,8 @@ export class Session {
   }
 
   async #open(call: Call, parameters: PlainValue): Promise<AsyncIterable<PlainValue | ResourceWatchEvent>> {
-    const { method } = call;
+    const { method, verb } = call;
     const { signal } = call.controller;
-    const verb = verbs.get(method);
     if (verb === "watch") return runWatch(this.#host.face(), parameters, signal);
     if (verb === "snapshot") return inPieces(this.#host.face().snapshot({ signal }));
     if (verb !== undefined) return once(runUnaryOnly(this.#host.face(), verb, parameters, signal));

@@ -6,8 +6,12 @@ const sliceMs = 10;
  * On an overloaded host most of a slice passes while the process is preempted. Ending it on time would shrink the batches of writes, which makes each
  * write more expensive. So a slice with few steps is extended, up to a limit.
  */
-const minSteps = 128;
+const minSteps = 4;
 const maxSliceMs = 40;
+
+/** Bytes of requests that one step handles. Smaller requests count as `minItemBytes`. */
+export const stepBytes = 16_384;
+export const minItemBytes = 512;
 
 /** Runs the work of all connections round-robin in time slices, so that load cannot delay heartbeats. */
 export class WorkSlices {

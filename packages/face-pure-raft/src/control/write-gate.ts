@@ -1,6 +1,6 @@
 import type { Clock } from "@revoada/fabric";
 import { ControlBusyError } from "./errors.ts";
-import type { WorkSlices } from "./work-slices.ts";
+import { minItemBytes, stepBytes, type WorkSlices } from "./work-slices.ts";
 
 /** A write waiting for admission. */
 export interface PendingWrite {
@@ -8,6 +8,11 @@ export interface PendingWrite {
   /** Runs it; resolves when it is answered and never rejects. */
   readonly start: () => Promise<void>;
   readonly refuse: (error: ControlBusyError) => void;
+}
+
+interface QueuedWrite {
+  readonly write: PendingWrite;
+  readonly sinceMs: number;
 }
 
 export interface WriteGateLimits {
@@ -36,10 +41,11 @@ export class WriteGate {
   readonly #clock: Clock;
   readonly #slices: WorkSlices;
   readonly #limits: WriteGateLimits;
-  readonly #queues = new Map<object, { readonly write: PendingWrite; readonly sinceMs: number }[]>();
+  readonly #queues = new Map<object, QueuedWrite[]>();
   #running = 0;
   #waiting = 0;
   #bytes = 0;
+  #isDraining = false;
 
   constructor(clock: Clock, slices: WorkSlices, limits: Partial<WriteGateLimits> = {}) {
     this.#clock = clock;
@@ -68,25 +74,31 @@ export class WriteGate {
     void write.start().then(() => {
       this.#running -= 1;
       this.#bytes -= write.bytes;
-      if (this.#waiting > 0) this.#slices.add(() => this.#next());
+      if (this.#waiting === 0 || this.#isDraining) return;
+      this.#isDraining = true;
+      // Deferred, so that the other writes of the same commit have made room too.
+      queueMicrotask(() => this.#slices.add(() => this.#drain()));
     });
   }
 
-  /** Starts the next write. True if one was refused instead, because it had waited for too long. */
-  #next(): boolean {
-    const [first] = this.#queues;
-    if (first === undefined || this.#running >= this.#limits.running) return false;
-    const [connection, queue] = first;
-    const { write, sinceMs } = queue.shift() as (typeof queue)[number];
+  /** Starts a few writes of the next connection, or refuses those that have waited for too long. True if more may be ready. */
+  #drain(): boolean {
+    const { running, waitMs } = this.#limits;
+    const [connection, queue] = this.#queues.entries().next().value as [object, QueuedWrite[]];
+    const nowMs = this.#clock.monotonicMs();
+    for (let bytes = 0; bytes < stepBytes && queue.length > 0 && this.#running < running;) {
+      const { write, sinceMs } = queue.shift() as QueuedWrite;
+      bytes += Math.max(write.bytes, minItemBytes);
+      this.#waiting -= 1;
+      if (nowMs - sinceMs <= waitMs) this.#start(write);
+      else {
+        this.#bytes -= write.bytes;
+        write.refuse(new ControlBusyError("running writes", running));
+      }
+    }
     this.#queues.delete(connection);
     if (queue.length > 0) this.#queues.set(connection, queue);
-    this.#waiting -= 1;
-    if (this.#clock.monotonicMs() - sinceMs <= this.#limits.waitMs) {
-      this.#start(write);
-      return false;
-    }
-    this.#bytes -= write.bytes;
-    write.refuse(new ControlBusyError("running writes", this.#limits.running));
-    return true;
+    this.#isDraining = this.#waiting > 0 && this.#running < running;
+    return this.#isDraining;
   }
 }

@@ -86,14 +86,7 @@ export function runUnary(face: Face, verb: UnaryVerb, parameters: unknown, signa
   const fields = new FieldReader(parameters, verb);
   switch (verb) {
     case "apply": {
-      const input = {
-        format: takeFormat(fields) ?? "yaml",
-        body: takeBytes(fields, "body"),
-        ...given("source", takeSource(fields)),
-        ...given("ifRevision", takeRevision(fields, "ifRevision")),
-        ...given("lease", takeLease(fields)),
-        ...given("fence", takeFence(fields)),
-      };
+      const input = takeApply(fields);
       fields.finish();
       return face.apply(input, { signal });
     }
@@ -138,6 +131,16 @@ export function runWatch(face: Face, parameters: unknown, signal: AbortSignal): 
 const maxFormatLength = 64;
 const maxSourceLength = 4_096;
 const maxTokenLength = 1_024;
+
+function takeApply(fields: FieldReader): Parameters<Face["apply"]>[0] {
+  const input = { format: takeFormat(fields) ?? "yaml", body: takeBytes(fields, "body") };
+  const source = takeSource(fields);
+  const ifRevision = takeRevision(fields, "ifRevision");
+  const lease = takeLease(fields);
+  const fence = takeFence(fields);
+  if ((source ?? ifRevision ?? lease ?? fence) === undefined) return input;
+  return { ...input, ...compact({ source, ifRevision, lease, fence }) };
+}
 
 /** The face checks whether the format exists. */
 function takeFormat(fields: FieldReader): ResourceFormat | undefined {
