@@ -2,9 +2,12 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import {
   type Catalog,
   type CatalogEntry,
+  type CatalogEvent,
   type CatalogOperation,
+  type Compare,
   InvalidValueError,
   isFabricError,
+  mapAsync,
   type PrivateCatalog,
   privateKey,
   resourceRange,
@@ -46,8 +49,10 @@ function contains({ start, end }: KeyRange, key: Uint8Array): boolean {
 /** True for Secrets and for private keys that start with `secret/`. */
 export function isSensitive(key: Uint8Array): boolean {
   // Runs for every key that is read, written or watched, and a call of `Buffer.compare` costs more than this loop.
-  if (key[0] !== privateKeys.start[0])
-    return secrets.start.every((byte, at) => key[at] === byte) && contains(secrets, key);
+  if (key[0] !== privateKeys.start[0]) {
+    for (let at = 0; at < secrets.start.length; at++) if (key[at] !== secrets.start[at]) return false;
+    return contains(secrets, key);
+  }
   if (!contains(privateKeys, key)) return false;
   const afterOwner = key.indexOf(0) + 1;
   return secretPrefix.equals(key.subarray(afterOwner, afterOwner + secretPrefix.length));
@@ -92,23 +97,22 @@ async function decryptEntries<T extends { readonly entries: readonly CatalogEntr
   return { ...result, entries: await mapBounded(result.entries, (entry) => tryDecrypt(cipher, entry)) };
 }
 
-async function* decryptBatches(cipher: ValueCipher, batches: AsyncIterable<WatchBatch>): AsyncGenerator<WatchBatch> {
-  for await (const batch of batches) {
-    if (batch.type === "reset") yield await decryptEntries(cipher, batch);
-    else if (
-      batch.type === "progress" ||
-      !batch.events.some((event) => isSensitive(event.type === "put" ? event.entry.key : event.key))
-    )
-      yield batch;
-    else {
-      const events = await mapBounded(batch.events, async (event) => ({
-        ...event,
-        ...(event.type === "put" ? { entry: await tryDecrypt(cipher, event.entry) } : {}),
-        ...(event.previous === undefined ? {} : { previous: await tryDecrypt(cipher, event.previous) }),
-      }));
-      yield { ...batch, events };
-    }
-  }
+function isSensitiveEvent(event: CatalogEvent): boolean {
+  return isSensitive(event.type === "put" ? event.entry.key : event.key);
+}
+
+function decryptBatch(cipher: ValueCipher, batch: WatchBatch): WatchBatch | Promise<WatchBatch> {
+  if (batch.type === "reset") return decryptEntries(cipher, batch);
+  if (batch.type === "progress" || !batch.events.some(isSensitiveEvent)) return batch;
+  return mapBounded(batch.events, async (event) => ({
+    ...event,
+    ...(event.type === "put" ? { entry: await tryDecrypt(cipher, event.entry) } : {}),
+    ...(event.previous === undefined ? {} : { previous: await tryDecrypt(cipher, event.previous) }),
+  })).then((events) => ({ ...batch, events }));
+}
+
+function comparesSensitiveValue({ key, target }: Compare): boolean {
+  return target === "value" && isSensitive(key);
 }
 
 /** Wraps reads and writes so that sensitive values are encrypted before they reach the log. Stored plaintext is read as it is. */
@@ -119,6 +123,22 @@ export function encryptValues(catalog: PrivateCatalog, cipher: ValueCipher): Pri
     operation.type === "put" && isSensitive(operation.key)
       ? { ...operation, value: await cipher.encrypt(operation.key, operation.value) }
       : operation;
+  const sensitiveTxn: PrivateCatalog["txn"] = async (transaction, options) => {
+    if (transaction.compare.some(comparesSensitiveValue))
+      throw new InvalidValueError("compare.target", "value", "a revision or version, since the value is encrypted");
+    const success = await mapBounded(transaction.then, encrypt);
+    const failure = await mapBounded(transaction.else, encrypt);
+    // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
+    const outcome = await catalog.txn({ ...transaction, then: success, else: failure }, options);
+    const results = await mapBounded(outcome.results, async (result) => {
+      if (result.type === "get") return decryptEntries(cipher, result);
+      if (result.type === "delete" || result.previous === undefined) return result;
+      // The write is committed and must not be reported as failed; `previous` is optional.
+      const previous = await tryDecrypt(cipher, result.previous).catch(() => undefined);
+      return previous === undefined ? { type: result.type } : { ...result, previous };
+    });
+    return { ...outcome, results };
+  };
   return {
     revision: () => catalog.revision(),
     get(key, options) {
@@ -134,27 +154,18 @@ export function encryptValues(catalog: PrivateCatalog, cipher: ValueCipher): Pri
         ? reading.then((result) => decryptEntries(cipher, result))
         : reading;
     },
-    async txn(transaction, options) {
-      if (transaction.compare.some(({ key, target }) => target === "value" && isSensitive(key)))
-        throw new InvalidValueError("compare.target", "value", "a revision or version, since the value is encrypted");
-      if (!transaction.then.some(isAffected) && !transaction.else.some(isAffected))
-        return catalog.txn(transaction, options);
-      const success = await mapBounded(transaction.then, encrypt);
-      const failure = await mapBounded(transaction.else, encrypt);
-      // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
-      const outcome = await catalog.txn({ ...transaction, then: success, else: failure }, options);
-      const results = await mapBounded(outcome.results, async (result) => {
-        if (result.type === "get") return decryptEntries(cipher, result);
-        if (result.type === "delete" || result.previous === undefined) return result;
-        // The write is committed and must not be reported as failed; `previous` is optional.
-        const previous = await tryDecrypt(cipher, result.previous).catch(() => undefined);
-        return previous === undefined ? { type: result.type } : { ...result, previous };
-      });
-      return { ...outcome, results };
+    txn(transaction, options) {
+      const { compare, then, else: otherwise } = transaction;
+      const isPlain = !then.some(isAffected) && !otherwise.some(isAffected) && !compare.some(comparesSensitiveValue);
+      return isPlain ? catalog.txn(transaction, options) : sensitiveTxn(transaction, options);
     },
     watch(request) {
-      const batches = catalog.watch(request);
-      return overlapsSensitive(request.start, request.end) ? decryptBatches(cipher, batches) : batches;
+      const { ignores } = request;
+      const hint = ignores && { ignores: (entry: CatalogEntry) => !isSensitive(entry.key) && ignores(entry) };
+      const batches = catalog.watch({ ...request, ...hint });
+      return overlapsSensitive(request.start, request.end)
+        ? mapAsync(batches, (batch) => decryptBatch(cipher, batch))
+        : batches;
     },
   };
 }

@@ -1,5 +1,6 @@
 import {
   FabricError,
+  mapAsync,
   privateKey,
   type Catalog,
   type CatalogEntry,
@@ -35,21 +36,22 @@ type Put = Extract<CatalogOperation, { type: "put" }>;
 export function withLargeValues<T extends Catalog>(catalog: T, blobs: () => Promise<ValueBlobs>): T {
   const resolver = new Resolver(blobs);
   return override(catalog, {
-    async get(key, options) {
-      const entry = await catalog.get(key, options);
-      return entry !== undefined && isReference(entry) ? resolver.entry(entry, options?.signal) : entry;
-    },
+    get: (key, options) =>
+      catalog
+        .get(key, options)
+        .then((entry) => (entry !== undefined && isReference(entry) ? resolver.entry(entry, options?.signal) : entry)),
     async range(request, options) {
       const result = await catalog.range(request, options);
       return result.entries.some(isReference) ? resolver.page(result, request.maxBytes, options?.signal) : result;
     },
-    async txn(transaction, options) {
-      const result = await write(catalog, blobs, transaction, options);
-      return result.results.some(resultHasReference) ? resolver.outcome(result, options?.signal) : result;
-    },
+    txn: (transaction, options) =>
+      write(catalog, blobs, transaction, options).then((result) =>
+        result.results.some(resultHasReference) ? resolver.outcome(result, options?.signal) : result,
+      ),
     watch(request) {
-      const batches = catalog.watch(request);
-      return { [Symbol.asyncIterator]: () => resolver.watch(batches, request.signal) };
+      const { ignores, signal } = request;
+      const hint = ignores && { ignores: (entry: CatalogEntry) => !isReference(entry) && ignores(entry) };
+      return mapAsync(catalog.watch({ ...request, ...hint }), (batch) => resolver.batch(batch, signal), signal);
     },
     snapshot: (options) => snapshotWithValues(catalog, blobs, options),
     restore: (chunks, options) => restoreWithValues(catalog, blobs, chunks, options),
@@ -79,7 +81,8 @@ function isLargePut(operation: CatalogOperation): operation is Put {
 function write(
   catalog: Catalog,
   blobs: Blobs,
-  ...[transaction, options]: Parameters<Catalog["txn"]>
+  transaction: CatalogTransaction,
+  options: Parameters<Catalog["txn"]>[1],
 ): Promise<TransactionResult> {
   if (!transaction.then.some(isLargePut) && !transaction.else.some(isLargePut))
     return catalog.txn(transaction, options);
@@ -172,17 +175,10 @@ class Resolver {
     return { ...result, results };
   }
 
-  async *watch(batches: AsyncIterable<WatchBatch>, signal: AbortSignal): AsyncGenerator<WatchBatch> {
-    try {
-      for await (const batch of batches) {
-        if (batch.type === "reset") yield { ...batch, entries: await this.#entries(batch.entries, signal) };
-        else if (batch.type === "progress" || !batch.events.some(eventHasReference)) yield batch;
-        else yield { ...batch, events: await this.#events(batch.events, signal) };
-      }
-    } catch (error) {
-      // An aborted watch ends without an error, also in the middle of a value.
-      if (!signal.aborted) throw error;
-    }
+  batch(batch: WatchBatch, signal: AbortSignal): WatchBatch | Promise<WatchBatch> {
+    if (batch.type === "reset") return this.#entries(batch.entries, signal).then((entries) => ({ ...batch, entries }));
+    if (batch.type === "progress" || !batch.events.some(eventHasReference)) return batch;
+    return this.#events(batch.events, signal).then((events) => ({ ...batch, events }));
   }
 
   async #events(events: readonly CatalogEvent[], signal: AbortSignal): Promise<CatalogEvent[]> {

@@ -147,7 +147,7 @@ export class WorkloadDriver implements AsyncDisposable {
       await new Promise<void>((resolve) => clock.nextTurn(resolve));
     } while (page.next !== undefined);
     inbox.follow(
-      { catalog: this.#objects, from: (page.revision + 1) as Revision },
+      { catalog: this.#objects, from: (page.revision + 1) as Revision, ignores: (object) => mirror.ignores(object) },
       { catalog: this.#keys, from: (sessions.revision + 1) as Revision },
     );
     inbox.nodesChanged();

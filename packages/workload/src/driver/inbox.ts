@@ -1,10 +1,25 @@
-import type { CatalogEvent, Clock, ObjectCatalog, ObjectChange, PrivateCatalog, Revision } from "@revoada/fabric";
+import type {
+  CatalogEvent,
+  CatalogObject,
+  Clock,
+  ObjectCatalog,
+  ObjectChange,
+  PrivateCatalog,
+  Revision,
+} from "@revoada/fabric";
 import { FabricError } from "@revoada/fabric";
 
 /** A batch from one of the two watches. */
 export type WatchBatch =
   | { readonly type: "objects"; readonly changes: readonly ObjectChange[] }
   | { readonly type: "keys"; readonly events: readonly CatalogEvent[] };
+
+interface ObjectFeed {
+  readonly catalog: ObjectCatalog;
+  readonly from: Revision;
+  /** True for an object whose put has no effect on the driver's current state. */
+  readonly ignores: (object: CatalogObject) => boolean;
+}
 
 /** The queue length at which the watches pause. */
 const maxWaiting = 1_000;
@@ -15,6 +30,7 @@ export class Inbox {
   readonly #signal: AbortSignal;
   #batches: WatchBatch[] = [];
   #haveNodesChanged = false;
+  #isWaiting = false;
   #error: Error | undefined;
   #wake: () => void = () => undefined;
   /** Resumes the watches that are paused because the inbox is full. */
@@ -34,11 +50,8 @@ export class Inbox {
   }
 
   /** Follows both key spaces from these revisions on, until the signal aborts. */
-  follow(
-    objects: { readonly catalog: ObjectCatalog; readonly from: Revision },
-    keys: { readonly catalog: PrivateCatalog; readonly from: Revision },
-  ): void {
-    void this.#run(this.#followObjects(objects.catalog, objects.from));
+  follow(objects: ObjectFeed, keys: { readonly catalog: PrivateCatalog; readonly from: Revision }): void {
+    void this.#run(this.#followObjects(objects));
     void this.#run(this.#followKeys(keys.catalog, keys.from));
   }
 
@@ -74,8 +87,10 @@ export class Inbox {
     if (this.#batches.length > 0 || this.#haveNodesChanged || this.#error !== undefined || this.#signal.aborted)
       return Promise.resolve();
     return new Promise((resolve) => {
-      const cancel = this.#clock.schedule(timeoutMs, () => resolve());
+      const cancel = this.#clock.schedule(timeoutMs, () => this.wake());
+      this.#isWaiting = true;
       this.#wake = () => {
+        this.#isWaiting = false;
         cancel();
         resolve();
       };
@@ -102,8 +117,11 @@ export class Inbox {
     await new Promise<void>((resolve) => this.#paused.push(resolve));
   }
 
-  async #followObjects(catalog: ObjectCatalog, fromRevision: Revision): Promise<void> {
-    for await (const batch of catalog.watch({}, { fromRevision, signal: this.#signal }))
+  async #followObjects(feed: ObjectFeed): Promise<void> {
+    // The driver's state is current only while it waits with an empty inbox.
+    const ignores = (object: CatalogObject): boolean =>
+      this.#isWaiting && this.#batches.length === 0 && feed.ignores(object);
+    for await (const batch of feed.catalog.watch({}, { fromRevision: feed.from, signal: this.#signal, ignores }))
       if (batch.type === "changes") await this.#push({ type: "objects", changes: batch.changes });
   }
 

@@ -50,10 +50,15 @@ export class Mirror {
 
   put(source: CatalogObject): void {
     const { ref } = source;
-    const { index, loadedNamespaces } = this.#state;
     if (ref.kind === "Namespace") this.#changedNamespaces.add(ref.name);
-    if (!isPassive(source) || index.get(ref) !== undefined || loadedNamespaces.has(ref.namespace ?? ""))
-      this.#index(source);
+    if (!this.ignores(source)) this.#index(source);
+  }
+
+  /** True if no controller needs this object in the current state. */
+  ignores(source: CatalogObject): boolean {
+    const { ref } = source;
+    const { index, loadedNamespaces } = this.#state;
+    return isPassive(source) && index.get(ref) === undefined && !loadedNamespaces.has(ref.namespace ?? "");
   }
 
   /** Loads the passive objects that controllers now need: owners, and the content of terminating namespaces. Must precede each pass. */

@@ -38,6 +38,7 @@ export function isPassiveKind({ group, kind, name }: ResourceRef): boolean {
 /** True if not even the garbage collector needs the object. Such objects stay out of the index, so that its memory does not grow with plain data. */
 export function isPassive(object: CatalogObject): boolean {
   if (!isPassiveKind(object.ref)) return false;
+  if (object.mayHaveField?.("ownerReferences") === false && !object.mayHaveField("deletionTimestamp")) return true;
   try {
     const metadata = object.value["metadata"] as Partial<ObjectMeta> | undefined;
     return metadata?.ownerReferences === undefined && metadata?.deletionTimestamp === undefined;
