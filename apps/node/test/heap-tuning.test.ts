@@ -6,7 +6,7 @@ const flags = (policy: HeapPolicy, utilization: number, youngMiB = 8) =>
 
 test("the heap shrinks after a quiet period and may grow at the first busy sample", () => {
   const policy = new HeapPolicy();
-  for (let sample = 1; sample < 20; sample++) expect(flags(policy, 0.01)).toContain("--no-optimize-for-size");
+  for (let sample = 1; sample < 40; sample++) expect(flags(policy, 0.01)).toContain("--no-optimize-for-size");
   expect(flags(policy, 0.01)).toContain("--optimize-for-size");
   expect(flags(policy, 0.9)).toEqual(
     expect.arrayContaining(["--no-optimize-for-size", "--semi-space-growth-factor=2"]),

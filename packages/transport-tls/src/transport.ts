@@ -403,6 +403,8 @@ class TlsTransport implements Transport {
     const credentials: TlsOptions = {
       ...selfSigned(this.#key, notBeforeMs, clockToleranceMs + certificateValidityMs, serial),
       minVersion: "TLSv1.3",
+      // Peers are identified by their keys. Without this, Node would load all public root certificates.
+      ca: [],
     };
     this.#secureContext = createSecureContext(credentials);
     this.#listener?.renew(credentials);

@@ -4,7 +4,7 @@ import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 const sampleMs = 250;
 /** Event loop utilization above which the daemon is busy. */
 const busyUtilization = 0.3;
-const quietSamplesUntilIdle = 20;
+const quietSamplesUntilIdle = 40;
 /** The young generation doubles only while it is smaller than this. V8's own limit is 128 MiB on large hosts. */
 const youngGrowthBytes = 24 * 1024 * 1024;
 /** V8 flags are not a stable interface. In these versions (Node 22 to 24) the collector reads the ones below at each collection. */

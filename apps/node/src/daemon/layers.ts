@@ -29,7 +29,7 @@ import { gossipMembership } from "@revoada/membership-gossip";
 import { encryptedFace } from "../access/encrypted-face.ts";
 import type { Encryption } from "../access/encryption.ts";
 import { advertisedAddresses } from "./addresses.ts";
-import { openedLogStore } from "./opened-log.ts";
+import { openedLogStore, walCacheBytes } from "./opened-log.ts";
 import { groupIdOf, type PreparedNode } from "./prepare.ts";
 
 /** Options of {@link nodeLayers}. */
@@ -57,10 +57,10 @@ export interface LayerOptions {
 
 const raftLimits = {
   // A snapshot flushes the store, which rewrites every leaf that was touched since the last one.
-  minSnapshotIntervalMs: 3_000,
-  commitNoticeDelayMs: 3,
+  minSnapshotIntervalMs: 10_000,
+  commitNoticeDelayMs: 10,
   // Entries that stay cached for long are promoted by the garbage collector. Followers that lag further are served from the log's files.
-  cacheBytes: 256 * 1024,
+  cacheBytes: 16 * 1024,
 };
 
 /** The layers of this node: TLS, gossip, Raft over the write-ahead log, the store in a file, and the raw face. */
@@ -142,7 +142,7 @@ function logStores(options: LayerOptions, groupId: Uint8Array): () => LogStore {
   const { disk, clock, random, logger, metrics } = options;
   let first: LogStore | undefined = openedLogStore(options.node.log);
   return () => {
-    const store = first ?? walLogStore({ disk, clock, random, groupId, logger, metrics });
+    const store = first ?? walLogStore({ disk, clock, random, groupId, logger, metrics, cacheBytes: walCacheBytes });
     first = undefined;
     return store;
   };

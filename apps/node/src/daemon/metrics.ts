@@ -67,8 +67,11 @@ class Registry implements MetricsRegistry {
     if (metric?.type !== "histogram" || Number.isNaN(value)) return;
     const key = this.#key(metric.series, labels);
     if (key === undefined) return;
-    const series = metric.series.get(key) ?? { counts: metric.bounds.map(() => 0), sum: 0, count: 0 };
-    metric.series.set(key, series);
+    let series = metric.series.get(key);
+    if (series === undefined) {
+      series = { counts: metric.bounds.map(() => 0), sum: 0, count: 0 };
+      metric.series.set(key, series);
+    }
     const bucket = metric.bounds.findIndex((bound) => value <= bound);
     if (bucket >= 0) series.counts[bucket] = (series.counts[bucket] ?? 0) + 1;
     series.sum += value;
@@ -106,7 +109,7 @@ class Registry implements MetricsRegistry {
 
   #key(series: ReadonlyMap<string, unknown>, labels: Labels | undefined): string | undefined {
     const key = labels === undefined ? "" : labelText(labels);
-    if (series.has(key) || series.size < maxSeries) return key;
+    if (series.size < maxSeries || series.has(key)) return key;
     this.#dropped += 1;
     return undefined;
   }

@@ -22,3 +22,6 @@ export function openedLogStore({ store, recovered }: OpenedLog): WalLogStore {
   };
   return Object.defineProperty(opened, "faults", { get: () => store.faults }) as WalLogStore;
 }
+
+/** The replica caches the newest entries itself. A second cache would only keep them alive until the garbage collector promotes them. */
+export const walCacheBytes = 0;

@@ -1,5 +1,6 @@
 /** HTTP requests from the API server to webhooks, extension servers and pods. */
-import { request as httpRequest, type IncomingMessage, type RequestOptions } from "node:http";
+import type { IncomingMessage, RequestOptions } from "node:http";
+import { nodeHttp } from "./node-http.ts";
 import { isIP } from "node:net";
 import { type Duplex, Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
@@ -66,7 +67,7 @@ function send(
 ): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     // Node uses `createConnection` only if `agent` is not set.
-    const request = httpRequest({ ...options, createConnection: () => connection }, resolve).on("error", reject);
+    const request = nodeHttp.request({ ...options, createConnection: () => connection }, resolve).on("error", reject);
     if (body instanceof Readable) body.pipe(request);
     else request.end(body);
   });

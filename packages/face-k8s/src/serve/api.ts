@@ -1,4 +1,5 @@
-import { type IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { nodeHttp } from "../http/node-http.ts";
 import type { Socket } from "node:net";
 import type { Clock, Logger, Metrics, Random } from "@revoada/fabric";
 import { type Authorizer, requirePermission } from "../access/authorizer.ts";
@@ -70,7 +71,7 @@ export class Api {
   async handleUpgrade(request: IncomingMessage, upgrade: UpgradeRequest): Promise<void> {
     // Node removes its own error listener from an upgraded socket.
     upgrade.socket.on("error", () => upgrade.socket.destroy());
-    const response = new ServerResponse(request);
+    const response = new nodeHttp.ServerResponse(request);
     response.shouldKeepAlive = false;
     response.assignSocket(upgrade.socket as Socket);
     response.once("finish", () => upgrade.socket.end());
