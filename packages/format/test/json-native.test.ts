@@ -17,9 +17,12 @@ const { json } = fc.letrec<{ json: string }>((tie) => ({
 }));
 
 test("text that is parsed natively has the same value for the exact reader", () => {
-  const accepted = fc.sample(json, { seed: 1, numRuns: 3_000 }).filter((text) => parseJsonNatively(text) !== undefined);
+  const accepted = fc
+    .sample(json, { seed: 1, numRuns: 3_000 })
+    .map((text) => ({ text, value: parseJsonNatively(text) }))
+    .filter(({ value }) => value !== undefined);
   expect(accepted.length).toBeGreaterThan(1_000);
-  expect(accepted.map(parseJsonNatively)).toEqual(accepted.map((text) => new JsonReader(text, "test").value()));
+  expect(accepted).toEqual(accepted.map(({ text }) => ({ text, value: new JsonReader(text, "test").value() })));
 });
 
 test("nesting beyond 64 levels is left to the exact reader", () => {
