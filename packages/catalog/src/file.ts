@@ -3,4 +3,5 @@
  *
  * @packageDocumentation
  */
-export { discardFileStore, fileStore, type FileStoreOptions } from "./store/file-store.ts";
+export { fileStore, type FileStoreOptions } from "./store/file-store.ts";
+export { discardFileStore } from "./store/open-file.ts";

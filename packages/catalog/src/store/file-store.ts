@@ -1,4 +1,4 @@
-import { existsSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import {
   copyBytes,
@@ -23,13 +23,13 @@ import { CatalogStoreBackpressureError, CatalogStoreClosedError, CatalogStoreCor
 import { FileReplacement } from "./file-replacement.ts";
 import { LayeredReader } from "./layer.ts";
 import { Memtable } from "./memtable.ts";
+import { checkedAtOnceBytes, checkedBytes, damageMarkerOf, fileName, openFile } from "./open-file.ts";
 import { CheckedTransaction } from "./transaction.ts";
 import { decodeDirectory, type Header, readHeader } from "./tree/header.ts";
-import { isLmdbFile } from "./tree/lmdb-import.ts";
 import { LeafCache } from "./tree/leaf-cache.ts";
 import { NodeFile } from "./tree/node-file.ts";
 import { StoredTrees } from "./tree/stored-trees.ts";
-import { createStoreFile, syncDirectory, SystemFile } from "./tree/system-file.ts";
+import { syncDirectory, SystemFile } from "./tree/system-file.ts";
 import { WriterThread } from "./tree/thread-client.ts";
 import type { Written } from "./tree/tree-writer.ts";
 import { CopyingReader } from "./view.ts";
@@ -56,16 +56,11 @@ export interface FileStoreOptions {
   readonly metrics?: Metrics;
 }
 
-const fileName = "data.mdb";
 const mebibyte = 1_048_576;
 const minFlushBytes = 4 * mebibyte;
 const maxFlushBytes = 32 * mebibyte;
 /** The writer thread holds about 10 MiB, so it is stopped after this long without work. */
 const idleThreadMs = 15_000;
-/** Files up to this size are verified before use, larger ones in the background. */
-const checkedAtOnceBytes = 16 * mebibyte;
-/** Bytes verified per request to the writer thread, which bounds how long a flush waits. */
-const checkedBytes = 4 * mebibyte;
 
 /**
  * Opens a durable store and locks its directory until it is closed.
@@ -110,59 +105,6 @@ function syncDirectories(from: string, to: string): void {
     syncDirectory(path);
     if (path === from) return;
   }
-}
-
-/** Creates, migrates or verifies the file. Returns the writer thread if one was started. */
-async function openFile(path: string, options: FileStoreOptions): Promise<WriterThread | undefined> {
-  const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-  if (size === 0) {
-    createStoreFile(path);
-    return undefined;
-  }
-  const thread = new WriterThread(path);
-  let isOurs = false;
-  try {
-    await thread.ask({ type: "open" });
-    isOurs = true;
-    const isSuspect = existsSync(damageMarkerOf(path));
-    if (isSuspect || size <= checkedAtOnceBytes) while (await thread.ask({ type: "verify", bytes: checkedBytes }));
-    // The earlier read error was transient.
-    if (isSuspect) rmSync(damageMarkerOf(path));
-    return thread;
-  } catch (error) {
-    await thread.close();
-    const isReplaced = options.damaged === "replace" && (isOurs || !isLmdbStore(path));
-    if (!isReplaced || !isFabricError(error, "CATALOG_STORE_CORRUPT")) throw error;
-    options.logger?.error("the store is damaged; moved it aside and starting empty", {
-      error,
-      kept: `${path}.damaged`,
-    });
-    discardFileStore(options.directory);
-    return undefined;
-  }
-}
-
-/** Replaces a closed store with an empty one, and keeps its file as `data.mdb.damaged`. */
-export function discardFileStore(directory: string): void {
-  const path = join(directory, fileName);
-  renameSync(path, `${path}.damaged`);
-  createStoreFile(path);
-  rmSync(damageMarkerOf(path), { force: true });
-}
-
-/** True for an LMDB file that has not been migrated. */
-function isLmdbStore(path: string): boolean {
-  const file = new SystemFile(path, "r");
-  try {
-    return isLmdbFile(file);
-  } finally {
-    file.close();
-  }
-}
-
-/** The marker file that forces a full verification at the next open. */
-function damageMarkerOf(path: string): string {
-  return `${path}.is-damaged`;
 }
 
 class FileStore implements MachineStore {
