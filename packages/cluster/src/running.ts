@@ -501,9 +501,7 @@ export class RunningCluster {
       propose: (command, options) =>
         consensus.propose(sealEnvelope(options.needs ?? "catalog", command), options).then(({ result }) => result),
       leadership: new LogLeadership({ consensus, transport, leader: () => this.#leader() }),
-      readBarrier: async (options) => {
-        await this.consensus.readBarrier(options);
-      },
+      readBarrier: (options) => consensus.readBarrier(options).then(() => undefined),
       ageMs: () => this.#ageMs(),
     });
     stack.push(() => catalog[Symbol.dispose]());

@@ -57,8 +57,8 @@ export function resourceOf(
     options.strict === true
       ? { format: asked, body: storedBody(formats, ref, stored, asked) }
       : bodyInFormatOrOwn(formats, ref, stored, asked);
-  const lease = entry.lease === undefined ? {} : { lease: entry.lease };
-  return { ref, revision: entry.modRevision, format, body, ...lease };
+  const resource = { ref, revision: entry.modRevision, format, body };
+  return entry.lease === undefined ? resource : { ...resource, lease: entry.lease };
 }
 
 /**

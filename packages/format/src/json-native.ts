@@ -50,3 +50,16 @@ function countQuotes(text: string): number {
   }
   return count;
 }
+
+/** True for a valid document that `JSON.stringify` writes exactly, so that it need not be copied by `toPlain` first. */
+export function isNativeJson(value: unknown, depth = 0): boolean {
+  if (typeof value === "string") return value.isWellFormed();
+  if (typeof value === "number") return Math.abs(value) <= Number.MAX_SAFE_INTEGER;
+  if (typeof value === "boolean" || value === null) return true;
+  if (typeof value !== "object" || depth >= maxDepth) return false;
+  if (Array.isArray(value)) return value.every((item) => isNativeJson(item, depth + 1));
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false;
+  for (const key in value)
+    if (!key.isWellFormed() || !isNativeJson((value as Record<string, unknown>)[key], depth + 1)) return false;
+  return true;
+}

@@ -1,7 +1,7 @@
 import type { FormatAdapter, PlainValue, ResourceDocument } from "@revoada/fabric";
 import { encodeUtf8, formatResourceRef } from "@revoada/fabric";
 import { FormatEmptyError, FormatInvalidError } from "./errors.ts";
-import { parseJsonNatively } from "./json-native.ts";
+import { isNativeJson, parseJsonNatively } from "./json-native.ts";
 import { JsonReader } from "./json-text.ts";
 import { checkCount, PlainFault, toPlain } from "./plain.ts";
 import { resourcesOf } from "./resource-identity.ts";
@@ -72,6 +72,8 @@ function decodeExactly(text: string, source: string): readonly ResourceDocument[
 }
 
 function encode(documents: readonly ResourceDocument[]): Uint8Array {
+  const only = documents.length === 1 ? documents[0]?.value : undefined;
+  if (isNativeJson(only)) return encodeUtf8(`${JSON.stringify(only, undefined, 2)}\n`);
   const values = documents.map(({ ref, value }) => {
     try {
       return toPlain(value, { bytes: false });

@@ -142,6 +142,8 @@ function sortKeys(value: PlainValue): PlainValue {
   if (Array.isArray(value)) return (value as readonly PlainValue[]).map(sortKeys);
   const fields = value as { readonly [key: string]: PlainValue };
   const sorted: Record<string, PlainValue> = {};
-  for (const key of Object.keys(fields).toSorted()) setField(sorted, key, sortKeys(fields[key] as PlainValue));
+  const keys = Object.keys(fields);
+  const isSorted = keys.every((key, index) => index === 0 || (keys[index - 1] as string) < key);
+  for (const key of isSorted ? keys : keys.toSorted()) setField(sorted, key, sortKeys(fields[key] as PlainValue));
   return sorted;
 }

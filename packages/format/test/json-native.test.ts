@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { parseJsonNatively } from "../src/json-native.ts";
+import { isNativeJson, parseJsonNatively } from "../src/json-native.ts";
 import { JsonReader } from "../src/json-text.ts";
 
 const strings = String.raw`"a" "\u0061" "b" "__proto__" "\"" "\\" "\\\"" "\ud800" "\ud83d\ude00" "é" "1"`.split(" ");
@@ -28,4 +28,9 @@ test("text that is parsed natively has the same value for the exact reader", () 
 test("nesting beyond 64 levels is left to the exact reader", () => {
   const nested = [64, 65].map((depth) => parseJsonNatively("[".repeat(depth) + "]".repeat(depth)));
   expect(nested.map((value) => value !== undefined)).toEqual([true, false]);
+});
+
+test("values that JSON.stringify would change or drop are not written natively", () => {
+  const values = [1n, Number.NaN, 2 ** 60, undefined, "\ud800", { "\ud800": 1 }, new Date(0), Uint8Array.of(1), "text"];
+  expect(values.filter((value) => isNativeJson({ items: [value] }))).toEqual(["text"]);
 });

@@ -134,7 +134,7 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
 
   async readBarrier(options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {}): Promise<LogIndex> {
     checkTimeout(options.timeoutMs);
-    return this.#running().reads.wait(options);
+    return await this.#running().reads.wait(options);
   }
 
   role(): ConsensusStatus["role"] {
