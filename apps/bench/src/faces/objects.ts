@@ -15,43 +15,73 @@ const objectsPerApply = 500;
 /** Long enough for the daemons to shrink their heaps. */
 const idleMs = 30_000;
 
-/** Measures one cluster as it grows. */
+const baselineObjects = 10_000;
+/** Longer than the daemons wait to flush, so that one cluster's work does not fall into the other's turn. */
+const settleMs = 12_000;
+
+/** Measures a growing cluster, in turns with one that keeps 10,000 objects. */
 export async function measure({ quick, say }: Scope): Promise<string> {
   await using directory = new TemporaryDirectory("objects");
+  await using baselineDirectory = new TemporaryDirectory("baseline");
   await using daemons = new Daemons(directory.path);
+  await using baseline = new Daemons(baselineDirectory.path);
   await daemons.form();
+  await baseline.form();
   await pause(idleMs);
   const idle = (await daemons.members()).map((member) => mebibytes(member.residentBytes)).join(", ");
+  await fill((await baseline.fleet.leader()).daemon, 0, baselineObjects);
+  const turnMs = quick ? 1_000 : 15_000;
+  // Unmeasured turns warm up the JIT compiler.
+  await updatesPerSecond(baseline, baselineObjects, turnMs);
   const rows: string[][] = [];
   let stored = 0;
-  let firstRate: number | undefined;
-  for (const objects of quick ? [10_000, 30_000] : [10_000, 100_000, 1_000_000]) {
+  for (const objects of quick ? [30_000] : [100_000, 1_000_000]) {
     const { daemon: leader } = await daemons.fleet.leader();
     await fill(leader, stored, objects);
+    await updatesPerSecond(daemons, baselineObjects, turnMs);
     stored = objects;
-    const members = await daemons.members();
-    const options = { callers: 100, payloadBytes, warmUpMs: quick ? 1_000 : 10_000, measureMs: 5_000 };
-    const { perSecond } = (await daemons.ask({
-      type: "load",
-      face: "native",
-      reads: false,
-      options,
-      objects,
-    })) as LoadResult;
-    firstRate ??= perSecond;
-    const row = [
-      figure(objects),
-      `${figure(perSecond)} (${ratio(perSecond / firstRate)})`,
-      milliseconds(await pageMs(leader)),
-      mebibytes(Math.max(...members.map((member) => member.residentBytes))),
+    const row = [figure(objects)];
+    for (const [spread, baselineSpread] of [
+      [undefined, undefined],
+      [objects, baselineObjects],
+    ]) {
+      if (!quick) await pause(settleMs);
+      const expected = await updatesPerSecond(baseline, baselineSpread, turnMs);
+      const measured = await updatesPerSecond(daemons, spread, turnMs);
+      row.push(`${figure(measured)} (${ratio(measured / expected)})`);
+    }
+    row.push(
+      mebibytes(Math.max(...(await daemons.members()).map((member) => member.residentBytes))),
       mebibytes(statSync(join(leader.directory, "store", "data.mdb")).size),
-      milliseconds(await restartMs(daemons, leader)),
-    ];
+    );
+    if (!quick) await pause(settleMs);
+    const [page, baselinePage] = [await pageMs(leader), await pageMs((await baseline.fleet.leader()).daemon)];
+    const restarts: number[] = [];
+    while (restarts.length < 3) restarts.push(await restartMs(daemons, leader));
+    row.push(`${milliseconds(page)} (${ratio(page / baselinePage)})`, milliseconds(median(restarts)));
     say(row.join(" | "));
     rows.push(row);
   }
-  const columns = ["objects", "random updates/s", "page of 1,000", "largest RSS", "store", "restart to first read"];
-  return `${markdownTable(columns, rows)}\n\nRSS of the idle, empty daemons, the leader first: ${idle}.`;
+  const columns = [
+    "objects",
+    "updates/s of 100 objects",
+    "of random objects",
+    "largest RSS",
+    "store",
+    "page of 1,000",
+    "restart to first read",
+  ];
+  const notes = `Ratios are to a cluster with 10,000 objects. RSS of the idle, empty daemons, the leader first: ${idle}.`;
+  return `${markdownTable(columns, rows)}\n\n${notes}`;
+}
+
+/** 100 callers update random objects among the first `objects`, or each its own. */
+async function updatesPerSecond(daemons: Daemons, objects: number | undefined, measureMs: number): Promise<number> {
+  await daemons.members();
+  const options = { callers: 100, payloadBytes, warmUpMs: measureMs / 3, measureMs };
+  const spread = objects === undefined ? {} : { objects };
+  return ((await daemons.ask({ type: "load", face: "native", reads: false, options, ...spread })) as LoadResult)
+    .perSecond;
 }
 
 async function fill(leader: Daemon, from: number, to: number): Promise<void> {
