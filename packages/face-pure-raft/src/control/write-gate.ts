@@ -27,7 +27,7 @@ export interface WriteGateLimits {
 
 const defaultLimits: WriteGateLimits = {
   // More would not make writes cheaper: their state would outlive the young generation of the heap.
-  running: 256,
+  running: 512,
   waiting: 10_000,
   waitMs: 30_000,
   bytes: 64 * 1024 * 1024,
