@@ -227,11 +227,10 @@ export function catalogMachine(): CatalogMachine {
     if (run.state !== state) transaction.put(metaTree, stateKey, encodeState(run.state));
     return detail === "none" ? [] : outcomes.map(encodeOutcome);
   };
-  return {
+  const machine: CatalogMachine = {
     name: "catalog",
     trees: allTrees,
     apply: (transaction, command, context) => applyAll(transaction, [{ command, context }], "full")[0] as Uint8Array,
-    applyAll,
     committed() {
       if (!changed) return;
       changed = false;
@@ -252,4 +251,6 @@ export function catalogMachine(): CatalogMachine {
       return () => listeners.delete(listener);
     },
   };
+  // Not enumerable, so that it does not bypass a wrapper that spreads the machine and overrides `apply`.
+  return Object.defineProperty(machine, "applyAll", { value: applyAll });
 }
