@@ -34,7 +34,11 @@ process.stderr.on("error", () => process.exit(1));
 async function loadCommands(first: string | undefined): Promise<readonly CommandSpec[]> {
   if (first !== "up") return (await import("./cli/commands.ts")).commands;
   (await import("./daemon/heap-tuning.ts")).tuneHeap();
-  return [(await import("./cli/commands/up.ts")).upCommand];
+  const { withFastResolution } = await import("./module-resolution.ts");
+  const [{ upCommand }] = await withFastResolution(import.meta.url, () =>
+    Promise.all([import("./cli/commands/up.ts"), import("./daemon/daemon.ts")]),
+  );
+  return [upCommand];
 }
 
 const words = process.argv.slice(2);

@@ -1,5 +1,7 @@
+import { pathToFileURL } from "node:url";
 import { isFabricError, type ServedFace, type ServedFacePackage } from "@revoada/fabric";
 import { FacePackageError } from "../errors.ts";
+import { ownScope, withFastResolution } from "../module-resolution.ts";
 import { importPackage, isPackageName, locatePackage } from "../packages.ts";
 
 /** One entry of the setting `faces`: a package and the settings of its face. */
@@ -25,7 +27,10 @@ export async function loadFace({ package: name, serve: _serve, ...settings }: Fa
 export async function importFaceModule<Module>(specifier: string, required: keyof Module & string): Promise<Module> {
   const path = locatePackage(specifier);
   if (path === undefined) throw new FacePackageError(specifier, "it is not installed here");
-  const loaded = await importPackage(path).catch((error: unknown) => {
+  const loading = specifier.startsWith(ownScope)
+    ? withFastResolution(pathToFileURL(path).href, () => importPackage(path))
+    : importPackage(path);
+  const loaded = await loading.catch((error: unknown) => {
     throw packageError(specifier, error);
   });
   if (typeof loaded[required] === "function") return loaded as Module;

@@ -1,0 +1,47 @@
+import { registerHooks, type ResolveFnOutput, type ResolveHookSync } from "node:module";
+
+/** The scope of the packages that are built from this repository. */
+export const ownScope = "@revoada/";
+
+/**
+ * Resolves the imports within compiled `@revoada` packages without the file system.
+ *
+ * For every import statement, Node stats the file, resolves symbolic links and looks up its `package.json`. That is a quarter of the daemon's start
+ * time. The `dist` directories of these packages hold only ES modules and no links, so joining URLs gives the same result.
+ */
+export function ownModuleResolver(entryUrl: string): ResolveHookSync {
+  /** For each `dist` directory, the `@revoada` packages that were imported from it. */
+  const directories = new Map([[distOf(entryUrl), new Map<string, ResolveFnOutput>()]]);
+  return (specifier, context, nextResolve) => {
+    const { parentURL = "" } = context;
+    const directory = distOf(parentURL);
+    const imported = directories.get(directory);
+    if (directory === "" || imported === undefined) return nextResolve(specifier, context);
+    if (specifier.startsWith(".") && specifier.endsWith(".js")) {
+      const url = new URL(specifier, parentURL).href;
+      if (url.startsWith(directory)) return { url, format: "module", shortCircuit: true };
+    }
+    if (!specifier.startsWith(ownScope)) return nextResolve(specifier, context);
+    const resolved = imported.get(specifier) ?? { ...nextResolve(specifier, context), shortCircuit: true };
+    imported.set(specifier, resolved);
+    const target = distOf(resolved.url);
+    if (!directories.has(target)) directories.set(target, new Map());
+    return resolved;
+  };
+}
+
+function distOf(url: string): string {
+  const at = url.lastIndexOf("/dist/");
+  return at < 0 || url.includes("/node_modules/", at) ? "" : url.slice(0, at + "/dist/".length);
+}
+
+/** Runs `load` with {@link ownModuleResolver}. `entryUrl` is a module of a `@revoada` package. Sources are left to Node. */
+export async function withFastResolution<T>(entryUrl: string, load: () => Promise<T>): Promise<T> {
+  if (!entryUrl.endsWith(".js")) return load();
+  const hooks = registerHooks({ resolve: ownModuleResolver(entryUrl) });
+  try {
+    return await load();
+  } finally {
+    hooks.deregister();
+  }
+}
