@@ -20,6 +20,7 @@ import {
 import { type DirectoryLock, lockDirectory, makeDirectories } from "@revoada/fabric/node";
 import type { SortedEntry } from "../core/sorted-map.ts";
 import { CatalogStoreBackpressureError, CatalogStoreClosedError, CatalogStoreCorruptError } from "../errors.ts";
+import { BufferPool } from "./buffer-pool.ts";
 import { FileReplacement } from "./file-replacement.ts";
 import { LayeredReader } from "./layer.ts";
 import { Memtable } from "./memtable.ts";
@@ -31,7 +32,7 @@ import { NodeFile } from "./tree/node-file.ts";
 import { StoredTrees } from "./tree/stored-trees.ts";
 import { syncDirectory, SystemFile } from "./tree/system-file.ts";
 import { WriterThread } from "./tree/thread-client.ts";
-import type { Written } from "./tree/tree-writer.ts";
+import type { Flushed } from "./tree/thread.ts";
 import { CopyingReader } from "./view.ts";
 
 /** Options of {@link fileStore}. */
@@ -127,7 +128,8 @@ class FileStore implements MachineStore {
   #thread: WriterThread | undefined;
   readonly #idleTimer = setTimeout(() => this.#stopIdleThread(), idleThreadMs).unref();
   #stored: StoredTrees;
-  #active = new Memtable();
+  readonly #buffers = new BufferPool();
+  #active = new Memtable(this.#buffers);
   /** The memtable that is being flushed, or whose flush failed. */
   #frozen: Memtable | undefined;
   /** Reads what has been committed. */
@@ -256,6 +258,7 @@ class FileStore implements MachineStore {
       for (const view of this.#views) view.dispose();
       clearTimeout(this.#idleTimer);
       await this.#thread?.close();
+      this.#buffers.clear();
       this.#file.close();
       await this.#lock.release();
     }
@@ -296,7 +299,7 @@ class FileStore implements MachineStore {
       const header = (await this.#writer().ask({ type: "replace", oldest: this.#oldestRead() })) as Header;
       this.#stored = this.#stateOf(header);
       this.#hasDoubtfulHeader = false;
-      this.#active = new Memtable();
+      this.#active = new Memtable(this.#buffers);
       this.#frozen = undefined;
       this.#committed = this.#snapshot();
       // Any corrupt nodes belonged to the old trees.
@@ -319,6 +322,7 @@ class FileStore implements MachineStore {
     }
     void this.#thread?.close();
     this.#thread = undefined;
+    this.#buffers.clear();
   }
 
   #flushInBackground(): void {
@@ -334,12 +338,13 @@ class FileStore implements MachineStore {
     if (!isRepeated) {
       if (this.#active.isEmpty) return;
       this.#frozen = this.#active;
-      this.#active = new Memtable(Math.min(this.#flushBytes, maxFlushBytes));
+      this.#active = new Memtable(this.#buffers, Math.min(this.#flushBytes, maxFlushBytes));
     }
     const frozen = this.#frozen as Memtable;
     try {
       const order = { type: "write", image: frozen.image(), oldest: this.#oldestRead() } as const;
-      const header = (await this.#writer().ask(order)) as Written;
+      const { buffer, ...header } = (await this.#writer().ask(order)) as Flushed;
+      this.#buffers.release(buffer, frozen.usedBytes);
       // Scattered writes rewrite a leaf each. Collecting more of them bounds the write amplification.
       const wantedBytes = Math.min(header.rewrittenBytes / 2, maxFlushBytes, this.#waitingBytes / 8);
       this.#flushBytes = this.#fixedFlushBytes ?? Math.max(wantedBytes, minFlushBytes);

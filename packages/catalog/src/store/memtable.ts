@@ -7,6 +7,7 @@
  *   version  previous version, value length or -1 for a deletion, value
  */
 import type { SortedEntry, SortedRange } from "../core/sorted-map.ts";
+import type { BufferPool } from "./buffer-pool.ts";
 import type { Layer, LayerTree } from "./layer.ts";
 import type { TreeChanges } from "./tree/update-tree.ts";
 
@@ -62,11 +63,13 @@ export class Memtable {
   /** Turns a hash into an index of `#hints` and `#filter`. */
   readonly #shift: number;
   readonly #expectedBytes: number;
+  readonly #pool: BufferPool | undefined;
   /** The number of leading words that the last comparison found equal. */
   #matched = 0;
   #random = 1;
 
-  constructor(expectedBytes: number = 4_194_304, buffer: ArrayBuffer = new ArrayBuffer(minBytes)) {
+  constructor(pool?: BufferPool, expectedBytes: number = 4_194_304, buffer: ArrayBuffer = new ArrayBuffer(minBytes)) {
+    this.#pool = pool;
     this.#expectedBytes = expectedBytes;
     this.#shift = Math.clz32(Math.max(expectedBytes, minBytes) / 512);
     this.#hints = new Int32Array(2 << (32 - this.#shift));
@@ -77,7 +80,7 @@ export class Memtable {
 
   /** The changes in an image, by tree and in key order. */
   static *changesOf({ buffer, lists }: MemtableImage): Generator<TreeChanges, void, undefined> {
-    const table = new Memtable(0, buffer);
+    const table = new Memtable(undefined, 0, buffer);
     for (const [tree, { head, cleared }] of lists)
       yield { tree, cleared, changes: table.#entries(head, {}, Number.POSITIVE_INFINITY) };
   }
@@ -132,12 +135,15 @@ export class Memtable {
   }
 
   image(): MemtableImage {
-    return { buffer: this.#bytes.buffer.slice(0, this.usedBytes), lists: this.#lists };
+    const buffer = this.#pool?.take(this.#bytes.length) ?? new ArrayBuffer(this.usedBytes);
+    new Uint8Array(buffer).set(this.#bytes.subarray(0, this.usedBytes));
+    return { buffer, lists: this.#lists };
   }
 
   /** Frees the arena without waiting for a full garbage collection. No snapshot may be read afterwards. */
   free(): void {
-    this.#bytes.buffer.transfer(0);
+    if (this.#pool === undefined) this.#bytes.buffer.transfer(0);
+    else this.#pool.release(this.#bytes.buffer, this.usedBytes);
   }
 
   #layer(lists: () => ReadonlyMap<string, List>, end: number): Layer {
@@ -310,7 +316,8 @@ export class Memtable {
     this.#end += words;
     if (this.#end > this.#words.length) {
       // Leaves room for a whole flush. Pages that are never written cost no memory.
-      const larger = new Uint8Array(8 * Math.max(this.#end, Math.ceil(this.#expectedBytes / 6)));
+      const bytes = 8 * Math.max(this.#end, Math.ceil(this.#expectedBytes / 6));
+      const larger = new Uint8Array(this.#pool?.take(bytes) ?? new ArrayBuffer(bytes));
       larger.set(this.#bytes);
       this.#bytes = larger;
       this.#words = new Int32Array(larger.buffer);

@@ -6,7 +6,7 @@ import { type Header, NewerFileError } from "./header.ts";
 import { importLmdb, isLmdbFile } from "./lmdb-import.ts";
 import { DamagedNodeError } from "./node.ts";
 import { createStoreFile, SystemFile } from "./system-file.ts";
-import { TreeWriter } from "./tree-writer.ts";
+import { TreeWriter, type Written } from "./tree-writer.ts";
 
 /** A request to the writer thread. `oldest` is the oldest generation that is still being read. */
 export type WriterRequest =
@@ -18,6 +18,11 @@ export type WriterRequest =
   /** Verifies the next `bytes` of the current generation. Returns false when done. */
   | { readonly type: "verify"; readonly bytes: number }
   | { readonly type: "close" };
+
+/** The result of a write. It returns the buffer of the image, for reuse. */
+export interface Flushed extends Written {
+  readonly buffer: ArrayBuffer;
+}
 
 export type WriterResponse =
   | { readonly ok: true; readonly result: Header | boolean | undefined }
@@ -64,13 +69,13 @@ function verify(bytes: number): boolean {
   return true;
 }
 
-function handle(order: WriterRequest): Header | boolean | undefined {
+function handle(order: WriterRequest): Flushed | Header | boolean | undefined {
   switch (order.type) {
     case "open":
       migrateLmdb();
       return store().header;
     case "write":
-      return store().write(Memtable.changesOf(order.image), order.oldest);
+      return { ...store().write(Memtable.changesOf(order.image), order.oldest), buffer: order.image.buffer };
     case "fill":
       store().fill(Memtable.changesOf(order.image), order.oldest);
       return undefined;
@@ -101,6 +106,7 @@ parentPort?.on("message", (order: WriterRequest) => {
       ...(error instanceof NewerFileError ? { newerFormat: error.found } : {}),
     };
   }
+  if (answer.ok && order.type === "write") return parentPort?.postMessage(answer, [order.image.buffer]);
   // Frees the image without waiting for the garbage collector.
   if ("image" in order) order.image.buffer.transfer(0);
   parentPort?.postMessage(answer, []);
