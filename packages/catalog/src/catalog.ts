@@ -32,10 +32,10 @@ import {
 import { compareBytes } from "./core/bytes.ts";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { encodeCommand, usesLeases, type CatalogCommand } from "./core/command.ts";
+import { conditionalPutOf, encodeConditionalPut } from "./core/conditional-put.ts";
 import { evaluate } from "./core/evaluate.ts";
 import { catalogLimits, keyFault, rangeFault } from "./core/limits.ts";
 import { rangeSteps, readEntry } from "./core/read.ts";
-import type { CatalogState } from "./core/records.ts";
 import { decodeOutcome, type CommandOutcome } from "./core/result.ts";
 import { CatalogCompactedError, CatalogFutureRevisionError, CatalogInvalidResultError } from "./errors.ts";
 import { inTurns } from "./in-turns.ts";
@@ -151,18 +151,18 @@ class LocalFront implements CatalogFront {
       metrics: this.#metrics,
       limits: options.watch,
     });
-    this.#lastChanges = new LastChanges(this.#state.revision);
+    this.#lastChanges = new LastChanges(this.#hub.state.revision);
     this.#unsubscribe = options.machine.subscribe({
       committed: (revisions = []) => {
-        const { base } = this.#state;
+        const { base } = this.#hub.state;
         for (const { revision, events } of revisions)
           for (const event of events) this.#lastChanges.add(keyOf(event), revision);
         this.#hub.committed(revisions);
-        if (this.#state.base !== base) this.#lastChanges.reset(this.#state.revision);
+        if (this.#hub.state.base !== base) this.#lastChanges.reset(this.#hub.state.revision);
       },
       restored: () => {
         this.#hub.restored();
-        this.#lastChanges.reset(this.#state.revision);
+        this.#lastChanges.reset(this.#hub.state.revision);
       },
     });
     this.#localLeases = this.#createLeases();
@@ -196,18 +196,18 @@ class LocalFront implements CatalogFront {
   }
 
   revision(): Revision {
-    return this.#state.revision as Revision;
+    return this.#hub.state.revision as Revision;
   }
 
   compactedRevision(): Revision {
-    return this.#state.floor as Revision;
+    return this.#hub.state.floor as Revision;
   }
 
   async get(key: Uint8Array, options: ReadOptions = {}): Promise<CatalogEntry | undefined> {
     checkKey(key);
     const barrier = this.#barrier(options);
     if (barrier !== undefined) await barrier;
-    return readEntry(this.#store, this.#state, key);
+    return readEntry(this.#store, this.#hub.state, key);
   }
 
   async range(request: RangeRequest, options: ReadOptions = {}): Promise<RangeResult> {
@@ -218,7 +218,7 @@ class LocalFront implements CatalogFront {
     await this.#barrier(options);
     const view = this.#store.view();
     try {
-      const state = this.#state;
+      const state = this.#hub.state;
       const revision = request.revision ?? state.revision;
       if (revision > state.revision) throw new CatalogFutureRevisionError(revision, state.revision);
       if (revision < state.floor) throw new CatalogCompactedError(revision, state.floor);
@@ -239,11 +239,17 @@ class LocalFront implements CatalogFront {
   }
 
   async txn(transaction: CatalogTransaction, options: ProposeOptions = {}): Promise<TransactionResult> {
+    const put = conditionalPutOf(transaction);
+    if (put !== undefined) return this.#resultOf(await this.#options.propose(encodeConditionalPut(put), options));
     const fault = checkTransaction(transaction);
     if (fault !== undefined) throw errorOf(fault);
     if (!this.leases.supported && usesLeases({ type: "txn", transaction })) throw new LeasesUnsupportedError();
     if (!writes(transaction)) return this.#read(transaction, options.signal);
-    const outcome = this.#outcomeOf("txn", await this.#submit({ type: "txn", transaction }, options));
+    return this.#resultOf(await this.#submit({ type: "txn", transaction }, options));
+  }
+
+  #resultOf(answer: Uint8Array): TransactionResult {
+    const outcome = this.#outcomeOf("txn", answer);
     if (outcome.type !== "txn") throw unexpected(outcome);
     return outcome.result;
   }
@@ -253,7 +259,7 @@ class LocalFront implements CatalogFront {
     checkCounter("fromRevision", request.fromRevision);
     const range = { start: request.start, end: request.end, ignores: request.ignores };
     // The start revision is fixed at the call, not at the first iteration.
-    const from = request.fromRevision ?? this.#state.revision + 1;
+    const from = request.fromRevision ?? this.#hub.state.revision + 1;
     return { [Symbol.asyncIterator]: () => this.#hub.watch(range, from, request.signal) };
   }
 
@@ -276,7 +282,7 @@ class LocalFront implements CatalogFront {
   }
 
   counts(): { readonly keys: number; readonly watchers: number; readonly history: number } {
-    const { keys, revision, floor } = this.#state;
+    const { keys, revision, floor } = this.#hub.state;
     return { keys, watchers: this.#hub.count, history: floor === 0 ? revision : revision - floor + 1 };
   }
 
@@ -325,14 +331,10 @@ class LocalFront implements CatalogFront {
     this.close();
   }
 
-  get #state(): CatalogState {
-    return this.#hub.state;
-  }
-
   /** Evaluates a read-only transaction locally, without a log entry. */
   async #read(transaction: CatalogTransaction, signal: AbortSignal | undefined): Promise<TransactionResult> {
     await this.#barrier(signalOf(signal));
-    const evaluation = evaluate(this.#store, this.#state, transaction);
+    const evaluation = evaluate(this.#store, this.#hub.state, transaction);
     if ("refusal" in evaluation) throw errorOf(evaluation.refusal);
     return { succeeded: evaluation.succeeded, revision: this.revision(), results: evaluation.results };
   }

@@ -8,13 +8,13 @@ import {
   type Revision,
   type StoreReader,
   type StoreTransaction,
-  type SubCommand,
   type SubMachine,
 } from "@revoada/fabric";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { decodeCommand, type CatalogCommand } from "./core/command.ts";
 import { sweep } from "./core/compaction.ts";
-import { evaluate, type Change } from "./core/evaluate.ts";
+import { type ConditionalPut, decodeConditionalPut } from "./core/conditional-put.ts";
+import { evaluate, evaluatePut, type Change } from "./core/evaluate.ts";
 import { attachKey, detachAllKeys, fenceRefusal, readLease, writeLease } from "./core/lease-records.ts";
 import { expireLeases, grantLease, revokeLease, type LeaseEnd } from "./core/leasing.ts";
 import { catalogLimits } from "./core/limits.ts";
@@ -56,6 +56,8 @@ const readOnly: CommandOutcome = refused({
   code: "CATALOG_READ_ONLY",
   message: "the cluster is still forming: start the other nodes",
 });
+
+const putResults = [{ type: "put" }] as const;
 
 const malformed: CommandOutcome = refused({ code: "CATALOG_INVALID_COMMAND", message: "malformed catalog command" });
 
@@ -141,6 +143,14 @@ function applyTransaction(run: Run, command: CatalogTransaction): CommandOutcome
   return { type: "txn", result: { succeeded, revision: run.state.revision as Revision, results } };
 }
 
+function applyPut(run: Run, put: ConditionalPut): CommandOutcome {
+  const change = evaluatePut(run.transaction, run.state, put);
+  const succeeded = change !== undefined;
+  if (succeeded) run.state = run.effects.write(run.transaction, run.state, [change]);
+  const revision = run.state.revision as Revision;
+  return { type: "txn", result: { succeeded, revision, results: succeeded ? putResults : [] } };
+}
+
 /** Compacting to a revision at or below the floor succeeds. */
 function applyCompaction(run: Run, command: Extract<CatalogCommand, { type: "compact" }>): CommandOutcome {
   const { transaction, state } = run;
@@ -217,13 +227,13 @@ export function catalogMachine(): CatalogMachine {
   const applyAll: NonNullable<SubMachine["applyAll"]> = (transaction, commands, detail) => {
     const state = readState(transaction);
     const run: Run = { transaction, effects, detail, state };
-    const outcomes = commands
-      .map(({ command }) => decodeCommand(command))
-      .map((command, at) => {
-        if (command === undefined) return malformed;
-        changed = true;
-        return applyCommand(run, command, (commands[at] as SubCommand).context);
-      });
+    const outcomes = commands.map(({ command: bytes, context }) => {
+      const put = detail !== "full" && context.writable ? decodeConditionalPut(bytes) : undefined;
+      if (put !== undefined) return applyPut(run, put);
+      const command = decodeCommand(bytes);
+      return command === undefined ? malformed : applyCommand(run, command, context);
+    });
+    changed ||= outcomes.some((outcome) => outcome !== malformed);
     if (run.state !== state) transaction.put(metaTree, stateKey, encodeState(run.state));
     return detail === "none" ? [] : outcomes.map(encodeOutcome);
   };

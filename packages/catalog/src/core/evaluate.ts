@@ -7,9 +7,10 @@ import type {
   StoreReader,
 } from "@revoada/fabric";
 import { boundsOf, compareBytes, equalBytes, type KeyRange } from "./bytes.ts";
+import type { ConditionalPut } from "./conditional-put.ts";
 import { fenceRefusal, leaseNotFound, readLease } from "./lease-records.ts";
 import { catalogLimits } from "./limits.ts";
-import { currentKeys, entryOf, loadCurrent, readCurrent, readEntry } from "./read.ts";
+import { currentKeys, effectiveRevision, entryOf, loadCurrent, readCurrent, readEntry } from "./read.ts";
 import type { CatalogState, CurrentRecord } from "./records.ts";
 import type { Refusal } from "./result.ts";
 import { SortedMap } from "./sorted-map.ts";
@@ -48,6 +49,24 @@ function relates(left: number, is: Compare["is"], right: number): boolean {
     case ">":
       return left > right;
   }
+}
+
+function putChange(
+  state: CatalogState,
+  { key, value, lease }: { readonly key: Uint8Array; readonly value: Uint8Array; readonly lease?: number },
+  replaced: CurrentRecord | undefined,
+  previous: CatalogEntry | undefined,
+): Change {
+  const createRevision = replaced?.createRevision ?? state.revision + 1;
+  const version = (replaced?.version ?? 0) + 1;
+  return { type: "put", key, value, createRevision, version, lease, leaseBefore: replaced?.lease, replaced, previous };
+}
+
+/** The change that {@link evaluate} would compute without `readsPrevious`, or undefined if the condition fails. */
+export function evaluatePut(reader: StoreReader, state: CatalogState, put: ConditionalPut): Change | undefined {
+  const record = readCurrent(reader, state, put.key);
+  const modRevision = record === undefined ? 0 : effectiveRevision(state, record.modRevision);
+  return modRevision === put.modRevision ? putChange(state, put, record, undefined) : undefined;
 }
 
 /** Runs the operations of one branch in order and collects their changes. Each operation sees the earlier ones. */
@@ -118,23 +137,13 @@ class BranchRun {
     return this.#lastRecord;
   }
 
-  #put({ key, value, lease }: Extract<CatalogOperation, { type: "put" }>): Refusal | undefined {
+  #put(put: Extract<CatalogOperation, { type: "put" }>): Refusal | undefined {
+    const { key, lease } = put;
     const record = this.#current(key);
     const fault = lease === undefined || lease === record?.lease ? undefined : this.#attach(lease);
     if (fault !== undefined) return fault;
     const previous = record === undefined || !this.#readsPrevious ? undefined : this.#previous(key, record);
-    const created = this.#state.revision + 1;
-    this.#changes.push({
-      type: "put",
-      key,
-      value,
-      createRevision: record?.createRevision ?? created,
-      version: (record?.version ?? 0) + 1,
-      lease,
-      leaseBefore: record?.lease,
-      replaced: record,
-      previous,
-    });
+    this.#changes.push(putChange(this.#state, put, record, previous));
     this.#results.push(previous === undefined ? { type: "put" } : { type: "put", previous });
     return undefined;
   }

@@ -41,7 +41,7 @@ interface Place {
 }
 
 /** Restored records are stored with revision 0, which means `base`. */
-function effectiveRevision(state: CatalogState, revision: number): Revision {
+export function effectiveRevision(state: CatalogState, revision: number): Revision {
   return (revision === 0 ? state.base : revision) as Revision;
 }
 
