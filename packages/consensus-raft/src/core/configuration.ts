@@ -45,8 +45,8 @@ function majorityValue(voters: readonly ReplicaId[], valueOf: (replica: ReplicaI
     const value = valueOf(voter);
     let at = values.length;
     // Insertion sort, descending: there are three to nine of them, and this runs for every acknowledgement.
-    while (at > 0 && (values[at - 1] as number) < value) at -= 1;
-    values.splice(at, 0, value);
+    for (; at > 0 && (values[at - 1] as number) < value; at -= 1) values[at] = values[at - 1] as number;
+    values[at] = value;
   }
   return values[Math.floor(voters.length / 2)] as number;
 }
