@@ -42,14 +42,19 @@ class FaceProgram implements Program {
 /** Writes and reads through the faces of three daemons, the log alone, and etcd if it is installed, taking turns. */
 export async function measureFaces({ quick, etcd, say }: Scope): Promise<FaceFigures> {
   await using stack = new AsyncDisposableStack();
-  const directory = stack.use(new TemporaryDirectory("faces"));
-  const daemons = stack.use(new Daemons(directory.path, ["--face", "kubernetes?listen=127.0.0.1:0"]));
-  await daemons.form();
+  // Each face has its own cluster, so that the memory of one is not charged to the other.
+  const form = async (name: FaceName, flags: readonly string[]): Promise<Daemons> => {
+    const daemons = stack.use(new Daemons(stack.use(new TemporaryDirectory(name)).path, flags));
+    await daemons.form();
+    return daemons;
+  };
+  const native = await form("native", []);
+  const kubernetes = await form("kubernetes", ["--face", "kubernetes?listen=127.0.0.1:0"]);
   const log = stack.use(await RaftGroup.open(comparedTiming));
   const members = etcd === undefined ? undefined : stack.use(await EtcdCluster.open());
   const programs = (reads: boolean): readonly Program[] => [
-    new FaceProgram("native", daemons, reads),
-    new FaceProgram("kubernetes", daemons, reads),
+    new FaceProgram("native", native, reads),
+    new FaceProgram("kubernetes", kubernetes, reads),
     new RaftProgram("log", log, "leader", reads),
     ...(members === undefined ? [] : [new EtcdProgram(members, reads)]),
   ];

@@ -33,9 +33,10 @@ export function faceCostsTable({ writes }: FaceFigures): string {
       return `${figure(standing.leaderCpuSeconds, 1)} / ${figure(standing.allCpuSeconds, 1)}`;
     }),
     mebibytes(standings["native"]?.residentBytes),
+    mebibytes(standings["kubernetes"]?.residentBytes),
     mebibytes(standings["etcd"]?.residentBytes),
   ]);
-  return markdownTable(["callers", ...programs, "RSS: daemon", "etcd"], rows);
+  return markdownTable(["callers", ...programs, "RSS: native", "kubernetes", "etcd"], rows);
 }
 
 export function faceAims({ faces }: Figures): readonly Aim[] {
