@@ -26,6 +26,14 @@ const readBatch = 256;
 
 type Entries = readonly (CatalogEntry | undefined)[];
 
+/** What an apply does to one resource. */
+interface Step {
+  readonly resource: EncodedResource;
+  /** The revision that was read, or 0 if the resource does not exist. */
+  readonly revision: Revision;
+  readonly outcome: AppliedResource["outcome"];
+}
+
 /** The validated options of an apply. */
 interface Conditions {
   readonly ifRevision: Revision | undefined;
@@ -33,15 +41,33 @@ interface Conditions {
   readonly fence: Fence | undefined;
 }
 
-/** Applies all documents of a body in one transaction. */
-export async function applyBody(
-  parts: { readonly catalog: Catalog; readonly clock: Clock; readonly reader: BodyReader },
+interface ApplyParts {
+  readonly catalog: Catalog;
+  readonly clock: Clock;
+  readonly reader: BodyReader;
+}
+
+/** Applies all documents of a body in one transaction. Not async, so that the body can be collected while the write waits. */
+export function applyBody(
+  parts: ApplyParts,
   input: Parameters<Face["apply"]>[0],
   signal: AbortSignal | undefined,
 ): Promise<readonly AppliedResource[]> {
+  try {
+    const conditions = conditionsOf(parts.catalog, input);
+    return applyResources(parts, parts.reader.read(input), conditions, signal);
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
+async function applyResources(
+  parts: ApplyParts,
+  reading: ReturnType<BodyReader["read"]>,
+  conditions: Conditions,
+  signal: AbortSignal | undefined,
+): Promise<readonly AppliedResource[]> {
   const { catalog } = parts;
-  const conditions = conditionsOf(catalog, input);
-  const reading = parts.reader.read(input);
   const wanted = reading instanceof Promise ? await reading : reading;
   const first = wanted[0] as EncodedResource;
   const options = signal === undefined ? { brief: true } : { brief: true, signal };
@@ -52,17 +78,15 @@ export async function applyBody(
     const consistency = isStale ? "stale" : "linearizable";
     const read: ReadOptions = signal === undefined ? { consistency } : { consistency, signal };
     const current = wanted.length === 1 ? [await catalog.get(first.key, read)] : await readAll(parts, wanted, read);
-    const conflict = findConflict(wanted, current, conditions.ifRevision);
+    const plan = planOf(wanted, current, conditions.lease);
+    const conflict = findConflict(plan, conditions.ifRevision);
     if (conflict !== undefined && !isStale) throw conflict;
-    const changed = wanted.map(({ value }, index) => !isUnchanged(current[index], value, conditions.lease));
-    const hasChanges = changed.includes(true);
+    const hasChanges = plan.some(isChanged);
     // Only a linearizable read proves a conflict or that nothing changes, and only the log that a fence holds.
     if (isStale && (conflict !== undefined || !hasChanges)) continue;
-    const { succeeded, revision } =
-      hasChanges || conditions.fence !== undefined
-        ? await catalog.txn(transactionOf(wanted, current, changed, conditions), options)
-        : { succeeded: true, revision: 0 as Revision };
-    if (succeeded) return wanted.map((one, index) => outcomeOf(one, current[index], changed[index] === true, revision));
+    if (!hasChanges && conditions.fence === undefined) return resultsOf(plan, 0 as Revision);
+    const { succeeded, revision } = await catalog.txn(transactionOf(plan, conditions), options);
+    if (succeeded) return resultsOf(plan, revision);
   }
   throw new FaceConflictError(first.ref, `the resource was modified concurrently; ${maxAttempts} attempts failed`, {
     retryable: true,
@@ -80,7 +104,7 @@ function conditionsOf(catalog: Catalog, input: Parameters<Face["apply"]>[0]): Co
 
 /** Reads the current entries, yielding to the event loop between batches. */
 async function readAll(
-  { catalog, clock }: { readonly catalog: Catalog; readonly clock: Clock },
+  { catalog, clock }: ApplyParts,
   wanted: readonly EncodedResource[],
   options: ReadOptions,
 ): Promise<Entries> {
@@ -93,36 +117,37 @@ async function readAll(
   return found;
 }
 
-function findConflict(
-  wanted: readonly EncodedResource[],
-  current: Entries,
-  ifRevision: Revision | undefined,
-): FaceConflictError | undefined {
-  const index = ifRevision === undefined ? -1 : current.findIndex((entry) => revisionOf(entry) !== ifRevision);
-  if (index < 0) return undefined;
-  const found = current[index]?.modRevision ?? "none";
-  return new FaceConflictError(
-    (wanted[index] as EncodedResource).ref,
-    `expected revision ${ifRevision}, it is at ${found}`,
-  );
+function planOf(wanted: readonly EncodedResource[], current: Entries, lease: LeaseId | undefined): readonly Step[] {
+  return wanted.map((resource, index) => {
+    const entry = current[index];
+    if (entry === undefined) return { resource, revision: 0 as Revision, outcome: "created" };
+    const isSame = entry.lease === lease && Buffer.compare(entry.value, resource.value) === 0;
+    return { resource, revision: entry.modRevision, outcome: isSame ? "unchanged" : "updated" };
+  });
+}
+
+function isChanged(step: Step): boolean {
+  return step.outcome !== "unchanged";
+}
+
+function findConflict(plan: readonly Step[], ifRevision: Revision | undefined): FaceConflictError | undefined {
+  const step = ifRevision === undefined ? undefined : plan.find(({ revision }) => revision !== ifRevision);
+  if (step === undefined) return undefined;
+  const found = step.outcome === "created" ? "none" : step.revision;
+  return new FaceConflictError(step.resource.ref, `expected revision ${ifRevision}, it is at ${found}`);
 }
 
 /** Puts the changed resources if all still have the revisions that were read. */
-function transactionOf(
-  wanted: readonly EncodedResource[],
-  current: Entries,
-  changed: readonly boolean[],
-  { lease, fence }: Conditions,
-): CatalogTransaction {
-  const compare = wanted.map(({ key }, index): Compare => ({
+function transactionOf(plan: readonly Step[], { lease, fence }: Conditions): CatalogTransaction {
+  const compare = plan.map(({ resource: { key }, revision }): Compare => ({
     key,
     target: "modRevision",
     is: "=",
-    value: revisionOf(current[index]),
+    value: revision,
   }));
-  const then = wanted
-    .filter((_, index) => changed[index])
-    .map(({ key, value }): CatalogOperation =>
+  const then = plan
+    .filter(isChanged)
+    .map(({ resource: { key, value } }): CatalogOperation =>
       lease === undefined ? { type: "put", key, value } : { type: "put", key, value, lease },
     );
   // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
@@ -130,21 +155,10 @@ function transactionOf(
   return fence === undefined ? transaction : { ...transaction, fence };
 }
 
-function outcomeOf(
-  one: EncodedResource,
-  before: CatalogEntry | undefined,
-  changed: boolean,
-  revision: Revision,
-): AppliedResource {
-  if (before === undefined) return { ref: one.ref, revision, outcome: "created" };
-  if (changed) return { ref: one.ref, revision, outcome: "updated" };
-  return { ref: one.ref, revision: before.modRevision, outcome: "unchanged" };
-}
-
-function revisionOf(entry: CatalogEntry | undefined): number {
-  return entry?.modRevision ?? 0;
-}
-
-function isUnchanged(entry: CatalogEntry | undefined, value: Uint8Array, lease: LeaseId | undefined): boolean {
-  return entry !== undefined && entry.lease === lease && Buffer.compare(entry.value, value) === 0;
+function resultsOf(plan: readonly Step[], written: Revision): readonly AppliedResource[] {
+  return plan.map((step) => ({
+    ref: step.resource.ref,
+    revision: isChanged(step) ? written : step.revision,
+    outcome: step.outcome,
+  }));
 }

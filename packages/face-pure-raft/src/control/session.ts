@@ -162,15 +162,20 @@ export class Session {
     call.upload?.fail(reason, { drop: true });
   }
 
-  async #run(call: Call, parameters: PlainValue): Promise<void> {
+  /** Not async: a suspended function would keep the parameters alive, and with them the whole buffer that the socket read. */
+  #run(call: Call, parameters: PlainValue): Promise<void> {
     try {
-      if (call.streams) {
-        await this.#stream(call, await this.#open(call, parameters));
-        await this.#socket.send("end", call.id);
-      } else {
-        const answer = await this.#answer(call, parameters);
-        await this.#socket.send("answer", call.id, answer ?? null);
-      }
+      const work = call.streams ? this.#stream(call, this.#open(call, parameters)) : this.#answer(call, parameters);
+      return this.#respond(call, work);
+    } catch (error) {
+      return this.#respond(call, Promise.reject(error));
+    }
+  }
+
+  async #respond(call: Call, work: Promise<unknown>): Promise<void> {
+    try {
+      const answer = await work;
+      await (call.streams ? this.#socket.send("end", call.id) : this.#socket.send("answer", call.id, answer ?? null));
     } catch (error) {
       await this.#socket.send("error", call.id, ...this.#failure(call, error));
     } finally {
@@ -207,7 +212,7 @@ export class Session {
     );
   }
 
-  async #open(call: Call, parameters: PlainValue): Promise<AsyncIterable<PlainValue | ResourceWatchEvent>> {
+  #open(call: Call, parameters: PlainValue): AsyncIterable<PlainValue | ResourceWatchEvent> {
     const { method, verb } = call;
     const { signal } = call.controller;
     if (verb === "watch") return runWatch(this.#host.face(), parameters, signal);

@@ -71,9 +71,10 @@ export class WriteGate {
 
   #start(write: PendingWrite): void {
     this.#running += 1;
+    const { bytes } = write;
     void write.start().then(() => {
       this.#running -= 1;
-      this.#bytes -= write.bytes;
+      this.#bytes -= bytes;
       if (this.#waiting === 0 || this.#isDraining) return;
       this.#isDraining = true;
       // Deferred, so that the other writes of the same commit have made room too.
