@@ -1,4 +1,4 @@
-import type { Clock } from "@revoada/fabric";
+import { type Clock, onAbort } from "@revoada/fabric";
 import { ContentError } from "./errors.ts";
 
 /** Runs tasks with the same key one after the other. */
@@ -21,16 +21,15 @@ export class KeyedMutex {
 }
 
 /** Calls `listener` when the signal aborts, or at once if it already has. Returns a function that removes the listener. */
-export function onAbort(signal: AbortSignal, listener: () => void): () => void {
+export function whenAborted(signal: AbortSignal, listener: () => void): () => void {
   if (signal.aborted) listener();
-  else signal.addEventListener("abort", listener, { once: true });
-  return () => signal.removeEventListener("abort", listener);
+  return onAbort(signal, listener);
 }
 
 /** Waits for a promise, but rejects as soon as the signal aborts. */
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
-    const remove = onAbort(signal, () => reject(signal.reason as Error));
+    const remove = whenAborted(signal, () => reject(signal.reason as Error));
     promise.finally(remove).then(resolve, reject);
   });
 }

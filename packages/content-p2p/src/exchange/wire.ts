@@ -23,7 +23,7 @@ import {
   type NodeId,
   type Transport,
 } from "@revoada/fabric";
-import { onAbort, Watchdog } from "../async.ts";
+import { Watchdog, whenAborted } from "../async.ts";
 import { ContentError } from "../errors.ts";
 import type { BlobFile } from "../store/blob-file.ts";
 
@@ -133,7 +133,7 @@ export class MessageStream {
     this.#duplex = duplex;
     this.#messages = duplex.receive({ reuse: true })[Symbol.asyncIterator]();
     this.#watchdog = new Watchdog(clock, streamTimeoutMs, (error) => duplex.abort((this.#timeout = error)));
-    this.#removeListener = onAbort(signal, () => duplex.abort(signal.reason));
+    this.#removeListener = whenAborted(signal, () => duplex.abort(signal.reason));
   }
 
   async send(message: Uint8Array): Promise<void> {
