@@ -1,8 +1,4 @@
-/**
- * `pnpm torture kills [--kills 200] [--all 50]` and `pnpm torture disk [FAULT]...`: real processes under load, taken down and
- * robbed of their disks, and a judge of what is left. `pnpm torture burst [--callers 1000] [--rounds 3]`: a crowd of callers on the leader of
- * a cluster that has just formed, which must not cost it its place.
- */
+/** Subjects real processes under load to kills, disk faults or a burst of callers, and verifies the result. */
 import { writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { burst } from "./burst.ts";
@@ -15,6 +11,10 @@ function say(line: string): void {
 }
 
 const kinds = ["kills", "disk", "burst"] as const;
+
+const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
+       pnpm torture burst [--callers N] [--rounds N]
+       pnpm torture disk [${diskFaults.join(" | ")}]...`;
 
 interface Flags {
   readonly kills: string;
@@ -134,17 +134,14 @@ async function main(): Promise<void> {
       "max-minutes": { type: "string", default: "60" },
       json: { type: "string" },
       keep: { type: "boolean", default: false },
+      help: { type: "boolean", default: false },
     },
   });
+  if (values.help) return say(usage);
   const [kind, ...rest] = positionals;
   const known = kind === "disk" ? diskFaults : [];
   const strange = kinds.includes(kind as (typeof kinds)[number]) ? rest.find((each) => !known.includes(each)) : "";
-  if (strange !== undefined) {
-    const usage = `torture kills, torture burst, or torture disk [${diskFaults.join(" | ")}]...`;
-    process.stderr.write(`error CLI_BAD_VALUE: ${usage}\n`);
-    process.exitCode = 2;
-    return;
-  }
+  if (strange !== undefined) throw new RangeError(`unknown run "${positionals.join(" ")}"`);
   const maxMinutes = wholeNumber("max-minutes", values["max-minutes"], { from: 1, to: 24 * 60 });
   await bounded(maxMinutes, (signal) => {
     if (kind === "burst") return bursts(values, signal);
@@ -152,4 +149,8 @@ async function main(): Promise<void> {
   });
 }
 
-await main();
+// `bounded` reports the errors of a run, so these are errors in the arguments.
+await main().catch((error: unknown) => {
+  process.stderr.write(`error CLI_BAD_VALUE: ${error instanceof Error ? error.message : String(error)}\n${usage}\n`);
+  process.exitCode = 2;
+});
