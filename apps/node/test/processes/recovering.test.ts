@@ -23,14 +23,20 @@ test("after three of five nodes are lost, one recovers and the other rejoins", a
   const self = states[nodes.indexOf(survivor)]?.id ?? "";
   await write(survivor, "before");
   const oldToken = await survivor.ask((node) => node.createToken());
+  // The survivors become learners only after the cluster has formed. A recovery needs a log that records this.
+  for (const node of survivors) await node.until(({ replica }) => replica === "learner");
+  const commitIndexes = await Promise.all(
+    lost.map(async (node) => (await node.until(() => true)).consensus.commitIndex),
+  );
   for (const node of survivors)
-    await node.until(({ consensus }) => consensus.appliedIndex === consensus.commitIndex && consensus.quorum);
+    await node.until(({ consensus }) => consensus.appliedIndex >= Math.max(...commitIndexes));
 
   // While a majority answers the door, there is nothing to recover from.
   expect((await survivor.stop()).code).toBe(0);
   const refused = await revoada("recover", "--lost-majority", "--accept-data-loss", "--data-dir", survivor.directory);
-  expect([refused.code, refused.out]).toEqual([
+  expect([refused.code, refused.err, refused.out]).toEqual([
     1,
+    "",
     expect.stringContaining("nothing was changed: enough voters answer"),
   ]);
 
