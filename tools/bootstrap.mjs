@@ -11,7 +11,7 @@ import { delimiter, dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 
-const nodeVersion = "24.9.0";
+const nodeVersion = "24.21.0";
 const pnpmVersion = "12.21.0";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
