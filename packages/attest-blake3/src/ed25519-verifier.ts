@@ -12,15 +12,22 @@ const nodeIdPattern = /^[0-9a-f]{64}$/;
 
 /**
  * The y coordinates of the small-order points. Under such a key a forged signature is valid for every message or for
- * one in eight, and OpenSSL accepts it.
+ * one in eight. Node versions differ in whether they accept such a key or such an R, and replicas must not.
  */
-const smallOrderKeys: ReadonlySet<string> = new Set([
+const smallOrderPoints: readonly Buffer[] = [
   "0000000000000000000000000000000000000000000000000000000000000000",
   "0100000000000000000000000000000000000000000000000000000000000000",
   "26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05",
   "c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a",
   "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
-]);
+].map((hex) => Buffer.from(hex, "hex"));
+
+/** True if the first 32 bytes encode a point of small order. The top bit is the sign of x. */
+function hasSmallOrder(point: Uint8Array): boolean {
+  return smallOrderPoints.some((y) =>
+    y.every((byte, at) => byte === ((point[at] as number) & (at === 31 ? 0x7f : 0xff))),
+  );
+}
 
 /** True for a y coordinate of 2^255 - 19 or more, which RFC 8032 §5.1.3 refuses and OpenSSL reduces. */
 function isUnreduced(y: Buffer): boolean {
@@ -28,7 +35,7 @@ function isUnreduced(y: Buffer): boolean {
 }
 
 /**
- * Checks ed25519 signatures with `node:crypto`: RFC 8032, no malleable signatures, no keys of small order. Remembers the parsed keys of the
+ * Checks ed25519 signatures with `node:crypto`: RFC 8032, no malleable signatures, no key or R of small order. Remembers the parsed keys of the
  * last 4,096 signers.
  */
 export function ed25519Verifier(): SignatureVerifier {
@@ -38,7 +45,7 @@ export function ed25519Verifier(): SignatureVerifier {
   return {
     verify(signer: NodeId, message: Uint8Array, signature: Uint8Array): boolean {
       if (!(signature instanceof Uint8Array) || signature.length !== signatureLength) return false;
-      if (!(message instanceof Uint8Array)) return false;
+      if (!(message instanceof Uint8Array) || hasSmallOrder(signature)) return false;
       const key = keys.get(signer) ?? publicKeyOf(signer);
       if (key === undefined) return false;
       if (!keys.has(signer)) remember(keys, signer, key);
@@ -61,7 +68,7 @@ function publicKeyOf(signer: NodeId): KeyObject | undefined {
   const raw = Buffer.from(signer, "hex");
   const y = Buffer.from(raw);
   y[31] = (y[31] as number) & 0x7f;
-  if (isUnreduced(y) || smallOrderKeys.has(y.toString("hex"))) return undefined;
+  if (isUnreduced(y) || hasSmallOrder(raw)) return undefined;
   try {
     return createPublicKey({ key: Buffer.concat([spkiPrefix, raw]), format: "der", type: "spki" });
   } catch {

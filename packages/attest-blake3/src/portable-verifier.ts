@@ -9,7 +9,7 @@ const nodeIdPattern = /^[0-9a-f]{64}$/;
 const { Point } = ed25519;
 
 /**
- * Checks ed25519 signatures without `node:crypto`, with the same answers as `ed25519Verifier`: no malleable signatures, no keys of small order, and the
+ * Checks ed25519 signatures without `node:crypto`, with the same answers as `ed25519Verifier`: no malleable signatures, no key or R of small order, and the
  * equation without the cofactor, as OpenSSL checks it. RFC 8032 §5.1.7 allows either equation; under the other one a key's holder can make
  * signatures that one verifier accepts and the other refuses.
  */
@@ -36,5 +36,6 @@ function holds(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array
   const s = bytesToNumberLE(signature.subarray(32));
   if (key.isSmallOrder() || s >= Point.Fn.ORDER) return false;
   const k = Point.Fn.create(bytesToNumberLE(sha512(concatBytes(r, publicKey, message))));
-  return equalBytes(Point.BASE.multiplyUnsafe(s).subtract(key.multiplyUnsafe(k)).toBytes(), r);
+  const expected = Point.BASE.multiplyUnsafe(s).subtract(key.multiplyUnsafe(k));
+  return !expected.isSmallOrder() && equalBytes(expected.toBytes(), r);
 }

@@ -1,10 +1,13 @@
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, truncate, writeFile } from "node:fs/promises";
-import { createPublicKey, verify } from "node:crypto";
+import { createHash } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { inspect } from "node:util";
+import { ed25519 } from "@noble/curves/ed25519.js";
+import { bytesToNumberLE, numberToBytesLE } from "@noble/curves/utils.js";
 import type { NodeId } from "@revoada/fabric";
 import { ed25519Verifier, identityFromSeed, loadIdentity, loadOrCreateIdentity } from "@revoada/attest-blake3";
+import { portableVerifier } from "@revoada/attest-blake3/verify";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 let folder: string;
@@ -97,8 +100,18 @@ describe("a signature", () => {
     expect(verifier.verify(identity.id, message, malleable)).toBe(false);
   });
 
-  test("under a key of small order is refused, though OpenSSL accepts it", () => {
-    // With s = 0 and R the neutral point it holds wherever the hash times the key vanishes: for one message of eight at least.
+  test("whose R has small order is refused by both verifiers, although its equation holds", () => {
+    const { BASE, ZERO, Fn } = ed25519.Point;
+    const [secret, text] = [12_345n, Uint8Array.of(1)];
+    const [key, r] = [BASE.multiply(secret), ZERO.toBytes()];
+    const k = Fn.create(bytesToNumberLE(createHash("sha512").update(r).update(key.toBytes()).update(text).digest()));
+    const signature = Uint8Array.of(...r, ...numberToBytesLE(Fn.mul(k, secret), 32));
+    const verdicts = [verifier, portableVerifier()].map((one) => one.verify(key.toHex() as NodeId, text, signature));
+    expect(verdicts).toEqual([false, false]);
+  });
+
+  test("under a key of small order is refused", () => {
+    // With s = 0 and R the neutral point, the signature equation holds for at least one message in eight. Some versions of OpenSSL accept it.
     const trivial = new Uint8Array(64);
     trivial[0] = 1;
     const keys = [
@@ -112,13 +125,9 @@ describe("a signature", () => {
       "c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac03fa",
     ];
     for (const key of keys) {
-      const der = Buffer.concat([Buffer.from("302a300506032b6570032100", "hex"), Buffer.from(key, "hex")]);
-      const publicKey = createPublicKey({ key: der, format: "der", type: "spki" });
-      const fooled = Array.from({ length: 200 }, (_, index) => Uint8Array.of(index)).filter((text) =>
-        verify(null, text, publicKey, trivial),
-      );
-      expect(fooled.length, key).toBeGreaterThan(0);
-      for (const text of fooled) expect(verifier.verify(key as NodeId, text, trivial)).toBe(false);
+      expect(ed25519.Point.fromHex(key).isSmallOrder(), key).toBe(true);
+      const messages = Array.from({ length: 200 }, (_, index) => Uint8Array.of(index));
+      expect(messages.filter((text) => verifier.verify(key as NodeId, text, trivial))).toEqual([]);
     }
   });
 });
