@@ -12,6 +12,14 @@ async function expectNamed(node: Daemon, file: string, cluster: string): Promise
   expect((await revoada("chain", "verify", file, "--cluster", cluster, "--no-recovery")).code).toBe(1);
 }
 
+/** Standbys become learners only after the cluster has formed. A recovery needs a log that records this. */
+async function untilReplicated(standbys: readonly Daemon[], voters: readonly Daemon[]): Promise<void> {
+  for (const node of standbys) await node.until(({ replica }) => replica === "learner");
+  const states = await Promise.all(voters.map((node) => node.until(() => true)));
+  const commitIndex = Math.max(...states.map(({ consensus }) => consensus.commitIndex));
+  for (const node of standbys) await node.until(({ consensus }) => consensus.appliedIndex >= commitIndex);
+}
+
 test("after three of five nodes are lost, one recovers and the other rejoins", async () => {
   const folder = workspace();
   const nodes = await formedCluster(folder, 5);
@@ -23,13 +31,7 @@ test("after three of five nodes are lost, one recovers and the other rejoins", a
   const self = states[nodes.indexOf(survivor)]?.id ?? "";
   await write(survivor, "before");
   const oldToken = await survivor.ask((node) => node.createToken());
-  // The survivors become learners only after the cluster has formed. A recovery needs a log that records this.
-  for (const node of survivors) await node.until(({ replica }) => replica === "learner");
-  const commitIndexes = await Promise.all(
-    lost.map(async (node) => (await node.until(() => true)).consensus.commitIndex),
-  );
-  for (const node of survivors)
-    await node.until(({ consensus }) => consensus.appliedIndex >= Math.max(...commitIndexes));
+  await untilReplicated(survivors, lost);
 
   // While a majority answers the door, there is nothing to recover from.
   expect((await survivor.stop()).code).toBe(0);
