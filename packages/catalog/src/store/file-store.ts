@@ -47,19 +47,23 @@ export interface FileStoreOptions {
   readonly damaged?: "reject" | "replace";
   /** Called once if corruption is found while the store is open. It must then be reopened. */
   readonly onDamage?: (damage: FabricError) => void;
-  /** Unflushed bytes that trigger a flush. Default: 4 to 32 MiB, more the wider the writes are spread over the file. */
+  /** Unflushed bytes that trigger a flush. Default: 3 to 32 MiB, more the wider the writes are spread over the file. */
   readonly flushBytes?: number;
   /** Unflushed bytes above which transactions are rejected. Default: 256 MiB. */
   readonly waitingBytes?: number;
-  /** Size of the cache of verified tree nodes. Default: 8 MiB. */
+  /** Size of the cache of verified tree nodes. Default: 8 MiB, and up to 36 MiB for a large file. */
   readonly cacheBytes?: number;
   readonly logger?: Logger;
   readonly metrics?: Metrics;
 }
 
 const mebibyte = 1_048_576;
-const minFlushBytes = 4 * mebibyte;
+const minFlushBytes = 3 * mebibyte;
 const maxFlushBytes = 32 * mebibyte;
+const defaultCacheBytes = 8 * mebibyte;
+/** Branches are about this part of a file. Random lookups need all of them. */
+const branchShare = 1 / 64;
+const maxBranchBytes = 32 * mebibyte;
 /** The writer thread holds about 10 MiB, so it is stopped after this long without work. */
 const idleThreadMs = 15_000;
 
@@ -116,6 +120,7 @@ class FileStore implements MachineStore {
   readonly #nodes: NodeFile;
   readonly #leaves: LeafCache;
   readonly #fixedFlushBytes: number | undefined;
+  readonly #isCacheFixed: boolean;
   #flushBytes: number;
   readonly #waitingBytes: number;
   readonly #onDamage: (damage: FabricError) => void;
@@ -157,7 +162,8 @@ class FileStore implements MachineStore {
     this.#logger = options.logger ?? silentLogger;
     this.#metrics = options.metrics ?? silentMetrics;
     this.#file = new SystemFile(path, "r");
-    const halfCacheBytes = Math.ceil((options.cacheBytes ?? 8 * mebibyte) / 2);
+    const halfCacheBytes = Math.ceil((options.cacheBytes ?? defaultCacheBytes) / 2);
+    this.#isCacheFixed = options.cacheBytes !== undefined;
     this.#nodes = new NodeFile(this.#file, halfCacheBytes, (cause) =>
       this.#foundDamage(new CatalogStoreCorruptError(`${path} is damaged: ${cause.message}`, { cause })),
     );
@@ -397,6 +403,11 @@ class FileStore implements MachineStore {
   }
 
   #stateOf({ generation, directory }: Header): StoredTrees {
+    if (!this.#isCacheFixed)
+      this.#nodes.cacheBytes = Math.max(
+        defaultCacheBytes / 2,
+        Math.min(branchShare * this.#file.length, maxBranchBytes),
+      );
     return new StoredTrees(this.#nodes, generation, decodeDirectory(this.#nodes.read(directory)), this.#leaves);
   }
 

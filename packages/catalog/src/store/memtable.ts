@@ -68,7 +68,7 @@ export class Memtable {
   #matched = 0;
   #random = 1;
 
-  constructor(pool?: BufferPool, expectedBytes: number = 4_194_304, buffer: ArrayBuffer = new ArrayBuffer(minBytes)) {
+  constructor(pool?: BufferPool, expectedBytes: number = 3_145_728, buffer: ArrayBuffer = new ArrayBuffer(minBytes)) {
     this.#pool = pool;
     this.#expectedBytes = expectedBytes;
     this.#shift = Math.clz32(Math.max(expectedBytes, minBytes) / 512);

@@ -15,7 +15,8 @@ interface Cached {
 /** Reads nodes, verifies each against its reference, and caches them. */
 export class NodeFile {
   readonly #file: ReadableFile;
-  readonly #cacheBytes: number;
+  /** The capacity of the cache. A lower value takes effect when the next node is cached. */
+  cacheBytes: number;
   /** By file offset, oldest first. */
   readonly #cached = new Map<number, Cached>();
   #bytes = 0;
@@ -25,7 +26,7 @@ export class NodeFile {
   constructor(file: ReadableFile, cacheBytes: number, onDamage = (damage: DamagedNodeError): Error => damage) {
     this.#onDamage = onDamage;
     this.#file = file;
-    this.#cacheBytes = cacheBytes;
+    this.cacheBytes = cacheBytes;
   }
 
   /** Throws if the node is unreadable or fails its checksum. */
@@ -45,7 +46,7 @@ export class NodeFile {
     this.forget(at);
     this.#cached.set(at, { node, born, used: false });
     this.#bytes += node.length;
-    if (this.#bytes > this.#cacheBytes) this.#evict();
+    if (this.#bytes > this.cacheBytes) this.#evict();
   }
 
   /** Invalidates an offset that is about to be overwritten. */
@@ -72,7 +73,7 @@ export class NodeFile {
   /** Second-chance eviction. */
   #evict(): void {
     // Evicts in bulk, because each new iterator of a Map has to skip the deleted entries at its start.
-    const targetBytes = 0.95 * this.#cacheBytes;
+    const targetBytes = 0.95 * this.cacheBytes;
     for (const [at, cached] of this.#cached) {
       if (this.#bytes <= targetBytes || this.#cached.size === 1) return;
       if (cached.used) {

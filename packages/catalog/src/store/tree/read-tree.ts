@@ -55,7 +55,12 @@ function* walkForward(
     const key = node.keyAt(index);
     if (end !== undefined && (isLeaf || !isFirst) && compareBytes(key, end) >= 0) return;
     if (isLeaf) yield { key, value: node.valueAt(index) };
-    else yield* walkForward(nodes, nodes.read(node.refAt(index)), isFirst ? { start, end } : { end });
+    else {
+      // Only the leaf that a seek finds is cached. The others would evict branches, and outlive the young generation.
+      const isScanned = node.level === 1 && !(isFirst && start !== undefined);
+      const child = isScanned ? nodes.readUncached(node.refAt(index)) : nodes.read(node.refAt(index));
+      yield* walkForward(nodes, child, isFirst ? { start, end } : { end });
+    }
   }
 }
 
