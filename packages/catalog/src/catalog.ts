@@ -32,7 +32,7 @@ import {
 import { compareBytes } from "./core/bytes.ts";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { encodeCommand, usesLeases, type CatalogCommand } from "./core/command.ts";
-import { conditionalPutOf, encodeConditionalPut } from "./core/conditional-put.ts";
+import { conditionalPutOf } from "./core/conditional-put.ts";
 import { evaluate } from "./core/evaluate.ts";
 import { catalogLimits, keyFault, rangeFault } from "./core/limits.ts";
 import { rangeSteps, readEntry } from "./core/read.ts";
@@ -43,6 +43,7 @@ import { LastChanges } from "./last-changes.ts";
 import { Lessor } from "./lessor.ts";
 import { LocalLeases } from "./local-leases.ts";
 import type { CatalogMachine } from "./machine.ts";
+import { PutBatcher } from "./put-batcher.ts";
 import { keyOf } from "./recent-revisions.ts";
 import { errorOf } from "./refusal.ts";
 import { restoreCommands } from "./restore.ts";
@@ -60,8 +61,15 @@ export interface CatalogOptions {
     options: ProposeOptions & {
       /** The feature that a replica must support to apply the command. */
       readonly needs?: "leases";
+      /** True for a batch of puts, which older releases cannot apply. */
+      readonly isBatch?: boolean;
     },
   ) => Promise<Uint8Array>;
+  /**
+   * Lets conditional puts with a `brief` result share one command. Older releases do not know that command, so this must return false while any
+   * replica may run one. Default: each put is a command of its own.
+   */
+  readonly mayBatch?: () => boolean;
   /** Resolves once the store has every write that was acknowledged before the call. */
   readonly readBarrier: (options: { readonly signal?: AbortSignal }) => Promise<unknown>;
   readonly clock: Clock;
@@ -139,6 +147,7 @@ class LocalFront implements CatalogFront {
   readonly #metrics: Metrics;
   readonly #unsubscribe: () => void;
   readonly #lastChanges: LastChanges;
+  readonly #batcher: PutBatcher | undefined;
 
   constructor(options: CatalogOptions) {
     this.#options = options;
@@ -165,8 +174,20 @@ class LocalFront implements CatalogFront {
         this.#lastChanges.reset(this.#hub.state.revision);
       },
     });
+    this.#batcher = this.#createBatcher();
     this.#localLeases = this.#createLeases();
     this.leases = this.#localLeases ?? noLeases;
+  }
+
+  #createBatcher(): PutBatcher | undefined {
+    const { mayBatch, clock } = this.#options;
+    if (mayBatch === undefined) return undefined;
+    return new PutBatcher(clock, mayBatch, async (puts, options) => {
+      const answer = await this.#options.propose(encodeCommand({ type: "puts", puts }), options);
+      const outcome = this.#outcomeOf("txn", answer, puts.length);
+      if (outcome.type !== "puts" || outcome.succeeded.length !== puts.length) throw unexpected(outcome);
+      return outcome;
+    });
   }
 
   #createLeases(): LocalLeases | undefined {
@@ -238,18 +259,17 @@ class LocalFront implements CatalogFront {
     }
   }
 
-  async txn(transaction: CatalogTransaction, options: ProposeOptions = {}): Promise<TransactionResult> {
-    const put = conditionalPutOf(transaction);
-    if (put !== undefined) return this.#resultOf(await this.#options.propose(encodeConditionalPut(put), options));
+  txn(transaction: CatalogTransaction, options: ProposeOptions = {}): Promise<TransactionResult> {
+    const put = options.brief === true && this.#batcher?.accepts() === true ? conditionalPutOf(transaction) : undefined;
+    return put === undefined ? this.#transact(transaction, options) : (this.#batcher as PutBatcher).add(put, options);
+  }
+
+  async #transact(transaction: CatalogTransaction, options: ProposeOptions): Promise<TransactionResult> {
     const fault = checkTransaction(transaction);
     if (fault !== undefined) throw errorOf(fault);
     if (!this.leases.supported && usesLeases({ type: "txn", transaction })) throw new LeasesUnsupportedError();
     if (!writes(transaction)) return this.#read(transaction, options.signal);
-    return this.#resultOf(await this.#submit({ type: "txn", transaction }, options));
-  }
-
-  #resultOf(answer: Uint8Array): TransactionResult {
-    const outcome = this.#outcomeOf("txn", answer);
+    const outcome = await this.#propose({ type: "txn", transaction }, options);
     if (outcome.type !== "txn") throw unexpected(outcome);
     return outcome.result;
   }
@@ -345,21 +365,18 @@ class LocalFront implements CatalogFront {
   }
 
   async #propose(command: CatalogCommand, options: ProposeOptions): Promise<CommandOutcome> {
-    return this.#outcomeOf(command.type, await this.#submit(command, options));
+    // Commands enter the log in the order of the calls.
+    this.#batcher?.flush();
+    const marked = usesLeases(command) ? ({ ...options, needs: "leases" } as const) : options;
+    return this.#outcomeOf(command.type, await this.#options.propose(encodeCommand(command), marked));
   }
 
-  #submit(command: CatalogCommand, options: ProposeOptions): Promise<Uint8Array> {
-    return this.#options.propose(
-      encodeCommand(command),
-      usesLeases(command) ? { ...options, needs: "leases" } : options,
-    );
-  }
-
-  /** Throws the error of a refused command. */
-  #outcomeOf(type: CatalogCommand["type"], answer: Uint8Array): CommandOutcome {
+  /** Throws the error of a refused command. The puts of a batch are counted as transactions. */
+  #outcomeOf(type: CatalogCommand["type"], answer: Uint8Array, count = 1): CommandOutcome {
     const outcome = decodeOutcome(answer);
     if (outcome === undefined) throw new CatalogInvalidResultError(`malformed command result (${answer.length} bytes)`);
-    this.#metrics.count("revoada_catalog_commands_total", 1, { type, outcome: outcome.type });
+    const labels = { type, outcome: outcome.type === "puts" ? "txn" : outcome.type };
+    this.#metrics.count("revoada_catalog_commands_total", count, labels);
     if (outcome.type === "refused") throw errorOf(outcome.refusal);
     return outcome;
   }

@@ -52,6 +52,7 @@ export function localCatalog(options: LocalCatalogOptions = {}): CatalogFront {
     clock: options.clock ?? systemClock(),
     leadership: alone,
     readBarrier: async () => {},
+    mayBatch: () => true,
     propose: async (command, { signal }) => {
       signal?.throwIfAborted();
       const context: ApplyContext = {

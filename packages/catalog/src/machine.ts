@@ -1,5 +1,4 @@
 import {
-  InvariantError,
   type ApplyContext,
   type CatalogEvent,
   type CatalogTransaction,
@@ -13,16 +12,17 @@ import {
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { decodeCommand, type CatalogCommand } from "./core/command.ts";
 import { sweep } from "./core/compaction.ts";
-import { type ConditionalPut, decodeConditionalPut } from "./core/conditional-put.ts";
+import type { ConditionalPut } from "./core/conditional-put.ts";
 import { evaluate, evaluatePut, type Change } from "./core/evaluate.ts";
-import { attachKey, detachAllKeys, fenceRefusal, readLease, writeLease } from "./core/lease-records.ts";
+import { detachAllKeys, fenceRefusal } from "./core/lease-records.ts";
 import { expireLeases, grantLease, revokeLease, type LeaseEnd } from "./core/leasing.ts";
 import { catalogLimits } from "./core/limits.ts";
 import { entryOf, readState } from "./core/read.ts";
-import { encodeCurrent, encodeHistory, encodeState, encodeVersion, type CatalogState } from "./core/records.ts";
+import { encodeState, type CatalogState } from "./core/records.ts";
 import { beginStage, commitStage, stageChunk } from "./core/restoring.ts";
 import { encodeOutcome, type CommandOutcome, type Refusal } from "./core/result.ts";
-import { allTrees, historyKey, metaTree, slotTrees, stateKey, versionKey } from "./core/store-keys.ts";
+import { allTrees, metaTree, stateKey } from "./core/store-keys.ts";
+import { writeChanges, writeLinkedPut } from "./core/write.ts";
 import type { RevisionEvents } from "./recent-revisions.ts";
 
 /** Notified after changes to the catalog are committed. */
@@ -57,48 +57,7 @@ const readOnly: CommandOutcome = refused({
   message: "the cluster is still forming: start the other nodes",
 });
 
-const putResults = [{ type: "put" }] as const;
-
 const malformed: CommandOutcome = refused({ code: "CATALOG_INVALID_COMMAND", message: "malformed catalog command" });
-
-/** Writes the changes of one transaction as one revision. */
-function writeChanges(transaction: StoreTransaction, state: CatalogState, changes: readonly Change[]): CatalogState {
-  const { current, history, versions } = slotTrees[state.slot];
-  const revision = state.revision + 1;
-  let keys = state.keys;
-  /** How many keys each lease gains. */
-  let attached: Map<number, number> | undefined;
-  for (let place = 0; place < changes.length; place++) {
-    const change = changes[place] as Change;
-    const { key, leaseBefore } = change;
-    const lease = change.type === "put" ? change.lease : undefined;
-    if (lease !== leaseBefore) {
-      attachKey(transaction, key, leaseBefore, lease);
-      attached ??= new Map();
-      if (leaseBefore !== undefined) attached.set(leaseBefore, (attached.get(leaseBefore) ?? 0) - 1);
-      if (lease !== undefined) attached.set(lease, (attached.get(lease) ?? 0) + 1);
-    }
-    transaction.put(history, historyKey(revision, place), encodeHistory(change));
-    transaction.put(versions, versionKey(key, revision), encodeVersion({ place, deleted: change.type === "delete" }));
-    if (change.type === "delete") {
-      transaction.delete(current, key);
-      keys--;
-      continue;
-    }
-    const { createRevision, version } = change;
-    transaction.put(current, key, encodeCurrent({ createRevision, modRevision: revision, version, place, lease }));
-    if (version === 1) keys++;
-  }
-  attached?.forEach((by, id) => countKeys(transaction, id, by));
-  return { slot: state.slot, revision, floor: state.floor, base: state.base, keys, swept: state.swept };
-}
-
-function countKeys(transaction: StoreTransaction, id: number, by: number): void {
-  if (by === 0) return;
-  const lease = readLease(transaction, id);
-  if (lease === undefined) throw new InvariantError(`catalog: a key is attached to lease ${id}, which does not exist`);
-  writeLease(transaction, { ...lease, keys: lease.keys + by });
-}
 
 function eventOf(state: CatalogState, change: Change): CatalogEvent {
   const modRevision = state.revision as Revision;
@@ -118,7 +77,7 @@ class BatchEffects {
   readonly write = (transaction: StoreTransaction, state: CatalogState, changes: readonly Change[]): CatalogState => {
     const after = writeChanges(transaction, state, changes);
     const events = changes.map((one) => eventOf(after, one));
-    const replaced = changes.map((one) => (one.type === "put" ? one.replaced : undefined));
+    const replaced = changes.map((one) => one.replaced);
     this.revisions.push({ revision: after.revision as Revision, events, replaced });
     return after;
   };
@@ -143,12 +102,18 @@ function applyTransaction(run: Run, command: CatalogTransaction): CommandOutcome
   return { type: "txn", result: { succeeded, revision: run.state.revision as Revision, results } };
 }
 
-function applyPut(run: Run, put: ConditionalPut): CommandOutcome {
-  const change = evaluatePut(run.transaction, run.state, put);
-  const succeeded = change !== undefined;
-  if (succeeded) run.state = run.effects.write(run.transaction, run.state, [change]);
-  const revision = run.state.revision as Revision;
-  return { type: "txn", result: { succeeded, revision, results: succeeded ? putResults : [] } };
+function applyPuts(run: Run, puts: readonly ConditionalPut[]): CommandOutcome {
+  const { transaction, effects } = run;
+  const { revision } = run.state;
+  const succeeded = puts.map((put) => {
+    const change = evaluatePut(transaction, run.state, put);
+    if (change === undefined) return false;
+    run.state = writeLinkedPut(transaction, run.state, change);
+    const events = [eventOf(run.state, change)];
+    effects.revisions.push({ revision: run.state.revision as Revision, events, replaced: [change.replaced] });
+    return true;
+  });
+  return { type: "puts", revision, succeeded };
 }
 
 /** Compacting to a revision at or below the floor succeeds. */
@@ -198,6 +163,8 @@ function applyCommand(run: Run, command: CatalogCommand, context: ApplyContext):
   switch (command.type) {
     case "txn":
       return applyTransaction(run, command.transaction);
+    case "puts":
+      return applyPuts(run, command.puts);
     case "compact":
       return applyCompaction(run, command);
     case "restore-begin":
@@ -228,8 +195,6 @@ export function catalogMachine(): CatalogMachine {
     const state = readState(transaction);
     const run: Run = { transaction, effects, detail, state };
     const outcomes = commands.map(({ command: bytes, context }) => {
-      const put = detail !== "full" && context.writable ? decodeConditionalPut(bytes) : undefined;
-      if (put !== undefined) return applyPut(run, put);
       const command = decodeCommand(bytes);
       return command === undefined ? malformed : applyCommand(run, command, context);
     });

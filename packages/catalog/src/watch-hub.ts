@@ -2,7 +2,7 @@ import type { CatalogEntry, CatalogEvent, Clock, MachineStore, Metrics, Revision
 import { copyBytes } from "@revoada/fabric";
 import { compareBytes, inRange, type KeyRange } from "./core/bytes.ts";
 import { catalogLimits } from "./core/limits.ts";
-import { findEntry, rangeSteps, readHistory, readPrevious, readState, type HistoryItem } from "./core/read.ts";
+import { rangeSteps, readHistory, readPrevious, readState, type HistoryItem } from "./core/read.ts";
 import type { CatalogState } from "./core/records.ts";
 import { inTurns } from "./in-turns.ts";
 import { keyOf, RecentRevisions, type RevisionEvents, sizeOf } from "./recent-revisions.ts";
@@ -153,7 +153,8 @@ export class WatchHub implements WatchSource {
     const first = found[0];
     if (first === undefined) return { next: this.#state.revision + 1 };
     const revision = first.revision as Revision;
-    const events = this.#complete({ revision, events: found.map(({ event }) => event) });
+    const replaced = found.map(({ link }) => link);
+    const events = this.#complete({ revision, events: found.map(({ event }) => event), replaced });
     return { batch: { type: "events", revision, events }, next: revision + 1 };
   }
 
@@ -162,13 +163,9 @@ export class WatchHub implements WatchSource {
     let bytes = 0;
     return events.map((event, index) => {
       const key = copyBytes(keyOf(event));
-      const known = replaced?.[index];
       let previous = event.previous && { ...event.previous, key };
-      if (bytes <= catalogLimits.previousBytes && lacksPrevious(event)) {
-        previous = known
-          ? findEntry(this.#store, this.#state, { key, revision: known.modRevision, place: known.place })
-          : readPrevious(this.#store, this.#state, key, revision);
-      }
+      if (bytes <= catalogLimits.previousBytes && lacksPrevious(event))
+        previous = readPrevious(this.#store, this.#state, key, revision, replaced?.[index]);
       bytes += previous?.value.length ?? 0;
       if (bytes > catalogLimits.previousBytes) previous = undefined;
       if (event.type === "delete") return { ...event, key, ...(previous && { previous }) };

@@ -58,13 +58,9 @@ const anyCommand = fc.oneof<fc.Arbitrary<CatalogCommand>[]>(
       else: [put("b", "y")],
     },
   })),
-  fc.tuple(keys, fc.nat(6)).map(([key, value]) => ({
-    type: "txn",
-    transaction: {
-      compare: [{ key: text(key), target: "modRevision", is: "=", value }],
-      then: [put(key, "z")],
-      else: [],
-    },
+  fc.array(fc.tuple(keys, fc.nat(6)), { maxLength: 3 }).map((puts) => ({
+    type: "puts",
+    puts: puts.map(([key, modRevision]) => ({ key: text(key), modRevision, value: text("z") })),
   })),
   fc.nat(8).map((revision) => ({ type: "compact", revision, sweep: 2 })),
   fc.constantFrom({ type: "grant", ttlMs: 1_000 }, { type: "revoke", lease: 1 as LeaseId }),

@@ -7,7 +7,7 @@ import type { CatalogOperation, CatalogTransaction, Compare, MachineStore, Revis
 import { virtualClock } from "@revoada/fabric/memory";
 import fc from "fast-check";
 import { afterAll, describe, expect, test } from "vitest";
-import { show, text } from "./support.ts";
+import { everything, show, text } from "./support.ts";
 
 const root = mkdtempSync(join(tmpdir(), "revoada-model-"));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
@@ -121,9 +121,53 @@ const step = fc.oneof(
       else: branch,
     }),
   },
-  { weight: 1, arbitrary: fc.record({ type: fc.constant("compact" as const), back: fc.nat(4) }) },
+  // Long enough to pass an indexed version.
+  {
+    weight: 4,
+    arbitrary: fc.record({
+      type: fc.constant("puts" as const),
+      keys: fc.array(key, { maxLength: 3 }),
+      rounds: fc.nat(18),
+    }),
+  },
+  { weight: 1, arbitrary: fc.record({ type: fc.constant("compact" as const), back: fc.nat(12) }) },
   { weight: 1, arbitrary: fc.record({ type: fc.constant("flush" as const) }) },
 );
+
+/** Rounds of concurrent conditional puts. A repeated key fails its condition. */
+async function putInBatches(
+  fronts: readonly CatalogFront[],
+  model: Model,
+  keys: readonly Uint8Array[],
+  rounds: number,
+) {
+  for (let round = 0; round < rounds; round++) {
+    const transactions = keys.map((name): CatalogTransaction => ({
+      compare: [{ key: name, target: "modRevision", is: "=", value: model.newest.get(show(name))?.modRevision ?? 0 }],
+      then: [{ type: "put", key: name, value: text(`r${model.revision}`) }],
+      else: [],
+    }));
+    const expected = transactions
+      .map((one) => model.txn(one))
+      .map(({ succeeded, revision }) => ({ succeeded, revision }));
+    for (const front of fronts)
+      expect(await Promise.all(transactions.map((one) => front.txn(one, { brief: true })))).toMatchObject(expected);
+  }
+}
+
+/** Watches history from the floor on, and compares each replaced value with the model's. */
+async function checkPrevious(catalog: CatalogFront, model: Model): Promise<void> {
+  if (model.floor === model.revision) return;
+  const request = { ...everything, fromRevision: (model.floor + 1) as Revision, signal: new AbortController().signal };
+  for await (const batch of catalog.watch(request)) {
+    if (batch.type !== "events") throw new Error(`unexpected ${batch.type}`);
+    const before = model.states[batch.revision - 1]!;
+    expect(batch.events.map(({ previous }) => previous && plain(previous))).toEqual(
+      batch.events.map((event) => before.get(show(event.type === "put" ? event.entry.key : event.key))),
+    );
+    if (batch.revision === model.revision) return;
+  }
+}
 
 function shown(results: readonly unknown[]): unknown {
   return JSON.parse(
@@ -194,6 +238,10 @@ describe("the catalog against a naive model", () => {
             for (const store of stores) await store.flush();
             continue;
           }
+          if (one.type === "puts") {
+            await putInBatches(fronts, model, one.keys, one.rounds);
+            continue;
+          }
           if (one.type === "compact") {
             const revision = Math.max(0, model.revision - one.back);
             model.floor = Math.max(model.floor, revision);
@@ -219,7 +267,13 @@ describe("the catalog against a naive model", () => {
           }
         }
         for (const front of fronts) await checkAgainst(front, model);
+        await checkPrevious(fronts[1]!, model);
         expect(dump(stores[1])).toEqual(dump(stores[0]));
+        // A full compaction leaves one record per live key, and one per key that the last revision deleted.
+        await fronts[0]!.compact(model.revision as Revision);
+        const kept = new Set([...model.newest.keys(), ...(model.states.at(-2)?.keys() ?? [])]);
+        expect([...stores[0].range("catalog/0/history")]).toHaveLength(kept.size);
+        expect([...stores[0].range("catalog/0/versions")].length).toBeLessThanOrEqual(kept.size);
         for (const front of fronts) front.close();
       }),
       { numRuns: 80 },
@@ -230,12 +284,17 @@ describe("the catalog against a naive model", () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(step, { minLength: 5, maxLength: 40 }),
-        fc.array(fc.nat(3), { minLength: 1, maxLength: 8 }),
+        fc.array(fc.nat(20), { minLength: 1, maxLength: 8 }),
         async (steps, strides) => {
           const stores = [memoryStore(), memoryStore()] as const;
           const fronts = stores.map((store) => localCatalog({ store, clock: virtualClock() }));
-          for (const one of steps)
-            if (one.type === "txn") await Promise.allSettled(fronts.map((front) => front.txn(one)));
+          const model = new Model();
+          for (const one of steps) {
+            if (one.type === "puts") await putInBatches(fronts, model, one.keys, one.rounds);
+            if (one.type !== "txn") continue;
+            const [answer] = await Promise.allSettled(fronts.map((front) => front.txn(one)));
+            if (answer?.status === "fulfilled") model.txn(one);
+          }
           let floor = 0;
           for (const stride of strides) {
             floor = Math.min(floor + stride, fronts[0]!.revision());

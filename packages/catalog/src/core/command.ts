@@ -1,6 +1,8 @@
 import type { CatalogOperation, CatalogTransaction, Compare, Fence, LeaseId, LogIndex, Term } from "@revoada/fabric";
 import { decodeCborInPlace } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
+import { type ConditionalPut, validPut } from "./conditional-put.ts";
+import { catalogLimits } from "./limits.ts";
 
 /** A catalog command in the replicated log. */
 export type CatalogCommand =
@@ -19,7 +21,9 @@ export type CatalogCommand =
   | { readonly type: "grant"; readonly ttlMs: number; readonly duty?: string; readonly holder?: string }
   | { readonly type: "revoke"; readonly lease: LeaseId }
   /** Proposed by the leader of `term` for leases that expired by its clock. */
-  | { readonly type: "expire"; readonly term: number; readonly leases: readonly LeaseId[] };
+  | { readonly type: "expire"; readonly term: number; readonly leases: readonly LeaseId[] }
+  /** Independent transactions of different callers. Each that succeeds gets its own revision. */
+  | { readonly type: "puts"; readonly puts: readonly ConditionalPut[] };
 
 /** The numbers are the wire format and never change their meaning. */
 const commandVersion = 1;
@@ -32,6 +36,7 @@ const kinds = {
   grant: 6,
   revoke: 7,
   expire: 8,
+  puts: 9,
 } as const;
 const operationKinds = { put: 0, delete: 1, get: 2 } as const;
 const targets = ["createRevision", "modRevision", "version", "value"] as const;
@@ -69,6 +74,13 @@ function transactionFields({ compare, then, else: otherwise, fence }: CatalogTra
   ];
 }
 
+/** One flat list, three items per put. */
+function putFields(puts: readonly ConditionalPut[]): readonly unknown[] {
+  const fields: unknown[] = [];
+  for (const { key, modRevision, value } of puts) fields.push(key, modRevision, value);
+  return fields;
+}
+
 function commandFields(command: CatalogCommand): readonly unknown[] {
   switch (command.type) {
     case "txn":
@@ -87,6 +99,8 @@ function commandFields(command: CatalogCommand): readonly unknown[] {
       return [command.lease];
     case "expire":
       return [command.term, command.leases];
+    case "puts":
+      return [putFields(command.puts)];
   }
 }
 
@@ -106,6 +120,7 @@ export function usesLeases(command: CatalogCommand): boolean {
     case "restore-begin":
     case "restore-chunk":
     case "restore-commit":
+    case "puts":
       return false;
     case "grant":
     case "revoke":
@@ -174,6 +189,17 @@ function decodeTransaction(fields: readonly unknown[]): CatalogCommand | undefin
   return { type: "txn", transaction: fence === undefined ? transaction : { ...transaction, fence } };
 }
 
+function decodePuts(fields: unknown): CatalogCommand | undefined {
+  if (!Array.isArray(fields) || fields.length > 3 * catalogLimits.operations) return undefined;
+  const puts: ConditionalPut[] = [];
+  for (let at = 0; at < fields.length; at += 3) {
+    const put = validPut(fields[at], fields[at + 1], fields[at + 2]);
+    if (put === undefined) return undefined;
+    puts.push(put);
+  }
+  return { type: "puts", puts };
+}
+
 function decodeCompaction([revision, sweep, fenced]: readonly unknown[], count: number): CatalogCommand | undefined {
   if (!isCounter(revision) || !isCounter(sweep)) return undefined;
   if (count === 2) return { type: "compact", revision, sweep };
@@ -205,7 +231,7 @@ function isBytesOf(value: unknown, length: number): value is Uint8Array {
   return isBytes(value) && value.length === length;
 }
 
-/** Returns undefined for malformed or unknown commands. Does not check limits. Keys and values are views into `bytes`. */
+/** Returns undefined for malformed or unknown commands. Does not check the limits of a `txn`. Keys and values are views into `bytes`. */
 export function decodeCommand(bytes: Uint8Array): CatalogCommand | undefined {
   const all = decodeCanonical(bytes, decodeCborInPlace);
   if (!Array.isArray(all) || all[0] !== commandVersion) return undefined;
@@ -215,6 +241,8 @@ export function decodeCommand(bytes: Uint8Array): CatalogCommand | undefined {
   switch (all[1]) {
     case kinds.txn:
       return decodeTransaction(fields);
+    case kinds.puts:
+      return count === 1 ? decodePuts(first) : undefined;
     case kinds.compact:
       return decodeCompaction([first, second, third], count);
     case kinds["restore-begin"]:

@@ -1,17 +1,21 @@
 import { InvariantError, type StoreTransaction } from "@revoada/fabric";
-import { decodeHistory, decodeVersion, type CatalogState } from "./records.ts";
-import { historyKey, parseHistoryKey, parseVersionKey, slotTrees, versionKey } from "./store-keys.ts";
+import { type CatalogState, decodeHistory, type HistoryRecord } from "./records.ts";
+import { historyKey, parseHistoryKey, slotTrees, versionKey } from "./store-keys.ts";
+import { indexedBefore } from "./versions.ts";
 
-/** Removes the version before (key, revision), which the one at `revision` has superseded. */
-function dropPredecessor(transaction: StoreTransaction, state: CatalogState, key: Uint8Array, revision: number): void {
+/** Removes the version that the change at `revision` has superseded. */
+function dropPredecessor(
+  transaction: StoreTransaction,
+  state: CatalogState,
+  change: HistoryRecord,
+  revision: number,
+): void {
   const { history, versions } = slotTrees[state.slot];
-  const before = { start: versionKey(key, 0), end: versionKey(key, revision), reverse: true, limit: 1 };
-  for (const found of [...transaction.range(versions, before)]) {
-    const at = parseVersionKey(found.key);
-    if (at === undefined) throw new InvariantError("catalog: a stored version key cannot be read");
-    transaction.delete(versions, found.key);
-    transaction.delete(history, historyKey(at.revision, decodeVersion(found.value).place));
-  }
+  const link = change.type === "put" ? change.link : undefined;
+  const before = link ?? indexedBefore(transaction, state, change.key, revision);
+  if (before === undefined) return;
+  transaction.delete(versions, versionKey(change.key, before.modRevision));
+  transaction.delete(history, historyKey(before.modRevision, before.place));
 }
 
 /**
@@ -35,7 +39,7 @@ export function sweep(transaction: StoreTransaction, state: CatalogState, limit:
     last = at.revision;
     done++;
     const record = decodeHistory(value);
-    dropPredecessor(transaction, state, record.key, at.revision);
+    dropPredecessor(transaction, state, record, at.revision);
     if (record.type === "delete" && at.revision < state.floor) {
       transaction.delete(history, key);
       transaction.delete(versions, versionKey(record.key, at.revision));

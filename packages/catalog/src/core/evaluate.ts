@@ -10,7 +10,7 @@ import { boundsOf, compareBytes, equalBytes, type KeyRange } from "./bytes.ts";
 import type { ConditionalPut } from "./conditional-put.ts";
 import { fenceRefusal, leaseNotFound, readLease } from "./lease-records.ts";
 import { catalogLimits } from "./limits.ts";
-import { currentKeys, effectiveRevision, entryOf, loadCurrent, readCurrent, readEntry } from "./read.ts";
+import { currentKeys, effectiveRevision, entryOf, loadEntry, readCurrent, readEntry } from "./read.ts";
 import type { CatalogState, CurrentRecord } from "./records.ts";
 import type { Refusal } from "./result.ts";
 import { SortedMap } from "./sorted-map.ts";
@@ -30,7 +30,15 @@ export type Change =
       /** The replaced value, if it was read for the result. */
       readonly previous?: CatalogEntry | undefined;
     }
-  | { readonly type: "delete"; readonly key: Uint8Array; readonly leaseBefore?: number | undefined };
+  | {
+      readonly type: "delete";
+      readonly key: Uint8Array;
+      readonly leaseBefore?: number | undefined;
+      /** May be absent for a key with a lease. */
+      readonly replaced?: CurrentRecord | undefined;
+    };
+
+export type PutChange = Extract<Change, { type: "put" }>;
 
 export interface Evaluation {
   readonly succeeded: boolean;
@@ -56,14 +64,14 @@ function putChange(
   { key, value, lease }: { readonly key: Uint8Array; readonly value: Uint8Array; readonly lease?: number },
   replaced: CurrentRecord | undefined,
   previous: CatalogEntry | undefined,
-): Change {
+): PutChange {
   const createRevision = replaced?.createRevision ?? state.revision + 1;
   const version = (replaced?.version ?? 0) + 1;
   return { type: "put", key, value, createRevision, version, lease, leaseBefore: replaced?.lease, replaced, previous };
 }
 
 /** The change that {@link evaluate} would compute without `readsPrevious`, or undefined if the condition fails. */
-export function evaluatePut(reader: StoreReader, state: CatalogState, put: ConditionalPut): Change | undefined {
+export function evaluatePut(reader: StoreReader, state: CatalogState, put: ConditionalPut): PutChange | undefined {
   const record = readCurrent(reader, state, put.key);
   const modRevision = record === undefined ? 0 : effectiveRevision(state, record.modRevision);
   return modRevision === put.modRevision ? putChange(state, put, record, undefined) : undefined;
@@ -104,7 +112,7 @@ class BranchRun {
   holds(compare: Compare): boolean {
     const record = this.#current(compare.key);
     if (compare.target === "value") {
-      const entry = record && loadCurrent(this.#reader, this.#state, compare.key, record);
+      const entry = record && loadEntry(this.#reader, this.#state, compare.key, record);
       return entry !== undefined && equalBytes(entry.value, compare.value) === (compare.is === "=");
     }
     const entry = record && entryOf(this.#state, compare.key, record, compare.key);
@@ -150,7 +158,7 @@ class BranchRun {
 
   #previous(key: Uint8Array, record: CurrentRecord): CatalogEntry | undefined {
     if (this.#previousBytes > catalogLimits.previousBytes) return undefined;
-    const entry = loadCurrent(this.#reader, this.#state, key, record);
+    const entry = loadEntry(this.#reader, this.#state, key, record);
     this.#previousBytes += entry.value.length;
     return this.#previousBytes > catalogLimits.previousBytes ? undefined : entry;
   }
@@ -172,7 +180,7 @@ class BranchRun {
       if (this.#changes.length >= catalogLimits.changes) {
         return { code: "CATALOG_TOO_LARGE", message: `more than ${catalogLimits.changes} keys would change` };
       }
-      this.#changes.push({ type: "delete", key, leaseBefore: record.lease });
+      this.#changes.push({ type: "delete", key, leaseBefore: record.lease, replaced: record });
       deleted++;
     }
     this.#results.push({ type: "delete", deleted });
@@ -215,7 +223,7 @@ class BranchRun {
     }
   }
 
-  #entryOf(change: Extract<Change, { type: "put" }>): CatalogEntry {
+  #entryOf(change: PutChange): CatalogEntry {
     const { createRevision, version, lease } = change;
     return entryOf(
       this.#state,

@@ -4,40 +4,22 @@ import {
   type CatalogEvent,
   type LeaseId,
   type Revision,
-  type StoreRange,
   type StoreReader,
 } from "@revoada/fabric";
-import { boundsOf, equalBytes, inRange, successor, type KeyRange } from "./bytes.ts";
+import { boundsOf, inRange, type KeyRange } from "./bytes.ts";
 import {
   decodeCurrent,
   decodeHistory,
   decodeState,
-  decodeVersion,
   type CatalogState,
   type CurrentRecord,
+  type HistoryPosition,
 } from "./records.ts";
-import {
-  historyKey,
-  metaTree,
-  parseHistoryKey,
-  parseVersionKey,
-  slotTrees,
-  stateKey,
-  versionBound,
-  versionKey,
-} from "./store-keys.ts";
+import { historyKey, metaTree, parseHistoryKey, slotTrees, stateKey, transientHistoryKey } from "./store-keys.ts";
+import { indexedBefore, type KeyVersion, versionsAt } from "./versions.ts";
 
 export function readState(reader: StoreReader): CatalogState {
   return decodeState(reader.get(metaTree, stateKey));
-}
-
-/** The position of a version in history. Restored records have revision 0. */
-interface Place {
-  readonly key: Uint8Array;
-  readonly revision: number;
-  readonly place: number;
-  /** Present if the version is the newest one. */
-  readonly record?: CurrentRecord;
 }
 
 /** Restored records are stored with revision 0, which means `base`. */
@@ -59,32 +41,29 @@ export function entryOf(state: CatalogState, key: Uint8Array, record: CurrentRec
 }
 
 /** The value at a position in history, unless it was compacted. */
-export function findEntry(
-  reader: StoreReader,
-  state: CatalogState,
-  { key, revision, place }: Place,
-): CatalogEntry | undefined {
-  const bytes = reader.get(slotTrees[state.slot].history, historyKey(revision, place));
-  const record = bytes === undefined ? undefined : decodeHistory(bytes, key);
-  if (record?.type !== "put") return undefined;
-  const { createRevision, version, lease } = record;
-  return entryOf(state, key, { createRevision, modRevision: revision, version, place, lease }, record.value);
-}
-
-function loadEntry(reader: StoreReader, state: CatalogState, place: Place): CatalogEntry {
-  const entry = findEntry(reader, state, place);
-  if (entry !== undefined) return entry;
-  throw new InvariantError(`catalog: revision ${place.revision} lacks the value of place ${place.place}`);
-}
-
-/** Loads the value that the current record of a key points to. */
-export function loadCurrent(
+function findEntry(
   reader: StoreReader,
   state: CatalogState,
   key: Uint8Array,
-  record: CurrentRecord,
+  { modRevision, place }: HistoryPosition,
+): CatalogEntry | undefined {
+  const bytes = reader.get(slotTrees[state.slot].history, transientHistoryKey(modRevision, place));
+  const record = bytes === undefined ? undefined : decodeHistory(bytes, key);
+  if (record?.type !== "put") return undefined;
+  const { createRevision, version, lease } = record;
+  return entryOf(state, key, { createRevision, modRevision, version, place, lease }, record.value);
+}
+
+/** The value at a position that must be in history. */
+export function loadEntry(
+  reader: StoreReader,
+  state: CatalogState,
+  key: Uint8Array,
+  position: HistoryPosition,
 ): CatalogEntry {
-  return loadEntry(reader, state, { key, revision: record.modRevision, place: record.place });
+  const entry = findEntry(reader, state, key, position);
+  if (entry !== undefined) return entry;
+  throw new InvariantError(`catalog: revision ${position.modRevision} lacks the value of place ${position.place}`);
 }
 
 export function readCurrent(reader: StoreReader, state: CatalogState, key: Uint8Array): CurrentRecord | undefined {
@@ -95,7 +74,7 @@ export function readCurrent(reader: StoreReader, state: CatalogState, key: Uint8
 /** The newest value of a key. */
 export function readEntry(reader: StoreReader, state: CatalogState, key: Uint8Array): CatalogEntry | undefined {
   const record = readCurrent(reader, state, key);
-  return record === undefined ? undefined : loadCurrent(reader, state, key, record);
+  return record === undefined ? undefined : loadEntry(reader, state, key, record);
 }
 
 /** Live keys of a range and their records, without values. */
@@ -114,76 +93,19 @@ export function* currentKeys(
   }
 }
 
-/** The version of a key at a revision, or undefined if it did not exist then. */
-function placeAt(reader: StoreReader, state: CatalogState, key: Uint8Array, revision: number): Place | undefined {
-  const range = { start: versionKey(key, 0), end: versionKey(key, revision + 1), reverse: true, limit: 1 };
-  for (const found of reader.range(slotTrees[state.slot].versions, range)) {
-    const at = parseVersionKey(found.key);
-    const record = decodeVersion(found.value);
-    if (at === undefined) throw new InvariantError("catalog: a stored version key cannot be read");
-    return record.deleted ? undefined : { key, revision: at.revision, place: record.place };
-  }
-  return undefined;
-}
-
-function* placesAt(
+function* newestVersions(
   reader: StoreReader,
   state: CatalogState,
   range: KeyRange,
-  revision: number,
-): Generator<Place, void, undefined> {
-  if (revision >= state.revision) {
-    for (const { key, record } of currentKeys(reader, state, range)) {
-      yield { key, revision: record.modRevision, place: record.place, record };
-    }
-    return;
-  }
-  const bounds = boundsOf(range);
-  const end = versionBound(bounds.end);
-  for (let start = versionBound(bounds.start); ;) {
-    const key = yield* scanVersions(reader, state, { start, end }, revision);
-    if (key === undefined) return;
-    const place = placeAt(reader, state, key, revision);
-    if (place !== undefined) yield place;
-    start = successor(versionKey(key, Number.MAX_SAFE_INTEGER));
-  }
-}
-
-/** Beyond this many versions of a key, seeking is faster than scanning. */
-const maxScannedVersions = 8;
-
-/** Yields the version of each key at `revision`. Stops at the first key with a long history and returns that key. */
-function* scanVersions(
-  reader: StoreReader,
-  state: CatalogState,
-  range: StoreRange,
-  revision: number,
-): Generator<Place, Uint8Array | undefined, undefined> {
-  let key: Uint8Array = noValue;
-  let visible: Place | undefined;
-  let scanned = 0;
-  for (const stored of reader.range(slotTrees[state.slot].versions, range)) {
-    const version = parseVersionKey(stored.key);
-    if (version === undefined) throw new InvariantError("catalog: a stored version key cannot be read");
-    if (!equalBytes(version.key, key)) {
-      if (visible !== undefined) yield visible;
-      key = version.key;
-      visible = undefined;
-      scanned = 0;
-    }
-    if (++scanned > maxScannedVersions) return key;
-    if (version.revision > revision) continue;
-    const { place, deleted } = decodeVersion(stored.value);
-    visible = deleted ? undefined : { key, revision: version.revision, place };
-  }
-  if (visible !== undefined) yield visible;
-  return undefined;
+): Generator<KeyVersion, void, undefined> {
+  for (const { key, record } of currentKeys(reader, state, range))
+    yield { key, modRevision: record.modRevision, place: record.place, record };
 }
 
 /** All live entries in key order, one at a time. */
 export function* readEntries(reader: StoreReader, state: CatalogState): Generator<CatalogEntry, void, undefined> {
   for (const { key, value } of reader.range(slotTrees[state.slot].current)) {
-    yield loadCurrent(reader, state, key, decodeCurrent(value));
+    yield loadEntry(reader, state, key, decodeCurrent(value));
   }
 }
 
@@ -222,10 +144,15 @@ export function* rangeSteps(
   let bytes = 0;
   let isFull = false;
   let unpaced = 0;
-  for (const place of placesAt(reader, state, query, query.revision ?? state.revision)) {
+  const { revision = state.revision } = query;
+  const versions =
+    revision >= state.revision
+      ? newestVersions(reader, state, query)
+      : versionsAt(reader, state, boundsOf(query), revision);
+  for (const version of versions) {
     count++;
     if (!isFull) {
-      const entry = entries.length < limit ? readPlace(reader, state, place, query.keysOnly === true) : undefined;
+      const entry = entries.length < limit ? readVersion(reader, state, version, query.keysOnly === true) : undefined;
       const size = entry === undefined ? 0 : entry.key.length + entry.value.length;
       isFull = entry === undefined || (bytes + size > maxBytes && entries.length > 0);
       if (entry !== undefined && !isFull) entries.push(entry);
@@ -266,22 +193,25 @@ function* countSteps(
   return count;
 }
 
-function readPlace(reader: StoreReader, state: CatalogState, place: Place, isKeyOnly: boolean): CatalogEntry {
-  if (!isKeyOnly) return loadEntry(reader, state, place);
-  if (place.record !== undefined) return entryOf(state, place.key, place.record, noValue);
-  return { ...loadEntry(reader, state, place), value: noValue };
+function readVersion(reader: StoreReader, state: CatalogState, version: KeyVersion, isKeyOnly: boolean): CatalogEntry {
+  const { key, record } = version;
+  if (!isKeyOnly) return loadEntry(reader, state, key, version);
+  if (record !== undefined) return entryOf(state, key, record, noValue);
+  return { ...loadEntry(reader, state, key, version), value: noValue };
 }
 
-/** The version before a change, unless it was compacted. */
+/** The version before a change, unless it was compacted. `link` is its position, and required if the change has one. */
 export function readPrevious(
   reader: StoreReader,
   state: CatalogState,
   key: Uint8Array,
   revision: number,
+  link: HistoryPosition | undefined,
 ): CatalogEntry | undefined {
   if (revision === 0) return undefined;
-  const place = placeAt(reader, state, key, revision - 1);
-  return place === undefined ? undefined : loadEntry(reader, state, place);
+  // Unless a link says otherwise, the predecessor is indexed.
+  const position = link ?? indexedBefore(reader, state, key, revision);
+  return position === undefined ? undefined : findEntry(reader, state, key, position);
 }
 
 /** One stored change, still without the previous value. */
@@ -289,6 +219,7 @@ export interface HistoryItem {
   readonly revision: number;
   readonly place: number;
   readonly event: CatalogEvent;
+  readonly link: HistoryPosition | undefined;
 }
 
 /** Yields the changes from a revision on, in order. Restores produce no events. */
@@ -312,6 +243,6 @@ export function* readHistory(
             type: "put",
             entry: entryOf(state, record.key, { ...record, modRevision: at.revision, place: at.place }, record.value),
           };
-    yield { ...at, event };
+    yield { ...at, event, link: record.type === "put" ? record.link : undefined };
   }
 }

@@ -7,6 +7,9 @@ const recordVersion = 1;
 /** Record version that adds a lease id. Keys without a lease use version 1. */
 const leasedVersion = 2;
 const leaseBytes = 8;
+/** Record version of batched puts, which have no lease. It adds a link to a history record, and marks a current record as not indexed. */
+const linkedVersion = 3;
+const linkBytes = 12;
 
 /** The catalog's counters, stored under one key. */
 export interface CatalogState {
@@ -78,13 +81,19 @@ export function decodeStage(bytes: Uint8Array): StageRecord {
   return { id, expectedDigest, expectedEntries, next, entries, digest, lastKey };
 }
 
-/** Points to the newest value of a live key. Revision 0 means `base`. */
-export interface CurrentRecord {
-  readonly createRevision: number;
+/** The key of a history record. Revision 0 means `base`. */
+export interface HistoryPosition {
   readonly modRevision: number;
-  readonly version: number;
   readonly place: number;
+}
+
+/** Points to the newest value of a live key. */
+export interface CurrentRecord extends HistoryPosition {
+  readonly createRevision: number;
+  readonly version: number;
   readonly lease?: number | undefined;
+  /** True if this version has no entry in the versions tree. */
+  readonly isUnindexed?: boolean | undefined;
 }
 
 const currentBytes = 29;
@@ -92,7 +101,7 @@ const currentBytes = 29;
 export function encodeCurrent(record: CurrentRecord): Uint8Array {
   const { lease } = record;
   const bytes = new Uint8Array(currentBytes + (lease === undefined ? 0 : leaseBytes));
-  bytes[0] = lease === undefined ? recordVersion : leasedVersion;
+  bytes[0] = lease !== undefined ? leasedVersion : record.isUnindexed === true ? linkedVersion : recordVersion;
   if (lease !== undefined) writeCounter(bytes, currentBytes, lease);
   writeCounter(bytes, 1, record.createRevision);
   writeCounter(bytes, 9, record.modRevision);
@@ -104,13 +113,14 @@ export function encodeCurrent(record: CurrentRecord): Uint8Array {
 export function decodeCurrent(bytes: Uint8Array): CurrentRecord {
   const isLeased = bytes[0] === leasedVersion;
   const length = currentBytes + (isLeased ? leaseBytes : 0);
-  if (bytes.length !== length || (!isLeased && bytes[0] !== recordVersion)) throw corrupt("key record");
+  const isUnindexed = bytes[0] === linkedVersion || undefined;
+  if (bytes.length !== length || (!isLeased && !isUnindexed && bytes[0] !== recordVersion)) throw corrupt("key record");
   const lease = isLeased ? readCounter(bytes, currentBytes) : undefined;
   const createRevision = readCounter(bytes, 1);
   const modRevision = readCounter(bytes, 9);
   const version = readCounter(bytes, 17);
   if (createRevision === undefined || modRevision === undefined || version === undefined) throw corrupt("key record");
-  return { createRevision, modRevision, version, place: readUint32(bytes, 25), lease };
+  return { createRevision, modRevision, version, place: readUint32(bytes, 25), lease, isUnindexed };
 }
 
 /** One change of one key, as history keeps it. */
@@ -122,6 +132,8 @@ export type HistoryRecord =
       readonly version: number;
       readonly value: Uint8Array;
       readonly lease?: number | undefined;
+      /** The version that this one replaced. Never together with a lease. */
+      readonly link?: HistoryPosition | undefined;
     }
   | { readonly type: "delete"; readonly key: Uint8Array };
 
@@ -130,12 +142,17 @@ const deleteKind = 1;
 
 const historyHead = 20;
 
+/** The size of a history record before its key, by record version. */
+const historyHeads = [undefined, historyHead, historyHead + leaseBytes, historyHead + linkBytes] as const;
+
 export function encodeHistory(record: HistoryRecord): Uint8Array {
   const valueLength = record.type === "put" ? record.value.length : 0;
   const lease = record.type === "put" ? record.lease : undefined;
-  const head = historyHead + (lease === undefined ? 0 : leaseBytes);
+  const link = record.type === "put" ? record.link : undefined;
+  const format = lease !== undefined ? leasedVersion : link === undefined ? recordVersion : linkedVersion;
+  const head = historyHeads[format];
   const bytes = allocateBytes(head + record.key.length + valueLength);
-  bytes[0] = lease === undefined ? recordVersion : leasedVersion;
+  bytes[0] = format;
   bytes[1] = record.type === "put" ? putKind : deleteKind;
   bytes[2] = record.key.length >>> 8;
   bytes[3] = record.key.length;
@@ -143,6 +160,10 @@ export function encodeHistory(record: HistoryRecord): Uint8Array {
     writeCounter(bytes, 4, record.createRevision);
     writeCounter(bytes, 12, record.version);
     if (lease !== undefined) writeCounter(bytes, historyHead, lease);
+    else if (link !== undefined) {
+      writeCounter(bytes, historyHead, link.modRevision);
+      writeUint32(bytes, historyHead + 8, link.place);
+    }
     bytes.set(record.value, head + record.key.length);
   }
   bytes.set(record.key, head);
@@ -151,9 +172,9 @@ export function encodeHistory(record: HistoryRecord): Uint8Array {
 
 /** Key and value are parts of the bytes, not copies. */
 export function decodeHistory(bytes: Uint8Array, knownKey?: Uint8Array): HistoryRecord {
-  const isLeased = bytes[0] === leasedVersion;
-  const head = historyHead + (isLeased ? leaseBytes : 0);
-  if (bytes.length < head || (!isLeased && bytes[0] !== recordVersion)) throw corrupt("history record");
+  const format = bytes[0] ?? 0;
+  const head = historyHeads[format];
+  if (head === undefined || bytes.length < head) throw corrupt("history record");
   const keyEnd = head + (bytes[2] as number) * 256 + (bytes[3] as number);
   if (keyEnd > bytes.length) throw corrupt("history record");
   const key = knownKey ?? bytes.subarray(head, keyEnd);
@@ -161,8 +182,12 @@ export function decodeHistory(bytes: Uint8Array, knownKey?: Uint8Array): History
   const createRevision = readCounter(bytes, 4);
   const version = readCounter(bytes, 12);
   if (bytes[1] !== putKind || createRevision === undefined || version === undefined) throw corrupt("history record");
-  const lease = isLeased ? readCounter(bytes, historyHead) : undefined;
-  return { type: "put", key, createRevision, version, value: bytes.subarray(keyEnd), lease };
+  const extra = format === recordVersion ? undefined : readCounter(bytes, historyHead);
+  if (format !== recordVersion && extra === undefined) throw corrupt("history record");
+  const lease = format === leasedVersion ? extra : undefined;
+  const link =
+    format === linkedVersion ? { modRevision: extra as number, place: readUint32(bytes, historyHead + 8) } : undefined;
+  return { type: "put", key, createRevision, version, value: bytes.subarray(keyEnd), lease, link };
 }
 
 /** The value of the versions tree. */

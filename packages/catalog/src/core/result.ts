@@ -34,6 +34,8 @@ export interface Refusal {
 export type CommandOutcome =
   | { readonly type: "refused"; readonly refusal: Refusal }
   | { readonly type: "txn"; readonly result: TransactionResult }
+  /** `revision` is the one before the first put. Each put that succeeded has raised it by one. */
+  | { readonly type: "puts"; readonly revision: number; readonly succeeded: readonly boolean[] }
   | { readonly type: "compacted"; readonly floor: number; readonly done: boolean }
   | { readonly type: "staged" }
   | { readonly type: "restored"; readonly revision: number }
@@ -44,7 +46,17 @@ export type CommandOutcome =
   | { readonly type: "counted"; readonly remainingMs: number };
 
 const resultVersion = 1;
-const kinds = { refused: 0, txn: 1, compacted: 2, staged: 3, restored: 4, granted: 5, ended: 6, counted: 7 } as const;
+const kinds = {
+  refused: 0,
+  txn: 1,
+  compacted: 2,
+  staged: 3,
+  restored: 4,
+  granted: 5,
+  ended: 6,
+  counted: 7,
+  puts: 8,
+} as const;
 
 export function entryFields({
   key,
@@ -98,6 +110,8 @@ function outcomeFields(outcome: CommandOutcome): readonly unknown[] {
     }
     case "txn":
       return [outcome.result.succeeded, outcome.result.revision, outcome.result.results.map(resultFields)];
+    case "puts":
+      return [outcome.revision, outcome.succeeded];
     case "compacted":
       return [outcome.floor, outcome.done];
     case "staged":
@@ -155,6 +169,11 @@ function decodeTransactionResult(fields: readonly unknown[]): CommandOutcome | u
   return { type: "txn", result: { succeeded, revision: revision as Revision, results: results as OperationResult[] } };
 }
 
+function decodePutsResult([revision, succeeded]: readonly unknown[]): CommandOutcome | undefined {
+  if (!isCounter(revision) || !Array.isArray(succeeded)) return undefined;
+  return succeeded.every((one) => typeof one === "boolean") ? { type: "puts", revision, succeeded } : undefined;
+}
+
 function decodeRefusal(fields: readonly unknown[]): CommandOutcome | undefined {
   const [code, message, numbers] = fields;
   if (typeof code !== "string" || typeof message !== "string") return undefined;
@@ -176,6 +195,8 @@ export function decodeOutcome(bytes: Uint8Array): CommandOutcome | undefined {
       return decodeRefusal(fields);
     case kinds.txn:
       return decodeTransactionResult(fields);
+    case kinds.puts:
+      return decodePutsResult(fields);
     case kinds.compacted:
       return isCounter(fields[0]) && typeof fields[1] === "boolean"
         ? { type: "compacted", floor: fields[0], done: fields[1] }

@@ -15,7 +15,7 @@ export interface SlotTrees {
   readonly current: string;
   /** (revision, place) → history record. */
   readonly history: string;
-  /** (key, revision) → place, for reads at past revisions. */
+  /** (key, revision) → place, for reads at past revisions. Not all versions are in it: see `versions.ts`. */
   readonly versions: string;
 }
 
@@ -45,11 +45,17 @@ export const stageKey: Uint8Array = new TextEncoder().encode("stage");
 export const leasesKey: Uint8Array = new TextEncoder().encode("leases");
 
 /** Key of a history record: 8 bytes of revision, 4 bytes of place within it. */
-export function historyKey(revision: number, place: number): Uint8Array {
-  const key = new Uint8Array(12);
+export function historyKey(revision: number, place: number, key: Uint8Array = new Uint8Array(12)): Uint8Array {
   writeCounter(key, 0, revision);
   writeUint32(key, 8, place);
   return key;
+}
+
+const lookupKey = new Uint8Array(12);
+
+/** {@link historyKey} for one `get`. It is valid only until the next call: creating a typed array costs as much as the lookup. */
+export function transientHistoryKey(revision: number, place: number): Uint8Array {
+  return historyKey(revision, place, lookupKey);
 }
 
 export function parseHistoryKey(key: Uint8Array): { readonly revision: number; readonly place: number } | undefined {
