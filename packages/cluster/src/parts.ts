@@ -63,8 +63,11 @@ export interface CatalogParts {
       readonly timeoutMs?: number;
       readonly brief?: boolean;
       readonly needs?: "leases";
+      readonly isBatch?: boolean;
     },
   ) => Promise<Uint8Array>;
+  /** True while every node of the formation announces that it can apply batches of puts. */
+  readonly mayBatch?: () => boolean;
   /** Determines which node expires leases. */
   readonly leadership: Leadership;
   readonly readBarrier: (options: { readonly signal?: AbortSignal }) => Promise<void>;

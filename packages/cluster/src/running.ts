@@ -21,6 +21,7 @@ import { FormationView } from "./chain/formation-view.ts";
 import { RemovalNotice } from "./chain/removal.ts";
 import { Sealer } from "./chain/sealer.ts";
 import type { ClusterDeclaration } from "./declaration.ts";
+import { commandSupport, commandsKey, knownCommands } from "./command-support.ts";
 import { DiskSpace } from "./disk-space.ts";
 import { Duties } from "./duties/duties.ts";
 import { LogLeadership } from "./duties/leadership.ts";
@@ -56,7 +57,7 @@ function requireOperators({ strategy }: ClusterDeclaration, { operators }: Genes
 }
 
 /** Commands that a node with a role limit may propose: no formation changes, no seals, and no tokens, which could admit nodes without the limit. */
-const openCommands: ReadonlySet<CommandKind> = new Set(["catalog", "leases", "cosignature"]);
+const openCommands: ReadonlySet<CommandKind> = new Set(["catalog", "leases", "puts", "cosignature"]);
 
 /** The lease of a singleton lasts for this many election timeouts, so that an election does not end it. */
 const dutyLeaseElections = 10;
@@ -293,6 +294,7 @@ export class RunningCluster {
         [memberKeys.zone, origin.zone],
         ...(origin.rack === undefined ? [] : [[memberKeys.rack, origin.rack] as const]),
         [memberKeys.version, origin.version],
+        [commandsKey, knownCommands],
         [declaredKey, this.activeDeclaration.mark()],
         ...(origin.upgradeVersion === undefined ? [] : [[memberKeys.upgradeVersion, origin.upgradeVersion] as const]),
       ]),
@@ -496,10 +498,14 @@ export class RunningCluster {
 
   #createCatalog(layer: CatalogLayer, stack: ReleaseStack): Catalog {
     const { consensus, transport } = this;
+    const supportsPuts = commandSupport("puts");
     const catalog = layer.create({
       store: this.store,
-      propose: (command, options) =>
-        consensus.propose(sealEnvelope(options.needs ?? "catalog", command), options).then(({ result }) => result),
+      propose: (command, options) => {
+        const kind = options.isBatch === true ? "puts" : (options.needs ?? "catalog");
+        return consensus.propose(sealEnvelope(kind, command), options).then(({ result }) => result);
+      },
+      mayBatch: () => supportsPuts(this.formationView.formation(), this.membership.view()),
       leadership: new LogLeadership({ consensus, transport, leader: () => this.#leader() }),
       readBarrier: (options) => consensus.readBarrier(options).then(() => undefined),
       ageMs: () => this.#ageMs(),

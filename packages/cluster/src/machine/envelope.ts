@@ -16,6 +16,8 @@ export const commandKinds = {
   order: 9,
   /** Drops an archived part of the chain. Versions without archives stop at it. */
   drop: 10,
+  /** A catalog command that holds a batch of puts. Versions without batches stop at it. */
+  puts: 11,
 } as const;
 export type CommandKind = keyof typeof commandKinds;
 

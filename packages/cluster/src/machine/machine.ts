@@ -197,7 +197,7 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
       }
       const { kind, body } = openEnvelope(entry.command);
       const context = this.#contextOf(entry);
-      if (kind === "catalog" || kind === "leases") run.push({ command: body, context });
+      if (kind === "catalog" || kind === "leases" || kind === "puts") run.push({ command: body, context });
       else {
         endRun();
         results.push(this.#route(transaction, kind, { command: body, context }, configuration));
@@ -214,7 +214,7 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
 
   #route(
     transaction: StoreTransaction,
-    kind: Exclude<CommandKind, "catalog" | "leases">,
+    kind: Exclude<CommandKind, "catalog" | "leases" | "puts">,
     { command: body, context }: SubCommand,
     configuration: Configuration | undefined,
   ): Uint8Array {

@@ -1,0 +1,33 @@
+import type { Formation, MembershipView } from "@revoada/fabric";
+import { expect, test } from "vitest";
+import { commandSupport, commandsKey, knownCommands } from "../src/command-support.ts";
+
+const formationOf = (...ids: string[]) => ({ nodes: new Map(ids.map((id) => [id, {}])) }) as unknown as Formation;
+
+function viewOf(published: Record<string, string | undefined>): MembershipView {
+  const members = Object.entries(published).map(([id, value]) => {
+    return [id, { keys: new Map(value === undefined ? [] : [[commandsKey, value]]) }] as const;
+  });
+  return { members: new Map(members) } as unknown as MembershipView;
+}
+
+test.each([
+  ["runs this release", true, { b: knownCommands }],
+  ["runs a newer release", true, { b: "200" }],
+  ["publishes nothing", false, { b: undefined }],
+  ["knows fewer kinds", false, { b: "10" }],
+  ["is unknown to gossip", false, {}],
+])("if the other node %s, support for batches is %s", (_, expected, other) => {
+  expect(commandSupport("puts")(formationOf("a", "b"), viewOf({ a: knownCommands, ...other }))).toBe(expected);
+});
+
+test("support follows the upgrade of the last node and the admission of an older one", () => {
+  const supports = commandSupport("puts");
+  const formation = formationOf("a", "b");
+  const upgraded = viewOf({ a: knownCommands, b: knownCommands });
+  expect([
+    supports(formation, viewOf({ a: knownCommands, b: undefined })),
+    supports(formation, upgraded),
+    supports(formationOf("a", "b", "c"), upgraded),
+  ]).toEqual([false, true, false]);
+});
