@@ -473,7 +473,7 @@ test("an appended command superseded by other entries or a snapshot has an unkno
     leaderWaitMs: 4 * T,
     dispatch: (event) => void (event.type === "propose" && offers.push(event.id)),
     watch() {},
-    isCoalescing: () => false,
+    inFlight: () => "nothing",
     isLeader: () => true,
     leader: () => undefined,
     notLeader: () => new Error("never asked"),

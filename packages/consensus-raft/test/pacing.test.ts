@@ -56,6 +56,24 @@ test("forwarded proposals and follower reads do not wait for commitNoticeDelayMs
   await world.stop();
 });
 
+test("a follower applies what commits within followerApplyIntervalMs together, unless a read waits", async () => {
+  const world = new World();
+  const limits = { followerApplyIntervalMs: 500 };
+  const leader = await world.form([1, 2, 3], () => ({ electionTimeoutMs: 10_000, limits }));
+  const follower = world.member(2);
+  await world.clock.advanceAsync(2_000);
+  const apply = vi.spyOn(follower.machine as StateMachine<string, string>, "apply");
+  for (const command of ["a", "b", "c"]) await world.run(leader.consensus.propose(command));
+  await world.clock.advanceAsync(20);
+  expect(follower.machine.commands).toEqual(["a"]);
+  await world.clock.advanceAsync(500);
+  expect(apply.mock.calls.map(([entries]) => entries.length)).toEqual([1, 2]);
+  await world.run(leader.consensus.propose("d"));
+  await world.run(follower.consensus.readBarrier(), 50);
+  expect(follower.machine.commands).toEqual(["a", "b", "c", "d"]);
+  await world.stop();
+});
+
 test("coalesced proposals wait for the leader's write in flight, but no longer than a heartbeat interval", async () => {
   const world = new World();
   const blocked = Promise.withResolvers<void>();
@@ -79,6 +97,30 @@ test("coalesced proposals wait for the leader's write in flight, but no longer t
   expect(appended()).toBe(3);
   blocked.resolve();
   await world.run(Promise.all(proposals), 5);
+  await world.stop();
+});
+
+test("coalesced proposals wait for the previous append to commit, but no longer than 5 ms", async () => {
+  const world = new World();
+  const blocked = Promise.withResolvers<void>();
+  let isBlocked = false;
+  const slowDisk = () => memoryDisk({ onOperation: () => (isBlocked ? blocked.promise : undefined) });
+  const { consensus } = await world.form([1, 2], (id) =>
+    id === 1 ? { coalesceProposals: true } : { disk: slowDisk() },
+  );
+  await world.clock.advanceAsync(1_000);
+  const before = consensus.status().lastIndex;
+  const appended = () => consensus.status().lastIndex - before;
+  isBlocked = true;
+  const proposals = [consensus.propose("a")];
+  await world.clock.advanceAsync(1);
+  proposals.push(consensus.propose("b"), consensus.propose("c"));
+  await world.clock.advanceAsync(4);
+  expect(appended()).toBe(1);
+  await world.clock.advanceAsync(2);
+  expect(appended()).toBe(3);
+  blocked.resolve();
+  await world.run(Promise.all(proposals));
   await world.stop();
 });
 

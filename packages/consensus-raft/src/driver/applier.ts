@@ -15,14 +15,22 @@ export interface ApplierOptions<Command, Result> {
   readonly limits: RaftLimits;
   /** False once the log was reopened with another core. */
   isCurrent(): boolean;
+  /** True while local proposals or reads wait. */
+  hasCallers(): boolean;
   onResults(entries: readonly LogEntry[], results: readonly (Result | undefined)[]): void;
   onApplied(index: number): void;
   readFailed(error: unknown): void;
 }
 
+/** After a local proposal or read, a follower applies without pauses for this long, because the caller is likely to read again. */
+const hurryMs = 250;
+
 /** Feeds the committed entries of one core to the machine in bounded batches, from memory or from the log. */
 export class Applier<Command, Result> {
   readonly #options: ApplierOptions<Command, Result>;
+  /** Present while a follower lets committed entries accumulate. */
+  #pause: { readonly report: () => void; readonly cancel: () => void } | undefined;
+  #hurriedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ApplierOptions<Command, Result>) {
     this.#options = options;
@@ -42,6 +50,26 @@ export class Applier<Command, Result> {
     this.#options.runner.apply(batch, (results) => this.#onApplied(batch, results, isWhole));
   }
 
+  /** Ends a follower's pause, and prevents others for a while. */
+  hurry(): void {
+    if (this.#options.core.isLeader && this.#pause === undefined) return;
+    this.#hurriedAtMs = this.#options.clock.monotonicMs();
+    // Deferred, so that the machine does not run inside a caller's `propose`.
+    if (this.#pause !== undefined) this.#options.clock.nextTurn(() => this.#resume());
+  }
+
+  /** Cancels the timer of a pause. */
+  stop(): void {
+    this.#pause?.cancel();
+    this.#pause = undefined;
+  }
+
+  #resume(): void {
+    const report = this.#pause?.report;
+    this.stop();
+    report?.();
+  }
+
   /** Undefined if reading failed, which is handled like a failed write, or where the core was replaced. */
   async #readToApply({ from, to }: Apply): Promise<readonly LogEntry[] | undefined> {
     const { limits } = this.#options;
@@ -58,14 +86,23 @@ export class Applier<Command, Result> {
     }
   }
 
-  /** Reporting to the core triggers the next batch. After a partial batch that waits for the next turn. */
+  /** Reporting to the core triggers the next batch. After a partial batch that waits for the next turn, and on a follower it may wait longer. */
   #onApplied(entries: readonly LogEntry[], results: readonly (Result | undefined)[], isWhole = true): void {
     this.#options.onResults(entries, results);
     const index = entries.at(-1)?.index ?? 0;
     const report = (): void => {
       if (this.#options.isCurrent() && index > 0) this.#options.onApplied(index);
     };
-    if (isWhole) report();
-    else this.#options.clock.nextTurn(report);
+    const pauseMs = this.#pauseMsAfter(index);
+    if (!isWhole) this.#options.clock.nextTurn(report);
+    else if (pauseMs === 0) report();
+    else this.#pause = { report, cancel: this.#options.clock.schedule(pauseMs, () => this.#resume()) };
+  }
+
+  /** Only a follower that has caught up and has no callers of its own pauses. */
+  #pauseMsAfter(index: number): number {
+    const { core, limits, clock } = this.#options;
+    if (core.isLeader || index < core.commitIndex || this.#options.hasCallers()) return 0;
+    return clock.monotonicMs() - this.#hurriedAtMs < hurryMs ? 0 : (limits.followerApplyIntervalMs ?? 0);
   }
 }

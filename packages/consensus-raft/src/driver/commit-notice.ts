@@ -6,6 +6,7 @@ export class CommitNotice {
   readonly #delayMs: number;
   readonly #send: () => void;
   #isDue = false;
+  #dueMs = 0;
   #cancelDelayed: (() => void) | undefined;
 
   constructor(clock: Clock, delayMs: number, send: () => void) {
@@ -17,15 +18,24 @@ export class CommitNotice {
   /** Restarts the delay: the entries of a later commit have carried the earlier one. An urgent notice is sent in the next turn. */
   schedule(isUrgent: boolean): void {
     if (this.#isDue) return;
-    this.#cancelDelayed?.();
     if (!isUrgent && this.#delayMs > 0) {
-      this.#cancelDelayed = this.#clock.schedule(this.#delayMs, this.#send);
+      this.#dueMs = this.#clock.monotonicMs() + this.#delayMs;
+      // Replacing the timer at each commit would cost more than letting it fire early.
+      this.#cancelDelayed ??= this.#clock.schedule(this.#delayMs, this.#fire);
       return;
     }
+    this.#cancelDelayed?.();
+    this.#cancelDelayed = undefined;
     this.#isDue = true;
     this.#clock.nextTurn(() => {
       this.#isDue = false;
       this.#send();
     });
   }
+
+  readonly #fire = (): void => {
+    const leftMs = this.#dueMs - this.#clock.monotonicMs();
+    this.#cancelDelayed = leftMs >= 1 ? this.#clock.schedule(leftMs, this.#fire) : undefined;
+    if (leftMs < 1) this.#send();
+  };
 }

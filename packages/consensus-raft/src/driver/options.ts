@@ -57,6 +57,11 @@ export interface RaftLimits extends CoreLimits {
    * messages of sequential writes, and followers apply that much later. Commits of forwarded proposals are never delayed.
    */
   readonly commitNoticeDelayMs?: number;
+  /**
+   * How long a follower that has caught up waits before it applies further entries; default 0. Under sequential writes, a few milliseconds let one
+   * transaction of the machine cover several entries, and the follower's `appliedIndex` lags by that time. Local proposals and reads end the wait.
+   */
+  readonly followerApplyIntervalMs?: number;
   readonly snapshotChunkBytes: number;
   readonly maxSnapshotBytes: number;
   readonly snapshotRequestTimeoutMs: number;
@@ -123,8 +128,8 @@ export interface RaftOptions<Command, Result> {
    */
   readonly forward?: boolean;
   /**
-   * Holds proposals on the leader while its log is syncing, for at most a heartbeat interval. They could not be applied before the next sync anyway, and
-   * followers get fewer, larger appends. Default: false.
+   * Holds proposals on the leader while its log is syncing, for at most a heartbeat interval, and then until the previous append has committed, for at
+   * most 5 ms. All replicas get fewer, larger appends. Default: false.
    */
   readonly coalesceProposals?: boolean;
   /**
@@ -186,7 +191,7 @@ function checkPositive(path: string, value: number): void {
   if (!Number.isFinite(value) || value <= 0) throw new InvalidValueError(path, value, "a number above 0");
 }
 
-const mayBeZero = ["trailingEntries", "minSnapshotIntervalMs", "commitNoticeDelayMs"];
+const mayBeZero = ["trailingEntries", "minSnapshotIntervalMs", "commitNoticeDelayMs", "followerApplyIntervalMs"];
 
 function limitsFor(electionTimeoutMs: number, snapshotIntervalEntries: number, given: Partial<RaftLimits>): RaftLimits {
   const limits: RaftLimits = {

@@ -31,6 +31,12 @@ interface Forwarded<Result> {
   lostSinceMs: number | undefined;
 }
 
+/** The unfinished part of a leader's last append. */
+export type InFlight = "own write" | "replication" | "nothing";
+
+/** How long proposals wait for the previous append to commit. Over a slower network, appends are pipelined. */
+const maxReplicationHoldMs = 5;
+
 /** Dependencies of {@link Proposals}. */
 export interface ProposalDependencies<Result> {
   readonly clock: Clock;
@@ -43,8 +49,8 @@ export interface ProposalDependencies<Result> {
   /** Starts the timer that checks deadlines. */
   watch(): void;
   isLeader(): boolean;
-  /** True while new proposals should wait for the write in flight. */
-  isCoalescing(): boolean;
+  /** What new proposals should wait for. */
+  inFlight(): InFlight;
   /** The leader to forward to, where one is known. */
   leader(): NodeId | undefined;
   notLeader(): Error;
@@ -103,6 +109,8 @@ export class Proposals<Result> {
   #pendingBrief = 0;
   #flushScheduled = false;
   #isHolding = false;
+  /** Cancels the timer that ends a wait for replication. */
+  #cancelHold: (() => void) | undefined;
   /** False if no queued proposal has to be refused when this replica does not lead. */
   #mayHoldLocalOnly = false;
   #retryAtMs = 0;
@@ -197,19 +205,33 @@ export class Proposals<Result> {
     this.#flushScheduled = true;
     this.#dependencies.clock.nextTurn(() => {
       this.#flushScheduled = false;
-      this.#isHolding = this.#dependencies.isCoalescing();
-      if (!this.#isHolding) this.flush();
+      this.#flushOrHold();
     });
+  }
+
+  #flushOrHold(): void {
+    const inFlight = this.#dependencies.inFlight();
+    if (inFlight === "nothing" || this.#waiting.size === 0) return this.flush();
+    this.#isHolding = true;
+    if (inFlight === "replication")
+      this.#cancelHold ??= this.#dependencies.clock.schedule(maxReplicationHoldMs, () => this.flush());
   }
 
   /** A write of the log has completed. */
   onDurable(): void {
-    if (this.#isHolding) this.flush();
-    this.#isHolding = false;
+    if (this.#isHolding) this.#flushOrHold();
+  }
+
+  /** The leader's commit index has advanced. Held proposals go in the next turn, with those that the results lead to. */
+  onCommitted(): void {
+    if (this.#isHolding) this.#scheduleFlush();
   }
 
   /** Appends or forwards the queued proposals if a leader is known. */
   flush(): void {
+    this.#isHolding = false;
+    this.#cancelHold?.();
+    this.#cancelHold = undefined;
     if (this.#waiting.size === 0 || this.#stopped !== undefined) return;
     if (this.#dependencies.isLeader()) return this.#offer();
     const leader = this.#dependencies.leader();
@@ -445,6 +467,7 @@ export class Proposals<Result> {
   stop(error: RaftStoppedError): void {
     if (this.#stopped !== undefined) return;
     this.#stopped = error;
+    this.#cancelHold?.();
     for (const proposal of this.#waiting.list()) this.#fail(proposal, error);
     this.abandon("the replica stopped", error);
     for (const { batch } of this.#forwards)

@@ -28,7 +28,7 @@ import type { MachineRunner } from "./machine-runner.ts";
 import { openLog, type OpenedLog } from "./opening.ts";
 import type { ResolvedOptions } from "./options.ts";
 import { Outbox, raftProtocol } from "./outbox.ts";
-import { Proposals } from "./proposals.ts";
+import { type InFlight, Proposals } from "./proposals.ts";
 import { Reads } from "./reads.ts";
 import { RunGuard, type GuardedReplica } from "./run-guard.ts";
 import { snapshotProtocol } from "./snapshot-frames.ts";
@@ -96,12 +96,15 @@ export class Replica<Command, Result> {
       isLeader: (): boolean => this.isLeader,
       leader: (): NodeId | undefined => this.knownLeader(),
       notLeader: (): Error => new RaftNotLeaderError(this.knownLeader()),
-      watch: (): void => this.#ticker?.armSweep(),
+      watch: (): void => {
+        this.#ticker?.armSweep();
+        this.#applier.hurry();
+      },
     };
     this.proposals = new Proposals<Result>({
       ...shared,
       forward: (to, commands, timeoutMs) => forwardCommands(this.#options, to, commands, timeoutMs),
-      isCoalescing: () => options.coalesceProposals === true && this.isLeader && this.#queue.isBusy,
+      inFlight: () => (options.coalesceProposals === true ? this.#inFlight() : "nothing"),
       decodeResult: (bytes) => codec.decodeResult(bytes),
     });
     this.reads = new Reads({
@@ -129,6 +132,12 @@ export class Replica<Command, Result> {
     this.#snapshots = new Snapshots(this.#snapshotDependencies(), runner);
     // Two windows overlap a lease at most, and together they stay within its margin.
     if (options.leaseReads) this.#clocks = new ClockWatch(clock, electionTimeoutMs, options.leaseMarginMs / 2);
+  }
+
+  #inFlight(): InFlight {
+    if (!this.isLeader) return "nothing";
+    if (this.#queue.isBusy) return "own write";
+    return this.#core.lastIndex > this.#core.commitIndex ? "replication" : "nothing";
   }
 
   #guarded(): GuardedReplica {
@@ -241,6 +250,7 @@ export class Replica<Command, Result> {
       clock,
       limits: this.#options.limits,
       isCurrent: () => queue === this.#queue,
+      hasCallers: () => this.proposals.needsSweep || this.reads.needsSweep,
       onResults: (entries, results) => this.proposals.onApplied(entries, results),
       onApplied: (index) => {
         this.dispatch({ type: "applied", index });
@@ -370,6 +380,7 @@ export class Replica<Command, Result> {
     this.#outbox.flush();
     if (this.#changed) {
       this.#changed = false;
+      this.#applier.hurry();
       this.proposals.onRoleChanged();
       this.reads.onRoleChanged();
       this.control.onRoleChanged(this.#core.isLeader, this.#core.leader);
@@ -397,9 +408,9 @@ export class Replica<Command, Result> {
         if (!this.proposals.onRejected(effect) && !this.reads.onRejected(effect)) this.control.onRejected(effect);
         return;
       case "committed":
-        if (this.#core.isLeader)
-          this.#commitNotice.schedule(this.proposals.lastForwardedIndex > this.#core.appliedIndex);
-        return;
+        if (!this.#core.isLeader) return;
+        this.proposals.onCommitted();
+        return this.#commitNotice.schedule(this.proposals.lastForwardedIndex > this.#core.appliedIndex);
       case "read-ready":
         return this.reads.onReady(effect);
       case "change-done":
@@ -567,6 +578,7 @@ export class Replica<Command, Result> {
     this.control.stop(error);
     this.#stopped = true;
     this.#ticker?.stop();
+    this.#applier.stop();
     this.#guard?.stop();
     this.#snapshots.stop();
     for (const withdraw of this.#withdraw) withdraw();
