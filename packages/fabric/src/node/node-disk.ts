@@ -18,8 +18,11 @@ const codes: Readonly<Record<string, DiskErrorCode>> = {
 /** Linux takes at most this many buffers in one `writev` (IOV_MAX). */
 const maxBuffersPerWrite = 1024;
 
-/** `allocate` writes zeros in pieces of this size. */
-const zeros = new Uint8Array(1024 * 1024);
+/**
+ * `allocate` writes zeros in pieces of this size. Linux caches each piece as one folio, and visits all of a folio's blocks when one of them is written
+ * and synced.
+ */
+const zeros = new Uint8Array(128 * 1024);
 
 function diskError(path: string, what: string, cause: unknown): DiskError {
   if (cause instanceof DiskError) return cause;
