@@ -770,9 +770,6 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../format
-      cbor-x:
-        specifier: 'catalog:'
-        version: 1.6.9
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -780,6 +777,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      cbor-x:
+        specifier: 'catalog:'
+        version: 1.6.9
       cborg:
         specifier: 'catalog:'
         version: 6.1.5

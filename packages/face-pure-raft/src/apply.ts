@@ -13,6 +13,7 @@ import {
   parseFence,
   parseLeaseId,
   parseRevision,
+  type ProposeOptions,
   type ReadOptions,
   type Revision,
 } from "@revoada/fabric";
@@ -41,7 +42,11 @@ interface Conditions {
   readonly fence: Fence | undefined;
 }
 
-interface ApplyParts {
+const noConditions: Conditions = { ifRevision: undefined, lease: undefined, fence: undefined };
+const noOperations: readonly CatalogOperation[] = [];
+const staleRead: ReadOptions = { consistency: "stale" };
+
+export interface ApplyParts {
   readonly catalog: Catalog;
   readonly clock: Clock;
   readonly reader: BodyReader;
@@ -55,42 +60,69 @@ export function applyBody(
 ): Promise<readonly AppliedResource[]> {
   try {
     const conditions = conditionsOf(parts.catalog, input);
-    return applyResources(parts, parts.reader.read(input), conditions, signal);
+    const wanted = parts.reader.read(input);
+    if (wanted instanceof Promise) return wanted.then((read) => applyResources(parts, read, conditions, signal, 0));
+    return wanted.length === 1 && conditions === noConditions
+      ? applyOne(parts, wanted[0] as EncodedResource, signal)
+      : applyResources(parts, wanted, conditions, signal, 0);
   } catch (error) {
     return Promise.reject(error);
   }
 }
 
-async function applyResources(
+/** The first attempt of {@link applyResources} for the most common apply, without the lists of a plan. */
+async function applyOne(
   parts: ApplyParts,
-  reading: ReturnType<BodyReader["read"]>,
-  conditions: Conditions,
+  resource: EncodedResource,
   signal: AbortSignal | undefined,
 ): Promise<readonly AppliedResource[]> {
-  const { catalog } = parts;
-  const wanted = reading instanceof Promise ? await reading : reading;
-  const first = wanted[0] as EncodedResource;
-  const options = signal === undefined ? { brief: true } : { brief: true, signal };
+  const { ref, key, value } = resource;
   signal?.throwIfAborted();
-  for (let attempt = 0; attempt < maxAttempts; attempt++) {
+  const { revision: read, outcome } = stepOf(resource, await parts.catalog.get(key, staleRead), undefined);
+  if (outcome !== "unchanged") {
+    const { succeeded, revision } = await parts.catalog.txn(
+      // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
+      { compare: [isAt(key, read)], then: [{ type: "put", key, value }], else: noOperations },
+      writeOptions(signal),
+    );
+    if (succeeded) return [{ ref, revision, outcome }];
+  }
+  return applyResources(parts, [resource], noConditions, signal, 1);
+}
+
+async function applyResources(
+  parts: ApplyParts,
+  wanted: readonly EncodedResource[],
+  conditions: Conditions,
+  signal: AbortSignal | undefined,
+  firstAttempt: number,
+): Promise<readonly AppliedResource[]> {
+  const { catalog } = parts;
+  const first = wanted[0] as EncodedResource;
+  signal?.throwIfAborted();
+  for (let attempt = firstAttempt; attempt < maxAttempts; attempt++) {
     // The first read costs no round trip. If this replica is behind, the conditions of the transaction fail and the next read is linearizable.
     const isStale = attempt === 0;
     const consistency = isStale ? "stale" : "linearizable";
     const read: ReadOptions = signal === undefined ? { consistency } : { consistency, signal };
-    const current = wanted.length === 1 ? [await catalog.get(first.key, read)] : await readAll(parts, wanted, read);
-    const plan = planOf(wanted, current, conditions.lease);
+    const current = await readAll(parts, wanted, read);
+    const plan = wanted.map((resource, index) => stepOf(resource, current[index], conditions.lease));
     const conflict = findConflict(plan, conditions.ifRevision);
     if (conflict !== undefined && !isStale) throw conflict;
     const hasChanges = plan.some(isChanged);
     // Only a linearizable read proves a conflict or that nothing changes, and only the log that a fence holds.
     if (isStale && (conflict !== undefined || !hasChanges)) continue;
     if (!hasChanges && conditions.fence === undefined) return resultsOf(plan, 0 as Revision);
-    const { succeeded, revision } = await catalog.txn(transactionOf(plan, conditions), options);
+    const { succeeded, revision } = await catalog.txn(transactionOf(plan, conditions), writeOptions(signal));
     if (succeeded) return resultsOf(plan, revision);
   }
   throw new FaceConflictError(first.ref, `the resource was modified concurrently; ${maxAttempts} attempts failed`, {
     retryable: true,
   });
+}
+
+function writeOptions(signal: AbortSignal | undefined): ProposeOptions {
+  return signal === undefined ? { brief: true } : { brief: true, signal };
 }
 
 function conditionsOf(catalog: Catalog, input: Parameters<Face["apply"]>[0]): Conditions {
@@ -99,7 +131,7 @@ function conditionsOf(catalog: Catalog, input: Parameters<Face["apply"]>[0]): Co
   const fence = input.fence === undefined ? undefined : parseFence(input.fence);
   // The catalog refuses these when it writes. An apply that changes nothing has to be refused too.
   if ((lease ?? fence) !== undefined && !catalog.leases.supported) throw new LeasesUnsupportedError();
-  return { ifRevision, lease, fence };
+  return (ifRevision ?? lease ?? fence) === undefined ? noConditions : { ifRevision, lease, fence };
 }
 
 /** Reads the current entries, yielding to the event loop between batches. */
@@ -117,13 +149,14 @@ async function readAll(
   return found;
 }
 
-function planOf(wanted: readonly EncodedResource[], current: Entries, lease: LeaseId | undefined): readonly Step[] {
-  return wanted.map((resource, index) => {
-    const entry = current[index];
-    if (entry === undefined) return { resource, revision: 0 as Revision, outcome: "created" };
-    const isSame = entry.lease === lease && Buffer.compare(entry.value, resource.value) === 0;
-    return { resource, revision: entry.modRevision, outcome: isSame ? "unchanged" : "updated" };
-  });
+function stepOf(resource: EncodedResource, entry: CatalogEntry | undefined, lease: LeaseId | undefined): Step {
+  if (entry === undefined) return { resource, revision: 0 as Revision, outcome: "created" };
+  const isSame = entry.lease === lease && Buffer.compare(entry.value, resource.value) === 0;
+  return { resource, revision: entry.modRevision, outcome: isSame ? "unchanged" : "updated" };
+}
+
+function isAt(key: Uint8Array, revision: Revision): Compare {
+  return { key, target: "modRevision", is: "=", value: revision };
 }
 
 function isChanged(step: Step): boolean {
@@ -139,12 +172,7 @@ function findConflict(plan: readonly Step[], ifRevision: Revision | undefined): 
 
 /** Puts the changed resources if all still have the revisions that were read. */
 function transactionOf(plan: readonly Step[], { lease, fence }: Conditions): CatalogTransaction {
-  const compare = plan.map(({ resource: { key }, revision }): Compare => ({
-    key,
-    target: "modRevision",
-    is: "=",
-    value: revision,
-  }));
+  const compare = plan.map(({ resource, revision }) => isAt(resource.key, revision));
   const then = plan
     .filter(isChanged)
     .map(({ resource: { key, value } }): CatalogOperation =>

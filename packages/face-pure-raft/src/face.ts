@@ -23,7 +23,7 @@ import {
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
-import { applyBody } from "./apply.ts";
+import { applyBody, type ApplyParts } from "./apply.ts";
 import { BodyReader } from "./body-reader.ts";
 import { FaceConflictError, FaceNotRunningError, FaceResourceNotFoundError } from "./errors.ts";
 import { faceLeases } from "./leases.ts";
@@ -72,6 +72,7 @@ class PureRaftFace implements Face {
   readonly #formats: FormatRegistry;
   readonly #clock: Clock;
   readonly #reader: BodyReader;
+  readonly #applyParts: ApplyParts;
   readonly #limits: PageLimits;
   /** Aborts at shutdown; absent while the face is not running. */
   #life: AbortController | undefined;
@@ -84,6 +85,7 @@ class PureRaftFace implements Face {
     this.#formats = formats;
     this.#clock = clock;
     this.#reader = new BodyReader(components);
+    this.#applyParts = { catalog, clock, reader: this.#reader };
     this.#limits = limits;
     this.leases = faceLeases(catalog, () => this.#requireRunning());
   }
@@ -112,7 +114,7 @@ class PureRaftFace implements Face {
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<readonly AppliedResource[]> {
     if (this.#life === undefined) return Promise.reject(new FaceNotRunningError(this.manifest.face.name));
-    return applyBody({ catalog: this.#catalog, clock: this.#clock, reader: this.#reader }, input, options.signal);
+    return applyBody(this.#applyParts, input, options.signal);
   }
 
   async get(ref: ResourceRef, options: FaceReadOptions = {}): Promise<StoredResource> {

@@ -2,9 +2,8 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { virtualClock } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
 import { expect, test } from "vitest";
-import type { ControlBusyError } from "../src/control/errors.ts";
 import { WorkSlices } from "../src/control/work-slices.ts";
-import { WriteGate } from "../src/control/write-gate.ts";
+import { WriteGate, type Writer } from "../src/control/write-gate.ts";
 
 /** A clock on which each step sets its own duration. */
 function steppedClock(): ReturnType<typeof systemClock> & { spend(ms: number): void } {
@@ -54,6 +53,11 @@ test.each([
   expect(steps).toBe(expected);
 });
 
+interface NamedWrite {
+  readonly name: string;
+  readonly bytes: number;
+}
+
 interface TestWrite {
   readonly name: string;
   finish(): void;
@@ -66,19 +70,23 @@ function gateOf(limits: ConstructorParameters<typeof WriteGate>[2]): {
   enter(connection: object, name: string, bytes?: number): void;
 } {
   const clock = virtualClock();
-  const gate = new WriteGate(clock, new WorkSlices(clock), limits);
+  const gate = new WriteGate<NamedWrite>(clock, new WorkSlices(clock), limits);
   const started: TestWrite[] = [];
   const refused: string[] = [];
+  const writers = new Map<object, Writer<NamedWrite>>();
+  const newWriter = (): Writer<NamedWrite> => ({
+    start: (write) => void started.push({ name: write.name, finish: () => gate.leave(write) }),
+    refuse: ({ name }, { code, retryable }) => void refused.push(`${name} ${code} ${retryable}`),
+  });
   return {
     started,
     refused,
     clock,
-    enter: (connection, name, bytes = 1) =>
-      gate.enter(connection, {
-        bytes,
-        start: () => new Promise((finish) => started.push({ name, finish })),
-        refuse: ({ code, retryable }: ControlBusyError) => void refused.push(`${name} ${code} ${retryable}`),
-      }),
+    enter(connection, name, bytes = 1) {
+      const writer = writers.get(connection) ?? newWriter();
+      writers.set(connection, writer);
+      gate.enter(writer, { name, bytes });
+    },
   };
 }
 

@@ -17,7 +17,7 @@ import {
 } from "@revoada/face-pure-raft";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { FrameReader, maxFrameBytes, preface } from "../src/control/frame-reader.ts";
-import { encodeWire } from "../src/wire/cbor.ts";
+import { encodeWire } from "../src/wire/encode.ts";
 import { faceFixture } from "./support/contract.ts";
 import {
   codeOf,

@@ -10,7 +10,8 @@ import { memoryNetwork, type MemoryNetwork } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
 import { faceProtocol, remoteFace, serveFace } from "@revoada/face-pure-raft";
 import { expect, test } from "vitest";
-import { decodeWire, encodeWire } from "../src/wire/cbor.ts";
+import { decodeWire } from "../src/wire/decode.ts";
+import { encodeWire } from "../src/wire/encode.ts";
 import { WatchPosition } from "../src/peers/watch-position.ts";
 import { codeOf, collect, machine, machines, startedFace, streamOf, type LocalFace } from "./support/fixtures.ts";
 

@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
-import { type Clock, SerialMap } from "@revoada/fabric";
-import { CarriedError, OutcomeUnknownError } from "../errors.ts";
+import { type Clock, InvalidValueError, onAbort, SerialMap } from "@revoada/fabric";
+import { OutcomeUnknownError } from "../errors.ts";
 import { carriedError } from "../wire/failure.ts";
 import { writeVerbs } from "../wire/answer.ts";
 import { Credit, isGrant, streamWindow } from "./credit.ts";
@@ -10,17 +10,25 @@ import { Inbox } from "./inbox.ts";
 import { verbPrefix } from "./registry.ts";
 import { checkSocketPath, systemCode } from "./socket-path.ts";
 
-/** The frame handlers of one call. */
+/** The handlers of one call. */
 interface Handlers {
+  /** Called once if the call fails, times out or is aborted. */
+  readonly onError: (error: unknown) => void;
   readonly onAnswer?: (value: unknown) => void;
   readonly onItem?: (value: unknown) => boolean;
   readonly onEnd?: () => void;
   readonly onCredit?: (count: number) => void;
 }
 
-interface Waiting {
+/** A call that has been sent. */
+interface Call {
+  readonly id: number;
+  readonly method: string;
   readonly handlers: Handlers;
-  readonly onError: (error: Error) => void;
+  readonly timeoutMs: number;
+  readonly deadlineMs: number;
+  /** Removes the abort listener. */
+  release: (() => void) | undefined;
 }
 
 export interface CallOptions {
@@ -35,7 +43,9 @@ const greetingTimeoutMs = 5_000;
 export class ControlConnection {
   readonly #clock: Clock;
   readonly #socket: FramedSocket;
-  readonly #calls = new SerialMap<Waiting>();
+  readonly #calls = new SerialMap<Call>();
+  /** One timer serves all calls, because a timer per call costs as much as encoding it. */
+  #timer: { readonly dueMs: number; readonly cancel: () => void } | undefined;
   #nextId = 1;
   #ended: Error | undefined;
   #isOver = false;
@@ -54,8 +64,9 @@ export class ControlConnection {
         this.#isOver = true;
         this.#ended = error;
         onEarlyEnd(error);
-        this.#calls.forEach((waiting) =>
-          waiting.onError(closedError("the connection to the node ended", error, false)),
+        this.#timer?.cancel();
+        this.#calls.forEach((call) =>
+          this.#fail(call, lostAnswer(call.method, closedError("the connection to the node ended", error, false))),
         );
         closed();
       },
@@ -64,15 +75,9 @@ export class ControlConnection {
 
   /** A unary call. */
   call(method: string, parameters: unknown, options: CallOptions): Promise<unknown> {
-    return new Promise((resolve, reject) => {
-      const call = this.#begin(method, options, reject, {
-        onAnswer: (value) => {
-          call.finish();
-          resolve(value);
-        },
-      });
-      call.send("call", parameters);
-    });
+    const { promise, resolve, reject } = Promise.withResolvers<unknown>();
+    this.#begin("call", method, parameters, options, { onAnswer: resolve, onError: reject });
+    return promise;
   }
 
   /** A streaming call. It is sent at the first iteration; leaving the loop cancels it. */
@@ -82,46 +87,27 @@ export class ControlConnection {
     signal: AbortSignal | undefined,
   ): AsyncGenerator<unknown, void, undefined> {
     const inbox = new Inbox<unknown>(streamWindow);
-    let over = false;
-    const stop = (): void => {
-      over = true;
-      call.finish();
-    };
-    const fail = (error: unknown): void => {
-      over = true;
-      inbox.fail(error, { drop: signal?.aborted === true });
-    };
-    const call = this.#begin(
-      method,
-      { timeoutMs: Number.POSITIVE_INFINITY, ...(signal === undefined ? {} : { signal }) },
-      fail,
-      {
-        onItem: (value) => inbox.push(value),
-        onEnd: () => {
-          stop();
-          inbox.end();
-        },
-      },
-    );
+    const call = this.#begin("open", method, parameters, signal === undefined ? {} : { signal }, {
+      onError: (error) => inbox.fail(error, { drop: signal?.aborted === true }),
+      onItem: (value) => inbox.push(value),
+      onEnd: () => inbox.end(),
+    });
     try {
-      call.send("open", parameters);
       yield* inbox.take(() => {
-        if (!over) void this.#socket.send("credit", call.id, 1);
+        if (this.#isPending(call)) this.#socket.send(["credit", call.id, 1]);
       });
     } finally {
-      if (!over) {
-        stop();
-        void this.#socket.send("cancel", call.id);
-      }
+      this.#cancel(call);
     }
   }
 
   /** A call that uploads chunks, with flow control. */
-  async upload(method: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal | undefined): Promise<unknown> {
+  upload(method: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal | undefined): Promise<unknown> {
+    const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     const credit = new Credit(0);
     let sentAll = false;
-    const answer = new Promise<unknown>((resolve, reject) => {
-      const fail = (error: unknown): void => {
+    const handlers: Handlers = {
+      onError: (error) => {
         credit.end(error);
         // The server does not act before it has received the end of the upload.
         reject(
@@ -129,37 +115,28 @@ export class ControlConnection {
             ? closedError("the connection to the node ended before all was sent", this.#ended, true)
             : error,
         );
-      };
-      const call = this.#begin(
-        method,
-        { timeoutMs: Number.POSITIVE_INFINITY, ...(signal === undefined ? {} : { signal }) },
-        fail,
-        {
-          onAnswer: (value) => {
-            call.finish();
-            credit.end(new ControlClosedError("answered before all was sent"));
-            resolve(value);
-          },
-          onCredit: (count) => credit.grant(count, streamWindow),
-        },
-      );
-      call.send("call", {});
-      const sending = async (): Promise<void> => {
-        for await (const chunk of chunks) {
-          await credit.take();
-          await this.#socket.send("chunk", call.id, chunk);
-        }
-        sentAll = true;
-        await this.#socket.send("end", call.id);
-      };
-      sending().catch((error: unknown) => {
-        if (this.#calls.get(call.id) === undefined) return;
-        call.finish();
-        void this.#socket.send("cancel", call.id);
-        reject(error);
-      });
+      },
+      onAnswer: (value) => {
+        credit.end(new ControlClosedError("answered before all was sent"));
+        resolve(value);
+      },
+      onCredit: (count) => credit.grant(count, streamWindow),
+    };
+    const call = this.#begin("call", method, {}, signal === undefined ? {} : { signal }, handlers);
+    const sending = async (): Promise<void> => {
+      for await (const chunk of chunks) {
+        await credit.take();
+        this.#socket.send(["chunk", call.id, chunk]);
+        await this.#socket.drained();
+      }
+      sentAll = true;
+      this.#socket.send(["end", call.id]);
+    };
+    sending().catch((error: unknown) => {
+      this.#cancel(call);
+      reject(error);
     });
-    return answer;
+    return promise;
   }
 
   async close(): Promise<void> {
@@ -169,71 +146,95 @@ export class ControlConnection {
     await this.#closed;
   }
 
-  #begin(
-    method: string,
-    options: CallOptions,
-    reject: (error: unknown) => void,
-    handlers: Handlers,
-  ): { readonly id: number; send(type: "call" | "open", parameters: unknown): void; finish(): void } {
+  /** Sends a request. If that is not possible, the call fails at once. */
+  #begin(type: "call" | "open", method: string, parameters: unknown, options: CallOptions, handlers: Handlers): Call {
     const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
-    const id = this.#nextId++;
-    const finish = (): void => {
-      this.#calls.delete(id);
-      cancelTimeout();
-      signal?.removeEventListener("abort", onAbort);
-    };
-    const fail = (error: unknown): void => {
-      finish();
-      reject(error);
-    };
-    const giveUp = (error: unknown): void => {
-      fail(error);
-      void this.#socket.send("cancel", id);
-    };
-    const onAbort = (): void => giveUp(signal?.reason);
-    const cancelTimeout = this.#clock.schedule(timeoutMs, () =>
-      giveUp(lostAnswer(method, new ControlTimeoutError(method, timeoutMs))),
-    );
-    return {
-      id,
-      finish,
-      send: (type, parameters) => {
-        if (signal?.aborted === true) return fail(signal.reason);
-        if (this.#isOver) return fail(closedError("the connection to the node is closed", this.#ended, true));
-        signal?.addEventListener("abort", onAbort, { once: true });
-        this.#calls.set(id, {
-          handlers,
-          onError: (error) => fail(error instanceof CarriedError ? error : lostAnswer(method, error)),
-        });
-        try {
-          void this.#socket.send(type, id, method, parameters);
-        } catch (error) {
-          fail(error);
-        }
-      },
-    };
+    const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
+    const call: Call = { id: this.#nextId++, method, handlers, timeoutMs, deadlineMs, release: undefined };
+    try {
+      signal?.throwIfAborted();
+      if (Number.isNaN(timeoutMs)) throw new InvalidValueError("timeoutMs", timeoutMs, "a number");
+      if (this.#isOver) throw closedError("the connection to the node is closed", this.#ended, true);
+      this.#socket.send([type, call.id, method, parameters]);
+    } catch (error) {
+      handlers.onError(error);
+      return call;
+    }
+    this.#calls.set(call.id, call);
+    if (signal !== undefined) this.#listen(call, signal);
+    this.#wakeAt(deadlineMs);
+    return call;
+  }
+
+  #listen(call: Call, signal: AbortSignal): void {
+    call.release = onAbort(signal, () => this.#giveUp(call, signal.reason));
+  }
+
+  #wakeAt(dueMs: number): void {
+    if (dueMs >= (this.#timer?.dueMs ?? Number.POSITIVE_INFINITY)) return;
+    this.#timer?.cancel();
+    this.#timer = { dueMs, cancel: this.#clock.schedule(dueMs - this.#clock.monotonicMs(), this.#expire) };
+  }
+
+  readonly #expire = (): void => {
+    const nowMs = Math.max(this.#clock.monotonicMs(), this.#timer?.dueMs ?? 0);
+    this.#timer = undefined;
+    let nextMs = Number.POSITIVE_INFINITY;
+    this.#calls.forEach((call) => {
+      if (call.deadlineMs > nowMs) nextMs = Math.min(nextMs, call.deadlineMs);
+      else this.#giveUp(call, lostAnswer(call.method, new ControlTimeoutError(call.method, call.timeoutMs)));
+    });
+    this.#wakeAt(nextMs);
+  };
+
+  #isPending(call: Call): boolean {
+    return this.#calls.get(call.id) !== undefined;
+  }
+
+  #finish(call: Call): void {
+    this.#calls.delete(call.id);
+    call.release?.();
+  }
+
+  #fail(call: Call, error: unknown): void {
+    this.#finish(call);
+    call.handlers.onError(error);
+  }
+
+  /** Tells the server to stop a call, unless it has ended. */
+  #cancel(call: Call): void {
+    if (!this.#isPending(call)) return;
+    this.#finish(call);
+    this.#socket.send(["cancel", call.id]);
+  }
+
+  #giveUp(call: Call, error: unknown): void {
+    this.#cancel(call);
+    call.handlers.onError(error);
   }
 
   #take({ type, id, rest }: Frame): void {
-    const waiting = this.#calls.get(id);
+    const call = this.#calls.get(id);
     // Frames of a cancelled call may still arrive.
-    if (waiting === undefined) return;
+    if (call === undefined) return;
+    const { handlers } = call;
     switch (type) {
       case "answer":
-        return waiting.handlers.onAnswer?.(rest[0]);
+        if (handlers.onAnswer !== undefined) this.#finish(call);
+        return handlers.onAnswer?.(rest[0]);
       case "item":
-        if (waiting.handlers.onItem?.(rest[0]) === false)
-          throw new ControlProtocolError("more items than were asked for");
+        if (handlers.onItem?.(rest[0]) === false) throw new ControlProtocolError("more items than were asked for");
         return;
       case "end":
-        return waiting.handlers.onEnd?.();
+        if (handlers.onEnd !== undefined) this.#finish(call);
+        return handlers.onEnd?.();
       case "credit":
         if (!isGrant(rest[0])) throw new ControlProtocolError("invalid credit count");
-        return waiting.handlers.onCredit?.(rest[0]);
+        return handlers.onCredit?.(rest[0]);
       case "error": {
         const error = carriedError(rest);
         if (error === undefined) throw new ControlProtocolError("an error without code");
-        return waiting.onError(error);
+        return this.#fail(call, error);
       }
       default:
         throw new ControlProtocolError("a frame of an unknown type");
@@ -261,14 +262,15 @@ export function connectControl(
     const socket = connect(path);
     const settle = (act: () => void): void => {
       cancelTimeout();
-      signal?.removeEventListener("abort", onAbort);
+      release?.();
       act();
     };
-    const onAbort = (): void => {
-      socket.destroy();
-      settle(() => reject(signal?.reason as Error));
-    };
-    signal?.addEventListener("abort", onAbort, { once: true });
+    const release =
+      signal &&
+      onAbort(signal, () => {
+        socket.destroy();
+        settle(() => reject(signal.reason as Error));
+      });
     const cancelTimeout = clock.schedule(greetingTimeoutMs, () => {
       socket.destroy();
       settle(() => reject(new ControlUnreachableError(path, `no greeting within ${greetingTimeoutMs} ms`)));

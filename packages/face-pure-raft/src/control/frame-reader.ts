@@ -9,18 +9,6 @@ const versionAt = preface.length - 1;
 export const maxFrameBytes: number = 16 * 1024 * 1024;
 const headBytes = 4;
 
-/** Joins frames, each after its length in 4 big-endian bytes. */
-export function joinFrames(frames: readonly Uint8Array[]): Uint8Array {
-  const joined = Buffer.allocUnsafe(frames.reduce((sum, frame) => sum + headBytes + frame.length, 0));
-  let offset = 0;
-  for (const frame of frames) {
-    joined.writeUInt32BE(frame.length, offset);
-    joined.set(frame, offset + headBytes);
-    offset += headBytes + frame.length;
-  }
-  return joined;
-}
-
 /**
  * Splits an untrusted byte stream into frames. Allocates only for bytes received, never by a declared length. Throws
  * `CONTROL_PROTOCOL`.

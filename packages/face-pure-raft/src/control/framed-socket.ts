@@ -1,8 +1,8 @@
 import type { Socket } from "node:net";
-import { decodeWire, encodeWire } from "../wire/cbor.ts";
-import { WireFault } from "../wire/shape.ts";
+import { decodeWire, WireFault } from "../wire/decode.ts";
+import { WireWriter } from "../wire/encode.ts";
 import { ControlClosedError, ControlProtocolError, ControlTooLargeError } from "./errors.ts";
-import { FrameReader, joinFrames, maxFrameBytes, preface } from "./frame-reader.ts";
+import { FrameReader, maxFrameBytes, preface } from "./frame-reader.ts";
 import { minItemBytes, stepBytes, type WorkSlices } from "./work-slices.ts";
 
 /** A protocol message: type, call id and unvalidated fields. */
@@ -24,15 +24,13 @@ export interface FramedSocketEvents {
 }
 
 const batchBytes = 65_536;
-const ready = Promise.resolve();
 
 /** Frames over a socket, with backpressure on what is sent. A peer that breaks the protocol is cut off. */
 export class FramedSocket {
   readonly #socket: Socket;
   readonly #reader = new FrameReader();
   readonly #events: FramedSocketEvents;
-  #unsent: Uint8Array[] = [];
-  #unsentBytes = 0;
+  readonly #unsent = new WireWriter();
   #closed = false;
   #isBlocked = false;
   #fault: Error | undefined;
@@ -68,28 +66,37 @@ export class FramedSocket {
     return this.#closed;
   }
 
-  /**
-   * Sends a message; resolves once another may follow. Messages to a closed connection are dropped; pending calls are rejected by `onClosed`. Throws `CONTROL_TOO_LARGE` at once, with nothing sent.
-   */
-  send(...message: [type: string, id: number, ...rest: unknown[]]): Promise<void> {
-    const bytes = encodeWire(message);
-    if (bytes.length > maxFrameBytes) throw new ControlTooLargeError(bytes.length, maxFrameBytes);
-    if (this.#closed) return ready;
-    if (this.#unsent.length === 0) process.nextTick(() => this.#flush());
-    this.#unsent.push(bytes);
-    this.#unsentBytes += bytes.length;
-    if (this.#unsentBytes >= batchBytes) this.#flush();
-    return this.#isBlocked ? new Promise((resolve) => this.#drains.push(resolve)) : ready;
+  /** True while the socket's buffer is full. */
+  get isBlocked(): boolean {
+    return this.#isBlocked;
+  }
+
+  /** Resolves once the socket has room, or is closed. */
+  drained(): Promise<void> {
+    return this.#isBlocked ? new Promise((resolve) => this.#drains.push(resolve)) : Promise.resolve();
+  }
+
+  /** Queues a message, or drops it if the connection is closed. Throws `CONTROL_TOO_LARGE` with nothing sent. */
+  send(message: readonly [type: string, id: number, ...rest: unknown[]]): void {
+    if (this.#closed) return;
+    const unsent = this.#unsent;
+    const start = unsent.length;
+    if (start === 0) process.nextTick(this.#flush);
+    try {
+      const length = unsent.frame(message);
+      if (length > maxFrameBytes) throw new ControlTooLargeError(length, maxFrameBytes);
+    } catch (error) {
+      unsent.length = start;
+      throw error;
+    }
+    if (unsent.length >= batchBytes) this.#flush();
   }
 
   /** Writes the frames of this tick with one system call. */
-  #flush(): void {
-    if (this.#unsent.length === 0) return;
-    const bytes = joinFrames(this.#unsent);
-    this.#unsent = [];
-    this.#unsentBytes = 0;
-    if (this.#socket.writable) this.#isBlocked = !this.#socket.write(bytes);
-  }
+  readonly #flush = (): void => {
+    const bytes = this.#unsent.take();
+    if (bytes.length > 0 && this.#socket.writable) this.#isBlocked = !this.#socket.write(bytes);
+  };
 
   /** Closes after sending the queued frames. */
   end(): void {

@@ -4,7 +4,7 @@ import { systemClock } from "@revoada/fabric/node";
 import { ControlBusyError } from "./errors.ts";
 import { FramedSocket, type FramedSocketEvents } from "./framed-socket.ts";
 import type { ControlRegistry } from "./registry.ts";
-import { Session } from "./session.ts";
+import { type Call, Session } from "./session.ts";
 import { listenAt } from "./socket-path.ts";
 import { WorkSlices } from "./work-slices.ts";
 import { WriteGate } from "./write-gate.ts";
@@ -52,7 +52,7 @@ class SocketServer implements ControlServer {
   readonly #clock: Clock;
   readonly #server: Server;
   readonly #slices: WorkSlices;
-  readonly #writes: WriteGate;
+  readonly #writes: WriteGate<Call>;
   readonly #open = new Map<FramedSocket, Session>();
   #shutdown: Promise<void> | undefined;
 

@@ -15,7 +15,7 @@ import {
 import type { Frame, FramedSocket } from "./framed-socket.ts";
 import { Inbox } from "./inbox.ts";
 import { type ControlRegistry, verbPrefix } from "./registry.ts";
-import type { WriteGate } from "./write-gate.ts";
+import type { WriteGate, Writer } from "./write-gate.ts";
 
 /** Concurrent calls and streams per connection. */
 const maxCalls = 256;
@@ -29,7 +29,7 @@ export interface SessionHost {
 }
 
 /** A call in progress. */
-interface Call {
+export interface Call {
   readonly id: number;
   readonly method: string;
   readonly verb: UnaryVerb | (typeof streamVerbs)[number] | undefined;
@@ -41,6 +41,12 @@ interface Call {
   readonly credit: Credit | undefined;
   /** The chunks of a restore. */
   readonly upload: Inbox<Uint8Array> | undefined;
+  /** The size of the request. */
+  readonly bytes: number;
+  /** Dropped when the call starts, because they keep the whole buffer alive that the socket read. */
+  parameters: PlainValue;
+  /** True while it counts as a running write. */
+  isAdmitted: boolean;
 }
 
 const streamVerbs = ["watch", "snapshot", "restore"] as const;
@@ -51,14 +57,21 @@ const verbs = new Map([...unaryVerbNames, ...streamVerbs].map((verb) => [`${verb
 export class Session {
   readonly #host: SessionHost;
   readonly #socket: FramedSocket;
-  readonly #writes: WriteGate;
+  readonly #writes: WriteGate<Call>;
+  readonly #writer: Writer<Call> = {
+    start: (call) => {
+      call.isAdmitted = true;
+      this.#run(call);
+    },
+    refuse: (call, error) => this.#refuse(call, error),
+  };
   readonly #calls = new SerialMap<Call>();
   /** The controllers of applies and gets that have ended without being cancelled. */
   readonly #spareControllers: AbortController[] = [];
   #idle: (() => void) | undefined;
   #closing = false;
 
-  constructor(host: SessionHost, socket: FramedSocket, writes: WriteGate) {
+  constructor(host: SessionHost, socket: FramedSocket, writes: WriteGate<Call>) {
     this.#host = host;
     this.#socket = socket;
     this.#writes = writes;
@@ -121,7 +134,7 @@ export class Session {
       const error = this.#closing
         ? new ControlClosedError("the node is shutting down", { retryable: true })
         : new ControlBusyError("calls", maxCalls);
-      void this.#socket.send("error", id, ...(failureOf(error) ?? []));
+      this.#socket.send(["error", id, ...(failureOf(error) ?? [])]);
       return;
     }
     const verb = verbs.get(method);
@@ -135,21 +148,24 @@ export class Session {
       controller: isPooled ? (this.#spareControllers.pop() ?? reusableAbortController()) : new AbortController(),
       credit: streams ? new Credit(streamWindow) : undefined,
       upload: verb === "restore" ? new Inbox(streamWindow) : undefined,
+      bytes,
+      parameters: (parameters ?? null) as PlainValue,
+      isAdmitted: false,
     };
     this.#calls.set(id, call);
-    const start = (): Promise<void> => this.#run(call, (parameters ?? null) as PlainValue);
     // Only unary writes pass the gate. Other methods are never queued behind them.
-    if (verb === undefined || verb === "restore" || !writeVerbs.has(verb)) return void start();
-    this.#writes.enter(this, { bytes, start, refuse: (error) => void this.#refuse(call, error) });
+    if (verb === undefined || verb === "restore" || !writeVerbs.has(verb)) this.#run(call);
+    else this.#writes.enter(this.#writer, call);
   }
 
-  async #refuse(call: Call, error: ControlBusyError): Promise<void> {
+  #refuse(call: Call, error: ControlBusyError): void {
     this.#end(call);
-    await this.#socket.send("error", call.id, ...(failureOf(error) ?? []));
+    this.#socket.send(["error", call.id, ...(failureOf(error) ?? [])]);
   }
 
   #end(call: Call): void {
     this.#calls.delete(call.id);
+    if (call.isAdmitted) this.#writes.leave(call);
     if (call.isPooled && !call.controller.signal.aborted) this.#spareControllers.push(call.controller);
     if (this.#calls.size === 0) this.#idle?.();
   }
@@ -162,25 +178,44 @@ export class Session {
     call.upload?.fail(reason, { drop: true });
   }
 
-  /** Not async: a suspended function would keep the parameters alive, and with them the whole buffer that the socket read. */
-  #run(call: Call, parameters: PlainValue): Promise<void> {
+  #run(call: Call): void {
+    const { parameters } = call;
+    call.parameters = null;
     try {
-      const work = call.streams ? this.#stream(call, this.#open(call, parameters)) : this.#answer(call, parameters);
-      return this.#respond(call, work);
+      this.#respondTo(
+        call,
+        call.streams ? this.#stream(call, this.#open(call, parameters)) : this.#answer(call, parameters),
+      );
     } catch (error) {
-      return this.#respond(call, Promise.reject(error));
+      this.#respondTo(call, Promise.reject(error));
     }
   }
 
-  async #respond(call: Call, work: Promise<unknown>): Promise<void> {
+  #respondTo(call: Call, work: Promise<unknown>): void {
+    work.then(
+      (answer) => this.#succeed(call, answer),
+      (error: unknown) => this.#fail(call, error),
+    );
+  }
+
+  #succeed(call: Call, answer: unknown): void {
     try {
-      const answer = await work;
-      await (call.streams ? this.#socket.send("end", call.id) : this.#socket.send("answer", call.id, answer ?? null));
+      this.#socket.send(call.streams ? ["end", call.id] : ["answer", call.id, answer ?? null]);
     } catch (error) {
-      await this.#socket.send("error", call.id, ...this.#failure(call, error));
-    } finally {
-      this.#end(call);
+      return this.#fail(call, error);
     }
+    this.#endOnceDrained(call);
+  }
+
+  #fail(call: Call, error: unknown): void {
+    this.#socket.send(["error", call.id, ...this.#failure(call, error)]);
+    this.#endOnceDrained(call);
+  }
+
+  /** A call counts against the limits until the socket has room again, so a client that does not read cannot queue responses without bound. */
+  #endOnceDrained(call: Call): void {
+    if (this.#socket.isBlocked) void this.#socket.drained().then(this.#end.bind(this, call));
+    else this.#end(call);
   }
 
   #failure(call: Call, error: unknown): readonly unknown[] {
@@ -205,9 +240,9 @@ export class Session {
     if (verb === "watch" || verb === "snapshot") throw new ControlStreamingMethodError(method);
     const face = this.#host.face();
     if (verb !== "restore") return runUnary(face, verb, parameters, signal);
-    void this.#socket.send("credit", call.id, streamWindow);
+    this.#socket.send(["credit", call.id, streamWindow]);
     return face.restore(
-      (call.upload as Inbox<Uint8Array>).take(() => void this.#socket.send("credit", call.id, 1)),
+      (call.upload as Inbox<Uint8Array>).take(() => this.#socket.send(["credit", call.id, 1])),
       { signal },
     );
   }
@@ -242,7 +277,8 @@ export class Session {
         await call.credit?.take();
         const step = await Promise.race([iterator.next(), aborted]);
         if (step.done === true) return;
-        await this.#socket.send("item", call.id, step.value);
+        this.#socket.send(["item", call.id, step.value]);
+        await this.#socket.drained();
       }
     } finally {
       // Not awaited: an iterator that ignores the signal must not block the call.

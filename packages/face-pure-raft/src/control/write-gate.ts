@@ -2,16 +2,15 @@ import type { Clock } from "@revoada/fabric";
 import { ControlBusyError } from "./errors.ts";
 import { minItemBytes, stepBytes, type WorkSlices } from "./work-slices.ts";
 
-/** A write waiting for admission. */
-export interface PendingWrite {
-  readonly bytes: number;
-  /** Runs it; resolves when it is answered and never rejects. */
-  readonly start: () => Promise<void>;
-  readonly refuse: (error: ControlBusyError) => void;
+/** The owner of writes: one connection. */
+export interface Writer<Write> {
+  /** Runs a write, and calls {@link WriteGate.leave} once it is answered. Must not throw. */
+  start(write: Write): void;
+  refuse(write: Write, error: ControlBusyError): void;
 }
 
-interface QueuedWrite {
-  readonly write: PendingWrite;
+interface QueuedWrite<Write> {
+  readonly write: Write;
   readonly sinceMs: number;
 }
 
@@ -27,7 +26,7 @@ export interface WriteGateLimits {
 
 const defaultLimits: WriteGateLimits = {
   // More would not make writes cheaper: their state would outlive the young generation of the heap.
-  running: 512,
+  running: 1024,
   waiting: 10_000,
   waitMs: 30_000,
   bytes: 64 * 1024 * 1024,
@@ -37,11 +36,11 @@ const defaultLimits: WriteGateLimits = {
  * Limits concurrent writes, so that each commits soon after it is proposed. Others queue fairly per connection, and are
  * rejected with `CONTROL_BUSY`, before being proposed, if the queue is full or they wait too long.
  */
-export class WriteGate {
+export class WriteGate<Write extends { readonly bytes: number }> {
   readonly #clock: Clock;
   readonly #slices: WorkSlices;
   readonly #limits: WriteGateLimits;
-  readonly #queues = new Map<object, QueuedWrite[]>();
+  readonly #queues = new Map<Writer<Write>, QueuedWrite<Write>[]>();
   #running = 0;
   #waiting = 0;
   #bytes = 0;
@@ -54,51 +53,53 @@ export class WriteGate {
   }
 
   /** Starts the write now or later, or refuses it. */
-  enter(connection: object, write: PendingWrite): void {
+  enter(writer: Writer<Write>, write: Write): void {
     const { running, waiting, bytes } = this.#limits;
-    if (this.#bytes + write.bytes > bytes) return write.refuse(new ControlBusyError("bytes of writes", bytes));
+    if (this.#bytes + write.bytes > bytes) return writer.refuse(write, new ControlBusyError("bytes of writes", bytes));
     if (this.#running < running && this.#waiting === 0) {
       this.#bytes += write.bytes;
-      return this.#start(write);
+      return this.#start(writer, write);
     }
-    if (this.#waiting >= waiting) return write.refuse(new ControlBusyError("waiting writes", waiting));
+    if (this.#waiting >= waiting) return writer.refuse(write, new ControlBusyError("waiting writes", waiting));
     this.#waiting += 1;
     this.#bytes += write.bytes;
-    const queue = this.#queues.get(connection) ?? [];
+    const queue = this.#queues.get(writer) ?? [];
     queue.push({ write, sinceMs: this.#clock.monotonicMs() });
-    this.#queues.set(connection, queue);
+    this.#queues.set(writer, queue);
   }
 
-  #start(write: PendingWrite): void {
+  /** Makes room after a write that was started has been answered. */
+  leave(write: Write): void {
+    this.#running -= 1;
+    this.#bytes -= write.bytes;
+    if (this.#waiting === 0 || this.#isDraining) return;
+    this.#isDraining = true;
+    // Deferred, so that the other writes of the same commit have made room too.
+    queueMicrotask(() => this.#slices.add(() => this.#drain()));
+  }
+
+  #start(writer: Writer<Write>, write: Write): void {
     this.#running += 1;
-    const { bytes } = write;
-    void write.start().then(() => {
-      this.#running -= 1;
-      this.#bytes -= bytes;
-      if (this.#waiting === 0 || this.#isDraining) return;
-      this.#isDraining = true;
-      // Deferred, so that the other writes of the same commit have made room too.
-      queueMicrotask(() => this.#slices.add(() => this.#drain()));
-    });
+    writer.start(write);
   }
 
   /** Starts a few writes of the next connection, or refuses those that have waited for too long. True if more may be ready. */
   #drain(): boolean {
     const { running, waitMs } = this.#limits;
-    const [connection, queue] = this.#queues.entries().next().value as [object, QueuedWrite[]];
+    const [writer, queue] = this.#queues.entries().next().value as [Writer<Write>, QueuedWrite<Write>[]];
     const nowMs = this.#clock.monotonicMs();
     for (let bytes = 0; bytes < stepBytes && queue.length > 0 && this.#running < running;) {
-      const { write, sinceMs } = queue.shift() as QueuedWrite;
+      const { write, sinceMs } = queue.shift() as QueuedWrite<Write>;
       bytes += Math.max(write.bytes, minItemBytes);
       this.#waiting -= 1;
-      if (nowMs - sinceMs <= waitMs) this.#start(write);
+      if (nowMs - sinceMs <= waitMs) this.#start(writer, write);
       else {
         this.#bytes -= write.bytes;
-        write.refuse(new ControlBusyError("running writes", running));
+        writer.refuse(write, new ControlBusyError("running writes", running));
       }
     }
-    this.#queues.delete(connection);
-    if (queue.length > 0) this.#queues.set(connection, queue);
+    this.#queues.delete(writer);
+    if (queue.length > 0) this.#queues.set(writer, queue);
     this.#isDraining = this.#waiting > 0 && this.#running < running;
     return this.#isDraining;
   }

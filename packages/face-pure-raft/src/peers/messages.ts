@@ -1,7 +1,6 @@
 import type { Protocol } from "@revoada/fabric";
 import { FaceProtocolError } from "../errors.ts";
-import { decodeWire } from "../wire/cbor.ts";
-import { WireFault } from "../wire/shape.ts";
+import { decodeWire, WireFault } from "../wire/decode.ts";
 
 /** The protocol by which nodes call each other's faces. */
 export const faceProtocol: Protocol = { name: "/revoada/face/1", channel: "bulk" };

@@ -15,7 +15,7 @@ import {
 } from "@revoada/fabric";
 import { FaceNotRunningError, FaceProtocolError, OutcomeUnknownError } from "../errors.ts";
 import { linkSignals } from "../link-signals.ts";
-import { encodeWire } from "../wire/cbor.ts";
+import { encodeWire } from "../wire/encode.ts";
 import { parseAnswer, writeVerbs } from "../wire/answer.ts";
 import { inPieces, parseChunk, parseWatchEvent, unaryVerbs, watchParameters } from "../wire/verbs.ts";
 import { stateEvents } from "../watch-events.ts";

@@ -1,6 +1,6 @@
 import { type Duplex, isFabricError, type NodeId, type Transport } from "@revoada/fabric";
 import { type CarriedError, FaceNoReplicaError, FaceProtocolError, OutcomeUnknownError } from "../errors.ts";
-import { encodeWire } from "../wire/cbor.ts";
+import { encodeWire } from "../wire/encode.ts";
 import { carriedError } from "../wire/failure.ts";
 import { faceProtocol, openMessage } from "./messages.ts";
 

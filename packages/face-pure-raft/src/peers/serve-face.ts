@@ -9,7 +9,7 @@ import {
 } from "@revoada/fabric";
 import { FaceBusyError, FaceInternalError, FaceProtocolError } from "../errors.ts";
 import { linkSignals } from "../link-signals.ts";
-import { encodeWire } from "../wire/cbor.ts";
+import { encodeWire } from "../wire/encode.ts";
 import { type Failure, failureOf } from "../wire/failure.ts";
 import { inPieces, isUnaryVerb, runUnary, runWatch } from "../wire/verbs.ts";
 import { faceProtocol, openMessage } from "./messages.ts";

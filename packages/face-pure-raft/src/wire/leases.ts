@@ -16,7 +16,7 @@ import {
   parseTerm,
 } from "@revoada/fabric";
 import { parseAnswer } from "./answer.ts";
-import { compact } from "./cbor.ts";
+import { compact } from "./encode.ts";
 
 /** Names of the verbs about leases. */
 export const leaseVerbNames = [

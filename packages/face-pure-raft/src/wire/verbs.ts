@@ -18,7 +18,7 @@ import {
   type StoredResource,
 } from "@revoada/fabric";
 import { parseAnswer } from "./answer.ts";
-import { compact } from "./cbor.ts";
+import { compact } from "./encode.ts";
 import { isLeaseVerb, leaseVerbNames, leaseVerbs, runLease, type LeaseVerb } from "./leases.ts";
 
 /** Verbs with one answer. */

@@ -1,7 +1,8 @@
+import { Encoder } from "cbor-x";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { decodeWire, encodeWire } from "../src/wire/cbor.ts";
-import { WireFault } from "../src/wire/shape.ts";
+import { decodeWire, WireFault } from "../src/wire/decode.ts";
+import { encodeWire } from "../src/wire/encode.ts";
 
 /** A key that would reach for the prototype comes back as one that does not; a text of the same letters is a text. */
 function withoutProto(_key: string, value: unknown): unknown {
@@ -21,6 +22,29 @@ test("plain values round-trip", () => {
   );
 });
 
+test("messages are exchanged both ways with the codec of older releases", () => {
+  const older = new Encoder({ useRecords: false, variableMapSize: true, tagUint8Array: false });
+  const edges = [23, 24, 255, 256, 65_535, 65_536, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1];
+  const fixed = [
+    ...edges.flatMap((edge) => [edge, -edge, -edge - 1]),
+    ...[23, 24, 128, 129, 256, 65_536].flatMap((length) => [
+      "a".repeat(length),
+      "é".repeat(length),
+      Buffer.alloc(length),
+    ]),
+    [0.5, Number.NaN, Number.POSITIVE_INFINITY, undefined, { absent: undefined }],
+  ];
+  expect(older.decode(encodeWire(fixed))).toEqual(fixed);
+  expect(encodeWire(decodeWire(older.encode(fixed)))).toEqual(encodeWire(fixed));
+  fc.assert(
+    fc.property(fc.jsonValue({ stringUnit: "grapheme" }), (value) => {
+      const expected = JSON.stringify(value, withoutProto);
+      expect(JSON.stringify(older.decode(encodeWire(value)))).toBe(expected);
+      expect(JSON.stringify(decodeWire(older.encode(value)))).toBe(expected);
+    }),
+  );
+});
+
 test("any bytes are a value or a fault, and never anything else", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
@@ -34,7 +58,7 @@ test("any bytes are a value or a fault, and never anything else", () => {
   );
 });
 
-test("input that would expand disproportionately is refused before decoding", () => {
+test("input that would expand disproportionately is refused", () => {
   const refused: Readonly<Record<string, readonly number[]>> = {
     "the bytes end in the middle of an item": [0x5a, 0xff, 0xff, 0xff, 0xff],
     "a list or map claims more items than there are bytes": [0x9a, 0xff, 0xff, 0xff, 0xff],
