@@ -411,7 +411,7 @@ export class SimulatedNode {
       codec: commandCodec,
       // As in the daemon.
       coalesceProposals: true,
-      limits: { commitNoticeDelayMs: 3, minSnapshotIntervalMs: 3_000 },
+      limits: { commitNoticeDelayMs: 3, followerApplyIntervalMs: 10, minSnapshotIntervalMs: 3_000 },
       electionTimeoutMs: strategy.electionTimeoutMs,
       snapshotIntervalEntries: strategy.snapshotIntervalEntries,
       ...(parts.founding

@@ -76,20 +76,33 @@ export class Workload {
   async #operate(node: SimulatedNode): Promise<void> {
     this.#totals.operations += 1;
     if (this.#random.chance(0.3)) return this.#read(node);
-    const key = `key-${this.#random.below(this.#options.keys)}`;
-    const write: WriteRecord = { key, value: `${key}=${(this.#nextValue += 1)}`, outcome: "pending" };
+    if (this.#random.chance(0.75)) return this.#write(node, { isConditional: this.#random.chance(0.3) });
+    // Conditional puts of one turn share a command.
+    this.#totals.operations += 1;
+    await Promise.all([this.#write(node, { isConditional: true }), this.#write(node, { isConditional: true })]);
+  }
+
+  async #write(node: SimulatedNode, { isConditional }: { readonly isConditional: boolean }): Promise<void> {
+    const name = `key-${this.#random.below(this.#options.keys)}`;
+    const write: WriteRecord = { key: name, value: `${name}=${(this.#nextValue += 1)}`, outcome: "pending" };
     this.writes.push(write);
+    const key = keyOf(name);
     await node.whileUp(
       async () => {
-        const result = await node
-          .catalog()
-          .txn(
-            { compare: [], then: [{ type: "put", key: keyOf(key), value: encoder.encode(write.value) }], else: [] },
-            { timeoutMs: 5000 },
-          );
-        write.outcome = "acknowledged";
-        write.revision = result.revision;
-        this.#totals.acknowledged += 1;
+        const catalog = node.catalog();
+        const read = isConditional ? await catalog.get(key, { consistency: "stale" }) : undefined;
+        const isUnchanged = { key, target: "modRevision", is: "=", value: read?.modRevision ?? 0 } as const;
+        const { succeeded, revision } = await catalog.txn(
+          {
+            compare: isConditional ? [isUnchanged] : [],
+            then: [{ type: "put", key, value: encoder.encode(write.value) }],
+            else: [],
+          },
+          { timeoutMs: 5000, brief: isConditional },
+        );
+        write.outcome = succeeded ? "acknowledged" : "refused";
+        if (succeeded) write.revision = revision;
+        this.#totals[write.outcome] += 1;
       },
       (error) => this.#refused(write, error),
     );
