@@ -1,4 +1,11 @@
-import { type Clock, onAbort, type ProposeOptions, type Revision, type TransactionResult } from "@revoada/fabric";
+import {
+  type Clock,
+  copyBytes,
+  onAbort,
+  type ProposeOptions,
+  type Revision,
+  type TransactionResult,
+} from "@revoada/fabric";
 import type { ConditionalPut } from "./core/conditional-put.ts";
 import type { CommandOutcome } from "./core/result.ts";
 import { CatalogOutcomeUnknownError } from "./errors.ts";
@@ -54,7 +61,9 @@ export class PutBatcher {
   add(put: ConditionalPut, { signal, timeoutMs }: ProposeOptions): Promise<TransactionResult> {
     const bytes = put.key.length + put.value.length;
     if (this.#puts.length >= maxPuts || this.#bytes + bytes > maxBytes || timeoutMs !== this.#timeoutMs) this.flush();
-    if (this.#puts.push(put) === 1) void Promise.resolve().then(this.flush);
+    // The caller may reuse its buffers before the batch is encoded.
+    const copy = { key: copyBytes(put.key), value: copyBytes(put.value), modRevision: put.modRevision };
+    if (this.#puts.push(copy) === 1) void Promise.resolve().then(this.flush);
     this.#bytes += bytes;
     this.#timeoutMs = timeoutMs;
     return new Promise((resolve, reject) => {

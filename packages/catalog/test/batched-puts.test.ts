@@ -56,6 +56,18 @@ test("concurrent puts share a command, and each succeeds or fails on its own", a
   expect(await all(front, 1)).toEqual([["a", "new"]]);
 });
 
+test("a caller may reuse its buffers as soon as txn has returned", async () => {
+  using front = localCatalog({ clock: virtualClock() });
+  const buffer = new Uint8Array(1);
+  const compare = [{ key: buffer, target: "modRevision", is: "=", value: 0 }] as const;
+  const writes = ["a", "b"].map((name) => {
+    buffer.set(text(name));
+    return front.txn({ compare, then: [{ type: "put", key: buffer, value: buffer }], else: [] }, brief);
+  });
+  await Promise.all(writes);
+  expect((await all(front)).flat()).toEqual(["a", "a", "b", "b"]);
+});
+
 test("while batches are disabled, each put is a command that older releases know", async () => {
   const { front, proposed } = replica({ isEnabled: false });
   for (const key of ["a", "b"]) void front.txn(putIf(key, 0), brief);
