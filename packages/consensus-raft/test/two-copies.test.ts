@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { MemoryDisk } from "@revoada/fabric/memory";
+import { memoryDisk, type MemoryDisk } from "@revoada/fabric/memory";
 import { ListMachine, nodeId, T, World, type Member } from "./support/replicas.ts";
 
 const copyPort = 7401;
@@ -64,6 +64,32 @@ describe("a copy of a voter that runs", () => {
     await world.run(copy.consensus.shutdown());
     await world.stop();
   });
+});
+
+test("a voter that could not record its start does so later, and is not taken for an old copy at the next one", async () => {
+  const world = new World();
+  let isFull = false;
+  const disk = memoryDisk({
+    onOperation({ path }) {
+      if (isFull && path.endsWith("runs.tmp")) throw new Error("no space left");
+    },
+  });
+  const leader = await world.form([1, 2, 3], (n) => (n === 3 ? { disk } : {}));
+  const restart = async (): Promise<Set<string | undefined>> => {
+    await world.run(world.member(3).consensus.shutdown());
+    world.kill(3);
+    const { consensus } = await world.start(3, { disk });
+    const seen = new Set<string | undefined>();
+    await world.until(() => seen.add(consensus.status().withheld).has(undefined));
+    return seen;
+  };
+  await write(world, leader, 0, 5);
+  isFull = true;
+  await restart();
+  isFull = false;
+  await world.clock.advanceAsync(2 * T);
+  expect(await restart()).not.toContain("outdated");
+  await world.stop();
 });
 
 describe("an old copy of a voter's directory that is put back", () => {

@@ -57,6 +57,7 @@ export class RunGuard {
   #state: "new" | "asking" | "admitted" | "duplicate" | "stopped" = "new";
   #sinceMs = 0;
   #cancel: (() => void) | undefined;
+  #cancelRetry: (() => void) | undefined;
   #saving: Promise<void> = Promise.resolve();
   #withdraw: (() => void)[] = [];
 
@@ -90,7 +91,7 @@ export class RunGuard {
     this.#run = { number: (last?.run.number ?? 0) + 1, id: Buffer.from(random.bytes(16)).toString("hex") };
     this.#register = new RunRegister(electionTimeoutMs, last?.others);
     await this.#save().catch((error: unknown) =>
-      // Safe: the next start is treated as an old copy and refilled.
+      // Safe: unless a retry succeeds, the next start is treated as an old copy and refilled.
       logger.warn("failed to record this replica's start", { path: runFile, error }),
     );
   }
@@ -113,6 +114,7 @@ export class RunGuard {
   stop(): void {
     this.#state = this.#state === "duplicate" ? "duplicate" : "stopped";
     this.#cancel?.();
+    this.#cancelRetry?.();
     for (const withdraw of this.#withdraw.splice(0)) withdraw();
   }
 
@@ -139,8 +141,18 @@ export class RunGuard {
       return writeRunFile(disk, runFile, record);
     };
     const saved = this.#saving.then(save);
-    this.#saving = saved.catch(() => undefined);
+    this.#saving = saved.catch(() => this.#retrySave());
     return saved;
+  }
+
+  /** A record that stayed unwritten after a full disk would cost this replica its vote at the next start. */
+  #retrySave(): void {
+    if (this.#state === "stopped" || this.#state === "duplicate") return;
+    const { clock, electionTimeoutMs } = this.#options;
+    this.#cancelRetry ??= clock.schedule(electionTimeoutMs, () => {
+      this.#cancelRetry = undefined;
+      this.#save().catch(() => undefined);
+    });
   }
 
   #claim(): RunClaim {
