@@ -104,6 +104,8 @@ async function diskFull(stage: Stage): Promise<Expectation> {
   const findings = unended(stage, stage.fleet.daemons, sinceMs);
   await removeFile(filler);
   stage.note("there is room again");
+  // A node checks its free space every five seconds.
+  await until("a healthy disk", 15_000, async () => (await leader.ask((client) => client.health())).ok || undefined);
   // The disk is full but the process is alive, so it must not be declared dead.
   return { mayDie: () => false, findings };
 }
