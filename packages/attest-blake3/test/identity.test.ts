@@ -105,8 +105,8 @@ describe("a signature", () => {
     const [secret, text] = [12_345n, Uint8Array.of(1)];
     const [key, r] = [BASE.multiply(secret), ZERO.toBytes()];
     const k = Fn.create(bytesToNumberLE(createHash("sha512").update(r).update(key.toBytes()).update(text).digest()));
-    const signature = Uint8Array.of(...r, ...numberToBytesLE(Fn.mul(k, secret), 32));
-    const verdicts = [verifier, portableVerifier()].map((one) => one.verify(key.toHex() as NodeId, text, signature));
+    const crafted = Uint8Array.of(...r, ...numberToBytesLE(Fn.mul(k, secret), 32));
+    const verdicts = [verifier, portableVerifier()].map((one) => one.verify(key.toHex() as NodeId, text, crafted));
     expect(verdicts).toEqual([false, false]);
   });
 
