@@ -30,7 +30,7 @@ interface Caller {
 const maxPuts = 256;
 const maxBytes = 48 * 1024;
 
-/** Nearly all batches commit sooner than this, and listening to a signal costs as much as applying a put. */
+/** Nearly all batches commit sooner than this, so their puts never pay for an abort listener. */
 const listenAfterMs = 100;
 
 const onePut = [{ type: "put" }] as const;

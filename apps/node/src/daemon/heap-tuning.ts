@@ -20,7 +20,7 @@ export class HeapPolicy {
     return [
       // Requests in flight survive a collection, so V8 would allocate later ones in the old generation.
       "--no-allocation-site-pretenuring",
-      // Helper threads mostly spin: few objects survive, and the other cores belong to the workloads.
+      // A scavenge on one thread takes less CPU in total, and the other cores belong to the workloads.
       "--no-parallel-scavenge",
       isIdle ? "--optimize-for-size" : "--no-optimize-for-size",
       `--semi-space-growth-factor=${isIdle || sample.youngBytes >= youngGrowthBytes ? 1 : 2}`,

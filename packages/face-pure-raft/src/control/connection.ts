@@ -44,7 +44,7 @@ export class ControlConnection {
   readonly #clock: Clock;
   readonly #socket: FramedSocket;
   readonly #calls = new SerialMap<Call>();
-  /** One timer serves all calls, because a timer per call costs as much as encoding it. */
+  /** One timer, set to the earliest deadline, serves all calls. */
   #timer: { readonly dueMs: number; readonly cancel: () => void } | undefined;
   #nextId = 1;
   #ended: Error | undefined;

@@ -25,7 +25,7 @@ export interface WriteGateLimits {
 }
 
 const defaultLimits: WriteGateLimits = {
-  // More would not make writes cheaper: their state would outlive the young generation of the heap.
+  // More writes make larger appends, but each scavenge copies the state of all of them.
   running: 1024,
   waiting: 10_000,
   waitMs: 30_000,
