@@ -29,6 +29,8 @@ export interface HealingDependencies {
 /** Recovery deadlines for a healed group, in election timeouts. */
 const serveWithin = 40;
 const convergeWithin = 80;
+/** Replicas repeat their run claim every 20 election timeouts, and wait four for the answer. */
+const claimWithin = 24;
 
 /** How a replica is isolated. "Half heard" means that it reaches only one peer. */
 type Silence = "deaf" | "mute" | "gone" | "cut off" | "half heard";
@@ -44,11 +46,21 @@ export class Healing {
 
   async heal(): Promise<void> {
     await this.#startAll();
+    await this.#awaitClaimsAfterClones();
     const { healsFrom } = this.#dependencies.setup;
     if (healsFrom === "unsettled-leaders") await this.#healFromUnsettledLeaders();
     else await this.#healFromSilence(healsFrom === "half-heard-leader");
     await this.#converge();
     await this.#serveEverywhere();
+  }
+
+  /**
+   * A peer that accepted a clone reports the original as outdated at its next claim. Until then the original looks
+   * intact, and excluding another voter could leave no majority.
+   */
+  async #awaitClaimsAfterClones(): Promise<void> {
+    const { totals, setup, until } = this.#dependencies;
+    if (totals.copies > 0) await until(() => false, claimWithin * setup.electionTimeoutMs);
   }
 
   async #healFromSilence(halfHeard: boolean): Promise<void> {
