@@ -31,6 +31,8 @@ function certificateUser(socket: unknown, nowMs: number): User | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
   let known = certificateUsers.get(socket);
   if (known === undefined) {
+    // A closed socket has no certificate any more.
+    if (socket.destroyed) throw unauthorized();
     const { subject, valid_to: validTo } = socket.getPeerCertificate();
     const [name] = textsOf(subject?.CN);
     if (name === undefined || name === "") return undefined;

@@ -7,6 +7,9 @@ export async function readBody(request: IncomingMessage, limitBytes: number, sig
   if (request.headers["content-encoding"] !== undefined && request.headers["content-encoding"] !== "identity")
     throw badRequest(`the content encoding ${request.headers["content-encoding"]} is not supported`);
   signal.throwIfAborted();
+  // Most bodies arrive with their headers.
+  if (request.complete && request.readableLength <= limitBytes)
+    return (request.read() as Buffer | null) ?? Buffer.alloc(0);
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let length = 0;

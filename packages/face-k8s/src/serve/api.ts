@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { nodeHttp } from "../http/node-http.ts";
 import type { Socket } from "node:net";
+import { setImmediate } from "node:timers/promises";
 import type { Clock, Logger, Metrics, Random } from "@revoada/fabric";
 import { type Authorizer, requirePermission } from "../access/authorizer.ts";
 import type { Authenticator } from "../access/authenticator.ts";
@@ -52,6 +53,7 @@ export class Api {
   readonly #reads: ConcurrencyLimit;
   readonly #longRunning: ConcurrencyLimit;
   readonly #inFlight = new Set<AbortController>();
+  #turn: Promise<void> | undefined;
 
   constructor(parts: ApiDependencies) {
     const { limits, clock } = parts;
@@ -118,7 +120,16 @@ export class Api {
     exchange.refuse(status);
   }
 
+  /** Lets the requests of one event loop turn pass each stage together, which keeps its code in the CPU's caches. */
+  #nextTurn(): Promise<void> {
+    return (this.#turn ??= setImmediate().then(() => {
+      this.#turn = undefined;
+    }));
+  }
+
   async #serve(exchange: Exchange): Promise<void> {
+    await this.#nextTurn();
+    exchange.signal.throwIfAborted();
     await this.#authorize(exchange);
     // Probes bypass the limits, so that a busy server is not taken for a dead one.
     if (healthPath.test(exchange.path)) return this.#route(exchange);

@@ -3,7 +3,7 @@ import { timestamp } from "@revoada/workload";
 import { invalid } from "../api/field-error.ts";
 import { copy, equal, type KubeObject } from "../api/object.ts";
 import type { DeleteOptions, WriteOptions } from "../api/options.ts";
-import { alreadyExists, badRequest, conflict, invalidObject, notFound, StatusError } from "../api/status.ts";
+import { alreadyExists, badRequest, conflict, invalidObject, notFound, StatusError, statusOf } from "../api/status.ts";
 import { type Authorizer, requirePermission } from "../access/authorizer.ts";
 import type { User } from "../access/user.ts";
 import type { Admission } from "../admission/admission.ts";
@@ -130,7 +130,7 @@ export class Writer {
     options: TrackedOptions,
     create?: () => KubeObject,
   ): Promise<Written> {
-    const { kind, namespace, name } = target;
+    const { kind, namespace, name, signal } = target;
     const attempt = (): Promise<Written | undefined> => this.#tryChange(target, change, options, create);
     // After a lost race, this server's writers of the object take turns instead of starving each other.
     const retry = async (): Promise<Written> => {
@@ -140,10 +140,35 @@ export class Writer {
       }
       throw conflict(resourceName(kind), name);
     };
-    return (await attempt()) ?? this.#contended.run(`${kind.kind}/${namespace}/${name}`, retry);
+    const local = await this.#store.get(kind, namespace, name, { freshness: "any", signal });
+    const written = await (local === undefined ? attempt() : this.#tryLocalCopy(target, change, local, options));
+    return written ?? this.#contended.run(`${kind.kind}/${namespace}/${name}`, retry);
   }
 
-  /** Resolves with undefined if another write got in between. */
+  /**
+   * Updates from this replica's copy, which saves a round trip. The compare of a write detects a stale copy. A no-op or
+   * a refusal writes nothing, so a linearizable read must confirm it. Resolves with undefined if the copy was stale.
+   */
+  async #tryLocalCopy(
+    target: WriteTarget,
+    change: Change,
+    found: Found,
+    options: TrackedOptions,
+  ): Promise<Written | undefined> {
+    const { kind, namespace, name, signal } = target;
+    const isCurrent = async (): Promise<boolean> =>
+      (await this.#store.stored(kind, namespace, name, { signal }))?.revision === found.revision;
+    try {
+      const next = await this.#prepareChanged(target, await change(found.object), found, options);
+      return await this.#replace(target, next, found, options, isCurrent);
+    } catch (error) {
+      // After a server error the write may have taken effect, so it is not repeated.
+      if (statusOf(error).httpStatus >= 500 || (await isCurrent())) throw error;
+      return undefined;
+    }
+  }
+
+  /** Updates from a linearizable read. Resolves with undefined if another write got in between. */
   async #tryChange(
     target: WriteTarget,
     change: Change,
@@ -151,7 +176,6 @@ export class Writer {
     create: (() => KubeObject) | undefined,
   ): Promise<Written | undefined> {
     const { kind, namespace, name, signal } = target;
-    // The read is linearizable: a no-op or a refusal writes nothing, so no compare would detect stale state.
     const found = await this.#store.get(kind, namespace, name, { signal });
     if (found === undefined) {
       if (create === undefined || target.subresource !== "") throw notFound(resourceName(kind), name);
@@ -171,13 +195,8 @@ export class Writer {
         throw error;
       });
     }
-    const given = await change(found.object);
-    this.#checkIdentity(target, given, found);
-    const wanted = given.metadata.resourceVersion ?? "";
-    if (!/^\d*$/.test(wanted))
-      throw new StatusError(500, "", `strconv.ParseUint: parsing ${JSON.stringify(wanted)}: invalid syntax`);
-    if (Number(wanted) !== 0 && Number(wanted) !== found.revision) throw conflict(resourceName(kind), name);
-    return this.#replace(target, await this.#prepareChanged(target, copy(given), found, options), found, options);
+    const next = await this.#prepareChanged(target, await change(found.object), found, options);
+    return this.#replace(target, next, found, options);
   }
 
   /** Admits `object` as if it were being created, and stores it in place of `found`. Resolves with false if `found` is outdated. */
@@ -275,6 +294,10 @@ export class Writer {
       throw invalidObject(kind.group, kind.plural, name, [
         invalid("metadata.resourceVersion", 0, "must be specified for an update"),
       ]);
+    const wanted = given.metadata.resourceVersion ?? "";
+    if (!/^\d*$/.test(wanted))
+      throw new StatusError(500, "", `strconv.ParseUint: parsing ${JSON.stringify(wanted)}: invalid syntax`);
+    if (Number(wanted) !== 0 && Number(wanted) !== found.revision) throw conflict(resourceName(kind), name);
   }
 
   async #prepareChanged(
@@ -286,7 +309,8 @@ export class Writer {
     const { kind, subresource } = target;
     const behaviour = behaviourOf(kind);
     const previous = found.object;
-    let next = completed(this.#schemas, kind, restrictToSubresource(kind, subresource, given, previous));
+    this.#checkIdentity(target, given, found);
+    let next = completed(this.#schemas, kind, restrictToSubresource(kind, subresource, copy(given), previous));
     keepSystemFields(next, previous);
     next = this.#track(target, previous, next, options);
     next = await this.#admission.mutate(target, next, previous, options);
@@ -299,18 +323,21 @@ export class Writer {
     return this.#schemas.normalize(kind, next);
   }
 
-  /** Resolves with undefined on a revision conflict. */
+  /** Resolves with undefined on a revision conflict. `isCurrent` is asked if nothing is written. */
   async #replace(
     target: WriteTarget,
     next: KubeObject,
     found: Found,
     options: WriteOptions,
+    isCurrent?: () => Promise<boolean>,
   ): Promise<Written | undefined> {
     const previous = found.object;
     const isFinished = isReleased(target.kind, next, previous);
     const settled = this.#schemas.sameButTimes(next, previous) ? previous : next;
     if (options.isDryRun || (settled === previous && !isFinished))
-      return { object: withVersion(settled, found.revision), isNew: false };
+      return (await isCurrent?.()) === false
+        ? undefined
+        : { object: withVersion(settled, found.revision), isNew: false };
     const write = { ref: found.ref, expect: found.revision, ...(isFinished ? {} : { object: settled }) };
     const revision = await this.#commit(target, write, previous);
     if (revision === undefined) return undefined;
