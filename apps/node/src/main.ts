@@ -33,7 +33,7 @@ process.stderr.on("error", () => process.exit(1));
 /** The daemon does not load the other commands, which would stay in its memory. */
 async function loadCommands(first: string | undefined): Promise<readonly CommandSpec[]> {
   if (first !== "up") return (await import("./cli/commands.ts")).commands;
-  (await import("./daemon/heap-tuning.ts")).tuneHeap();
+  (await import("./daemon/v8-tuning.ts")).tuneV8();
   const { withFastResolution } = await import("./module-resolution.ts");
   const [{ upCommand }] = await withFastResolution(import.meta.url, () =>
     Promise.all([import("./cli/commands/up.ts"), import("./daemon/daemon.ts")]),

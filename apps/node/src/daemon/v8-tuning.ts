@@ -2,26 +2,35 @@ import { performance } from "node:perf_hooks";
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 
 const sampleMs = 250;
-/** Event loop utilization above which the daemon is busy. */
-const busyUtilization = 0.3;
+/** Event loop utilization above which the daemon is busy. A follower reaches it when one caller writes without a pause. */
+const busyUtilization = 0.2;
 const quietSamplesUntilIdle = 40;
+/** Code that is busy only while the daemon starts is not worth optimizing. */
+const startupSamples = 16;
 /** The young generation doubles only while it is smaller than this. V8's own limit is 128 MiB on large hosts. */
 const youngGrowthBytes = 24 * 1024 * 1024;
-/** V8 flags are not a stable interface. In these versions (Node 22 to 24) the collector reads the ones below at each collection. */
+/** V8 flags are not a stable interface. In these versions (Node 22 to 24) the ones below are read at each use, so they can change at run time. */
 const knownV8 = /^1[23]\./;
 
-/** Chooses V8's heap flags from samples of the load: a small heap while idle, and a bounded one under load. */
-export class HeapPolicy {
-  #quietSamples = 0;
+/** Chooses V8's flags from samples of the load: a small heap while idle; a bounded heap and early optimization under load. */
+export class V8Policy {
+  #samples = 0;
+  #lastBusySample = 0;
 
   flagsFor(sample: { readonly utilization: number; readonly youngBytes: number }): string {
-    this.#quietSamples = sample.utilization > busyUtilization ? 0 : this.#quietSamples + 1;
-    const isIdle = this.#quietSamples >= quietSamplesUntilIdle;
+    this.#samples += 1;
+    if (sample.utilization > busyUtilization) this.#lastBusySample = this.#samples;
+    const isIdle = this.#samples - this.#lastBusySample >= quietSamplesUntilIdle;
+    const isServing = !isIdle && this.#lastBusySample > startupSamples;
     return [
       // Requests in flight survive a collection, so V8 would allocate later ones in the old generation.
       "--no-allocation-site-pretenuring",
       // A scavenge on one thread takes less CPU in total, and the other cores belong to the workloads.
       "--no-parallel-scavenge",
+      // The shapes of request objects would be collected in a short pause, and the code that was optimized for them discarded.
+      "--retain-maps-for-n-gc=100",
+      // Raft and the transport run once per batch, and would take minutes to reach V8's threshold of 3,000 calls.
+      `--invocation-count-for-turbofan=${isServing ? 400 : 3000}`,
       isIdle ? "--optimize-for-size" : "--no-optimize-for-size",
       `--semi-space-growth-factor=${isIdle || sample.youngBytes >= youngGrowthBytes ? 1 : 2}`,
       `--heap-growing-percent=${isIdle ? 30 : 40}`,
@@ -30,13 +39,13 @@ export class HeapPolicy {
 }
 
 /**
- * Applies {@link HeapPolicy} to this process. By default V8 sizes its heap by the host's memory, which belongs to the workloads. Does nothing if the
+ * Applies {@link V8Policy} to this process. By default V8 sizes its heap by the host's memory, which belongs to the workloads. Does nothing if the
  * operator has set `--max-semi-space-size`.
  */
-export function tuneHeap(): void {
+export function tuneV8(): void {
   const options = `${process.execArgv.join(" ")} ${process.env["NODE_OPTIONS"] ?? ""}`;
   if (!knownV8.test(process.versions.v8) || /semi.space.size/.test(options)) return;
-  const policy = new HeapPolicy();
+  const policy = new V8Policy();
   let previous = performance.eventLoopUtilization();
   let applied = "";
   setInterval(() => {

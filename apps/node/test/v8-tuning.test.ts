@@ -1,0 +1,28 @@
+import { expect, test } from "vitest";
+import { V8Policy } from "../src/daemon/v8-tuning.ts";
+
+const flags = (policy: V8Policy, utilization: number, youngMiB = 8) =>
+  policy.flagsFor({ utilization, youngBytes: youngMiB * 2 ** 20 }).split(" ");
+
+test("the heap shrinks after a quiet period and may grow at the first busy sample", () => {
+  const policy = new V8Policy();
+  for (let sample = 1; sample < 40; sample++) expect(flags(policy, 0.01)).toContain("--no-optimize-for-size");
+  expect(flags(policy, 0.01)).toContain("--optimize-for-size");
+  expect(flags(policy, 0.9)).toEqual(
+    expect.arrayContaining(["--no-optimize-for-size", "--semi-space-growth-factor=2"]),
+  );
+});
+
+test("a large young generation stops growing under load", () => {
+  expect(flags(new V8Policy(), 1, 32)).toContain("--semi-space-growth-factor=1");
+});
+
+test("code is optimized early under load, but not during the start or while idle", () => {
+  const policy = new V8Policy();
+  const [late, early] = ["--invocation-count-for-turbofan=3000", "--invocation-count-for-turbofan=400"];
+  for (let sample = 0; sample < 8; sample++) expect(flags(policy, 1)).toContain(late);
+  for (let sample = 0; sample < 20; sample++) expect(flags(policy, 0.05)).toContain(late);
+  expect(flags(policy, 0.25)).toContain(early);
+  for (let sample = 1; sample < 40; sample++) expect(flags(policy, 0.05)).toContain(early);
+  expect(flags(policy, 0.05)).toContain(late);
+});
