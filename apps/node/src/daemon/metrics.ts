@@ -72,8 +72,10 @@ class Registry implements MetricsRegistry {
       series = { counts: metric.bounds.map(() => 0), sum: 0, count: 0 };
       metric.series.set(key, series);
     }
-    const bucket = metric.bounds.findIndex((bound) => value <= bound);
-    if (bucket >= 0) series.counts[bucket] = (series.counts[bucket] ?? 0) + 1;
+    const { bounds } = metric;
+    let bucket = 0;
+    while (bucket < bounds.length && value > (bounds[bucket] as number)) bucket += 1;
+    if (bucket < bounds.length) series.counts[bucket] = (series.counts[bucket] ?? 0) + 1;
     series.sum += value;
     series.count += 1;
   }
