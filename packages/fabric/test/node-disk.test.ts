@@ -195,3 +195,29 @@ test.runIf(process.platform === "linux")(
     await expect(append()).rejects.toMatchObject({ code: "DISK_IO" });
   },
 );
+
+test.runIf(process.platform === "linux")("close waits for synced writes in progress", async () => {
+  const file = await nodeDisk(root).open("log", { create: true });
+  await file.writeAndSync?.(0, [bytes(0)]);
+  const order: string[] = [];
+  const writes = Array.from({ length: 16 }, async (_, at) => {
+    await file.writeAndSync?.(at, [bytes(at + 1)]);
+    order.push("written");
+  });
+  await file.close();
+  expect(order).toHaveLength(16);
+  await Promise.all(writes);
+  expect([...readFileSync(join(root, "log"))]).toEqual(Array.from({ length: 16 }, (_, at) => at + 1));
+});
+
+test("writeAndSync writes more buffers than one system call takes", async () => {
+  const file = await nodeDisk(root).open("log", { create: true });
+  await file.writeAndSync?.(0, [bytes(0)]);
+  const content = Array.from({ length: 2500 }, (_, at) => at % 251);
+  await file.writeAndSync?.(
+    0,
+    content.map((byte) => bytes(byte)),
+  );
+  await file.close();
+  expect([...readFileSync(join(root, "log"))]).toEqual(content);
+});

@@ -1,4 +1,4 @@
-import { constants } from "node:fs";
+import { constants, writev } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { checkDiskNumber, DiskError, type DiskErrorCode, parseDiskPath } from "../disk-errors.ts";
@@ -78,6 +78,22 @@ async function writeAll(
   }
 }
 
+/** Like {@link writeAll}, but cheaper than `FileHandle.writev`. The caller must keep the handle open meanwhile. */
+function writeAllDirectly(
+  handle: FileHandle,
+  offset: number,
+  buffers: readonly Uint8Array[],
+  path: string,
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    writev(handle.fd, buffers.slice(0, maxBuffersPerWrite), offset, (error, written) => {
+      if (error !== null) return reject(error);
+      const rest = afterWritten(buffers, written);
+      resolve(rest.length === 0 ? undefined : writeAll(handle, offset + written, rest, path));
+    });
+  });
+}
+
 function afterWritten(buffers: readonly Uint8Array[], written: number): Uint8Array[] {
   let left = written;
   let index = 0;
@@ -121,6 +137,9 @@ class NodeDiskFile implements DiskFile {
   readonly #path: string;
   /** The same file, opened with `O_DSYNC`. Null if that is not possible. */
   #syncingHandle: Promise<FileHandle | null> | undefined;
+  /** Writes in progress on that handle. It does not know of them, so `close` waits for `#drained`. */
+  #syncingWrites = 0;
+  #drained: PromiseWithResolvers<void> | undefined;
   /** Counts completed changes. Starts at 1, because an earlier process may have left unsynced data. */
   #changes = 1;
   #syncedChanges = 0;
@@ -159,11 +178,16 @@ class NodeDiskFile implements DiskFile {
       await this.write(offset, buffers);
       return this.datasync();
     }
+    this.#syncingWrites += 1;
     try {
-      await writeAll(handle, offset, buffers, this.#path);
+      await writeAllDirectly(handle, offset, buffers, this.#path);
     } catch (error) {
       this.#changes += 1;
       throw diskError(this.#path, "write", error);
+    } finally {
+      this.#syncingWrites -= 1;
+      this.#drained?.resolve();
+      this.#drained = undefined;
     }
   }
 
@@ -181,6 +205,7 @@ class NodeDiskFile implements DiskFile {
     return attempt(this.#path, "close", async () => {
       // The descriptor must not be reused while it is being reopened.
       const syncing = await (this.#syncingHandle ??= Promise.resolve(null));
+      while (this.#syncingWrites > 0) await (this.#drained ??= Promise.withResolvers()).promise;
       await Promise.all([this.#handle.close(), syncing?.close()]);
     });
   }
