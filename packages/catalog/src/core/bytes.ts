@@ -65,7 +65,11 @@ export function writeCounter(bytes: Uint8Array, offset: number, value: number): 
 
 /** Reads what {@link writeCounter} wrote; undefined if the number is above 2^53 - 1. */
 export function readCounter(bytes: Uint8Array, offset: number): number | undefined {
-  const value = readUint32(bytes, offset) * two32 + readUint32(bytes, offset + 4);
+  const high = readUint32(bytes, offset);
+  const low = readUint32(bytes, offset + 4);
+  // The product below is a boxed number, and makes V8 box the field of every record that it is stored in.
+  if (high === 0) return low;
+  const value = high * two32 + low;
   return Number.isSafeInteger(value) ? value : undefined;
 }
 

@@ -28,20 +28,18 @@ function withoutLast(value: readonly unknown[]): Uint8Array {
   return bytes.subarray(0, bytes.length - 1);
 }
 
-/** A tuple whose last element is a large byte string. */
-export type TupleWithBytes = readonly [fields: readonly unknown[], bytes: Uint8Array | undefined];
-
 const empty = new Uint8Array(0);
 
 /**
- * Encodes `[...head, tuples]` as {@link encodeFrameValue} does, into memory of exactly its size: large blocks are copied once, and no
+ * Encodes `[...head, tuples]` as {@link encodeFrameValue} does, into memory of exactly its size: bytes at the end of a tuple are copied once, and no
  * buffer grows around them.
  */
-export function encodeFrameOfTuples(head: readonly unknown[], tuples: readonly TupleWithBytes[]): Uint8Array {
+export function encodeFrameOfTuples(head: readonly unknown[], tuples: readonly (readonly unknown[])[]): Uint8Array {
   const parts = [withoutLast([...head, []]), headOf(4, tuples.length)];
-  for (const [fields, bytes] of tuples) {
-    if (bytes === undefined) parts.push(cbor.encode(fields));
-    else parts.push(withoutLast([...fields, empty]), headOf(2, bytes.length), bytes);
+  for (const tuple of tuples) {
+    const last = tuple.at(-1);
+    if (last instanceof Uint8Array) parts.push(withoutLast(tuple.with(-1, empty)), headOf(2, last.length), last);
+    else parts.push(cbor.encode(tuple));
   }
   return Buffer.concat(parts);
 }

@@ -1,14 +1,7 @@
 import { type NodeId, parseStoreId, type StoreId } from "@revoada/fabric";
 import type { Message, MessageBody, RepairState } from "../core/types.ts";
 import { RaftBadFrameError } from "../errors.ts";
-import {
-  encodeFrameOfTuples,
-  encodeFrameValue,
-  frameVersion,
-  openFrame,
-  TupleReader,
-  type TupleWithBytes,
-} from "./cbor.ts";
+import { encodeFrameOfTuples, encodeFrameValue, frameVersion, openFrame, TupleReader } from "./cbor.ts";
 import { decodeEntries, type EntriesEncoder } from "./entries.ts";
 
 const tags = [
@@ -38,20 +31,20 @@ function carriesMuch(message: Message): boolean {
   return false;
 }
 
-function tupleOf(message: Message, encoder: EntriesEncoder): TupleWithBytes {
-  const head = [tags.indexOf(message.type), message.term];
-  if (message.type !== "append") return [[...head, ...fieldsOf(message)], undefined];
-  return [[...head, message.prevIndex, message.prevTerm, message.commit], encoder.encode(message.entries)];
-}
-
-function fieldsOf(message: Exclude<Message, { readonly type: "append" }>): readonly unknown[] {
+function tupleOf(message: Message, encoder: EntriesEncoder): readonly unknown[] {
+  const tag = tags.indexOf(message.type);
+  const { term } = message;
   switch (message.type) {
     case "vote-request":
-      return [message.pre, message.transfer, message.lastIndex, message.lastTerm];
+      return [tag, term, message.pre, message.transfer, message.lastIndex, message.lastTerm];
     case "vote-response":
-      return [message.pre, message.granted];
+      return [tag, term, message.pre, message.granted];
+    case "append":
+      return [tag, term, message.prevIndex, message.prevTerm, message.commit, encoder.encode(message.entries)];
     case "append-response":
       return [
+        tag,
+        term,
         message.success,
         message.index,
         message.hintIndex,
@@ -59,11 +52,11 @@ function fieldsOf(message: Exclude<Message, { readonly type: "append" }>): reado
         repairStates.indexOf(message.repair),
       ];
     case "heartbeat":
-      return [message.round, message.commit, message.repairIndex];
+      return [tag, term, message.round, message.commit, message.repairIndex];
     case "heartbeat-response":
-      return [message.round, repairStates.indexOf(message.repair)];
+      return [tag, term, message.round, repairStates.indexOf(message.repair)];
     case "timeout-now":
-      return [];
+      return [tag, term];
   }
 }
 
@@ -75,11 +68,10 @@ export function encodeMessages(
   messages: readonly Message[],
   encoder: EntriesEncoder,
 ): Uint8Array {
-  const head = [frameVersion, groupId, fromStore, toStore];
   const tuples = messages.map((message) => tupleOf(message, encoder));
-  if (messages.some(carriesMuch)) return encodeFrameOfTuples(head, tuples);
-  const whole = tuples.map(([fields, bytes]) => (bytes === undefined ? fields : [...fields, bytes]));
-  return encodeFrameValue([...head, whole]);
+  return messages.some(carriesMuch)
+    ? encodeFrameOfTuples([frameVersion, groupId, fromStore, toStore], tuples)
+    : encodeFrameValue([frameVersion, groupId, fromStore, toStore, tuples]);
 }
 
 function bodyOf(reader: TupleReader, type: (typeof tags)[number]): MessageBody {
