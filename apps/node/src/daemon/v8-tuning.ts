@@ -33,7 +33,9 @@ export class V8Policy {
       `--invocation-count-for-turbofan=${isServing ? 400 : 3000}`,
       isIdle ? "--optimize-for-size" : "--no-optimize-for-size",
       `--semi-space-growth-factor=${isIdle || sample.youngBytes >= youngGrowthBytes ? 1 : 2}`,
-      `--heap-growing-percent=${isIdle ? 30 : 40}`,
+      "--heap-growing-percent=30",
+      // By default a full collection starts one young generation below the limit, which the short-lived buffers of a follower alone reach.
+      `--incremental-marking-soft-trigger=${isIdle ? 0 : 90}`,
     ].join(" ");
   }
 }
