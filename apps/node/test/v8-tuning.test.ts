@@ -22,7 +22,14 @@ test("code is optimized early under load, but not during the start or while idle
   const [late, early] = ["--invocation-count-for-turbofan=3000", "--invocation-count-for-turbofan=400"];
   for (let sample = 0; sample < 8; sample++) expect(flags(policy, 1)).toContain(late);
   for (let sample = 0; sample < 20; sample++) expect(flags(policy, 0.05)).toContain(late);
+  for (let sample = 0; sample < 8; sample++) flags(policy, 0.25);
   expect(flags(policy, 0.25)).toContain(early);
   for (let sample = 1; sample < 40; sample++) expect(flags(policy, 0.05)).toContain(early);
   expect(flags(policy, 0.05)).toContain(late);
+});
+
+test("a single slow sample leaves an idle daemon idle", () => {
+  const policy = new V8Policy();
+  for (let sample = 0; sample < 40; sample++) flags(policy, 0.06);
+  expect(flags(policy, 0.35)).toContain("--optimize-for-size");
 });

@@ -16,10 +16,13 @@ const knownV8 = /^1[23]\./;
 export class V8Policy {
   #samples = 0;
   #lastBusySample = 0;
+  #averageUtilization = 0;
 
   flagsFor(sample: { readonly utilization: number; readonly youngBytes: number }): string {
     this.#samples += 1;
-    if (sample.utilization > busyUtilization) this.#lastBusySample = this.#samples;
+    // The average keeps a single garbage collection from counting as load.
+    this.#averageUtilization += (sample.utilization - this.#averageUtilization) / 4;
+    if (Math.min(sample.utilization, this.#averageUtilization) > busyUtilization) this.#lastBusySample = this.#samples;
     const isIdle = this.#samples - this.#lastBusySample >= quietSamplesUntilIdle;
     const isServing = !isIdle && this.#lastBusySample > startupSamples;
     return [
