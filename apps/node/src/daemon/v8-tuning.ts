@@ -32,13 +32,14 @@ export class V8Policy {
       "--no-parallel-scavenge",
       // The shapes of request objects would be collected in a short pause, and the code that was optimized for them discarded.
       "--retain-maps-for-n-gc=100",
-      // Raft and the transport run once per batch, and would take minutes to reach V8's threshold of 3,000 calls.
+      // Raft and the transport run only once per batch, so they reach V8's default threshold late.
       `--invocation-count-for-turbofan=${isServing ? 400 : 3000}`,
       isIdle ? "--optimize-for-size" : "--no-optimize-for-size",
       `--semi-space-growth-factor=${isIdle || sample.youngBytes >= youngGrowthBytes ? 1 : 2}`,
       "--heap-growing-percent=30",
       // By default a full collection starts one young generation below the limit, which the short-lived buffers of a follower alone reach.
       `--incremental-marking-soft-trigger=${isIdle ? 0 : 90}`,
+      `--incremental-marking-hard-trigger=${isIdle ? 0 : 100}`,
     ].join(" ");
   }
 }
