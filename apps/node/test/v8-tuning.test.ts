@@ -1,13 +1,14 @@
 import { expect, test } from "vitest";
 import { V8Policy } from "../src/daemon/v8-tuning.ts";
 
-const flags = (policy: V8Policy, utilization: number, youngMiB = 8) =>
-  policy.flagsFor({ utilization, youngBytes: youngMiB * 2 ** 20 }).split(" ");
+const flags = (policy: V8Policy, utilization: number, youngMiB = 8, oldMiB = 30) =>
+  policy.flagsFor({ utilization, youngBytes: youngMiB * 2 ** 20, oldBytes: oldMiB * 2 ** 20 }).split(" ");
 
-test("the heap shrinks after a quiet period and may grow at the first busy sample", () => {
+test("the heap shrinks after a quiet period and may grow at the second busy sample", () => {
   const policy = new V8Policy();
   for (let sample = 1; sample < 40; sample++) expect(flags(policy, 0.01)).toContain("--no-optimize-for-size");
   expect(flags(policy, 0.01)).toContain("--optimize-for-size");
+  flags(policy, 0.9);
   expect(flags(policy, 0.9)).toEqual(
     expect.arrayContaining(["--no-optimize-for-size", "--semi-space-growth-factor=2"]),
   );
@@ -22,7 +23,7 @@ test("code is optimized early under load, but not during the start or while idle
   const [late, early] = ["--invocation-count-for-turbofan=3000", "--invocation-count-for-turbofan=400"];
   for (let sample = 0; sample < 8; sample++) expect(flags(policy, 1)).toContain(late);
   for (let sample = 0; sample < 20; sample++) expect(flags(policy, 0.05)).toContain(late);
-  for (let sample = 0; sample < 8; sample++) flags(policy, 0.25);
+  flags(policy, 0.25);
   expect(flags(policy, 0.25)).toContain(early);
   for (let sample = 1; sample < 40; sample++) expect(flags(policy, 0.05)).toContain(early);
   expect(flags(policy, 0.05)).toContain(late);
@@ -32,4 +33,12 @@ test("a single slow sample leaves an idle daemon idle", () => {
   const policy = new V8Policy();
   for (let sample = 0; sample < 40; sample++) flags(policy, 0.06);
   expect(flags(policy, 0.35)).toContain("--optimize-for-size");
+});
+
+test("a small heap gets extra room under load, and a large or idle one does not", () => {
+  const policy = new V8Policy();
+  expect(flags(policy, 1, 8, 30)).toContain("--heap-growing-percent=70");
+  expect(flags(policy, 1, 8, 500)).toContain("--heap-growing-percent=30");
+  for (let sample = 0; sample < 40; sample++) flags(policy, 0.05);
+  expect(flags(policy, 0.05, 8, 30)).toContain("--heap-growing-percent=30");
 });

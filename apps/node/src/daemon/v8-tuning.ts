@@ -9,20 +9,36 @@ const quietSamplesUntilIdle = 40;
 const startupSamples = 16;
 /** The young generation doubles only while it is smaller than this. V8's own limit is 128 MiB on large hosts. */
 const youngGrowthBytes = 24 * 1024 * 1024;
+/** How much the old generation grows between two full collections. */
+const growthPercent = 30;
+/** V8 counts buffers that die young as growth too. Without room for them, a follower runs a full collection every two seconds. */
+const bufferBytes = 12 * 1024 * 1024;
 /** V8 flags are not a stable interface. In these versions (Node 22 to 24) the ones below are read at each use, so they can change at run time. */
 const knownV8 = /^1[23]\./;
+
+interface Sample {
+  readonly utilization: number;
+  readonly youngBytes: number;
+  /** The rest of the heap. */
+  readonly oldBytes: number;
+}
+
+/** Rounded, so that the flags rarely change. */
+function bufferPercent(oldBytes: number): number {
+  return 10 * Math.round((10 * bufferBytes) / Math.max(oldBytes, bufferBytes));
+}
 
 /** Chooses V8's flags from samples of the load: a small heap while idle; a bounded heap and early optimization under load. */
 export class V8Policy {
   #samples = 0;
   #lastBusySample = 0;
-  #averageUtilization = 0;
+  #lastUtilization = 0;
 
-  flagsFor(sample: { readonly utilization: number; readonly youngBytes: number }): string {
+  flagsFor(sample: Sample): string {
     this.#samples += 1;
-    // The average keeps a single garbage collection from counting as load.
-    this.#averageUtilization += (sample.utilization - this.#averageUtilization) / 4;
-    if (Math.min(sample.utilization, this.#averageUtilization) > busyUtilization) this.#lastBusySample = this.#samples;
+    // One slow sample may be just a garbage collection.
+    if (Math.min(sample.utilization, this.#lastUtilization) > busyUtilization) this.#lastBusySample = this.#samples;
+    this.#lastUtilization = sample.utilization;
     const isIdle = this.#samples - this.#lastBusySample >= quietSamplesUntilIdle;
     const isServing = !isIdle && this.#lastBusySample > startupSamples;
     return [
@@ -36,10 +52,7 @@ export class V8Policy {
       `--invocation-count-for-turbofan=${isServing ? 400 : 3000}`,
       isIdle ? "--optimize-for-size" : "--no-optimize-for-size",
       `--semi-space-growth-factor=${isIdle || sample.youngBytes >= youngGrowthBytes ? 1 : 2}`,
-      "--heap-growing-percent=30",
-      // By default a full collection starts one young generation below the limit, which the short-lived buffers of a follower alone reach.
-      `--incremental-marking-soft-trigger=${isIdle ? 0 : 90}`,
-      `--incremental-marking-hard-trigger=${isIdle ? 0 : 100}`,
+      `--heap-growing-percent=${isIdle ? growthPercent : growthPercent + bufferPercent(sample.oldBytes)}`,
     ].join(" ");
   }
 }
@@ -58,8 +71,12 @@ export function tuneV8(): void {
     const current = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(current, previous);
     previous = current;
-    const young = getHeapSpaceStatistics().find((space) => space.space_name === "new_space");
-    const flags = policy.flagsFor({ utilization, youngBytes: young?.space_size ?? 0 });
+    let [youngBytes, oldBytes] = [0, 0];
+    for (const space of getHeapSpaceStatistics()) {
+      if (space.space_name === "new_space") youngBytes = space.space_size;
+      else oldBytes += space.space_used_size;
+    }
+    const flags = policy.flagsFor({ utilization, youngBytes, oldBytes });
     if (flags !== applied) setFlagsFromString(flags);
     applied = flags;
   }, sampleMs).unref();
