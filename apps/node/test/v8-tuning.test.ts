@@ -35,10 +35,13 @@ test("a single slow sample leaves an idle daemon idle", () => {
   expect(flags(policy, 0.35)).toContain("--optimize-for-size");
 });
 
-test("a small heap gets extra room under load, and a large or idle one does not", () => {
+test.each([
+  { heap: "small and steady", utilization: 1, oldMiB: () => 30, percent: 70 },
+  { heap: "large", utilization: 1, oldMiB: () => 500, percent: 40 },
+  { heap: "filling", utilization: 1, oldMiB: (sample: number) => 30 + (sample % 8), percent: 40 },
+  { heap: "idle", utilization: 0.05, oldMiB: () => 30, percent: 30 },
+])("a heap that is $heap may grow by $percent percent", ({ utilization, oldMiB, percent }) => {
   const policy = new V8Policy();
-  expect(flags(policy, 1, 8, 30)).toContain("--heap-growing-percent=70");
-  expect(flags(policy, 1, 8, 500)).toContain("--heap-growing-percent=30");
-  for (let sample = 0; sample < 40; sample++) flags(policy, 0.05);
-  expect(flags(policy, 0.05, 8, 30)).toContain("--heap-growing-percent=30");
+  const all = Array.from({ length: 60 }, (_, sample) => flags(policy, utilization, 8, oldMiB(sample)));
+  expect(all.at(-1)).toContain(`--heap-growing-percent=${percent}`);
 });

@@ -9,10 +9,10 @@ const quietSamplesUntilIdle = 40;
 const startupSamples = 16;
 /** The young generation doubles only while it is smaller than this. V8's own limit is 128 MiB on large hosts. */
 const youngGrowthBytes = 24 * 1024 * 1024;
-/** How much the old generation grows between two full collections. */
-const growthPercent = 30;
-/** V8 counts buffers that die young as growth too. Without room for them, a follower runs a full collection every two seconds. */
-const bufferBytes = 12 * 1024 * 1024;
+/** V8 counts buffers that die young as growth of the old generation. Without room for them, a follower runs a full collection every two seconds. */
+const bufferBytes = 10 * 1024 * 1024;
+/** An old generation that grows by this much per sample would fill that room with garbage, so it gets none. */
+const promotingBytes = 512 * 1024;
 /** V8 flags are not a stable interface. In these versions (Node 22 to 24) the ones below are read at each use, so they can change at run time. */
 const knownV8 = /^1[23]\./;
 
@@ -23,22 +23,20 @@ interface Sample {
   readonly oldBytes: number;
 }
 
-/** Rounded, so that the flags rarely change. */
-function bufferPercent(oldBytes: number): number {
-  return 10 * Math.round((10 * bufferBytes) / Math.max(oldBytes, bufferBytes));
-}
-
 /** Chooses V8's flags from samples of the load: a small heap while idle; a bounded heap and early optimization under load. */
 export class V8Policy {
   #samples = 0;
   #lastBusySample = 0;
-  #lastUtilization = 0;
+  #lastPromotingSample = 0;
+  #last: Sample | undefined;
 
   flagsFor(sample: Sample): string {
     this.#samples += 1;
+    const last = this.#last ?? sample;
+    this.#last = sample;
     // One slow sample may be just a garbage collection.
-    if (Math.min(sample.utilization, this.#lastUtilization) > busyUtilization) this.#lastBusySample = this.#samples;
-    this.#lastUtilization = sample.utilization;
+    if (Math.min(sample.utilization, last.utilization) > busyUtilization) this.#lastBusySample = this.#samples;
+    if (sample.oldBytes - last.oldBytes > promotingBytes) this.#lastPromotingSample = this.#samples;
     const isIdle = this.#samples - this.#lastBusySample >= quietSamplesUntilIdle;
     const isServing = !isIdle && this.#lastBusySample > startupSamples;
     return [
@@ -52,8 +50,14 @@ export class V8Policy {
       `--invocation-count-for-turbofan=${isServing ? 400 : 3000}`,
       isIdle ? "--optimize-for-size" : "--no-optimize-for-size",
       `--semi-space-growth-factor=${isIdle || sample.youngBytes >= youngGrowthBytes ? 1 : 2}`,
-      `--heap-growing-percent=${isIdle ? growthPercent : growthPercent + bufferPercent(sample.oldBytes)}`,
+      `--heap-growing-percent=${isIdle ? 30 : 40 + this.#bufferPercent(sample.oldBytes)}`,
     ].join(" ");
+  }
+
+  /** Rounded, so that the flags rarely change. */
+  #bufferPercent(oldBytes: number): number {
+    if (this.#samples - this.#lastPromotingSample < quietSamplesUntilIdle) return 0;
+    return 10 * Math.round((10 * bufferBytes) / Math.max(oldBytes, bufferBytes));
   }
 }
 
