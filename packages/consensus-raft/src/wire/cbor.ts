@@ -38,7 +38,8 @@ export function encodeFrameOfTuples(head: readonly unknown[], tuples: readonly (
   const parts = [withoutLast([...head, []]), headOf(4, tuples.length)];
   for (const tuple of tuples) {
     const last = tuple.at(-1);
-    if (last instanceof Uint8Array) parts.push(withoutLast(tuple.with(-1, empty)), headOf(2, last.length), last);
+    if (last instanceof Uint8Array)
+      parts.push(withoutLast([...tuple.slice(0, -1), empty]), headOf(2, last.length), last);
     else parts.push(cbor.encode(tuple));
   }
   return Buffer.concat(parts);

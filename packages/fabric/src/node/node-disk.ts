@@ -85,11 +85,11 @@ function writeAllDirectly(
   buffers: readonly Uint8Array[],
   path: string,
 ): Promise<void> {
-  return new Promise((resolve, reject) => {
+  return new Promise((done, reject) => {
     writev(handle.fd, buffers.slice(0, maxBuffersPerWrite), offset, (error, written) => {
       if (error !== null) return reject(error);
       const rest = afterWritten(buffers, written);
-      resolve(rest.length === 0 ? undefined : writeAll(handle, offset + written, rest, path));
+      done(rest.length === 0 ? undefined : writeAll(handle, offset + written, rest, path));
     });
   });
 }
