@@ -35,7 +35,7 @@ import { encodeCommand, usesLeases, type CatalogCommand } from "./core/command.t
 import { conditionalPutOf } from "./core/conditional-put.ts";
 import { evaluate } from "./core/evaluate.ts";
 import { catalogLimits, keyFault, rangeFault } from "./core/limits.ts";
-import { rangeSteps, readEntry } from "./core/read.ts";
+import { rangeSteps, readEntry, revisionIfDifferent } from "./core/read.ts";
 import { decodeOutcome, type CommandOutcome } from "./core/result.ts";
 import { CatalogCompactedError, CatalogFutureRevisionError, CatalogInvalidResultError } from "./errors.ts";
 import { inTurns } from "./in-turns.ts";
@@ -229,6 +229,11 @@ class LocalFront implements CatalogFront {
     const barrier = this.#barrier(options);
     if (barrier !== undefined) await barrier;
     return readEntry(this.#store, this.#hub.state, key);
+  }
+
+  revisionIfDifferent(key: Uint8Array, value: Uint8Array): Revision | undefined {
+    checkKey(key);
+    return revisionIfDifferent(this.#store, this.#hub.state, key, value);
   }
 
   async range(request: RangeRequest, options: ReadOptions = {}): Promise<RangeResult> {

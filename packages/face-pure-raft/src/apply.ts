@@ -44,7 +44,6 @@ interface Conditions {
 
 const noConditions: Conditions = { ifRevision: undefined, lease: undefined, fence: undefined };
 const noOperations: readonly CatalogOperation[] = [];
-const staleRead: ReadOptions = { consistency: "stale" };
 
 export interface ApplyParts {
   readonly catalog: Catalog;
@@ -70,24 +69,27 @@ export function applyBody(
   }
 }
 
-/** The first attempt of {@link applyResources} for the most common apply, without the lists of a plan. */
-async function applyOne(
+/** The first attempt of {@link applyResources} for the most common apply. Not async, because each scavenge copies the state of every waiting write. */
+function applyOne(
   parts: ApplyParts,
   resource: EncodedResource,
   signal: AbortSignal | undefined,
 ): Promise<readonly AppliedResource[]> {
-  const { ref, key, value } = resource;
+  const { key, value } = resource;
   signal?.throwIfAborted();
-  const { revision: read, outcome } = stepOf(resource, await parts.catalog.get(key, staleRead), undefined);
-  if (outcome !== "unchanged") {
-    const { succeeded, revision } = await parts.catalog.txn(
+  const read = parts.catalog.revisionIfDifferent?.(key, value);
+  if (read === undefined) return applyResources(parts, [resource], noConditions, signal, 0);
+  return parts.catalog
+    .txn(
       // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
       { compare: [isAt(key, read)], then: [{ type: "put", key, value }], else: noOperations },
       writeOptions(signal),
+    )
+    .then(({ succeeded, revision }) =>
+      succeeded
+        ? [{ ref: resource.ref, revision, outcome: read === 0 ? "created" : "updated" }]
+        : applyResources(parts, [resource], noConditions, signal, 1),
     );
-    if (succeeded) return [{ ref, revision, outcome }];
-  }
-  return applyResources(parts, [resource], noConditions, signal, 1);
 }
 
 async function applyResources(

@@ -175,6 +175,7 @@ export function encryptedCatalog(catalog: Catalog, cipher: ValueCipher): Catalog
   return {
     ...encryptValues(catalog, cipher),
     leases: catalog.leases,
+    revisionIfDifferent: (key, value) => (isSensitive(key) ? undefined : catalog.revisionIfDifferent?.(key, value)),
     compactedRevision: () => catalog.compactedRevision(),
     compact: (revision, options) => catalog.compact(revision, options),
     counts: () => catalog.counts(),

@@ -11,6 +11,7 @@ import {
   decodeCurrent,
   decodeHistory,
   decodeState,
+  hasValue,
   type CatalogState,
   type CurrentRecord,
   type HistoryPosition,
@@ -66,8 +67,13 @@ export function loadEntry(
   throw new InvariantError(`catalog: revision ${position.modRevision} lacks the value of place ${position.place}`);
 }
 
+/** The bytes are valid only until the next read. */
+function peek(reader: StoreReader, tree: string, key: Uint8Array): Uint8Array | undefined {
+  return reader.peek === undefined ? reader.get(tree, key) : reader.peek(tree, key);
+}
+
 export function readCurrent(reader: StoreReader, state: CatalogState, key: Uint8Array): CurrentRecord | undefined {
-  const bytes = reader.get(slotTrees[state.slot].current, key);
+  const bytes = peek(reader, slotTrees[state.slot].current, key);
   return bytes === undefined ? undefined : decodeCurrent(bytes);
 }
 
@@ -75,6 +81,20 @@ export function readCurrent(reader: StoreReader, state: CatalogState, key: Uint8
 export function readEntry(reader: StoreReader, state: CatalogState, key: Uint8Array): CatalogEntry | undefined {
   const record = readCurrent(reader, state, key);
   return record === undefined ? undefined : loadEntry(reader, state, key, record);
+}
+
+/** The key's `modRevision`, or 0 if it does not exist. Undefined if it has this value and no lease. */
+export function revisionIfDifferent(
+  reader: StoreReader,
+  state: CatalogState,
+  key: Uint8Array,
+  value: Uint8Array,
+): Revision | undefined {
+  const record = readCurrent(reader, state, key);
+  if (record === undefined) return 0 as Revision;
+  const stored = peek(reader, slotTrees[state.slot].history, transientHistoryKey(record.modRevision, record.place));
+  const isSame = record.lease === undefined && stored !== undefined && hasValue(stored, value);
+  return isSame ? undefined : effectiveRevision(state, record.modRevision);
 }
 
 /** Live keys of a range and their records, without values. */

@@ -98,9 +98,10 @@ export interface CurrentRecord extends HistoryPosition {
 
 const currentBytes = 29;
 
-export function encodeCurrent(record: CurrentRecord): Uint8Array {
+/** Overwrites all bytes that `allocate` returns. */
+export function encodeCurrent(record: CurrentRecord, allocate: typeof allocateBytes = allocateBytes): Uint8Array {
   const { lease } = record;
-  const bytes = new Uint8Array(currentBytes + (lease === undefined ? 0 : leaseBytes));
+  const bytes = allocate(currentBytes + (lease === undefined ? 0 : leaseBytes));
   bytes[0] = lease !== undefined ? leasedVersion : record.isUnindexed === true ? linkedVersion : recordVersion;
   if (lease !== undefined) writeCounter(bytes, currentBytes, lease);
   writeCounter(bytes, 1, record.createRevision);
@@ -145,13 +146,14 @@ const historyHead = 20;
 /** The size of a history record before its key, by record version. */
 const historyHeads = [undefined, historyHead, historyHead + leaseBytes, historyHead + linkBytes] as const;
 
-export function encodeHistory(record: HistoryRecord): Uint8Array {
+/** Overwrites all bytes that `allocate` returns. */
+export function encodeHistory(record: HistoryRecord, allocate: typeof allocateBytes = allocateBytes): Uint8Array {
   const valueLength = record.type === "put" ? record.value.length : 0;
   const lease = record.type === "put" ? record.lease : undefined;
   const link = record.type === "put" ? record.link : undefined;
   const format = lease !== undefined ? leasedVersion : link === undefined ? recordVersion : linkedVersion;
   const head = historyHeads[format];
-  const bytes = allocateBytes(head + record.key.length + valueLength);
+  const bytes = allocate(head + record.key.length + valueLength);
   bytes[0] = format;
   bytes[1] = record.type === "put" ? putKind : deleteKind;
   bytes[2] = record.key.length >>> 8;
@@ -165,7 +167,7 @@ export function encodeHistory(record: HistoryRecord): Uint8Array {
       writeUint32(bytes, historyHead + 8, link.place);
     }
     bytes.set(record.value, head + record.key.length);
-  }
+  } else bytes.fill(0, 4, head);
   bytes.set(record.key, head);
   return bytes;
 }
@@ -188,6 +190,17 @@ export function decodeHistory(bytes: Uint8Array, knownKey?: Uint8Array): History
   const link =
     format === linkedVersion ? { modRevision: extra as number, place: readUint32(bytes, historyHead + 8) } : undefined;
   return { type: "put", key, createRevision, version, value: bytes.subarray(keyEnd), lease, link };
+}
+
+/** True if the history record of a put has this value. */
+export function hasValue(record: Uint8Array, value: Uint8Array): boolean {
+  const head = historyHeads[record[0] ?? 0];
+  if (head === undefined || record.length < head) throw corrupt("history record");
+  const start = head + (record[2] as number) * 256 + (record[3] as number);
+  if (record.length - start !== value.length) return false;
+  let at = 0;
+  while (at < value.length && record[start + at] === value[at]) at++;
+  return at === value.length;
 }
 
 /** The value of the versions tree. */

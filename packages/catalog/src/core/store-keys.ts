@@ -53,7 +53,7 @@ export function historyKey(revision: number, place: number, key: Uint8Array = ne
 
 const lookupKey = new Uint8Array(12);
 
-/** {@link historyKey} for one `get`. It allocates nothing, and is valid only until the next call. */
+/** {@link historyKey} for one call. It allocates nothing, and is valid only until the next call. */
 export function transientHistoryKey(revision: number, place: number): Uint8Array {
   return historyKey(revision, place, lookupKey);
 }

@@ -1,8 +1,9 @@
-import { InvariantError, type StoreTransaction } from "@revoada/fabric";
+import { allocateBytes, InvariantError, type StoreTransaction } from "@revoada/fabric";
 import type { Change, PutChange } from "./evaluate.ts";
 import { attachKey, readLease, writeLease } from "./lease-records.ts";
 import { type CatalogState, encodeCurrent, encodeHistory, encodeVersion } from "./records.ts";
-import { historyKey, slotTrees, versionKey } from "./store-keys.ts";
+import { transientBytes } from "./scratch.ts";
+import { historyKey, slotTrees, transientHistoryKey, versionKey } from "./store-keys.ts";
 import { indexedVersionInterval } from "./versions.ts";
 
 /** Writes the changes of one transaction as one revision. */
@@ -56,11 +57,13 @@ export function writeLinkedPut(transaction: StoreTransaction, state: CatalogStat
     countKeys(transaction, leaseBefore, -1);
   }
   const isUnindexed = version % indexedVersionInterval !== 0;
-  const record = encodeHistory({ type: "put", key, createRevision, version, value, link });
-  transaction.put(history, historyKey(modRevision, 0), record);
+  const allocate = transaction.copiesInput === true ? transientBytes : allocateBytes;
+  const keyAt = transaction.copiesInput === true ? transientHistoryKey : historyKey;
+  const record = encodeHistory({ type: "put", key, createRevision, version, value, link }, allocate);
+  transaction.put(history, keyAt(modRevision, 0), record);
   if (!isUnindexed)
     transaction.put(versions, versionKey(key, modRevision), encodeVersion({ place: 0, deleted: false }));
-  transaction.put(current, key, encodeCurrent({ createRevision, modRevision, version, place: 0, isUnindexed }));
+  transaction.put(current, key, encodeCurrent({ createRevision, modRevision, version, place: 0, isUnindexed }, allocate));
   return advanced(state, version === 1 ? state.keys + 1 : state.keys);
 }
 

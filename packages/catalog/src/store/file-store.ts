@@ -178,6 +178,10 @@ class FileStore implements MachineStore {
     return found === undefined ? undefined : copyBytes(found);
   }
 
+  peek(tree: string, key: Uint8Array): Uint8Array | undefined {
+    return this.#reader().get(tree, key);
+  }
+
   *range(tree: string, range?: StoreRange): Generator<SortedEntry<Uint8Array>, void, undefined> {
     const view = this.view();
     try {

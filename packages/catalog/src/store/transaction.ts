@@ -10,6 +10,7 @@ export interface ChangeSink {
 
 /** Validates the writes of a transaction. `reader` must show what was written to `sink`. */
 export class CheckedTransaction extends CopyingReader implements StoreTransaction {
+  readonly copiesInput = true;
   readonly #sink: ChangeSink;
 
   constructor(reader: StoreReader, sink: ChangeSink) {

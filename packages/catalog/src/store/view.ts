@@ -20,6 +20,10 @@ export class CopyingReader implements StoreView {
     return found === undefined ? undefined : copyBytes(found);
   }
 
+  peek(tree: string, key: Uint8Array): Uint8Array | undefined {
+    return this.source().get(tree, key);
+  }
+
   *range(tree: string, range?: StoreRange): Generator<SortedEntry<Uint8Array>, void, undefined> {
     for (const { key, value } of this.source().range(tree, range)) {
       yield { key: copyBytes(key), value: copyBytes(value) };

@@ -40,6 +40,8 @@ export function withLargeValues<T extends Catalog>(catalog: T, blobs: () => Prom
       catalog
         .get(key, options)
         .then((entry) => (entry !== undefined && isReference(entry) ? resolver.entry(entry, options?.signal) : entry)),
+    revisionIfDifferent: (key, value) =>
+      value.length > maxInlineBytes ? undefined : catalog.revisionIfDifferent?.(key, value),
     async range(request, options) {
       const result = await catalog.range(request, options);
       return result.entries.some(isReference) ? resolver.page(result, request.maxBytes, options?.signal) : result;

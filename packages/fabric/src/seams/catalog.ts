@@ -139,6 +139,11 @@ export interface Catalog {
   revision(): Revision;
   compactedRevision(): Revision;
   get(key: Uint8Array, options?: ReadOptions): Promise<CatalogEntry | undefined>;
+  /**
+   * A synchronous stale read for a conditional put: the key's `modRevision`, or 0 if it does not exist. Undefined if the key may already have this
+   * value and no lease; only `get` can tell then.
+   */
+  revisionIfDifferent?(key: Uint8Array, value: Uint8Array): Revision | undefined;
   range(request: RangeRequest, options?: ReadOptions): Promise<RangeResult>;
   txn(transaction: CatalogTransaction, options?: ProposeOptions): Promise<TransactionResult>;
   /**

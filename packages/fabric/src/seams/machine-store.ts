@@ -12,6 +12,8 @@ export interface StoreRange {
 /** Reads over named trees of byte keys in lexicographic order. Returned bytes belong to the caller. */
 export interface StoreReader {
   get(tree: string, key: Uint8Array): Uint8Array | undefined;
+  /** Like `get`, without a copy. The bytes must not be modified, and are valid only until the next call on the store. */
+  peek?(tree: string, key: Uint8Array): Uint8Array | undefined;
   range(tree: string, range?: StoreRange): Iterable<{ readonly key: Uint8Array; readonly value: Uint8Array }>;
   /** Counts the keys in a range. Present only if the store can do so without a scan. */
   count?(tree: string, range?: Pick<StoreRange, "start" | "end">): number;
@@ -23,6 +25,8 @@ export interface StoreReader {
 
 /** Reads see the transaction's own writes. Keys: 1–1,024 bytes. */
 export interface StoreTransaction extends StoreReader {
+  /** True if `put` copies its arguments, so that the caller may reuse them. */
+  readonly copiesInput?: boolean;
   put(tree: string, key: Uint8Array, value: Uint8Array): void;
   /** Returns true if the key existed. */
   delete(tree: string, key: Uint8Array): boolean;
