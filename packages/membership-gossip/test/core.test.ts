@@ -377,3 +377,16 @@ test("watchers are bounded, and non-members cannot watch", () => {
   expect(beats.length).toBeLessThanOrEqual(limits.watchersMax + 9);
   expect(beats.length).toBeGreaterThanOrEqual(limits.watchersMax);
 });
+
+test.each([
+  [9, 1],
+  [10, 3],
+])("a node of %i contacts three partners while it has news, and then %i", (size, quiet) => {
+  const core = coreOf(0);
+  population(core, size - 1);
+  expect(core.partners([])).toHaveLength(3);
+  for (let round = 1; round <= 6; round++) core.round(now(round));
+  expect(core.partners([])).toHaveLength(quiet);
+  core.set("zone", "attic", now(7));
+  expect(core.partners([])).toHaveLength(3);
+});

@@ -202,9 +202,9 @@ export class GossipCore {
 
   /** The gossip partners for this round. */
   partners(seeds: readonly NodeId[]): readonly NodeId[] {
-    const { store, self, random } = this.#context;
+    const { store, self, random, news } = this.#context;
     const strangers = seeds.filter((id) => id !== self && this.#judge.statusOf(id) !== "left");
-    return choosePartners({ self, store, dead: this.#judge.dead, seeds: strangers }, random);
+    return choosePartners({ self, store, dead: this.#judge.dead, seeds: strangers, hasNews: !news.isEmpty }, random);
   }
 
   openRound(): Uint8Array {

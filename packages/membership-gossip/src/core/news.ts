@@ -33,6 +33,10 @@ export class News {
   /** Indexed by the first 32 signature bits. A collision only retires an update early. */
   readonly #bySignature = new Map<number, Entry>();
 
+  get isEmpty(): boolean {
+    return this.#items.size === 0;
+  }
+
   /** Queues an item, replacing any older one with the same `key`. */
   add(key: string, entry: Pick<Entry, "item" | "bucket" | "afterHeads">, population: number): void {
     this.#drop(key);

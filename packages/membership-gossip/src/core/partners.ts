@@ -1,5 +1,5 @@
 import type { NodeId, Random } from "@revoada/fabric";
-import { fanOut } from "./limits.ts";
+import { fanOut, observersPerSubject } from "./limits.ts";
 import { sample, sampleMembers } from "./roster.ts";
 import type { GossipStore } from "./store.ts";
 import type { Subject } from "./subject.ts";
@@ -17,14 +17,19 @@ export interface PartnerChoice {
   readonly store: GossipStore;
   readonly dead: ReadonlySet<NodeId>;
   readonly seeds: readonly NodeId[];
+  /** True while this node has updates to spread. */
+  readonly hasNews: boolean;
 }
 
 /**
  * Chooses a few live members, occasionally a dead one to detect healed partitions, and occasionally a seed to merge
  * islands. An isolated node tries both in every round.
  */
-export function choosePartners({ self, store, dead, seeds }: PartnerChoice, random: Random): readonly NodeId[] {
-  const live = sampleMembers(store, fanOut, random, (subject) => subject.id !== self && isLive(subject));
+export function choosePartners(choice: PartnerChoice, random: Random): readonly NodeId[] {
+  const { self, store, dead, seeds, hasNews } = choice;
+  // In a small cluster updates are pushed to every member, so a round without news only repairs losses.
+  const isQuiet = !hasNews && store.subjects.size <= observersPerSubject + 1;
+  const live = sampleMembers(store, isQuiet ? 1 : fanOut, random, (subject) => subject.id !== self && isLive(subject));
   const partners = new Set(live.map(({ id }) => id));
   const alone = partners.size === 0;
   const tryDead = random.float() < occasionally || alone;
