@@ -55,3 +55,45 @@ for (const [name, messages] of [
     expect(decodeMessages(frame, group, from, to)).toEqual(messages);
   });
 }
+
+const large = 2 ** 40;
+test.each([
+  [
+    { type: "vote-request", pre: true, transfer: false, lastIndex: large, lastTerm: 24 },
+    [0, 3, true, false, large, 24],
+  ],
+  [{ type: "vote-response", pre: false, granted: true }, [1, 3, false, true]],
+  [
+    {
+      type: "append-response",
+      success: true,
+      index: 2 ** 32,
+      hintIndex: 2 ** 32 - 1,
+      hintTerm: 256,
+      repair: "corrupt",
+    },
+    [3, 3, true, 2 ** 32, 2 ** 32 - 1, 256, 1],
+  ],
+  [{ type: "heartbeat-response", round: 65_536, repair: "refilled" }, [5, 3, 65_536, 2]],
+  [{ type: "timeout-now" }, [6, 3]],
+] as const)("%o matches the generic encoding and round-trips", (body, tuple) => {
+  const message: Message = { from, fromStore, to, toStore, term: 3, ...body };
+  const frame = encodeMessages(group, fromStore, toStore, [message], new EntriesEncoder());
+  expect(Buffer.compare(frame, cbor.encode([1, group, fromStore, toStore, [tuple]]))).toBe(0);
+  expect(decodeMessages(frame, group, from, to)).toEqual([message]);
+});
+
+test.each([
+  ["a later version", [2, "anything"], { reason: "version" }],
+  ["a group that starts like ours", [1, Uint8Array.of(7), fromStore, toStore, []], { reason: "group" }],
+  ["a malformed store id", [1, group, "z".repeat(32), toStore, []], {}],
+  ["a missing field", [1, group, fromStore, toStore, [[4, 3, 5, 8]]], {}],
+  ["an extra field", [1, group, fromStore, toStore, [[6, 3, 0]]], {}],
+  ["a negative counter", [1, group, fromStore, toStore, [[6, -3]]], {}],
+  ["a fraction", [1, group, fromStore, toStore, [[6, 1.1]]], {}],
+  ["an unknown message", [1, group, fromStore, toStore, [[7, 3]]], {}],
+])("a frame with %s is rejected", (_, value, details) => {
+  expect(() => decodeMessages(cbor.encode(value), group, from, to)).toThrow(
+    expect.objectContaining({ code: "RAFT_BAD_FRAME", ...details }),
+  );
+});

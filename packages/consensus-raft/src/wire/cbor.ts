@@ -13,38 +13,6 @@ export function encodeFrameValue(value: readonly unknown[]): Uint8Array {
   return cbor.encode(value);
 }
 
-/** The head of a CBOR item of the major types that are used here (RFC 8949 §3), in its shortest form. */
-function headOf(majorType: 2 | 4, length: number): Uint8Array {
-  const type = majorType << 5;
-  if (length < 24) return Uint8Array.of(type | length);
-  if (length < 0x100) return Uint8Array.of(type | 24, length);
-  if (length < 0x10000) return Uint8Array.of(type | 25, length >>> 8, length & 0xff);
-  return Uint8Array.of(type | 26, length >>> 24, (length >>> 16) & 0xff, (length >>> 8) & 0xff, length & 0xff);
-}
-
-/** Encodes a value without its last byte, an empty placeholder whose real content the caller appends. */
-function withoutLast(value: readonly unknown[]): Uint8Array {
-  const bytes = cbor.encode(value) as Uint8Array;
-  return bytes.subarray(0, bytes.length - 1);
-}
-
-const empty = new Uint8Array(0);
-
-/**
- * Encodes `[...head, tuples]` as {@link encodeFrameValue} does, into memory of exactly its size: bytes at the end of a tuple are copied once, and no
- * buffer grows around them.
- */
-export function encodeFrameOfTuples(head: readonly unknown[], tuples: readonly (readonly unknown[])[]): Uint8Array {
-  const parts = [withoutLast([...head, []]), headOf(4, tuples.length)];
-  for (const tuple of tuples) {
-    const last = tuple.at(-1);
-    if (last instanceof Uint8Array)
-      parts.push(withoutLast([...tuple.slice(0, -1), empty]), headOf(2, last.length), last);
-    else parts.push(cbor.encode(tuple));
-  }
-  return Buffer.concat(parts);
-}
-
 /** Reads the elements of an untrusted array one by one, each with its check. Errors are `RAFT_BAD_FRAME`. */
 export class TupleReader {
   readonly #values: readonly unknown[];
@@ -109,6 +77,12 @@ export class ForeignFrameError extends RaftBadFrameError {
   }
 }
 
+/** Throws for a frame of another version. */
+export function checkVersion(version: number, what: string): void {
+  if (version !== frameVersion)
+    throw new ForeignFrameError("version", `${what} of version ${version}, this is ${frameVersion}`);
+}
+
 /** Opens a frame: checks version and group and returns a reader of what follows. Throws `RAFT_BAD_FRAME`. */
 export function openFrame(bytes: Uint8Array, groupId: Uint8Array, what: string): TupleReader {
   let value: unknown;
@@ -118,9 +92,7 @@ export function openFrame(bytes: Uint8Array, groupId: Uint8Array, what: string):
     throw new RaftBadFrameError(`${what} is not CBOR`);
   }
   const reader = new TupleReader(value, what);
-  const version = reader.counter();
-  if (version !== frameVersion)
-    throw new ForeignFrameError("version", `${what} of version ${version}, this is ${frameVersion}`);
+  checkVersion(reader.counter(), what);
   const group = reader.bytes(maxGroupBytes);
   if (Buffer.compare(group, groupId) !== 0) throw new ForeignFrameError("group", `${what} of another group`);
   return reader;

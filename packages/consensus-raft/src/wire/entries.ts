@@ -11,11 +11,16 @@ const headerBytes = 1 + 8 + 4;
 const kinds = ["command", "noop", "configuration"] as const;
 const two32 = 2 ** 32;
 
-/** Encodes entries as one block. */
-export function encodeEntries(entries: readonly LogEntry[]): Buffer {
+/** The size of the block of these entries. */
+export function entriesBytes(entries: readonly LogEntry[]): number {
   let total = countBytes;
   for (const entry of entries) total += headerBytes + entry.payload.length;
-  const block = Buffer.allocUnsafe(total);
+  return total;
+}
+
+/** Encodes entries as one block. */
+export function encodeEntries(entries: readonly LogEntry[]): Buffer {
+  const block = Buffer.allocUnsafe(entriesBytes(entries));
   block.writeUInt32BE(entries.length, 0);
   let offset = countBytes;
   for (const { kind, term, payload } of entries) {

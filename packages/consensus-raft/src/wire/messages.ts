@@ -1,8 +1,9 @@
 import { type NodeId, parseStoreId, type StoreId } from "@revoada/fabric";
 import type { Message, MessageBody, RepairState } from "../core/types.ts";
 import { RaftBadFrameError } from "../errors.ts";
-import { encodeFrameOfTuples, encodeFrameValue, frameVersion, openFrame, TupleReader } from "./cbor.ts";
-import { decodeEntries, type EntriesEncoder } from "./entries.ts";
+import { checkVersion, ForeignFrameError, frameVersion } from "./cbor.ts";
+import { decodeEntries, entriesBytes, type EntriesEncoder } from "./entries.ts";
+import { ItemReader, ItemWriter, maxHeadBytes } from "./items.ts";
 
 const tags = [
   "vote-request",
@@ -18,45 +19,35 @@ const repairStates: readonly RepairState[] = ["sound", "corrupt", "refilled"];
 /** Messages per frame. */
 export const maxMessagesPerFrame = 1024;
 
-/** From this size on, entries are not put through an encoder whose buffer would grow to four times their size around them. */
-const largeBytes = 32 * 1024;
+/** A frame is `[version, group, fromStore, toStore, messages]`. */
+const frameFields = 5;
+/** The length of each message's list, by tag. It starts with the tag and the term. */
+const fieldCounts = [6, 4, 6, 7, 5, 4, 2] as const;
+const maxMessageHeadBytes = 8 * maxHeadBytes;
 
-function carriesMuch(message: Message): boolean {
-  if (message.type !== "append") return false;
-  let bytes = 0;
-  for (const entry of message.entries) {
-    bytes += entry.payload.length;
-    if (bytes >= largeBytes) return true;
-  }
-  return false;
-}
-
-function tupleOf(message: Message, encoder: EntriesEncoder): readonly unknown[] {
+function writeMessage(out: ItemWriter, message: Message, encoder: EntriesEncoder): ItemWriter {
   const tag = tags.indexOf(message.type);
-  const { term } = message;
+  out
+    .list(fieldCounts[tag] as number)
+    .counter(tag)
+    .counter(message.term);
   switch (message.type) {
     case "vote-request":
-      return [tag, term, message.pre, message.transfer, message.lastIndex, message.lastTerm];
+      return out.boolean(message.pre).boolean(message.transfer).counter(message.lastIndex).counter(message.lastTerm);
     case "vote-response":
-      return [tag, term, message.pre, message.granted];
+      return out.boolean(message.pre).boolean(message.granted);
     case "append":
-      return [tag, term, message.prevIndex, message.prevTerm, message.commit, encoder.encode(message.entries)];
+      out.counter(message.prevIndex).counter(message.prevTerm).counter(message.commit);
+      return out.bytes(encoder.encode(message.entries));
     case "append-response":
-      return [
-        tag,
-        term,
-        message.success,
-        message.index,
-        message.hintIndex,
-        message.hintTerm,
-        repairStates.indexOf(message.repair),
-      ];
+      out.boolean(message.success).counter(message.index).counter(message.hintIndex).counter(message.hintTerm);
+      return out.counter(repairStates.indexOf(message.repair));
     case "heartbeat":
-      return [tag, term, message.round, message.commit, message.repairIndex];
+      return out.counter(message.round).counter(message.commit).counter(message.repairIndex);
     case "heartbeat-response":
-      return [tag, term, message.round, repairStates.indexOf(message.repair)];
+      return out.counter(message.round).counter(repairStates.indexOf(message.repair));
     case "timeout-now":
-      return [tag, term];
+      return out;
   }
 }
 
@@ -68,45 +59,54 @@ export function encodeMessages(
   messages: readonly Message[],
   encoder: EntriesEncoder,
 ): Uint8Array {
-  const tuples = messages.map((message) => tupleOf(message, encoder));
-  return messages.some(carriesMuch)
-    ? encodeFrameOfTuples([frameVersion, groupId, fromStore, toStore], tuples)
-    : encodeFrameValue([frameVersion, groupId, fromStore, toStore, tuples]);
+  let capacity = (1 + frameFields) * maxHeadBytes + groupId.length + fromStore.length + toStore.length;
+  for (const message of messages)
+    capacity += maxMessageHeadBytes + (message.type === "append" ? entriesBytes(message.entries) : 0);
+  const out = new ItemWriter(capacity);
+  out.list(frameFields).counter(frameVersion).bytes(groupId).ascii(fromStore).ascii(toStore).list(messages.length);
+  for (const message of messages) writeMessage(out, message, encoder);
+  return out.finish();
 }
 
-function bodyOf(reader: TupleReader, type: (typeof tags)[number]): MessageBody {
+type Route = Pick<Message, "from" | "fromStore" | "to" | "toStore">;
+
+function readMessage(reader: ItemReader, { from, fromStore, to, toStore }: Route): Message {
+  const count = reader.list();
+  const type = reader.oneOf(tags);
+  if (count !== fieldCounts[tags.indexOf(type)]) throw new RaftBadFrameError(`a ${type} with ${count} fields`);
+  const term = reader.counter();
   switch (type) {
-    case "vote-request":
-      return {
-        type,
-        pre: reader.boolean(),
-        transfer: reader.boolean(),
-        lastIndex: reader.counter(),
-        lastTerm: reader.counter(),
-      };
+    case "vote-request": {
+      const [pre, transfer] = [reader.boolean(), reader.boolean()];
+      const [lastIndex, lastTerm] = [reader.counter(), reader.counter()];
+      return { from, fromStore, to, toStore, term, type, pre, transfer, lastIndex, lastTerm };
+    }
     case "vote-response":
-      return { type, pre: reader.boolean(), granted: reader.boolean() };
+      return { from, fromStore, to, toStore, term, type, pre: reader.boolean(), granted: reader.boolean() };
     case "append": {
       const prevIndex = reader.counter();
       const prevTerm = reader.counter();
       const commit = reader.counter();
-      return { type, prevIndex, prevTerm, commit, entries: decodeEntries(reader.bytes(), prevIndex) };
+      const entries = decodeEntries(reader.bytes(), prevIndex);
+      return { from, fromStore, to, toStore, term, type, prevIndex, prevTerm, commit, entries };
     }
-    case "append-response":
-      return {
-        type,
-        success: reader.boolean(),
-        index: reader.counter(),
-        hintIndex: reader.counter(),
-        hintTerm: reader.counter(),
-        repair: reader.oneOf(repairStates),
-      };
-    case "heartbeat":
-      return { type, round: reader.counter(), commit: reader.counter(), repairIndex: reader.counter() };
+    case "append-response": {
+      const success = reader.boolean();
+      const index = reader.counter();
+      const hintIndex = reader.counter();
+      const hintTerm = reader.counter();
+      const repair = reader.oneOf(repairStates);
+      return { from, fromStore, to, toStore, term, type, success, index, hintIndex, hintTerm, repair };
+    }
+    case "heartbeat": {
+      const round = reader.counter();
+      const commit = reader.counter();
+      return { from, fromStore, to, toStore, term, type, round, commit, repairIndex: reader.counter() };
+    }
     case "heartbeat-response":
-      return { type, round: reader.counter(), repair: reader.oneOf(repairStates) };
+      return { from, fromStore, to, toStore, term, type, round: reader.counter(), repair: reader.oneOf(repairStates) };
     case "timeout-now":
-      return { type };
+      return { from, fromStore, to, toStore, term, type };
   }
 }
 
@@ -135,18 +135,20 @@ export function storeOf(text: string): StoreId {
 
 /** Decodes and checks a frame that `from` has sent to `to`. Throws `RAFT_BAD_FRAME`. */
 export function decodeMessages(bytes: Uint8Array, groupId: Uint8Array, from: NodeId, to: NodeId): readonly Message[] {
-  const frame = openFrame(bytes, groupId, "a frame");
-  const fromStore = storeOf(frame.text(32));
-  const toStore = storeOf(frame.text(32));
-  const tuples = frame.list(maxMessagesPerFrame);
-  frame.finish();
-  return tuples.map((tuple) => {
-    const reader = new TupleReader(tuple, "a message");
-    const type = reader.oneOf(tags);
-    const term = reader.counter();
-    const body = bodyOf(reader, type);
-    reader.finish();
-    checkTerms(body, term);
-    return { from, fromStore, to, toStore, term, ...body };
-  });
+  const reader = new ItemReader(bytes);
+  const fields = reader.list();
+  checkVersion(reader.counter(), "a frame");
+  if (fields !== frameFields) throw new RaftBadFrameError(`a frame with ${fields} fields`);
+  if (!reader.matches(groupId)) throw new ForeignFrameError("group", "a frame of another group");
+  const route = { from, fromStore: storeOf(reader.text()), to, toStore: storeOf(reader.text()) };
+  const count = reader.list();
+  if (count > maxMessagesPerFrame) throw new RaftBadFrameError(`a frame with ${count} messages`);
+  const messages: Message[] = [];
+  while (messages.length < count) {
+    const message = readMessage(reader, route);
+    checkTerms(message, message.term);
+    messages.push(message);
+  }
+  reader.finish();
+  return messages;
 }
