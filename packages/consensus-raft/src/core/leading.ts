@@ -62,7 +62,21 @@ export function tickLeader(core: CoreState): void {
     }
     if (hasDeparted(core, peer)) forgetPeer(core, peer);
   }
-  if (core.nowMs >= core.heartbeatDueMs && !quiesceInstead(core)) broadcastHeartbeat(core);
+  if (core.nowMs < core.heartbeatDueMs || quiesceInstead(core)) return;
+  const dueMs = heartbeatDueAfterAppends(core);
+  if (dueMs > core.nowMs) core.heartbeatDueMs = dueMs;
+  else broadcastHeartbeat(core);
+}
+
+/** Acknowledged appends replace heartbeats, unless a lease, a read or a repair needs a round. */
+function heartbeatDueAfterAppends(core: CoreState): number {
+  if (core.lease !== undefined || core.reads.inRound.length > 0 || core.progress.size === 0) return core.nowMs;
+  let contactMs = core.nowMs;
+  for (const peer of core.progress.values()) {
+    if (peer.state !== "replicate" || peer.corrupt) return core.nowMs;
+    contactMs = Math.min(contactMs, peer.sentMs, peer.advancedMs);
+  }
+  return contactMs + core.heartbeatMs;
 }
 
 function forgetPeer(core: CoreState, peer: Progress): void {
@@ -150,7 +164,10 @@ export function handleAppendResponse(core: CoreState, message: Message & { reado
     core.effect({ type: "snapshot-cancel", to: peer.id });
     peer.becomeReplicate();
   }
-  if (fresh) maybeCommit(core);
+  if (fresh) {
+    peer.advancedMs = core.nowMs;
+    maybeCommit(core);
+  }
   sendEntries(core, peer);
   continueTransfer(core, peer);
   if (hasDeparted(core, peer)) forgetPeer(core, peer);

@@ -30,6 +30,9 @@ export class Progress {
   sentCommit = 0;
   /** `matchIndex` at the last heartbeat answer: without progress since, something was lost on the way. */
   matchAtHeartbeat: number = -1;
+  /** When entries were last sent to it, and when it last acknowledged new ones. */
+  sentMs: number = -Infinity;
+  advancedMs: number = -Infinity;
   /** Its log is corrupt, so its acknowledgements do not count. */
   corrupt = false;
   /** The round that must be answered by every other voter before it may count again; 0 if none was begun. */

@@ -60,6 +60,7 @@ function sendMessage(core: CoreState, peer: Progress, entries: readonly LogEntry
   if (peer.state === "probe") peer.probePaused = true;
   const last = entries.at(-1);
   if (peer.state !== "replicate" || last === undefined) return;
+  peer.sentMs = core.nowMs;
   peer.sent(
     last.index,
     entries.reduce((sum, entry) => sum + entryBytes(entry), 0),
