@@ -1,8 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { prescribedHomelab, prescribedSolo, type NodeId } from "@revoada/fabric";
+import { virtualClock } from "@revoada/fabric/memory";
 import { describe, expect, test } from "vitest";
-import { advertisedAddresses } from "../src/daemon/addresses.ts";
+import { advertisedAddresses, cachedHostAddresses } from "../src/daemon/addresses.ts";
 import { checkDeclaration, committedDeclaration, declare } from "../src/daemon/declare.ts";
 import { ReleaseStack } from "../src/daemon/release-stack.ts";
 import { toPlain, type NodeStatus } from "../src/daemon/status.ts";
@@ -28,6 +29,17 @@ describe("a node's advertised address", () => {
     expect(advertisedAddresses(undefined, ["0.0.0.0:7400"], hosts)).toEqual(["10.0.0.7:7400"]);
     expect(advertisedAddresses(undefined, ["[::]:7400"], hosts)).toEqual(["10.0.0.7:7400", "[2001:db8::7]:7400"]);
     expect(advertisedAddresses(undefined, ["0.0.0.0:7400"], () => [])).toEqual(["127.0.0.1:7400"]);
+  });
+
+  test("follows a change of the host's addresses after a second", () => {
+    const clock = virtualClock();
+    let current = ["10.0.0.7"];
+    const cached = cachedHostAddresses(clock, () => current);
+    cached();
+    current = ["10.0.0.8"];
+    expect(cached()).toEqual(["10.0.0.7"]);
+    clock.advance(1_000);
+    expect(cached()).toEqual(["10.0.0.8"]);
   });
 });
 

@@ -1,5 +1,5 @@
 import { networkInterfaces } from "node:os";
-import type { Address } from "@revoada/fabric";
+import type { Address, Clock } from "@revoada/fabric";
 
 const maxAddresses = 16;
 
@@ -15,6 +15,19 @@ function hostAddresses(): readonly string[] {
     )
     .toSorted((a, b) => a.family.localeCompare(b.family))
     .map(({ address, family }) => (family === "IPv6" ? `[${address}]` : address));
+}
+
+/** Lists the host's addresses at most once a second. Gossip asks in every round, and the cost grows with the number of pods. */
+export function cachedHostAddresses(
+  clock: Clock,
+  list: () => readonly string[] = hostAddresses,
+): () => readonly string[] {
+  let cached: { readonly addresses: readonly string[]; readonly untilMs: number } | undefined;
+  return () => {
+    const nowMs = clock.monotonicMs();
+    if (cached === undefined || nowMs >= cached.untilMs) cached = { addresses: list(), untilMs: nowMs + 1_000 };
+    return cached.addresses;
+  };
 }
 
 /**

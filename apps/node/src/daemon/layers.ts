@@ -28,7 +28,7 @@ import { defaultFormats } from "@revoada/format";
 import { gossipMembership } from "@revoada/membership-gossip";
 import { encryptedFace } from "../access/encrypted-face.ts";
 import type { Encryption } from "../access/encryption.ts";
-import { advertisedAddresses } from "./addresses.ts";
+import { advertisedAddresses, cachedHostAddresses } from "./addresses.ts";
 import { openedLogStore, walCacheBytes } from "./opened-log.ts";
 import { groupIdOf, type PreparedNode } from "./prepare.ts";
 
@@ -68,7 +68,8 @@ const raftLimits = {
 export function nodeLayers(options: LayerOptions): ClusterLayers {
   const { node, store, clock, random, logger, metrics } = options;
   const { attestor, transport, origin } = node;
-  const addresses = (): readonly string[] => advertisedAddresses(options.advertise, transport.listening());
+  const hosts = cachedHostAddresses(clock);
+  const addresses = (): readonly string[] => advertisedAddresses(options.advertise, transport.listening(), hosts);
   return {
     attestor,
     clock,
