@@ -48,6 +48,15 @@ describe("metrics", () => {
     expect(page).toContain("revoada_metrics_dropped_series 500\n");
   });
 
+  test("update on-demand gauges at each scrape, until they are withdrawn", () => {
+    const metrics = createMetrics();
+    let value = 0;
+    const withdraw = metrics.beforeRead(() => metrics.gauge("revoada_lag", ++value));
+    expect(metrics.render()).toContain("revoada_lag 1\n");
+    withdraw();
+    expect(metrics.render()).toContain("revoada_lag 1\n");
+  });
+
   test("ask their sources at each scrape", () => {
     const metrics = createMetrics();
     let level = 0;

@@ -210,3 +210,24 @@ test("the command and its records keep their bytes", async () => {
   expect(values("current")).toEqual([`03${one}${two}${two}${place}`]);
   expect(values("history")).toEqual([`01000001${one}${one}6b76`, `03000001${one}${two}${one}${place}6b76`]);
 });
+
+test("revisionIfDifferent returns the revision to compare with, unless the put would change nothing", async () => {
+  using front = localCatalog({ clock: virtualClock() });
+  const differing = (key: string, value: string) => front.revisionIfDifferent?.(text(key), text(value));
+  const { id: lease } = await front.leases.grant({ ttlMs: 10_000 });
+  await front.txn(putIf("a", 0, "one"), brief);
+  await front.txn(putIf("a", 1, "two"), brief);
+  await front.txn({ compare: [], then: [{ type: "put", key: text("leased"), value: text("two"), lease }], else: [] });
+  expect(["two", "one", "tw", "twos", "twO"].map((value) => differing("a", value))).toEqual([undefined, 2, 2, 2, 2]);
+  expect([differing("missing", "two"), differing("leased", "two")]).toEqual([0, 3]);
+});
+
+test("a store that keeps the arguments of put gets buffers of its own", () => {
+  const kept: Uint8Array[] = [];
+  const puts = ["a", "b"].map((key) => ({ key: text(key), modRevision: 0, value: text("new") }));
+  const transaction = { get: () => undefined, put: (_: string, ...bytes: Uint8Array[]) => void kept.push(...bytes) };
+  const context = { index: 1, term: 1, timeMs: 0, writable: true } as ApplyContext;
+  catalogMachine().apply(transaction as never, encodeCommand({ type: "puts", puts }), context);
+  expect(kept).toHaveLength(10);
+  expect(new Set(kept).size).toBe(10);
+});

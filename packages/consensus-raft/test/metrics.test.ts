@@ -74,6 +74,23 @@ test("pending and uncommitted work is reported only while it lasts", async () =>
   await world.stop();
 });
 
+test("gauges are set only on demand if the sink supports it, until the replica stops", async () => {
+  const world = new World();
+  const updates = new Set<() => void>();
+  const beforeRead = (update: () => void) => {
+    updates.add(update);
+    return () => void updates.delete(update);
+  };
+  const metrics = Object.assign(new Seen(), { beforeRead });
+  const { consensus } = await world.form([1], () => ({ metrics }));
+  await world.run(consensus.propose("a"));
+  expect([metrics.of("commit_index"), metrics.of("elections_total")]).toEqual([undefined, 1]);
+  for (const update of updates) update();
+  expect(metrics.of("commit_index")).toBe(consensus.status().commitIndex);
+  await world.stop();
+  expect(updates.size).toBe(0);
+});
+
 test("the documented metrics are exactly the emitted ones", () => {
   const folder = new URL("../src/", import.meta.url);
   const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".ts"));

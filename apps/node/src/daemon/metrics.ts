@@ -3,7 +3,7 @@ import type { Metrics } from "@revoada/fabric";
 type Labels = Readonly<Record<string, string>>;
 
 /** Metrics with a page that Prometheus can read (text exposition format 0.0.4). */
-export interface MetricsRegistry extends Metrics {
+export interface MetricsRegistry extends Required<Metrics> {
   /** Registers a collector that runs at each scrape. */
   collect(source: (metrics: Metrics) => void): void;
   render(): string;
@@ -26,6 +26,8 @@ interface Histogram {
   readonly type: "histogram";
   readonly bounds: readonly number[];
   readonly series: Map<string, HistogramSeries>;
+  /** The series without labels. */
+  plain: HistogramSeries | undefined;
 }
 
 /** More label combinations of one metric than this are a mistake, and must not fill the memory. */
@@ -45,7 +47,7 @@ export function createMetrics(): MetricsRegistry {
 
 class Registry implements MetricsRegistry {
   readonly #metrics = new Map<string, Counter | Gauge | Histogram>();
-  readonly #sources: ((metrics: Metrics) => void)[] = [];
+  readonly #sources = new Set<(metrics: Metrics) => void>();
   #dropped = 0;
 
   count(name: string, value = 1, labels?: Labels): void {
@@ -65,13 +67,8 @@ class Registry implements MetricsRegistry {
   observe(name: string, value: number, labels?: Labels): void {
     const metric = this.#metric(name, "histogram");
     if (metric?.type !== "histogram" || Number.isNaN(value)) return;
-    const key = this.#key(metric.series, labels);
-    if (key === undefined) return;
-    let series = metric.series.get(key);
-    if (series === undefined) {
-      series = { counts: metric.bounds.map(() => 0), sum: 0, count: 0 };
-      metric.series.set(key, series);
-    }
+    const series = labels === undefined ? (metric.plain ??= this.#seriesOf(metric)) : this.#seriesOf(metric, labels);
+    if (series === undefined) return;
     const { bounds } = metric;
     let bucket = 0;
     while (bucket < bounds.length && value > (bounds[bucket] as number)) bucket += 1;
@@ -81,7 +78,12 @@ class Registry implements MetricsRegistry {
   }
 
   collect(source: (metrics: Metrics) => void): void {
-    this.#sources.push(source);
+    this.#sources.add(source);
+  }
+
+  beforeRead(update: () => void): () => void {
+    this.#sources.add(update);
+    return () => this.#sources.delete(update);
   }
 
   render(): string {
@@ -104,9 +106,19 @@ class Registry implements MetricsRegistry {
     if (known !== undefined) return known.type === type ? known : undefined;
     if (!namePattern.test(name)) return undefined;
     const made: Counter | Gauge | Histogram =
-      type === "histogram" ? { type, bounds: boundsOf(name), series: new Map() } : { type, series: new Map() };
+      type === "histogram"
+        ? { type, bounds: boundsOf(name), series: new Map(), plain: undefined }
+        : { type, series: new Map() };
     this.#metrics.set(name, made);
     return made;
+  }
+
+  #seriesOf(histogram: Histogram, labels?: Labels): HistogramSeries | undefined {
+    const key = this.#key(histogram.series, labels);
+    if (key === undefined) return undefined;
+    if (!histogram.series.has(key))
+      histogram.series.set(key, { counts: histogram.bounds.map(() => 0), sum: 0, count: 0 });
+    return histogram.series.get(key);
   }
 
   #key(series: ReadonlyMap<string, unknown>, labels: Labels | undefined): string | undefined {

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { localCatalog } from "@revoada/catalog";
 import { X509Certificate } from "node:crypto";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { once } from "node:events";
@@ -18,7 +19,7 @@ import { expect, test } from "vitest";
 import { ClusterKeys } from "../../src/access/cluster-access.ts";
 import { createRequest } from "../../src/access/request.ts";
 import { defaultFormats } from "@revoada/format";
-import { encryptValues } from "../../src/access/encrypted-catalog.ts";
+import { encryptedCatalog, encryptValues } from "../../src/access/encrypted-catalog.ts";
 import { compareAndPut } from "../../src/access/json-entry.ts";
 import { podTokenIssuer } from "../../src/access/pod-tokens.ts";
 import { storedObjectCodec } from "../../src/faces/object-codec.ts";
@@ -122,6 +123,19 @@ test("a secret private key is stored encrypted and cannot be read under another 
   expect(Buffer.from((await encrypting.get(key!))!.value).toString()).toBe("swordfish");
   await compareAndPut(catalog, other!, 0, stored);
   await expect(encrypting.get(other!)).rejects.toMatchObject({ code: "ACCESS_SECRET_UNREADABLE" });
+});
+
+test("a Secret is not compared with its ciphertext", async () => {
+  const { access } = await cluster(1, 1);
+  using catalog = localCatalog();
+  const encrypting = encryptedCatalog(catalog, access[0]!);
+  const differing = async (kind: string) => {
+    const key = resourceKey({ kind, name: "a" });
+    await compareAndPut(encrypting, key, 0, Buffer.from("one"));
+    return ["one", "two"].map((value) => encrypting.revisionIfDifferent?.(key, Buffer.from(value)));
+  };
+  expect(await differing("Secret")).toEqual([undefined, undefined]);
+  expect(await differing("ConfigMap")).toEqual([undefined, catalog.revision()]);
 });
 
 test("a worker-only node gets the Secrets and tokens of its own pods and nothing else", async () => {

@@ -52,6 +52,13 @@ test("a value above 1 MiB is stored as a reference, and returned whole by reads,
   );
 });
 
+test("a large value is not compared with its reference", async () => {
+  const { catalog, put } = await setUp();
+  const { revision } = await put(keyOf("one"), large("a"));
+  expect(catalog.revisionIfDifferent?.(keyOf("one"), large("a"))).toBeUndefined();
+  expect(catalog.revisionIfDifferent?.(keyOf("one"), Buffer.from("small"))).toBe(revision);
+});
+
 test("a page is limited by the real sizes of its values", async () => {
   const { catalog, put } = await setUp();
   for (const letter of "abc") await put(keyOf(letter), large(letter));

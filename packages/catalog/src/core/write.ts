@@ -63,7 +63,11 @@ export function writeLinkedPut(transaction: StoreTransaction, state: CatalogStat
   transaction.put(history, keyAt(modRevision, 0), record);
   if (!isUnindexed)
     transaction.put(versions, versionKey(key, modRevision), encodeVersion({ place: 0, deleted: false }));
-  transaction.put(current, key, encodeCurrent({ createRevision, modRevision, version, place: 0, isUnindexed }, allocate));
+  transaction.put(
+    current,
+    key,
+    encodeCurrent({ createRevision, modRevision, version, place: 0, isUnindexed }, allocate),
+  );
   return advanced(state, version === 1 ? state.keys + 1 : state.keys);
 }
 

@@ -10,22 +10,38 @@ export interface GaugeSources {
   waitingProposals(): number;
 }
 
-/** Updates gauges on every change. Ticks would not do: followers have none, and backlogs are shorter than one. */
+/** Updates gauges when they are read, or else on every change. Ticks would not do: followers have none, and backlogs are shorter than one. */
 export class ReplicaGauges {
   readonly #sources: GaugeSources;
   readonly #told = new Map<string, number>();
   readonly #measures: boolean;
+  #core: RaftCore | undefined;
+  readonly #unsubscribe: (() => void) | undefined;
   #leader: NodeId | undefined;
   #stoodInTerm = 0;
 
   constructor(sources: GaugeSources) {
     this.#sources = sources;
     this.#measures = sources.metrics !== silentMetrics;
+    this.#unsubscribe = sources.metrics.beforeRead?.(() => this.#update());
   }
 
-  /** Updates all gauges; cheap where nothing changed, free without a metrics sink. */
+  /** Call after every change of the core. */
   note(core: RaftCore): void {
     if (!this.#measures) return;
+    this.#core = core;
+    this.#noteElections(core);
+    if (this.#unsubscribe === undefined) this.#update();
+  }
+
+  stop(): void {
+    this.#update();
+    this.#unsubscribe?.();
+  }
+
+  #update(): void {
+    const core = this.#core;
+    if (core === undefined) return;
     this.#set("revoada_raft_term", core.term);
     this.#set("revoada_raft_leader", core.isLeader ? 1 : 0);
     this.#set("revoada_raft_commit_index", core.commitIndex);
@@ -40,7 +56,6 @@ export class ReplicaGauges {
     this.#set("revoada_raft_proposals_pending", this.#sources.pendingProposals());
     this.#set("revoada_raft_proposals_waiting", this.#sources.waitingProposals());
     if (this.#sources.leaseReads) this.#set("revoada_raft_lease", core.holdsLease(this.#sources.monotonicMs()) ? 1 : 0);
-    this.#noteElections(core);
   }
 
   #noteElections(core: RaftCore): void {

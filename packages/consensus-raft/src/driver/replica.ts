@@ -579,6 +579,7 @@ export class Replica<Command, Result> {
     this.#stopped = true;
     this.#ticker?.stop();
     this.#applier.stop();
+    this.#gauges.stop();
     this.#guard?.stop();
     this.#snapshots.stop();
     for (const withdraw of this.#withdraw) withdraw();

@@ -19,6 +19,8 @@ export interface Metrics {
   gauge(name: string, value: number, labels?: Readonly<Record<string, string>>): void;
   /** Records one observation of a histogram. */
   observe(name: string, value: number, labels?: Readonly<Record<string, string>>): void;
+  /** Calls `update` before the metrics are read, until the returned function is called. Gauges that change often can then be set on demand. */
+  beforeRead?(update: () => void): () => void;
 }
 
 /** Spans around work that crosses layers. */
