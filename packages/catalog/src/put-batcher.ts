@@ -12,7 +12,7 @@ import { CatalogOutcomeUnknownError } from "./errors.ts";
 
 type PutsOutcome = Extract<CommandOutcome, { type: "puts" }>;
 
-/** Commits a batch. Must not throw. */
+/** Commits a batch. Must not throw, and must encode the puts before it returns. */
 type ProposePuts = (
   puts: readonly ConditionalPut[],
   options: ProposeOptions & { readonly isBatch: boolean },
@@ -41,6 +41,8 @@ export class PutBatcher {
   readonly #clock: Clock;
   readonly #isEnabled: () => boolean;
   readonly #propose: ProposePuts;
+  /** Holds the keys and values of the waiting puts. */
+  #staging: ArrayBuffer | undefined;
   #puts: ConditionalPut[] = [];
   #callers: Caller[] = [];
   #bytes = 0;
@@ -62,13 +64,21 @@ export class PutBatcher {
     const bytes = put.key.length + put.value.length;
     if (this.#puts.length >= maxPuts || this.#bytes + bytes > maxBytes || timeoutMs !== this.#timeoutMs) this.flush();
     // The caller may reuse its buffers before the batch is encoded.
-    const copy = { key: copyBytes(put.key), value: copyBytes(put.value), modRevision: put.modRevision };
+    const copy = { key: this.#stage(put.key), value: this.#stage(put.value), modRevision: put.modRevision };
     if (this.#puts.push(copy) === 1) void Promise.resolve().then(this.flush);
-    this.#bytes += bytes;
     this.#timeoutMs = timeoutMs;
     return new Promise((resolve, reject) => {
       this.#callers.push({ resolve, reject, signal, release: undefined });
     });
+  }
+
+  #stage(bytes: Uint8Array): Uint8Array {
+    const start = this.#bytes;
+    this.#bytes += bytes.length;
+    if (this.#bytes > maxBytes) return copyBytes(bytes);
+    const copy = new Uint8Array((this.#staging ??= new ArrayBuffer(maxBytes)), start, bytes.length);
+    copy.set(bytes);
+    return copy;
   }
 
   /** Proposes the waiting puts now. */

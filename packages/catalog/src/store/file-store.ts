@@ -412,6 +412,7 @@ class FileStore implements MachineStore {
         defaultCacheBytes / 2,
         Math.min(branchShare * this.#file.length, maxBranchBytes),
       );
+    this.#leaves.rewind();
     return new StoredTrees(this.#nodes, generation, decodeDirectory(this.#nodes.read(directory)), this.#leaves);
   }
 

@@ -1,4 +1,5 @@
-import { Encoder } from "cbor-x";
+// This entry point does not load the native addon, which only speeds up long strings.
+import { Encoder } from "cbor-x/encode";
 import { RaftBadFrameError } from "../errors.ts";
 
 /** The version that every frame begins with. */

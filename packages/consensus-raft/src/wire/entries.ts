@@ -18,9 +18,11 @@ export function entriesBytes(entries: readonly LogEntry[]): number {
   return total;
 }
 
-/** Encodes entries as one block. */
-export function encodeEntries(entries: readonly LogEntry[]): Buffer {
-  const block = Buffer.allocUnsafe(entriesBytes(entries));
+/** Encodes entries as one block. `block` must have its exact size. */
+export function encodeEntries(
+  entries: readonly LogEntry[],
+  block: Buffer = Buffer.allocUnsafe(entriesBytes(entries)),
+): Buffer {
   block.writeUInt32BE(entries.length, 0);
   let offset = countBytes;
   for (const { kind, term, payload } of entries) {
@@ -61,13 +63,18 @@ export function decodeEntries(bytes: Uint8Array, prevIndex: number): LogEntry[] 
   return entries;
 }
 
+/** A larger buffer is reused only for blocks of at least a quarter of its size. */
+const maxKeptBytes = 262_144;
+
 /** Remembers the last block: the same entries go to every follower, and are encoded once. */
 export class EntriesEncoder {
   #first: LogEntry | undefined;
   #last: LogEntry | undefined;
   #count = 0;
   #block: Buffer = encodeEntries([]);
+  #buffer: Buffer = this.#block;
 
+  /** The block is valid only until the next call. */
   encode(entries: readonly LogEntry[]): Buffer {
     const first = entries[0];
     const last = entries.at(-1);
@@ -76,7 +83,10 @@ export class EntriesEncoder {
     this.#first = first;
     this.#last = last;
     this.#count = entries.length;
-    this.#block = encodeEntries(entries);
+    const bytes = entriesBytes(entries);
+    const fits = bytes <= this.#buffer.length && this.#buffer.length <= Math.max(maxKeptBytes, 4 * bytes);
+    if (!fits) this.#buffer = Buffer.allocUnsafeSlow(bytes);
+    this.#block = encodeEntries(entries, this.#buffer.subarray(0, bytes));
     return this.#block;
   }
 }

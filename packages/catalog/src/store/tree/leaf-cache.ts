@@ -38,6 +38,11 @@ export class LeafCache {
     return leaf;
   }
 
+  /** Continues at the start of the ring, so that a small working set touches only its first pages. */
+  rewind(): void {
+    this.#written = Math.ceil(this.#written / this.#capacity) * this.#capacity;
+  }
+
   #bytesAt(position: number, length: number): Uint8Array {
     const start = position % this.#capacity;
     return (this.#ring ??= new Uint8Array(this.#capacity)).subarray(start, start + length);
