@@ -37,22 +37,17 @@ export class NodeFile {
       return found.node;
     }
     const node = this.readUncached(ref);
-    this.keep(ref, node);
+    this.#keep(ref, node);
     return node;
   }
 
   /** Caches a node, replacing any other at its offset. */
-  keep({ at, born }: Pick<NodeRef, "at" | "born">, node: TreeNode): void {
-    this.forget(at);
+  #keep({ at, born }: NodeRef, node: TreeNode): void {
+    const replaced = this.#cached.get(at);
+    if (replaced !== undefined) this.#drop(at, replaced);
     this.#cached.set(at, { node, born, used: false });
     this.#bytes += node.length;
     if (this.#bytes > this.cacheBytes) this.#evict();
-  }
-
-  /** Invalidates an offset that is about to be overwritten. */
-  forget(at: number): void {
-    const found = this.#cached.get(at);
-    if (found !== undefined) this.#drop(at, found);
   }
 
   /** Reads a node into `room`, where it fits. */

@@ -9,7 +9,7 @@ import {
 } from "./header.ts";
 import type { NodeDraft } from "./node-draft.ts";
 import { NodeFile, type ReadableFile } from "./node-file.ts";
-import { checksumOf, DamagedNodeError, type NodeRef, TreeNode } from "./node.ts";
+import { checksumOf, DamagedNodeError, type NodeRef, type TreeNode } from "./node.ts";
 import type { TreeRoot } from "./read-tree.ts";
 import { type Extent, Space } from "./space.ts";
 import { type NodeSpace, releaseTree, type TreeChanges, updateTree } from "./update-tree.ts";
@@ -40,7 +40,6 @@ const spareBytes = 1_048_576;
 const runBytes = 262_144;
 /** Leaves up to this size are read into a reused buffer. */
 const scratchBytes = 16_384;
-const cacheBytes = 2_097_152;
 
 /**
  * Writes the generations of a store, copy-on-write.
@@ -71,9 +70,9 @@ export class TreeWriter {
 
   constructor(file: WritableFile) {
     this.#file = file;
-    this.#nodes = new NodeFile(file, cacheBytes);
+    this.#nodes = new NodeFile(file, 0);
     this.#header = readHeader(file);
-    this.#directory = decodeDirectory(this.#nodes.read(this.#header.directory));
+    this.#directory = decodeDirectory(this.#nodes.readUncached(this.#header.directory));
   }
 
   /** Writes the first state of a new file. */
@@ -254,11 +253,11 @@ class Draft implements NodeSpace {
   read(ref: NodeRef, level: number): TreeNode {
     if (ref.at >= this.#runAt && ref.at < this.#runAt + this.#runLength) this.flush();
     const { nodes, room } = this.#parts;
-    return level === 0 ? nodes.readUncached(ref, room) : nodes.read(ref);
+    return nodes.readUncached(ref, level === 0 ? room : undefined);
   }
 
   write(node: NodeDraft, level: number): NodeRef {
-    const { space, nodes, generation: born } = this.#parts;
+    const { space, generation: born } = this.#parts;
     const { length, count } = node;
     const at = space.take(length);
     this.taken.push({ at, length });
@@ -266,9 +265,6 @@ class Draft implements NodeSpace {
     node.writeTo(bytes, level);
     const check = checksumOf(bytes);
     if (bytes.length > this.#parts.run.length) this.#parts.file.write(bytes, at);
-    // The next flush will read these branches again.
-    if (level === 0) nodes.forget(at);
-    else nodes.keep({ at, born }, new TreeNode(bytes.slice()));
     return { at, length, check, count, born };
   }
 
