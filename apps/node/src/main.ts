@@ -4,44 +4,8 @@
  *
  * @packageDocumentation
  */
-import { constants } from "node:os";
-import type { CommandSpec } from "./cli/command.ts";
-import { processIo } from "./cli/io.ts";
-import { renderError } from "./cli/output.ts";
-import { runCli } from "./cli/run.ts";
-import { CliFileError } from "./errors.ts";
+import { restartWithOneArena } from "./daemon/malloc-arenas.ts";
 
-const exitGraceMs = 2000;
-const stopSignals = ["SIGINT", "SIGTERM"] as const;
-
-const interruption = new AbortController();
-for (const name of stopSignals) {
-  process.on(name, () => {
-    // The first signal starts a graceful shutdown, the second exits at once.
-    if (interruption.signal.aborted) process.exit(128 + constants.signals[name]);
-    interruption.abort();
-  });
-}
-process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-  // The reader has closed the pipe, as `head` does.
-  if (error.code === "EPIPE") process.exit(0);
-  process.stderr.write(renderError(new CliFileError("write", "standard output", error), undefined));
-  process.exit(1);
-});
-process.stderr.on("error", () => process.exit(1));
-
-/** The daemon does not load the other commands, which would stay in its memory. */
-async function loadCommands(first: string | undefined): Promise<readonly CommandSpec[]> {
-  if (first !== "up") return (await import("./cli/commands.ts")).commands;
-  (await import("./daemon/v8-tuning.ts")).tuneV8();
-  const { withFastResolution } = await import("./module-resolution.ts");
-  const [{ upCommand }] = await withFastResolution(import.meta.url, () =>
-    Promise.all([import("./cli/commands/up.ts"), import("./daemon/daemon.ts")]),
-  );
-  return [upCommand];
-}
-
-const words = process.argv.slice(2);
-process.exitCode = await runCli(words, await loadCommands(words[0]), processIo(interruption.signal));
-// A leaked handle must not keep a stopped daemon alive.
-setTimeout(() => process.exit(), exitGraceMs).unref();
+// Before anything else is loaded, because a restart would load it again.
+if (process.argv[2] === "up") restartWithOneArena();
+await import("./cli/main.ts");
