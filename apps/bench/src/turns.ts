@@ -115,7 +115,7 @@ export interface Rounds {
   readonly firstWarmUpMs?: number;
 }
 
-/** Runs every load on every program in turns, for at least one round. */
+/** Runs every load on every program in turns, for at least one round. The order rotates, because the first program follows the heaviest load. */
 export async function takeTurns(
   programs: readonly Program[],
   loads: readonly LoadOptions[],
@@ -134,9 +134,11 @@ export async function takeTurns(
       say(`no time for more than ${round - 1} of ${rounds} rounds`);
       break;
     }
+    const first = programs.length - ((round - 1) % programs.length);
+    const order = [...programs.slice(first), ...programs.slice(0, first)];
     for (const [at, load] of loads.entries()) {
       const turns: Record<string, Turn> = {};
-      for (const program of programs) turns[program.name] = await takeTurn(program, load);
+      for (const program of order) turns[program.name] = await takeTurn(program, load);
       taken[at]?.push(turns);
       const told = programs.map(({ name }) => `${name} ${Math.round(turns[name]?.perSecond ?? 0)}/s`);
       say(`round ${round}/${rounds}, ${load.callers} callers, ${load.payloadBytes} B: ${told.join(", ")}`);

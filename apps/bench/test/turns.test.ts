@@ -30,7 +30,7 @@ test("each figure is the median of its rounds, and a ratio the median of the rou
   expect(standings["fast"]?.rounds).toEqual([100, 300, 200]);
 });
 
-test("programs take turns under each load of each round, after a turn that is not counted", async () => {
+test("programs take turns under each load, in an order that rotates with each round, after a turn that is not counted", async () => {
   const order: string[] = [];
   const program = (name: string): Program => ({
     name,
@@ -42,8 +42,7 @@ test("programs take turns under each load of each round, after a turn that is no
   });
   const loads = [1, 2].map((callers) => ({ callers, payloadBytes: 64, warmUpMs: 0, measureMs: 1 }));
   const compared = await takeTurns([program("a"), program("b")], loads, { rounds: 2, withinMs: 600_000 }, () => {});
-  const round = ["a 1", "b 1", "a 2", "b 2"];
-  expect(order).toEqual(["a 2", "b 2", ...round, ...round]);
+  expect(order.join(", ")).toBe("a 2, b 2, a 1, b 1, a 2, b 2, b 1, a 1, b 2, a 2");
   expect(compared.map(({ callers, standings }) => [callers, Object.keys(standings)])).toEqual([
     [1, ["a", "b"]],
     [2, ["a", "b"]],
