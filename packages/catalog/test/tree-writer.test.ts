@@ -232,6 +232,24 @@ test("a power cut at any sync leaves the last state that was written, or the one
   }
 });
 
+test("spills change neither of the two states that the headers refer to", () => {
+  const random = seededRandom(5);
+  const file = created();
+  const writer = new TreeWriter(file);
+  let [model, newest, fallback]: Model[] = [new Map(), new Map(), new Map()];
+  for (let round = 0; round < 60; round++) {
+    const changes = randomChanges(random, 200);
+    const isSpill = random.float() < 0.6;
+    model = changed(model!, changes);
+    writer[isSpill ? "spill" : "write"](Memtable.changesOf(changesOf(changes)), Infinity);
+    if (!isSpill) [newest, fallback] = [model, newest];
+    expect(contents(opened(file))).toEqual(sorted(newest!));
+    const damaged = file.copy();
+    for (const copy of [0, 2]) damaged.flip(8 * ((copy + (readHeader(file).generation % 2)) * 4_096 + 20));
+    expect(contents(opened(damaged))).toEqual(sorted(fallback!));
+  }
+});
+
 test("a replacement is invisible until committed, and its space is freed if it is abandoned", () => {
   const file = created();
   const writer = new TreeWriter(file);

@@ -64,6 +64,10 @@ const defaultCacheBytes = 8 * mebibyte;
 /** Branches are about this part of a file. Random lookups need all of them. */
 const branchShare = 1 / 64;
 const maxBranchBytes = 32 * mebibyte;
+/** A background flush writes only the largest tree, usually the history, if the others are at most this large and a quarter of a flush. */
+const maxCarriedBytes = 768 * 1024;
+/** Bounds the transactions that a crash loses, which the caller has to replay. */
+const maxSpills = 8;
 /** The writer thread holds about 10 MiB, so it is stopped after this long without work. */
 const idleThreadMs = 15_000;
 
@@ -142,6 +146,10 @@ class FileStore implements MachineStore {
   #flushing: Promise<void> | undefined;
   /** The queued flush, shared by all callers until it starts. */
   #nextFlush: Promise<void> | undefined;
+  /** A caller waits for the queued flush. */
+  #mustCommit = false;
+  /** Spills since the last header was written. */
+  #spills = 0;
   #damage: CatalogStoreCorruptError | undefined;
   /** The last flush failed. Suppresses repeated log lines. */
   #isFailing = false;
@@ -274,9 +282,10 @@ class FileStore implements MachineStore {
     }
   }
 
-  /** Resolves once all transactions before the call are durable. */
-  #flush(): Promise<void> {
+  /** Resolves once all transactions before the call are durable, unless it may spill. */
+  #flush(maySpill = false): Promise<void> {
     if (this.#damage !== undefined) return Promise.reject(this.#damage);
+    this.#mustCommit ||= !maySpill;
     this.#nextFlush ??= this.#flushNext();
     return this.#nextFlush;
   }
@@ -286,7 +295,9 @@ class FileStore implements MachineStore {
     await nextTurn();
     await this.#idle();
     this.#nextFlush = undefined;
-    await this.#exclusively(() => this.#write());
+    const maySpill = !this.#mustCommit;
+    this.#mustCommit = false;
+    await this.#exclusively(() => this.#write(maySpill));
   }
 
   async #idle(): Promise<void> {
@@ -309,6 +320,7 @@ class FileStore implements MachineStore {
       const header = (await this.#writer().ask({ type: "replace", oldest: this.#oldestRead() })) as Header;
       this.#stored = this.#stateOf(header);
       this.#hasDoubtfulHeader = false;
+      this.#spills = 0;
       this.#active = new Memtable(this.#buffers);
       this.#frozen = undefined;
       this.#committed = this.#snapshot();
@@ -326,7 +338,9 @@ class FileStore implements MachineStore {
 
   /** A new thread treats everything outside the current generation as free, so no view, replacement or unfinished flush may depend on the old one. */
   #stopIdleThread(): void {
-    if (this.#views.size > 0 || this.#isReplacing || this.#frozen !== undefined || this.#hasDoubtfulHeader) {
+    if (this.#spills > 0) this.#flush().catch(() => undefined);
+    const isUnfinished = this.#frozen !== undefined || this.#hasDoubtfulHeader || this.#spills > 0;
+    if (this.#views.size > 0 || this.#isReplacing || isUnfinished) {
       this.#idleTimer.refresh();
       return;
     }
@@ -338,28 +352,27 @@ class FileStore implements MachineStore {
   #flushInBackground(): void {
     if (this.#flushing !== undefined) return;
     // The failure is logged and the next flush retries. The Raft log still has the entries.
-    this.#flush().catch(() => undefined);
+    this.#flush(true).catch(() => undefined);
   }
 
-  async #write(): Promise<void> {
+  async #write(maySpill: boolean): Promise<void> {
     if (this.#damage !== undefined) throw this.#damage;
     // Retry a failed flush first.
     const isRepeated = this.#frozen !== undefined;
-    if (!isRepeated) {
-      if (this.#active.isEmpty) return;
-      this.#frozen = this.#active;
-      this.#active = new Memtable(this.#buffers, Math.min(this.#flushBytes, maxFlushBytes));
-    }
+    if (!isRepeated && this.#active.isEmpty) return;
+    const spilled = isRepeated ? undefined : this.#freeze(maySpill);
     const frozen = this.#frozen as Memtable;
     try {
-      const order = { type: "write", image: frozen.image(), oldest: this.#oldestRead() } as const;
+      const type = spilled === undefined ? "write" : "spill";
+      const order = { type, image: frozen.image(spilled), oldest: this.#oldestRead() } as const;
       const { buffer, ...header } = (await this.#writer().ask(order)) as Flushed;
       this.#buffers.release(buffer, frozen.usedBytes);
       // Scattered writes rewrite a leaf each. Collecting more of them bounds the write amplification.
       const wantedBytes = Math.min(header.rewrittenBytes / 2, maxFlushBytes, this.#waitingBytes / 8);
       this.#flushBytes = this.#fixedFlushBytes ?? Math.max(wantedBytes, minFlushBytes);
       this.#stored = this.#stateOf(header);
-      this.#hasDoubtfulHeader = false;
+      this.#hasDoubtfulHeader &&= spilled !== undefined;
+      this.#spills = spilled === undefined ? 0 : this.#spills + 1;
     } catch (error) {
       this.#failed(error);
       throw error;
@@ -369,7 +382,23 @@ class FileStore implements MachineStore {
     if (this.#views.size === 0) frozen.free();
     this.#isFailing = false;
     this.#metrics.count("revoada_catalog_flushed_bytes", frozen.usedBytes);
-    if (isRepeated) await this.#write();
+    if (isRepeated) await this.#write(maySpill);
+  }
+
+  /**
+   * Starts a new memtable. Returns the only tree to write if the others were carried over. Hot keys would otherwise rewrite their leaves at each
+   * flush.
+   */
+  #freeze(maySpill: boolean): string | undefined {
+    const frozen = this.#active;
+    this.#frozen = frozen;
+    this.#active = new Memtable(this.#buffers, Math.min(this.#flushBytes, maxFlushBytes));
+    const [largest, ...others] = frozen.sizes();
+    const bytes = others.reduce((sum, other) => sum + other.bytes, 0);
+    const fits = bytes > 0 && bytes <= Math.min(maxCarriedBytes, this.#flushBytes / 4);
+    if (!maySpill || !fits || this.#spills >= maxSpills) return undefined;
+    for (const { tree } of others) frozen.copyTo(this.#active, tree);
+    return largest?.tree;
   }
 
   #failed(error: unknown): void {

@@ -3,7 +3,7 @@
  *
  * The arena is addressed in 32-bit words, and address 0 means "none".
  *   node     key (zero-padded, before the address), newest version, key length, next node on each level
- *   head     like a node without a key, then the last node on each level, then the free part of its chunk
+ *   head     like a node without a key, then the last node on each level, then the free part of its chunk, then its live size
  *   version  previous version, value length or -1 for a deletion, value
  */
 import type { SortedEntry, SortedRange } from "../core/sorted-map.ts";
@@ -20,6 +20,8 @@ const deleted = -1;
 const levels = 9;
 const lastAt = nextAt + levels;
 const chunkAt = lastAt + levels;
+/** The words of a list's nodes and newest versions. Only an estimate after a rollback. */
+const liveAt = chunkAt + 2;
 /** The nodes of a list are allocated from chunks of this size, apart from the values, so that a search touches few cache lines. */
 const chunkWords = 1_024;
 const minBytes = 65_536;
@@ -106,9 +108,13 @@ export class Memtable {
   put(tree: string, key: Uint8Array, value: Uint8Array | null): void {
     const { head } = this.#lists.get(tree) ?? this.#addList(tree, false);
     const node = this.#find(head, key, true);
-    const version = this.#allocate(valueAt + wordsFor(value?.length ?? 0));
+    const size = valueAt + wordsFor(value?.length ?? 0);
+    const version = this.#allocate(size);
     const words = this.#words;
-    words[version] = words[node] as number;
+    const previous = words[node] as number;
+    const replaced = previous === 0 ? 0 : valueAt + wordsFor(words[previous + valueLengthAt] as number);
+    words[head + liveAt] = (words[head + liveAt] as number) + size - replaced;
+    words[version] = previous;
     words[version + valueLengthAt] = value?.length ?? deleted;
     if (value !== null) this.#bytes.set(value, 4 * (version + valueAt));
     words[node] = version;
@@ -134,10 +140,26 @@ export class Memtable {
     }
   }
 
-  image(): MemtableImage {
+  /** The size of each tree without superseded versions, the largest first. */
+  sizes(): { readonly tree: string; readonly bytes: number }[] {
+    return [...this.#lists]
+      .map(([tree, { head }]) => ({ tree, bytes: 4 * (this.#words[head + liveAt] as number) }))
+      .toSorted((one, other) => other.bytes - one.bytes);
+  }
+
+  /** Copies the newest changes of a tree to another memtable. */
+  copyTo(target: Memtable, tree: string): void {
+    const list = this.#lists.get(tree);
+    if (list === undefined) return;
+    if (list.cleared) target.clear(tree);
+    for (const { key, value } of this.#entries(list.head, {}, Number.POSITIVE_INFINITY)) target.put(tree, key, value);
+  }
+
+  /** A copy of all trees, or of one. */
+  image(only?: string): MemtableImage {
     const buffer = this.#pool?.take(this.#bytes.length) ?? new ArrayBuffer(this.usedBytes);
     new Uint8Array(buffer).set(this.#bytes.subarray(0, this.usedBytes));
-    return { buffer, lists: this.#lists };
+    return { buffer, lists: new Map([...this.#lists].filter(([tree]) => only === undefined || tree === only)) };
   }
 
   /** Frees the arena without waiting for a full garbage collection. No snapshot may be read afterwards. */
@@ -294,7 +316,7 @@ export class Memtable {
   }
 
   #addList(tree: string, cleared: boolean): List {
-    const list = { head: this.#allocate(chunkAt + 2), cleared };
+    const list = { head: this.#allocate(liveAt + 1), cleared };
     this.#words.fill(list.head, list.head + lastAt, list.head + lastAt + levels);
     this.#lists = new Map(this.#lists).set(tree, list);
     return list;
@@ -308,6 +330,7 @@ export class Memtable {
       this.#words[head + chunkAt + 1] = this.#end;
     }
     this.#words[head + chunkAt] = start + size;
+    this.#words[head + liveAt] = (this.#words[head + liveAt] as number) + size;
     return start;
   }
 

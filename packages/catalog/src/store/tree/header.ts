@@ -25,7 +25,7 @@ export const firstNodeAt: number = 4 * blockBytes;
 
 /** The root of one generation of the file. */
 export interface Header {
-  /** Increases by one with each flush. */
+  /** Increases with each flush. Consecutive headers differ in its parity. */
   readonly generation: number;
   readonly directory: NodeRef;
 }

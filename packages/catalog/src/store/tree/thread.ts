@@ -12,7 +12,7 @@ import { TreeWriter, type Written } from "./tree-writer.ts";
 export type WriterRequest =
   /** Opens the file, migrating it from LMDB if necessary. */
   | { readonly type: "open" }
-  | { readonly type: "write" | "fill"; readonly image: MemtableImage; readonly oldest: number }
+  | { readonly type: "write" | "spill" | "fill"; readonly image: MemtableImage; readonly oldest: number }
   | { readonly type: "replace"; readonly oldest: number }
   | { readonly type: "abandon" }
   /** Verifies the next `bytes` of the current generation. Returns false when done. */
@@ -75,7 +75,8 @@ function handle(order: WriterRequest): Flushed | Header | boolean | undefined {
       migrateLmdb();
       return store().header;
     case "write":
-      return { ...store().write(Memtable.changesOf(order.image), order.oldest), buffer: order.image.buffer };
+    case "spill":
+      return { ...store()[order.type](Memtable.changesOf(order.image), order.oldest), buffer: order.image.buffer };
     case "fill":
       store().fill(Memtable.changesOf(order.image), order.oldest);
       return undefined;
@@ -106,7 +107,8 @@ parentPort?.on("message", (order: WriterRequest) => {
       ...(error instanceof NewerFileError ? { newerFormat: error.found } : {}),
     };
   }
-  if (answer.ok && order.type === "write") return parentPort?.postMessage(answer, [order.image.buffer]);
+  if (answer.ok && "image" in order && order.type !== "fill")
+    return parentPort?.postMessage(answer, [order.image.buffer]);
   // Frees the image without waiting for the garbage collector.
   if ("image" in order) order.image.buffer.transfer(0);
   parentPort?.postMessage(answer, []);

@@ -51,14 +51,17 @@ const scratchBytes = 16_384;
 export class TreeWriter {
   readonly #file: WritableFile;
   readonly #nodes: NodeFile;
+  /** The newest generation. After a spill it is not in the file's headers. */
   #header: Header;
+  /** The generations of the two headers in the file. */
+  #durable: { readonly newest: number; readonly fallback: number };
   #directory: Directory;
   /** Built from the trees before the first write. */
   #space: Space | undefined;
   /** Obsolete extents, by the last generation that used them. */
   #retired: { readonly generation: number; readonly pieces: readonly Extent[] }[] = [];
   /** Extents of a generation whose header may or may not be on disk. */
-  #doubtful: Extent[] = [];
+  readonly #doubtful: Extent[] = [];
   /** A replacement of all trees that is being filled. */
   #replacement: Replacement | undefined;
   /** How far the file has grown. */
@@ -72,6 +75,7 @@ export class TreeWriter {
     this.#file = file;
     this.#nodes = new NodeFile(file, 0);
     this.#header = readHeader(file);
+    this.#durable = { newest: this.#header.generation, fallback: this.#header.generation - 1 };
     this.#directory = decodeDirectory(this.#nodes.readUncached(this.#header.directory));
   }
 
@@ -96,18 +100,18 @@ export class TreeWriter {
 
   /** Writes changes as one generation. `oldest` is the oldest generation that is still being read. */
   write(changes: Iterable<TreeChanges>, oldest: number): Written {
-    const draft = this.#begin(oldest);
-    return this.#attempt(draft, () => {
-      const directory = applyChanges(draft, this.#directory, changes);
-      const rewrittenBytes = draft.released.reduce((sum, { length }) => sum + length, 0);
-      return { ...this.#commit(draft, directory, draft.released), rewrittenBytes };
-    });
+    return this.#write(changes, oldest, true);
+  }
+
+  /** Like `write`, without a header: readers can use the generation, but a crash reverts to the last one that `write` returned. */
+  spill(changes: Iterable<TreeChanges>, oldest: number): Written {
+    return this.#write(changes, oldest, false);
   }
 
   /** Adds changes to the pending replacement. */
   fill(changes: Iterable<TreeChanges>, oldest: number): void {
     const { directory, pieces } = this.#replacement ?? { directory: new Map(), pieces: new Map<number, number>() };
-    const draft = this.#begin(oldest);
+    const draft = this.#begin(oldest, false);
     this.#attempt(draft, () => {
       const filled = applyChanges(draft, directory, changes);
       draft.flush();
@@ -123,9 +127,9 @@ export class TreeWriter {
   replace(oldest: number): Header {
     const { directory, pieces } = this.#replacement ?? { directory: new Map(), pieces: new Map<number, number>() };
     this.#replacement = undefined;
-    const draft = this.#begin(oldest);
+    const draft = this.#begin(oldest, true);
     for (const [at, length] of pieces) draft.taken.push({ at, length });
-    return this.#attempt(draft, () => this.#commit(draft, directory, this.#usedBy(this.#directory, true)));
+    return this.#attempt(draft, () => this.#finish(draft, directory, this.#usedBy(this.#directory, true)));
   }
 
   abandon(): void {
@@ -139,10 +143,18 @@ export class TreeWriter {
     for (const root of this.#directory.values()) yield* verifyTree(this.#nodes, root, this.#room);
   }
 
-  #begin(oldest: number): Draft {
+  #write(changes: Iterable<TreeChanges>, oldest: number, hasHeader: boolean): Written {
+    const draft = this.#begin(oldest, hasHeader);
+    return this.#attempt(draft, () => {
+      const directory = applyChanges(draft, this.#directory, changes);
+      const rewrittenBytes = draft.released.reduce((sum, { length }) => sum + length, 0);
+      return { ...this.#finish(draft, directory, draft.released), rewrittenBytes };
+    });
+  }
+
+  #begin(oldest: number, hasHeader: boolean): Draft {
     const space = this.#spaceOf();
-    // The previous generation is kept as a fallback.
-    const usable = Math.min(oldest, this.#header.generation - 1);
+    const usable = Math.min(oldest, this.#durable.fallback);
     this.#length = Math.max(this.#length, space.end);
     const [free, held] = [
       this.#retired.filter((one) => one.generation < usable),
@@ -154,11 +166,15 @@ export class TreeWriter {
       this.#file.truncate(space.end);
       this.#length = space.end;
     }
+    const next = this.#header.generation + 1;
+    // The parity of a generation selects its header, and the newest header must stay intact.
+    const generation = hasHeader && next % 2 === this.#durable.newest % 2 ? next + 1 : next;
     return new Draft({
       file: this.#file,
       nodes: this.#nodes,
       space,
-      generation: this.#header.generation + 1,
+      generation,
+      hasHeader,
       run: this.#run,
       room: this.#room,
     });
@@ -174,19 +190,23 @@ export class TreeWriter {
     }
   }
 
-  #commit(draft: Draft, directory: Directory, released: readonly Extent[]): Header {
+  #finish(draft: Draft, directory: Directory, released: readonly Extent[]): Header {
     const before = this.#header;
-    const header: Header = { generation: before.generation + 1, directory: draft.write(draftDirectory(directory), 0) };
+    const header: Header = { generation: draft.generation, directory: draft.write(draftDirectory(directory), 0) };
     draft.flush();
+    // A spill is synced too: its changes leave memory, so a later failure could not be retried.
     this.#file.sync();
-    const { places, bytes } = encodeHeader(header);
-    draft.isDoubtful = true;
-    for (const at of places) this.#file.write(bytes, at);
-    this.#file.sync();
+    const pieces = [...released, before.directory];
+    if (draft.hasHeader) {
+      const { places, bytes } = encodeHeader(header);
+      draft.isDoubtful = true;
+      for (const at of places) this.#file.write(bytes, at);
+      this.#file.sync();
+      this.#durable = { newest: header.generation, fallback: this.#durable.newest };
+      for (const piece of this.#doubtful.splice(0)) pieces.push(piece);
+    }
     this.#header = header;
     this.#directory = directory;
-    const pieces = [...released, before.directory, ...this.#doubtful];
-    this.#doubtful = [];
     this.#retired.push({ generation: before.generation, pieces });
     return header;
   }
@@ -231,6 +251,8 @@ interface DraftParts {
   readonly nodes: NodeFile;
   readonly space: Space;
   readonly generation: number;
+  /** False if the generation will not be written to a header. */
+  readonly hasHeader: boolean;
   readonly run: Uint8Array;
   readonly room: Uint8Array;
 }
@@ -241,6 +263,8 @@ class Draft implements NodeSpace {
   readonly released: Extent[] = [];
   /** True once a header may refer to the allocated extents. */
   isDoubtful = false;
+  readonly generation: number;
+  readonly hasHeader: boolean;
   readonly #parts: DraftParts;
   /** File offset of the buffered run of adjacent nodes. */
   #runAt = 0;
@@ -248,6 +272,8 @@ class Draft implements NodeSpace {
 
   constructor(parts: DraftParts) {
     this.#parts = parts;
+    this.generation = parts.generation;
+    this.hasHeader = parts.hasHeader;
   }
 
   read(ref: NodeRef, level: number): TreeNode {
@@ -257,15 +283,14 @@ class Draft implements NodeSpace {
   }
 
   write(node: NodeDraft, level: number): NodeRef {
-    const { space, generation: born } = this.#parts;
     const { length, count } = node;
-    const at = space.take(length);
+    const at = this.#parts.space.take(length);
     this.taken.push({ at, length });
     const bytes = this.#place(at, length);
     node.writeTo(bytes, level);
     const check = checksumOf(bytes);
     if (bytes.length > this.#parts.run.length) this.#parts.file.write(bytes, at);
-    return { at, length, check, count, born };
+    return { at, length, check, count, born: this.generation };
   }
 
   release({ at, length }: NodeRef): void {
