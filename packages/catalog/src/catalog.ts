@@ -39,12 +39,12 @@ import { rangeSteps, readEntry, revisionIfDifferent } from "./core/read.ts";
 import { decodeOutcome, type CommandOutcome } from "./core/result.ts";
 import { CatalogCompactedError, CatalogFutureRevisionError, CatalogInvalidResultError } from "./errors.ts";
 import { inTurns } from "./in-turns.ts";
+import { spanOf } from "./key-span.ts";
 import { LastChanges } from "./last-changes.ts";
 import { Lessor } from "./lessor.ts";
 import { LocalLeases } from "./local-leases.ts";
 import type { CatalogMachine } from "./machine.ts";
 import { PutBatcher } from "./put-batcher.ts";
-import { keyOf } from "./recent-revisions.ts";
 import { errorOf } from "./refusal.ts";
 import { restoreCommands } from "./restore.ts";
 import { loadSnapshot, writeSnapshot } from "./snapshot.ts";
@@ -164,9 +164,9 @@ class LocalFront implements CatalogFront {
     this.#unsubscribe = options.machine.subscribe({
       committed: (revisions = []) => {
         const { base } = this.#hub.state;
-        for (const { revision, events } of revisions)
-          for (const event of events) this.#lastChanges.add(keyOf(event), revision);
-        this.#hub.committed(revisions);
+        const span = spanOf(revisions);
+        if (span !== undefined) this.#lastChanges.addAll(revisions, span);
+        this.#hub.committed(revisions, span);
         if (this.#hub.state.base !== base) this.#lastChanges.reset(this.#hub.state.revision);
       },
       restored: () => {

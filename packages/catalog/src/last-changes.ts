@@ -1,4 +1,7 @@
 import { decodeUtf8, resourcePrefixes } from "@revoada/fabric";
+import { commonLength } from "./core/bytes.ts";
+import type { KeySpan } from "./key-span.ts";
+import { keyOf, type RevisionEvents } from "./recent-revisions.ts";
 
 const maxPrefixes = 16_384;
 
@@ -18,14 +21,19 @@ export class LastChanges {
 
   /** Records a change. Revisions must not decrease. */
   add(key: Uint8Array, revision: number): void {
-    const run = this.#run;
-    const namespace = run?.prefixes[3];
-    if (run !== undefined && namespace !== undefined && commonLength(key, namespace) === namespace.length) {
-      run.revision = revision;
+    if (this.#run !== undefined && this.#continuesRun(key)) {
+      this.#run.revision = revision;
       return;
     }
     this.#endRun();
     this.#run = { prefixes: resourcePrefixes(key), revision };
+  }
+
+  /** Records the changes of a batch, whose keys are within `span`. */
+  addAll(revisions: readonly RevisionEvents[], { first, last }: KeySpan): void {
+    if (this.#continuesRun(first) && this.#continuesRun(last))
+      return this.add(last, (revisions.at(-1) as RevisionEvents).revision);
+    for (const { revision, events } of revisions) for (const event of events) this.add(keyOf(event), revision);
   }
 
   /** Treats every key as changed at `revision`. */
@@ -41,6 +49,11 @@ export class LastChanges {
     const common = end === undefined ? start : start.slice(0, commonLength(start, end));
     const covering = resourcePrefixes(common).at(-1) as Uint8Array;
     return this.#revisions.get(nameOf(covering)) ?? this.#floor;
+  }
+
+  #continuesRun(key: Uint8Array): boolean {
+    const namespace = this.#run?.prefixes[3];
+    return namespace !== undefined && commonLength(key, namespace) === namespace.length;
   }
 
   #endRun(): void {
@@ -62,10 +75,4 @@ export class LastChanges {
 /** Prefixes that are not UTF-8 may share a name, which only makes their last change appear later. */
 function nameOf(prefix: Uint8Array): string {
   return decodeUtf8(prefix, 0, prefix.length);
-}
-
-function commonLength(left: Uint8Array, right: Uint8Array): number {
-  let length = 0;
-  while (length < left.length && length < right.length && left[length] === right[length]) length += 1;
-  return length;
 }

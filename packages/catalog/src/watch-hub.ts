@@ -1,12 +1,13 @@
 import type { CatalogEntry, CatalogEvent, Clock, MachineStore, Metrics, Revision, WatchBatch } from "@revoada/fabric";
 import { copyBytes } from "@revoada/fabric";
-import { compareBytes, inRange, type KeyRange } from "./core/bytes.ts";
+import { inRange, type KeyRange } from "./core/bytes.ts";
 import { catalogLimits } from "./core/limits.ts";
 import { rangeSteps, readHistory, readPrevious, readState, type HistoryItem } from "./core/read.ts";
 import type { CatalogState } from "./core/records.ts";
 import { inTurns } from "./in-turns.ts";
+import type { KeySpan } from "./key-span.ts";
 import { keyOf, RecentRevisions, type RevisionEvents, sizeOf } from "./recent-revisions.ts";
-import { type KeySpan, type WatchedRange, Watcher, type WatchSource } from "./watcher.ts";
+import { type WatchedRange, Watcher, type WatchSource } from "./watcher.ts";
 
 /** Limits of watches. Slow watchers read from the store, so they hold no memory. */
 export interface WatchLimits {
@@ -68,11 +69,11 @@ export class WatchHub implements WatchSource {
   }
 
   /** Caches the committed revisions and wakes the affected watchers. */
-  committed(revisions: readonly RevisionEvents[]): void {
+  committed(revisions: readonly RevisionEvents[], span: KeySpan | undefined): void {
     const before = this.#state;
     this.#state = readState(this.#store);
     if (before.base !== this.#state.base || this.#state.revision < before.revision) this.#recent.clear();
-    else if (this.#watchers.size > 0) this.#retain(revisions);
+    else if (this.#watchers.size > 0 && span !== undefined) this.#retain(revisions, span);
     for (const watcher of this.#watchers) watcher.advance();
   }
 
@@ -175,9 +176,7 @@ export class WatchHub implements WatchSource {
   }
 
   /** Keeps the revisions that some watcher has yet to read. A watcher whose range is untouched skips the batch. */
-  #retain(revisions: readonly RevisionEvents[]): void {
-    const span = spanOf(revisions);
-    if (span === undefined) return;
+  #retain(revisions: readonly RevisionEvents[], span: KeySpan): void {
     let oldest = Number.POSITIVE_INFINITY;
     for (const watcher of this.#watchers) oldest = Math.min(oldest, watcher.skipUnrelated(revisions, span));
     this.#recent.dropBefore(oldest);
@@ -196,20 +195,6 @@ export class WatchHub implements WatchSource {
     this.#cancelProgress?.();
     this.#cancelProgress = undefined;
   }
-}
-
-/** The smallest range that holds all changed keys. */
-function spanOf(revisions: readonly RevisionEvents[]): KeySpan | undefined {
-  let span: { first: Uint8Array; last: Uint8Array } | undefined;
-  for (const { events } of revisions) {
-    for (const event of events) {
-      const key = keyOf(event);
-      span ??= { first: key, last: key };
-      if (compareBytes(key, span.first) < 0) span.first = key;
-      else if (compareBytes(key, span.last) > 0) span.last = key;
-    }
-  }
-  return span;
 }
 
 function lacksPrevious(event: CatalogEvent): boolean {

@@ -1,6 +1,7 @@
 import type { CatalogEntry, CatalogEvent, Clock, Revision, WatchBatch } from "@revoada/fabric";
 import { boundsOf, compareBytes, inRange, type KeyRange } from "./core/bytes.ts";
 import type { CatalogState } from "./core/records.ts";
+import type { KeySpan } from "./key-span.ts";
 import { keyOf, type RevisionEvents } from "./recent-revisions.ts";
 
 export interface WatchSource {
@@ -9,12 +10,6 @@ export interface WatchSource {
   readonly lagRevisions: number;
   scan(range: KeyRange, from: number): { readonly batch?: WatchBatch; readonly next: number };
   entries(range: KeyRange): Promise<readonly CatalogEntry[]>;
-}
-
-/** The lowest and highest of a set of keys. */
-export interface KeySpan {
-  readonly first: Uint8Array;
-  readonly last: Uint8Array;
 }
 
 export interface WatchedRange extends KeyRange {

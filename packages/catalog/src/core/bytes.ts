@@ -1,11 +1,19 @@
-/** Compares byte strings in lexicographic order. */
-export function compareBytes(left: Uint8Array, right: Uint8Array): number {
+/** Compares byte strings in lexicographic order. The bytes before `from` must be equal. */
+export function compareBytes(left: Uint8Array, right: Uint8Array, from = 0): number {
   const length = Math.min(left.length, right.length);
-  for (let index = 0; index < length; index++) {
+  for (let index = from; index < length; index++) {
     const difference = (left[index] as number) - (right[index] as number);
     if (difference !== 0) return difference;
   }
   return left.length - right.length;
+}
+
+/** The length of the longest common prefix. */
+export function commonLength(left: Uint8Array, right: Uint8Array): number {
+  const limit = Math.min(left.length, right.length);
+  let length = 0;
+  while (length < limit && left[length] === right[length]) length++;
+  return length;
 }
 
 export function equalBytes(left: Uint8Array, right: Uint8Array): boolean {

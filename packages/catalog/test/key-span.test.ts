@@ -1,0 +1,36 @@
+import { resourceKey, resourceRange, type Revision } from "@revoada/fabric";
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { spanOf } from "../src/key-span.ts";
+import { LastChanges } from "../src/last-changes.ts";
+
+/** One revision for each key, from `firstRevision` on. */
+const deletions = (keys: readonly Uint8Array[], firstRevision = 1) =>
+  keys.map((key, index) => {
+    const revision = (firstRevision + index) as Revision;
+    return { revision, events: [{ type: "delete", key, modRevision: revision }] } as const;
+  });
+
+test("a span has the lowest and the highest key", () => {
+  const key = fc.uint8Array({ max: 1, minLength: 1, maxLength: 5 });
+  fc.assert(
+    fc.property(fc.array(key, { minLength: 1 }), (keys) => {
+      const sorted = keys.toSorted((one, other) => Buffer.compare(one, other));
+      expect(spanOf(deletions(keys))).toEqual({ first: sorted[0], last: sorted.at(-1) });
+    }),
+    { seed: 1, numRuns: 500 },
+  );
+});
+
+test("batches within one namespace and across several record the last change of each", () => {
+  const changes = new LastChanges(0);
+  let next = 1;
+  for (const namespaces of ["a", "aa", "ab", "bb"]) {
+    const keys = [...namespaces].map((namespace) => resourceKey({ kind: "Pod", namespace, name: "web" }));
+    const batch = deletions(keys, next);
+    changes.addAll(batch, spanOf(batch)!);
+    next += keys.length;
+  }
+  const ranges = [..."abc"].map((namespace) => resourceRange({ group: "", kind: "Pod", namespace }));
+  expect(ranges.map(({ start, end }) => changes.within(start, end))).toEqual([4, 7, 0]);
+});
