@@ -63,7 +63,7 @@ export async function measureFaces({ quick, etcd, say }: Scope): Promise<FaceFig
     const loads = callers.map((count) => ({ callers: count, payloadBytes, warmUpMs: 300, measureMs }));
     // The write path of a daemon is fully compiled only after some 50,000 writes.
     const firstWarmUpMs = quick || reads ? 2_000 : 10_000;
-    return takeTurns(programs(reads), loads, { rounds: quick ? 1 : 8, withinMs, firstWarmUpMs }, say);
+    return takeTurns(programs(reads), loads, { rounds: quick ? 1 : 9, withinMs, firstWarmUpMs }, say);
   };
   return { writes: await compare(false, 1_700, 360_000), reads: await compare(true, 800, 200_000) };
 }
