@@ -186,3 +186,28 @@ test("a restarted voter that no peer admits times out proposals and reads", asyn
   expect(consensus.status().withheld).toBe("starting");
   await world.stop();
 });
+
+describe("a voter that was down while the leader joined", () => {
+  test.each([
+    ["a former peer refers it to the leader", []],
+    ["all its former peers are gone", [1, 2]],
+  ])("is admitted and catches up if %s", async (_, replaced) => {
+    const world = new World();
+    const one = await world.form([1, 2, 3]);
+    const away = world.replica(3);
+    const { disk } = world.kill(3);
+    const four = await world.start(4);
+    await world.start(5);
+    const voters = [away, ...[1, 2, 4, 5].map((n) => world.replica(n))];
+    await world.run(one.consensus.changeVoters({ voters, learners: [], generation: 4 as never }));
+    await world.run(one.consensus.transferLeadership(four.id));
+    await write(world, four, 0, 5);
+    const remaining = voters.filter(({ id }) => !replaced.some((n) => id === nodeId(n)));
+    await world.run(four.consensus.changeVoters({ voters: remaining, learners: [], generation: 5 as never }));
+    for (const n of replaced) world.kill(n);
+    await world.start(3, { disk });
+    await levelled(world, 5);
+    expect(world.leader()).toBe(four);
+    await world.stop();
+  });
+});

@@ -19,7 +19,17 @@ export const runsProtocol: Protocol = { name: "/revoada/raft-runs/1", channel: "
 
 type GuardOptions = Pick<
   ResolvedOptions<never, never>,
-  "id" | "transport" | "clock" | "random" | "disk" | "runFile" | "groupId" | "electionTimeoutMs" | "logger" | "metrics"
+  | "id"
+  | "transport"
+  | "clock"
+  | "random"
+  | "disk"
+  | "runFile"
+  | "groupId"
+  | "electionTimeoutMs"
+  | "mayLead"
+  | "logger"
+  | "metrics"
 >;
 
 /** A replica as the guard sees it. */
@@ -60,6 +70,10 @@ export class RunGuard {
   #cancelRetry: (() => void) | undefined;
   #saving: Promise<void> = Promise.resolve();
   #withdraw: (() => void)[] = [];
+  /** The leader that a peer referred to. */
+  #askedLeader: NodeId | undefined;
+  /** Possible leaders, to be asked in the next round. One that joined while this replica was down is not in its configuration. */
+  readonly #candidates = new Set<NodeId>();
 
   constructor(options: GuardOptions, replica: GuardedReplica) {
     this.#options = options;
@@ -120,6 +134,7 @@ export class RunGuard {
 
   /** Returns false for messages from a duplicate process. */
   hears(context: PeerContext, storeId: StoreId): boolean {
+    this.#noteCandidate(context.peer);
     return this.#register.hear(context.peer, storeId, context.session, this.#options.clock.monotonicMs());
   }
 
@@ -172,7 +187,9 @@ export class RunGuard {
     if (others.length === 0) this.#admit();
     const round = new Map<NodeId, RunAnswer>();
     const claim = this.#claim();
-    for (const peer of others) void this.#askOne(peer, claim, round);
+    for (const peer of new Set([...others, ...this.#candidates]))
+      if (peer !== id) void this.#askOne(peer, claim, round);
+    this.#candidates.clear();
     const pauses = this.#state === "admitted" ? renewTimeouts : 1;
     this.#cancel?.();
     this.#cancel = clock.schedule(pauses * electionTimeoutMs * (0.5 + random.float() / 2), () => this.#ask());
@@ -195,8 +212,9 @@ export class RunGuard {
       this.#consider(peer, answer, round);
   }
 
-  /** The leader that a peer referred to. */
-  #askedLeader: NodeId | undefined;
+  #noteCandidate(peer: NodeId): void {
+    if (this.#state === "asking" && this.#options.mayLead?.(peer) !== false) this.#candidates.add(peer);
+  }
 
   #consider(peer: NodeId, answer: RunAnswer, round: Map<NodeId, RunAnswer>): void {
     if (this.#state !== "asking" && this.#state !== "admitted") return;
@@ -208,7 +226,7 @@ export class RunGuard {
         return this.#distrust(peer, answer.newestRun);
       case "ask":
         this.#askedLeader = answer.leader;
-        return;
+        return this.#noteCandidate(answer.leader);
       case "wait":
         return;
       case "granted":
