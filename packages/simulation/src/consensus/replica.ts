@@ -531,11 +531,12 @@ export class SimulatedReplica {
     const random = this.#random.fork(name);
     const transport = network.transport(this.id, { clock: host, port: copyPort });
     const disk = this.#disk.image("unsynced-lost", { random: random.fork("disk") });
-    const { segmentBytes, allocateBytes } = this.#world.setup;
+    const { segmentBytes, allocateBytes, sessions } = this.#world.setup;
     const logStore = (): WalLogStore =>
       walLogStore({ disk, random: random.fork("wal"), clock: host, segmentBytes, allocateBytes });
     const surroundings = { ...this.#consensusOptions(host, random, transport), disk, logStore };
-    const consensus = raft({ ...surroundings, logger: silentLogger, metrics: silentMetrics });
+    const options = { ...surroundings, logger: silentLogger, metrics: silentMetrics };
+    const consensus = sessions === undefined ? raft(options) : raft({ ...options, sessions });
     this.damage = "copied";
     totals.copies += 1;
     let ended = false;
