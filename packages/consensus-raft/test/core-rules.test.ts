@@ -822,6 +822,16 @@ describe("a corrupt log", () => {
     expect(leader.core.commitIndex).toBe(leader.core.lastIndex);
   });
 
+  test("is refilled without a further append if it already has what a snapshot covers", () => {
+    const cluster = corrupted();
+    const broken = cluster.node(3);
+    const { term } = cluster.node(1).core;
+    const base = { index: 2, term } as unknown as LogBase;
+    broken.step({ type: "snapshot-received", from: nodeId(1), fromStore: storeIdOf(1), term, base });
+    broken.receive(1, term, { type: "heartbeat", round: 1, commit: 2, repairIndex: 2 });
+    expect(broken.core.storage).toBe("ok");
+  });
+
   test("does not count towards the leader's quorum check", () => {
     const cluster = corrupted();
     const leader = cluster.node(1);

@@ -144,6 +144,7 @@ export function handleSnapshotReceived(core: CoreState, following: Following, le
   if (core.installing !== undefined) return;
   const repair = repairState(core, following);
   const accept = (index: number): void => {
+    following.matchedIndex = Math.max(following.matchedIndex, index);
     core.sendAfterLog(leader, { type: "append-response", success: true, index, hintIndex: 0, hintTerm: 0, repair });
   };
   if (base.index <= core.commitIndex) return accept(core.commitIndex);
