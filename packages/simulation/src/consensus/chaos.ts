@@ -2,6 +2,7 @@ import type { NodeId } from "@revoada/fabric";
 import type { FramePassport, FrameVerdict, MemoryNetwork, SeededRandom, VirtualClock } from "@revoada/fabric/memory";
 import type { Clients } from "./clients.ts";
 import type { Fault } from "./faults.ts";
+import { claimWithin } from "./healing.ts";
 import type { ConsensusMonitor } from "./monitor.ts";
 import type { Operator } from "./operator.ts";
 import type { SimulatedReplica } from "./replica.ts";
@@ -101,7 +102,7 @@ export class Chaos {
   }
 
   #strikeProcess(fault: Fault, target: SimulatedReplica, random: SeededRandom): void {
-    const { totals, operator, clock } = this.#dependencies;
+    const { totals, clock } = this.#dependencies;
     switch (fault.kind) {
       case "kill":
         totals.crashes += 1;
@@ -120,13 +121,13 @@ export class Chaos {
         void target.stop().then(() => clock.schedule(random.float() * fault.forMs, () => this.#revive(target)));
         return;
       case "bit-flip":
-        if (!operator.mayDamage(target)) return;
+        if (!this.#mayDamage(target)) return;
         this.#crash(target, "nothing-lost", fault.forMs + 1);
         target.damage = "flipped";
         void this.#flipBits(target, random);
         return;
       default:
-        if (!operator.mayDamage(target)) return;
+        if (!this.#mayDamage(target)) return;
         totals.wipes += 1;
         this.#crash(target, "unsynced-lost", fault.forMs);
         return target.wipe();
@@ -138,10 +139,19 @@ export class Chaos {
     this.#dependencies.clock.schedule(downMs, () => this.#revive(target));
   }
 
+  /** A peer that accepted the last clone may report its original as outdated until this time. */
+  #claimsDoneMs = 0;
+
+  #mayDamage(target: SimulatedReplica): boolean {
+    const { operator, clock } = this.#dependencies;
+    return clock.monotonicMs() >= this.#claimsDoneMs && operator.mayDamage(target);
+  }
+
   /** Starts a clone of a voter and forces elections while both run. */
   #copy(target: SimulatedReplica, forMs: number, random: SeededRandom): void {
-    const { operator, setup, clock } = this.#dependencies;
-    if (!operator.mayDamage(target)) return;
+    const { setup, clock } = this.#dependencies;
+    if (!this.#mayDamage(target)) return;
+    this.#claimsDoneMs = clock.monotonicMs() + forMs + claimWithin * setup.electionTimeoutMs;
     this.#last(forMs, target.startCopy());
     this.#last(forMs, this.shortenReigns(0.6, setup.electionTimeoutMs));
     clock.schedule(random.float() * 0.3 * forMs, () => {
@@ -361,8 +371,8 @@ export class Chaos {
 
   /** A failed write leaves partial data, which counts as damage. */
   #failWrite(target: SimulatedReplica, forMs: number): void {
-    const { operator, monitor, totals } = this.#dependencies;
-    if (!operator.mayDamage(target)) return;
+    const { monitor, totals } = this.#dependencies;
+    if (!this.#mayDamage(target)) return;
     totals.writeFailures += 1;
     target.damage = "flipped";
     monitor.flipped(target.id);

@@ -30,7 +30,7 @@ export interface HealingDependencies {
 const serveWithin = 40;
 const convergeWithin = 80;
 /** Replicas repeat their run claim every 20 election timeouts, and wait four for the answer. */
-const claimWithin = 24;
+export const claimWithin = 24;
 
 /** How a replica is isolated. "Half heard" means that it reaches only one peer. */
 type Silence = "deaf" | "mute" | "gone" | "cut off" | "half heard";
@@ -46,7 +46,7 @@ export class Healing {
 
   async heal(): Promise<void> {
     await this.#startAll();
-    await this.#awaitClaimsAfterClones();
+    await this.#awaitClaims();
     const { healsFrom } = this.#dependencies.setup;
     if (healsFrom === "unsettled-leaders") await this.#healFromUnsettledLeaders();
     else await this.#healFromSilence(healsFrom === "half-heard-leader");
@@ -55,12 +55,12 @@ export class Healing {
   }
 
   /**
-   * A peer that accepted a clone reports the original as outdated at its next claim. Until then the original looks
-   * intact, and excluding another voter could leave no majority.
+   * A peer reports a replica as outdated at its next claim if it accepted a clone of it, or if a flipped bit cost the
+   * replica its last batch. Until then the replica looks intact, and excluding another voter could leave no majority.
    */
-  async #awaitClaimsAfterClones(): Promise<void> {
+  async #awaitClaims(): Promise<void> {
     const { totals, setup, until } = this.#dependencies;
-    if (totals.copies > 0) await until(() => false, claimWithin * setup.electionTimeoutMs);
+    if (totals.copies + totals.bitFlips > 0) await until(() => false, claimWithin * setup.electionTimeoutMs);
   }
 
   async #healFromSilence(halfHeard: boolean): Promise<void> {
