@@ -66,6 +66,50 @@ describe("a copy of a voter that runs", () => {
   });
 });
 
+describe("a peer that has just restarted and accepts a copy", () => {
+  /** Restarts node 2 without a link to the leader, and starts a copy of node 3 that reaches node 2 first. */
+  async function withForgetfulPeer(): Promise<{ world: World; copy: Member; reconnect: () => void }> {
+    const world = new World();
+    const leader = await world.form([1, 2, 3]);
+    await write(world, leader, 0, 5);
+    await levelled(world, 5);
+    const image = copyOf(world.member(3));
+    const { disk } = world.kill(2);
+    world.member(3).host.stall(T);
+    let isCut = true;
+    world.network.shape(({ from, to, channel }) => {
+      const between = (one: number, other: number): boolean =>
+        [from, to].includes(nodeId(one)) && [from, to].includes(nodeId(other));
+      if (isCut && between(1, 2)) return { drop: true };
+      return { delayMs: channel === "gossip" && between(1, 3) ? 5 : 0 };
+    });
+    await world.start(2, { disk });
+    const copy = await world.start(3, { disk: image, port: copyPort });
+    return { world, copy, reconnect: () => (isCut = false) };
+  }
+
+  test("does not admit it by answering before the leader", async () => {
+    const { world, copy } = await withForgetfulPeer();
+    await world.until(() => copy.consensus.status().withheld !== "starting");
+    expect(copy.consensus.status().withheld).toBe("duplicate");
+    await world.run(copy.consensus.shutdown());
+    await world.stop();
+  });
+
+  test("does not take the original for an old copy afterwards", async () => {
+    const { world, copy, reconnect } = await withForgetfulPeer();
+    await world.until(() => copy.consensus.status().withheld !== "starting");
+    await world.run(copy.consensus.shutdown());
+    world.network.down(copy.id, copyPort);
+    const seen = new Set<string | undefined>();
+    world.member(3).consensus.onChange(({ withheld }) => seen.add(withheld));
+    reconnect();
+    await world.clock.advanceAsync(60 * T);
+    expect([...seen].filter((withheld) => withheld !== undefined)).toEqual([]);
+    await world.stop();
+  });
+});
+
 test("a voter that could not record its start does so later, and is not taken for an old copy at the next one", async () => {
   const world = new World();
   let isFull = false;

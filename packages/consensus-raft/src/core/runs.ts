@@ -13,6 +13,7 @@ import type { NodeId, StoreId } from "@revoada/fabric";
  * - While another session of the replica is heard, the newcomer is not let in: the one that runs remembers every vote that it gave.
  * - A directory that is older than what the replica had acknowledged is let in without a vote, until a leader has refilled it.
  * - Where a leader is known, it alone decides, so that two followers cannot let in one copy each.
+ * - A follower's grant is provisional until it hears that run participate, because the others may have refused it.
  */
 export interface Run {
   readonly number: number;
@@ -70,6 +71,8 @@ interface Known {
   heardMs: number;
   /** Its connection was closed from there since it was heard: its process has probably ended. */
   closed: boolean;
+  /** Set until `run` is seen to participate. `previous` is the last run that did. */
+  provisional: { readonly previous: Run | undefined } | undefined;
   /** Sessions that a later one has replaced. */
   retired: readonly string[];
   asking: { readonly session: string; readonly sinceMs: number } | undefined;
@@ -122,6 +125,7 @@ export class RunRegister {
     known.session = session;
     known.heardMs = nowMs;
     known.closed = false;
+    known.provisional = undefined;
     return true;
   }
 
@@ -142,9 +146,20 @@ export class RunRegister {
     if (asks && leader !== undefined && leader !== from && !isLeader) return { verdict: "ask", leader };
     // Without a leader voters send little: the last claim may be the latest message.
     const aliveMs = asks && !isLeader && !known.closed ? this.#renewedMs : this.#aliveMs;
-    if (isOther && nowMs - known.heardMs < aliveMs) return this.#handleSecondProcess(known, session, nowMs);
-    if (known.run?.id !== claim.run.id && isOutdated(known, claim, witness))
+    // A process that participates overrides a provisional grant.
+    const overridden = asks ? undefined : known.provisional;
+    if (isOther && overridden === undefined && nowMs - known.heardMs < aliveMs)
+      return this.#handleSecondProcess(known, session, nowMs);
+    const newest = overridden === undefined ? known.run : overridden.previous;
+    const isNew = known.run?.id !== claim.run.id;
+    if (
+      isNew &&
+      newest?.id !== claim.run.id &&
+      isOutdated(claim, newest, Math.max(witness.matchIndex, known.heldIndex))
+    )
       return { verdict: "outdated", newestRun: known.run?.number ?? 0 };
+    if (!asks || isLeader) known.provisional = undefined;
+    else if (isNew) known.provisional ??= { previous: known.run };
     if (isOther) known.retired = [...known.retired, known.session as string].slice(-maxRetired);
     known.asking = undefined;
     known.run = claim.run;
@@ -170,7 +185,7 @@ export class RunRegister {
     if (found !== undefined || this.#known.size >= maxKnown) return found;
     const made: Known = {
       ...{ id, storeId, run: undefined, heldIndex: 0, session: undefined, heardMs: -Infinity },
-      ...{ closed: false, retired: [], asking: undefined },
+      ...{ closed: false, provisional: undefined, retired: [], asking: undefined },
     };
     this.#known.set(key, made);
     return made;
@@ -178,12 +193,11 @@ export class RunRegister {
 }
 
 /** True if a replica started from a data directory older than its last known state. */
-function isOutdated(known: Known, claim: RunClaim, { matchIndex }: RunWitness): boolean {
+function isOutdated(claim: RunClaim, newest: Run | undefined, heldIndex: number): boolean {
   const { run, stage } = claim;
-  const newest = known.run;
   if (newest !== undefined && run.number <= newest.number) return true;
   // A replica that knows that its directory is old, or was admitted already, only needs a new number.
   if (stage !== "asking") return false;
   if (newest !== undefined && run.number === newest.number + 1 && claim.previousId !== newest.id) return true;
-  return claim.lastIndex < Math.max(matchIndex, known.heldIndex);
+  return claim.lastIndex < heldIndex;
 }

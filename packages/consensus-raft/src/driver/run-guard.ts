@@ -49,6 +49,15 @@ export interface GuardedReplica {
   duplicate(): void;
 }
 
+/** One claim, sent to all peers. */
+interface Round {
+  readonly answers: Map<NodeId, RunAnswer>;
+  /** Requests in flight. */
+  pending: number;
+  /** True once the next round is due. Pending requests then no longer delay a decision. */
+  isOver: boolean;
+}
+
 /** Election timeouts after which one other replica's consent is enough: the others may be gone, and a configuration old. */
 const patienceTimeouts = 10;
 
@@ -185,40 +194,57 @@ export class RunGuard {
       configuration === undefined ? [] : [...replicasOf(configuration).keys()].filter((peer) => peer !== id);
     // A single voter, or a replica without a configuration, has no peer to ask.
     if (others.length === 0) this.#admit();
-    const round = new Map<NodeId, RunAnswer>();
-    const claim = this.#claim();
-    for (const peer of new Set([...others, ...this.#candidates]))
-      if (peer !== id) void this.#askOne(peer, claim, round);
+    const peers = new Set([...others, ...this.#candidates]);
+    peers.delete(id);
     this.#candidates.clear();
+    const round: Round = { answers: new Map(), pending: peers.size, isOver: false };
+    const claim = this.#claim();
+    for (const peer of peers) void this.#askOne(peer, claim, round);
     const pauses = this.#state === "admitted" ? renewTimeouts : 1;
     this.#cancel?.();
-    this.#cancel = clock.schedule(pauses * electionTimeoutMs * (0.5 + random.float() / 2), () => this.#ask());
+    this.#cancel = clock.schedule(pauses * electionTimeoutMs * (0.5 + random.float() / 2), () => {
+      round.isOver = true;
+      if (this.#isCurrent(claim) && this.#isEnough(round)) this.#admit();
+      this.#ask();
+    });
   }
 
-  async #askOne(peer: NodeId, claim: RunClaim, round: Map<NodeId, RunAnswer>): Promise<void> {
+  async #askOne(peer: NodeId, claim: RunClaim, round: Round): Promise<void> {
+    const answer = await this.#request(peer, claim);
+    round.pending -= 1;
+    if (!this.#isCurrent(claim)) return;
+    if (answer !== undefined) {
+      round.answers.set(peer, answer);
+      this.#consider(peer, answer);
+    }
+    if (this.#isEnough(round)) this.#admit();
+  }
+
+  /** Resolves with undefined if the peer does not answer. */
+  async #request(peer: NodeId, claim: RunClaim): Promise<RunAnswer | undefined> {
     const { transport, groupId, electionTimeoutMs } = this.#options;
-    let answer: RunAnswer;
     try {
       const timeoutMs = 4 * electionTimeoutMs;
       const payload = await transport.request(peer, runsProtocol, encodeClaim(groupId, claim), { timeoutMs });
-      answer = decodeRunAnswer(payload, groupId);
+      return decodeRunAnswer(payload, groupId);
     } catch (error) {
       // An older release without the runs protocol.
-      if (!isFabricError(error, "TRANSPORT_UNSUPPORTED")) return;
-      answer = { verdict: "granted", byLeader: peer === this.#askedLeader };
+      if (!isFabricError(error, "TRANSPORT_UNSUPPORTED")) return undefined;
+      return { verdict: "granted", byLeader: peer === this.#askedLeader };
     }
-    // Ignore responses to claims of an earlier run or stage.
-    if (claim.run === this.#run && (claim.stage === "admitted") === this.isAdmitted)
-      this.#consider(peer, answer, round);
+  }
+
+  /** False for a claim of an earlier run or stage. */
+  #isCurrent(claim: RunClaim): boolean {
+    return claim.run === this.#run && (claim.stage === "admitted") === this.isAdmitted;
   }
 
   #noteCandidate(peer: NodeId): void {
     if (this.#state === "asking" && this.#options.mayLead?.(peer) !== false) this.#candidates.add(peer);
   }
 
-  #consider(peer: NodeId, answer: RunAnswer, round: Map<NodeId, RunAnswer>): void {
+  #consider(peer: NodeId, answer: RunAnswer): void {
     if (this.#state !== "asking" && this.#state !== "admitted") return;
-    round.set(peer, answer);
     switch (answer.verdict) {
       case "duplicate":
         return this.#standDown(peer);
@@ -230,19 +256,22 @@ export class RunGuard {
       case "wait":
         return;
       case "granted":
-        if (this.#state === "asking" && (answer.byLeader || this.#isEnough(round)))
-          this.#admit(answer.byLeader ? peer : undefined);
+        if (answer.byLeader) this.#admit(peer);
     }
   }
 
-  #isEnough(round: ReadonlyMap<NodeId, RunAnswer>): boolean {
+  /**
+   * Decides without a leader. Waits for the whole round, because a peer that has just restarted grants any copy, and may
+   * answer before the peers that hear the original.
+   */
+  #isEnough({ answers, pending, isOver }: Round): boolean {
     const { clock, electionTimeoutMs, id } = this.#options;
-    const answers = [...round.values()];
-    if (answers.some(({ verdict }) => verdict !== "granted")) return false;
+    if (answers.size === 0 || (pending > 0 && !isOver)) return false;
+    if (answers.values().some(({ verdict }) => verdict !== "granted")) return false;
     if (clock.monotonicMs() - this.#sinceMs > patienceTimeouts * electionTimeoutMs) return true;
     const configuration = this.#replica.configuration();
     if (configuration === undefined) return true;
-    return voteResult(configuration, (voter) => voter.id === id || round.has(voter.id) || undefined) === "won";
+    return voteResult(configuration, (voter) => voter.id === id || answers.has(voter.id) || undefined) === "won";
   }
 
   #admit(leader?: NodeId): void {
