@@ -291,9 +291,10 @@ export class SimulatedReplica {
 
   /** Forgets damage that did no harm, or was mended. */
   settleDamage(): void {
-    if (this.isAwaitingFailure) return;
-    if (this.damage === "flipped" && this.#running && this.life.consensus.status().storage === "ok")
-      this.damage = undefined;
+    if (this.isAwaitingFailure || this.damage !== "flipped" || !this.#running) return;
+    // Damage that looks like a torn write is found only when the peers are asked.
+    const { storage, withheld } = this.life.consensus.status();
+    if (storage === "ok" && withheld !== "starting") this.damage = undefined;
   }
 
   #startFailed(life: Life, error: unknown): void {
