@@ -323,6 +323,13 @@ describe("a voter that a lease counts on", () => {
     expect(plain.takeSent()).toMatchObject([{ type: "vote-response", granted: true }]);
   });
 
+  test("that honors leases grants no vote within T of its restart, although its own lease reads are off", () => {
+    const node = new TestNode(2, { configuration, term: 1, entries: [entry(1, 1)], nowMs: 500, honorsLeases: true });
+    node.nowMs += T - 1;
+    node.receive(3, 2, request);
+    expect(node.takeSent()).toEqual([]);
+  });
+
   test("votes at once if it never had a leader or is the only voter", () => {
     const fresh = new TestNode(2, { configuration, ...leased });
     fresh.receive(3, 1, { ...request, lastIndex: 0, lastTerm: 0 });

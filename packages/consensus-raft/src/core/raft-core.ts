@@ -74,7 +74,8 @@ export class RaftCore {
     // A single voter campaigns immediately.
     if (alone) this.#state.electionDeadlineMs = options.nowMs;
     // A lease from before the restart may still rely on this voter.
-    else if (options.leaseReads !== undefined && this.#state.term > 0) this.#state.leaderHeardMs = options.nowMs;
+    else if ((options.leaseReads !== undefined || options.honorsLeases === true) && this.#state.term > 0)
+      this.#state.leaderHeardMs = options.nowMs;
   }
 
   get term(): number {

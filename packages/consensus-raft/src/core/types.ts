@@ -73,14 +73,13 @@ export interface CoreOptions {
   readonly limits?: Partial<CoreLimits>;
   /** Host-level liveness, which lets idle groups quiesce. */
   readonly presence?: Presence;
-  /**
-   * Enables lease reads. All replicas of a group must agree, because only then does a restarted voter withhold its vote
-   * for an election timeout.
-   */
+  /** Enables lease reads. All replicas of a group need this or `honorsLeases`. */
   readonly leaseReads?: {
     /** Subtracted from the election timeout to allow for clock drift. */
     readonly marginMs: number;
   };
+  /** Grants no vote within an election timeout of a restart even without `leaseReads`, because the leader may use them. */
+  readonly honorsLeases?: boolean;
 }
 
 /** What every message carries. `term` is the sender's, except in a pre-vote, where it is the one that it would campaign in. */

@@ -105,9 +105,8 @@ export interface RaftOptions<Command, Result> {
    */
   readonly runFile?: string;
   /**
-   * Serves reads from a leader lease instead of a heartbeat round. All replicas of a group must agree, and their
-   * monotonic clocks must run at nearly the same rate. A restarted voter then withholds its vote for one election
-   * timeout. Default: false.
+   * While this replica leads, serves reads from a lease instead of a heartbeat round. All replicas need the same
+   * `electionTimeoutMs`, and monotonic clocks that run at nearly the same rate. Default: false.
    */
   readonly leaseReads?: boolean;
   /** How much shorter than the election timeout a lease is, to allow for clock drift. Default: a tenth of it. */

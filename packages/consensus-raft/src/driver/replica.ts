@@ -232,6 +232,7 @@ export class Replica<Command, Result> {
       appliedIndex: this.#runner.machine.position().index,
       ...(this.#options.host === undefined ? {} : { presence: this.#options.host.presence }),
       ...(this.#options.leaseReads ? { leaseReads: { marginMs: this.#options.leaseMarginMs } } : {}),
+      honorsLeases: true,
       nowMs: this.#openedMs,
     });
     const queue: WriteQueue = new WriteQueue(log.store, clock, metrics, {

@@ -76,6 +76,7 @@ export interface NodeOptions {
   readonly baseTerm?: number;
   readonly nowMs?: number;
   readonly leaseReads?: { readonly marginMs: number };
+  readonly honorsLeases?: boolean;
   readonly presence?: Presence;
   readonly stallToleranceMs?: number;
 }
@@ -152,6 +153,7 @@ export class TestNode {
       ...(options.limits === undefined ? {} : { limits: options.limits }),
       ...(options.presence === undefined ? {} : { presence: options.presence }),
       ...(options.stallToleranceMs === undefined ? {} : { stallToleranceMs: options.stallToleranceMs }),
+      honorsLeases: options.honorsLeases ?? false,
       ...(options.leaseReads === undefined ? {} : { leaseReads: options.leaseReads }),
       nowMs: this.nowMs,
       log: {
