@@ -65,6 +65,7 @@ export interface NodeConfig {
   readonly historyRevisions?: number;
   readonly historySeconds?: number;
   readonly stateCheckSeconds?: number;
+  readonly leaseReads?: boolean;
   readonly chainArchiveDir?: string;
   readonly chainKeepBlocks?: number;
   readonly logLevel: LogLevel;

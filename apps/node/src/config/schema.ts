@@ -151,6 +151,7 @@ const shapes: Readonly<Record<SettingName, Schema>> = {
   historyRevisions: { type: "integer", minimum: 1, maximum: 1_000_000_000 },
   stateCheckSeconds: { type: "integer", minimum: 1, maximum: 604_800 },
   historySeconds: { type: "integer", minimum: 1, maximum: 31_536_000 },
+  leaseReads: { type: "boolean" },
   chainArchiveDir: path,
   chainKeepBlocks: { type: "integer", minimum: 16, maximum: 1_000_000_000 },
   logLevel: { enum: settings.logLevel.flag.choices },

@@ -399,6 +399,13 @@ export const settings: Settings = {
     },
     parse: integer(1, 604_800),
   },
+  leaseReads: {
+    flag: {
+      name: "lease-reads",
+      summary: "while this node leads, serve reads without a heartbeat round; relies on the clock rates of the masters",
+    },
+    parse: parseSwitch,
+  },
   chainArchiveDir: {
     flag: {
       name: "chain-archive-dir",

@@ -54,6 +54,7 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
       duties: services.duties(random),
       encryption: services.encryption,
       largeValues: services.content.values,
+      leaseReads: config.leaseReads ?? false,
       ...{ node, advertise: config.advertise, history: historyOf(config), store, disk, clock, random, logger, metrics },
       chain: config.chainArchiveDir === undefined ? undefined : archiveOf(config.chainArchiveDir, config),
       declarations: (bytes) => understoodDeclaration(bytes, own.process?.config ?? config),

@@ -39,6 +39,7 @@ export interface LayerOptions {
   readonly history: HistoryLimits;
   /** Archiving of old chain blocks. Undefined keeps them. */
   readonly chain: ChainLimits | undefined;
+  readonly leaseReads: boolean;
   readonly store: () => Promise<MachineStore>;
   /** Decodes a committed declaration. */
   readonly declarations: (bytes: Uint8Array) => Promise<ClusterDeclaration>;
@@ -114,6 +115,7 @@ export function nodeLayers(options: LayerOptions): ClusterLayers {
         snapshotIntervalEntries: declaration.strategy.consensus.snapshotIntervalEntries,
         limits: raftLimits,
         coalesceProposals: true,
+        leaseReads: options.leaseReads,
         ...(founding ? { bootstrap: loneVoter } : {}),
         logStore: logStores(options, groupIdOf(genesis.clusterId)),
         groupId: groupIdOf(genesis.clusterId),

@@ -1,0 +1,30 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Fleet, until } from "@revoada/node/unstable/fleet";
+import { expect, test } from "vitest";
+
+test("with --lease-reads the leader holds a lease, and answers no read once it has expired", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "revoada-lease-reads-"));
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => rm(directory, { recursive: true, force: true }));
+  const fleet = stack.use(new Fleet({ directory, size: 3, topology: "quorum_3m", extraArguments: ["--lease-reads"] }));
+  await fleet.form();
+  await fleet.whole({ alive: 3 });
+  const { daemon: leader } = await fleet.leader();
+  const { admin } = await leader.ask((client) => client.status());
+  const lease = (value: number): Promise<true> =>
+    until(`revoada_raft_lease ${value}`, 20_000, async () => {
+      const metrics = await (await fetch(`http://${admin}/metrics`)).text();
+      return metrics.includes(`\nrevoada_raft_lease ${value}\n`) || undefined;
+    });
+  const ref = { kind: "Lamp", name: "hall" };
+  await leader.ask(({ face }) => face.apply({ format: "json", body: Buffer.from(JSON.stringify(ref)) }));
+  await lease(1);
+  const client = await leader.client();
+  expect(await client.face.get(ref)).toBeDefined();
+
+  for (const follower of fleet.daemons) if (follower !== leader) follower.signal("SIGKILL");
+  await lease(0);
+  await expect(client.face.get(ref)).rejects.toMatchObject({ code: "RAFT_NO_QUORUM" });
+});
