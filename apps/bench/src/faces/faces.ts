@@ -14,17 +14,25 @@ export interface FaceFigures {
   readonly reads: readonly Comparison[];
 }
 
+interface Timing {
+  readonly measureMs: number;
+  readonly withinMs: number;
+  readonly firstWarmUpMs: number;
+}
+
 const payloadBytes = 256;
 
 /** Callers of one face on the leader. */
 class FaceProgram implements Program {
-  readonly name: FaceName;
+  readonly name: string;
   readonly caller: Member;
   readonly #daemons: Daemons;
+  readonly #face: FaceName;
   readonly #reads: boolean;
 
-  constructor(name: FaceName, daemons: Daemons, reads: boolean) {
+  constructor(face: FaceName, daemons: Daemons, reads: boolean, name: string = face) {
     this.name = name;
+    this.#face = face;
     this.caller = daemons.caller;
     this.#daemons = daemons;
     this.#reads = reads;
@@ -35,7 +43,7 @@ class FaceProgram implements Program {
   }
 
   async load(options: LoadOptions): Promise<LoadResult> {
-    return (await this.#daemons.ask({ type: "load", face: this.name, reads: this.#reads, options })) as LoadResult;
+    return (await this.#daemons.ask({ type: "load", face: this.#face, reads: this.#reads, options })) as LoadResult;
   }
 }
 
@@ -43,7 +51,7 @@ class FaceProgram implements Program {
 export async function measureFaces({ quick, etcd, say }: Scope): Promise<FaceFigures> {
   await using stack = new AsyncDisposableStack();
   // Each face has its own cluster, so that the memory of one is not charged to the other.
-  const form = async (name: FaceName, flags: readonly string[]): Promise<Daemons> => {
+  const form = async (name: string, flags: readonly string[]): Promise<Daemons> => {
     const daemons = stack.use(new Daemons(stack.use(new TemporaryDirectory(name)).path, flags));
     await daemons.form();
     return daemons;
@@ -58,12 +66,19 @@ export async function measureFaces({ quick, etcd, say }: Scope): Promise<FaceFig
     new RaftProgram("log", log, "leader", reads),
     ...(members === undefined ? [] : [new EtcdProgram(members, reads)]),
   ];
-  const compare = (reads: boolean, measureMs: number, withinMs: number): Promise<readonly Comparison[]> => {
+  const compare = (compared: readonly Program[], timing: Timing): Promise<readonly Comparison[]> => {
+    const { measureMs, ...turns } = timing;
     const callers = quick ? [1, 100] : [1, 10, 100, 1000];
     const loads = callers.map((count) => ({ callers: count, payloadBytes, warmUpMs: 300, measureMs }));
-    // The write path of a daemon is fully compiled only after some 50,000 writes.
-    const firstWarmUpMs = quick || reads ? 2_000 : 10_000;
-    return takeTurns(programs(reads), loads, { rounds: quick ? 1 : 9, withinMs, firstWarmUpMs }, say);
+    return takeTurns(compared, loads, { rounds: quick ? 1 : 9, ...turns }, say);
   };
-  return { writes: await compare(false, 1_700, 360_000), reads: await compare(true, 800, 200_000) };
+  // The write path of a daemon is fully compiled only after some 50,000 writes.
+  const firstWarmUpMs = quick ? 2_000 : 10_000;
+  const writes = await compare(programs(false), { measureMs: 1_700, withinMs: 360_000, firstWarmUpMs });
+  const leased = await form("leased", ["--lease-reads"]);
+  // Creates the resources that the callers read.
+  await leased.members();
+  await new FaceProgram("native", leased, false).load({ callers: 1000, payloadBytes, warmUpMs: 0, measureMs: 500 });
+  const readers = [...programs(true), new FaceProgram("native", leased, true, "leased")];
+  return { writes, reads: await compare(readers, { measureMs: 800, withinMs: 250_000, firstWarmUpMs: 2_000 }) };
 }

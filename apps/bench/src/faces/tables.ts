@@ -13,12 +13,13 @@ export function facesTable({ writes, reads }: FaceFigures): string {
   };
   const rows = [...writes.map((each) => ["writes", each] as const), ...reads.map((each) => ["reads", each] as const)];
   return markdownTable(
-    [{ heading: "", words: true }, "callers", ...programs, "native to etcd", "kubernetes to etcd"],
+    [{ heading: "", words: true }, "callers", ...programs, "native to etcd", "with lease reads", "kubernetes to etcd"],
     rows.map(([what, { callers, standings }]) => [
       what,
       figure(callers),
       ...programs.map((name) => cell(standings[name])),
       ratio(standings["native"]?.ratios["etcd"]),
+      what === "reads" ? ratio(standings["leased"]?.ratios["etcd"]) : "",
       ratio(standings["kubernetes"]?.ratios["etcd"]),
     ]),
   );
@@ -45,6 +46,7 @@ export function faceAims({ faces }: Figures): readonly Aim[] {
   const times = (least: number) => (is: number) => is >= least;
   const log = faces?.writes.find((each) => each.callers === 1)?.standings["log"];
   const one = native("writes", 1);
+  const leased = faces?.reads.find((each) => each.callers === 1)?.standings["leased"];
   const slower = one === undefined || log === undefined ? undefined : one.p50Ms / log.p50Ms;
   const heaviest = faces?.writes.at(-1)?.standings;
   const relative = (name: "allCpuSeconds" | "residentBytes", to: string): number | undefined => {
@@ -56,6 +58,8 @@ export function faceAims({ faces }: Figures): readonly Aim[] {
     aimOf("the same, 100 callers: 3 times etcd", native("writes", 100)?.ratios["etcd"], ratio, times(3)),
     aimOf("the same, 1,000 callers: 3 times etcd", native("writes", 1000)?.ratios["etcd"], ratio, times(3)),
     aimOf("reads/s through a daemon, 100 callers: 3 times etcd", native("reads", 100)?.ratios["etcd"], ratio, times(3)),
+    aimOf("the same, 1 caller: 3 times etcd", native("reads", 1)?.ratios["etcd"], ratio, times(3)),
+    aimOf("the same with --lease-reads: 3 times etcd", leased?.ratios["etcd"], ratio, times(3)),
     aimOf("p50 of a write, 1 caller: at most 1.7 times the log alone", slower, ratio, (is) => is <= 1.7),
     aimOf("CPU per write: at most 4 times the log alone", relative("allCpuSeconds", "log"), ratio, (is) => is <= 4),
     aimOf("RSS under load: at most 1.5 times etcd", relative("residentBytes", "etcd"), ratio, (is) => is <= 1.5),
