@@ -68,7 +68,7 @@ export function loadEntry(
 }
 
 /** The bytes are valid only until the next read. */
-function peek(reader: StoreReader, tree: string, key: Uint8Array): Uint8Array | undefined {
+export function peek(reader: StoreReader, tree: string, key: Uint8Array): Uint8Array | undefined {
   return reader.peek === undefined ? reader.get(tree, key) : reader.peek(tree, key);
 }
 

@@ -3,7 +3,7 @@
  *
  * The arena is addressed in 32-bit words, and address 0 means "none".
  *   node     key (zero-padded, before the address), newest version, key length, next node on each level
- *   head     like a node without a key, then the last node on each level, then the free part of its chunk, then its live size
+ *   head     like a node without a key, then the last node and the finger on each level, then the free part of its chunk, then its live size
  *   version  previous version, value length or -1 for a deletion, value
  */
 import type { SortedEntry, SortedRange } from "../core/sorted-map.ts";
@@ -19,7 +19,9 @@ const deleted = -1;
 /** Each level links a quarter of the nodes of the level below. */
 const levels = 9;
 const lastAt = nextAt + levels;
-const chunkAt = lastAt + levels;
+/** The path to the last node that was inserted before others. Compaction deletes keys in ascending order. */
+const fingerAt = lastAt + levels;
+const chunkAt = fingerAt + levels;
 /** The words of a list's nodes and newest versions. Only an estimate after a rollback. */
 const liveAt = chunkAt + 2;
 /** The nodes of a list are allocated from chunks of this size, apart from the values, so that a search touches few cache lines. */
@@ -232,15 +234,15 @@ export class Memtable {
     const words = this.#words;
     const last = words[head + lastAt] as number;
     // History keys only ascend.
-    if (last === head || this.#compare(last, length) < 0) {
-      for (let level = 0; level < levels; level++) path[level] = words[head + lastAt + level] as number;
-      return last;
-    }
+    if (last === head || this.#compare(last, length) < 0) return this.#loadPath(head + lastAt);
+    // A prefix that the probe shares with both bounds of the search is shared by all keys in between.
+    let matchedAbove = this.#matched;
+    const finger = words[head + fingerAt] as number;
+    if (finger !== head && this.#compare(finger, length) < 0 && this.#compare(this.#next(finger), length) >= 0)
+      return this.#loadPath(head + fingerAt);
     let node = head;
     let limit = 0;
-    // A prefix that the probe shares with both bounds of the search is shared by all keys in between.
     let matchedBelow = 0;
-    let matchedAbove = this.#matched;
     for (let level = levels - 1; level >= 0; level--) {
       let next = words[node + nextAt + level] as number;
       while (next !== limit) {
@@ -256,6 +258,12 @@ export class Memtable {
       path[level] = node;
     }
     return node;
+  }
+
+  /** Fills `path` from a head's stored path, and returns its node on the lowest level. */
+  #loadPath(address: number): number {
+    for (let level = 0; level < levels; level++) path[level] = this.#words[address + level] as number;
+    return path[0] as number;
   }
 
   /** Compares the key of a node with the probe, whose first `equalWords` are known to match. */
@@ -288,6 +296,9 @@ export class Memtable {
       if (words[link] === 0) words[head + lastAt + level] = node;
       words[link] = node;
     }
+    if (words[node + nextAt] === 0) return node;
+    for (let level = 0; level < levels; level++)
+      words[head + fingerAt + level] = level < height ? node : (path[level] as number);
     return node;
   }
 
@@ -317,7 +328,7 @@ export class Memtable {
 
   #addList(tree: string, cleared: boolean): List {
     const list = { head: this.#allocate(liveAt + 1), cleared };
-    this.#words.fill(list.head, list.head + lastAt, list.head + lastAt + levels);
+    this.#words.fill(list.head, list.head + lastAt, list.head + chunkAt);
     this.#lists = new Map(this.#lists).set(tree, list);
     return list;
   }

@@ -15,24 +15,6 @@ export interface KeyBounds {
   readonly end?: Uint8Array | undefined;
 }
 
-/** The value is valid only until the next call. */
-export function getRecord(
-  nodes: NodeFile,
-  leaves: Pick<NodeFile, "read">,
-  root: TreeRoot | undefined,
-  key: Uint8Array,
-): Uint8Array | undefined {
-  if (root === undefined) return undefined;
-  let { ref } = root;
-  for (let { level } = root; level > 0; level--) {
-    const branch = nodes.read(ref);
-    ref = branch.refAt(branch.childIndex(key));
-  }
-  const node = leaves.read(ref);
-  const index = node.lowerBound(key);
-  return index < node.count && node.compareKey(index, key) === 0 ? node.valueAt(index) : undefined;
-}
-
 /** Yields records in ascending or descending key order. */
 export function* walkRecords(
   nodes: NodeFile,
@@ -58,7 +40,7 @@ function* walkForward(
     else {
       // Only the leaf that a seek finds is cached. The others would evict branches, and outlive the young generation.
       const isScanned = node.level === 1 && !(isFirst && start !== undefined);
-      const child = isScanned ? nodes.readUncached(node.refAt(index)) : nodes.read(node.refAt(index));
+      const child = isScanned ? nodes.readScanned(node.refAt(index)) : nodes.read(node.refAt(index));
       yield* walkForward(nodes, child, isFirst ? { start, end } : { end });
     }
   }

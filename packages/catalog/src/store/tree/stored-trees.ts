@@ -2,24 +2,25 @@ import type { StoreRange, StoreReader } from "@revoada/fabric";
 import type { SortedEntry } from "../../core/sorted-map.ts";
 import type { Directory } from "./header.ts";
 import type { NodeFile } from "./node-file.ts";
-import { countRecords, getRecord, walkRecords } from "./read-tree.ts";
+import { countRecords, walkRecords } from "./read-tree.ts";
+import { RecordFinder } from "./record-finder.ts";
 
 /** Reads one state of a store's file. Gives views into its nodes; that of `get` is valid only until the next call. */
 export class StoredTrees implements StoreReader {
   readonly generation: number;
   readonly #nodes: NodeFile;
-  readonly #leaves: Pick<NodeFile, "read">;
+  readonly #finders = new Map<string, RecordFinder>();
   readonly #directory: Directory;
 
   constructor(nodes: NodeFile, generation: number, directory: Directory, leaves: Pick<NodeFile, "read"> = nodes) {
-    this.#leaves = leaves;
+    for (const [tree, root] of directory) this.#finders.set(tree, new RecordFinder(nodes, leaves, root));
     this.#nodes = nodes;
     this.generation = generation;
     this.#directory = directory;
   }
 
   get(tree: string, key: Uint8Array): Uint8Array | undefined {
-    return getRecord(this.#nodes, this.#leaves, this.#directory.get(tree), key);
+    return this.#finders.get(tree)?.get(key);
   }
 
   *range(tree: string, range: StoreRange = {}): Generator<SortedEntry<Uint8Array>, void, undefined> {
