@@ -5,6 +5,37 @@ import { Memtable } from "../src/store/memtable.ts";
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 
+test("keys that collide in the hash index are all found, and none is inserted twice", () => {
+  // Flipping the top bit of a word changes bits 31 and 16 of the next step's input, which the next word cancels.
+  const keyOf = (number: number) => {
+    const words = new Int32Array(18);
+    for (let bit = 0; bit < 9; bit++) if (number & (1 << bit)) words.set([0x8000_0000, 0x8001_0000], 2 * bit);
+    return new Uint8Array(words.buffer);
+  };
+  const numbers = Array.from({ length: 400 }, (_, number) => number);
+  const table = new Memtable();
+  for (const round of [1, 2]) for (const number of numbers) table.put("t", keyOf(number), Uint8Array.of(round, number));
+  expect(numbers.map((number) => table.latest.get("t", keyOf(number)))).toEqual(
+    numbers.map((number) => Uint8Array.of(2, number)),
+  );
+  expect([...table.latest.tree("t")!.entries({})]).toHaveLength(400);
+  expect(table.latest.get("t", keyOf(511))).toBeUndefined();
+});
+
+test("ascending inserts before appended keys keep the list in order", () => {
+  const keyOf = (number: number) => Uint8Array.of(number >> 16, number >> 8, number);
+  const table = new Memtable(undefined, 0);
+  const numbers: number[] = [];
+  for (let step = 0; step < 3_000; step++)
+    numbers.push(100_000 + step, 2 * step, ...(step % 7 === 6 ? [2 * step - 5] : []));
+  for (const number of numbers) table.put("t", keyOf(number), null);
+  const list = table.latest.tree("t")!;
+  const sorted = numbers.toSorted((a, b) => a - b).map((number) => hex(keyOf(number)));
+  // A reverse walk searches for every key from the top level.
+  expect([...list.entries({ reverse: true })].map(({ key }) => hex(key))).toEqual(sorted.toReversed());
+  expect(numbers.filter((number) => table.latest.get("t", keyOf(number)) !== null)).toEqual([]);
+});
+
 test("snapshots of a memtable match a sorted map after random writes, rollbacks and growth", () => {
   const random = seededRandom(1);
   const below = (bound: number) => Math.floor(random.float() * bound);

@@ -1,5 +1,5 @@
 /*
- * The writer thread loads this file too, so it imports only types.
+ * The writer thread loads this file too, so it imports nothing of other packages.
  *
  * The arena is addressed in 32-bit words, and address 0 means "none".
  *   node     key (zero-padded, before the address), newest version, key length, next node on each level
@@ -9,6 +9,7 @@
 import type { SortedEntry, SortedRange } from "../core/sorted-map.ts";
 import type { BufferPool } from "./buffer-pool.ts";
 import type { Layer, LayerTree } from "./layer.ts";
+import { NodeIndex } from "./node-index.ts";
 import type { TreeChanges } from "./tree/update-tree.ts";
 
 const keyLengthAt = 1;
@@ -27,6 +28,7 @@ const liveAt = chunkAt + 2;
 /** The nodes of a list are allocated from chunks of this size, apart from the values, so that a search touches few cache lines. */
 const chunkWords = 1_024;
 const minBytes = 65_536;
+const typicalRecordBytes = 400;
 
 /** The key that is searched, padded like stored keys so that both compare by words. Longer than any stored key. */
 const probeBytes = new Uint8Array(2_048);
@@ -60,12 +62,8 @@ export class Memtable {
   #end = 1;
   /** Copied on write, because snapshots share it. */
   #lists: ReadonlyMap<string, List> = new Map();
-  /** A lossy hash index of (head, node) pairs. A write looks up each of its keys several times. */
-  readonly #hints: Int32Array;
-  /** A Bloom filter with one hash function, so that most reads of flushed keys skip the search. */
-  readonly #filter: Int32Array;
-  /** Turns a hash into an index of `#hints` and `#filter`. */
-  readonly #shift: number;
+  /** Finds the node of a key without searching its list. A write looks up each of its keys several times. */
+  readonly #index: NodeIndex;
   readonly #expectedBytes: number;
   readonly #pool: BufferPool | undefined;
   /** The number of leading words that the last comparison found equal. */
@@ -75,9 +73,7 @@ export class Memtable {
   constructor(pool?: BufferPool, expectedBytes: number = 3_145_728, buffer: ArrayBuffer = new ArrayBuffer(minBytes)) {
     this.#pool = pool;
     this.#expectedBytes = expectedBytes;
-    this.#shift = Math.clz32(Math.max(expectedBytes, minBytes) / 512);
-    this.#hints = new Int32Array(2 << (32 - this.#shift));
-    this.#filter = new Int32Array(1 << (32 - this.#shift));
+    this.#index = new NodeIndex(expectedBytes / typicalRecordBytes);
     this.#bytes = new Uint8Array(buffer);
     this.#words = new Int32Array(buffer);
   }
@@ -204,23 +200,21 @@ export class Memtable {
   /** The node of `key`. If there is none, inserts one or returns 0. */
   #find(head: number, key: Uint8Array, insert: boolean): number {
     const length = setProbe(key);
+    // Each step is a bijection, so one key has a different hash in each list.
     let hash = head;
     for (let word = 0; word < wordsFor(length); word++)
       hash = Math.imul(hash ^ (hash >>> 15) ^ (probeWords[word] as number), 0x9e37_79b1);
-    const bit = hash >>> (this.#shift - 5);
-    const bits = this.#filter[bit >> 5] as number;
-    if (insert) this.#filter[bit >> 5] = bits | (1 << bit);
-    else if ((bits & (1 << bit)) === 0) return 0;
-    const hint = 2 * (hash >>> this.#shift);
-    let node = this.#hints[hint + 1] as number;
-    if (this.#hints[hint] === head && this.#compare(node, length) === 0) return node;
-    node = this.#next(this.#beforeProbe(head, length));
-    if (node === 0 || this.#compare(node, length) !== 0) {
-      if (!insert) return 0;
-      node = this.#insert(head, key);
+    const index = this.#index;
+    for (let slot = index.find(hash); slot >= 0; slot = index.find(hash, slot)) {
+      const node = index.nodeAt(slot);
+      if (this.#compare(node, length) === 0) return node;
     }
-    this.#hints[hint] = head;
-    this.#hints[hint + 1] = node;
+    if (!insert && index.isComplete) return 0;
+    const next = this.#next(this.#beforeProbe(head, length));
+    if (!index.isComplete && next !== 0 && this.#compare(next, length) === 0) return next;
+    if (!insert) return 0;
+    const node = this.#insert(head, key);
+    index.add(hash, node);
     return node;
   }
 
