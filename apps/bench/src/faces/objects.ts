@@ -1,6 +1,7 @@
 /** How writes, lists, restarts and memory change with the number of stored objects. */
-import { statSync } from "node:fs";
+import { createReadStream, statSync } from "node:fs";
 import { join } from "node:path";
+import { finished } from "node:stream/promises";
 import { type Daemon, until } from "@revoada/node/unstable/fleet";
 import { pause } from "../host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
@@ -18,6 +19,18 @@ const idleMs = 30_000;
 const baselineObjects = 10_000;
 /** Longer than the daemons wait to flush, so that one cluster's work does not fall into the other's turn. */
 const settleMs = 12_000;
+
+const columns = [
+  "objects",
+  "updates/s of 100 objects",
+  "of random objects",
+  "the same, files cached",
+  "largest RSS",
+  "store",
+  "page of 1,000",
+  "restart to first read",
+  "the same after a kill",
+];
 
 /** Measures a growing cluster, in turns with one that keeps 10,000 objects. */
 export async function measure({ quick, say }: Scope): Promise<string> {
@@ -41,36 +54,25 @@ export async function measure({ quick, say }: Scope): Promise<string> {
     await updatesPerSecond(daemons, baselineObjects, turnMs);
     stored = objects;
     const row = [figure(objects)];
-    for (const [spread, baselineSpread] of [
-      [undefined, undefined],
-      [objects, baselineObjects],
-    ]) {
+    for (const load of ["hot", "random", "random, cached"] as const) {
       if (!quick) await pause(settleMs);
-      const expected = await updatesPerSecond(baseline, baselineSpread, turnMs);
-      const measured = await updatesPerSecond(daemons, spread, turnMs);
+      const expected = await updatesPerSecond(baseline, load === "hot" ? undefined : baselineObjects, turnMs);
+      if (load === "random, cached") await cacheStores(daemons);
+      const measured = await updatesPerSecond(daemons, load === "hot" ? undefined : objects, turnMs);
       row.push(`${figure(measured)} (${ratio(measured / expected)})`);
     }
     row.push(
       mebibytes(Math.max(...(await daemons.members()).map((member) => member.residentBytes))),
-      mebibytes(statSync(join(leader.directory, "store", "data.mdb")).size),
+      mebibytes(statSync(storeFileOf(leader)).size),
     );
     if (!quick) await pause(settleMs);
     const [page, baselinePage] = [await pageMs(leader), await pageMs((await baseline.fleet.leader()).daemon)];
-    const restarts: number[] = [];
-    while (restarts.length < 3) restarts.push(await restartMs(daemons, leader));
-    row.push(`${milliseconds(page)} (${ratio(page / baselinePage)})`, milliseconds(median(restarts)));
+    row.push(`${milliseconds(page)} (${ratio(page / baselinePage)})`);
+    row.push(await medianOfThree(() => restartMs(daemons, (follower) => follower.stop())));
+    row.push(await medianOfThree(() => restartMs(daemons, (follower) => killAfterLoad(daemons, follower, turnMs / 5))));
     say(row.join(" | "));
     rows.push(row);
   }
-  const columns = [
-    "objects",
-    "updates/s of 100 objects",
-    "of random objects",
-    "largest RSS",
-    "store",
-    "page of 1,000",
-    "restart to first read",
-  ];
   const notes = `Ratios are to a cluster with 10,000 objects. RSS of the idle, empty daemons, the leader first: ${idle}.`;
   return `${markdownTable(columns, rows)}\n\n${notes}`;
 }
@@ -82,6 +84,16 @@ async function updatesPerSecond(daemons: Daemons, objects: number | undefined, m
   const spread = objects === undefined ? {} : { objects };
   return ((await daemons.ask({ type: "load", face: "native", reads: false, options, ...spread })) as LoadResult)
     .perSecond;
+}
+
+function storeFileOf(daemon: Daemon): string {
+  return join(daemon.directory, "store", "data.mdb");
+}
+
+/** Reads the stores into the page cache, from which a host may have evicted them. */
+async function cacheStores({ fleet }: Daemons): Promise<void> {
+  for (const daemon of fleet.daemons)
+    await finished(createReadStream(storeFileOf(daemon), { highWaterMark: 1_048_576 }).resume());
 }
 
 async function fill(leader: Daemon, from: number, to: number): Promise<void> {
@@ -111,10 +123,21 @@ async function pageMs(daemon: Daemon): Promise<number> {
   return median(times);
 }
 
-/** From the start of a stopped follower's process to its first linearizable read. */
-async function restartMs({ fleet }: Daemons, leader: Daemon): Promise<number> {
+async function medianOfThree(measureMs: () => Promise<number>): Promise<string> {
+  return milliseconds(median([await measureMs(), await measureMs(), await measureMs()]));
+}
+
+/** Leaves writes that the follower has logged but not flushed. */
+async function killAfterLoad(daemons: Daemons, follower: Daemon, loadMs: number): Promise<void> {
+  await updatesPerSecond(daemons, undefined, loadMs);
+  await follower.kill();
+}
+
+/** Ends a follower, and measures from the start of its next process to its first linearizable read. */
+async function restartMs({ fleet }: Daemons, end: (follower: Daemon) => Promise<unknown>): Promise<number> {
+  const { daemon: leader } = await fleet.leader();
   const follower = fleet.daemons.find((daemon) => daemon !== leader) as Daemon;
-  await follower.stop();
+  await end(follower);
   const startMs = performance.now();
   await fleet.restart(follower);
   const ref = { kind: "ConfigMap", namespace: "default", name: "caller-0" };
