@@ -179,6 +179,15 @@ test("a restored value stays readable at its revision after a batched put, until
   expect(["history", "versions"].map((tree) => [...store.range(`catalog/1/${tree}`)].length)).toEqual([1, 0]);
 });
 
+test("compaction removes the indexed and the unindexed versions of batched and other puts", async () => {
+  const store = memoryStore();
+  using front = localCatalog({ store, clock: virtualClock() });
+  for (let revision = 0; revision < 70; revision++)
+    await front.txn(putIf("a", revision), revision % 25 === 20 ? {} : brief);
+  await front.compact(70 as Revision);
+  expect(["history", "versions"].map((tree) => [...store.range(`catalog/0/${tree}`)].length)).toEqual([1, 0]);
+});
+
 test("a read of a key with a long history follows at most 16 links", async () => {
   const store = memoryStore();
   using front = localCatalog({ store, clock: virtualClock() });

@@ -39,6 +39,19 @@ const valueOf = (store: MachineStore, key: string): string | undefined => {
 };
 
 describe("a store in a file", () => {
+  test("finds flushed keys in ascending, descending and scattered order, and none between them", async () => {
+    await using store = await fileStore({ directory: fresh() });
+    // Long keys give the tree three levels.
+    const keyOf = (number: number): string => String(number).padStart(6, "0").padEnd(300, "k");
+    const numbers = Array.from({ length: 4_000 }, (_, number) => number);
+    for (const number of numbers) if (number % 2 === 1) set(store, keyOf(number), String(number));
+    await store.flush();
+    for (const order of [numbers, numbers.toReversed(), seededRandom(1).shuffle(numbers)])
+      expect(order.map((number) => valueOf(store, keyOf(number)))).toEqual(
+        order.map((number) => (number % 2 === 1 ? String(number) : undefined)),
+      );
+  });
+
   test("keeps flushed and unflushed data across a clean close", async () => {
     const directory = fresh();
     const first = await fileStore({ directory });
