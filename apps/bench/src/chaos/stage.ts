@@ -126,7 +126,7 @@ export class Stage implements AsyncDisposable {
     await fleet.form();
     await stage.whole();
     await stage.#spread();
-    stage.#formedHeight = (await stage.blocks()).length;
+    stage.#formedHeight = await stage.#settledHeight();
     stage.timeline.start();
     stage.ledger.start();
     stage.#cleanup.use(cleanup.move());
@@ -162,6 +162,16 @@ export class Stage implements AsyncDisposable {
       return Math.max(...votes.values()) - Math.min(...votes.values()) < 2 || undefined;
     });
     await this.whole(withinMs);
+  }
+
+  /** Waits until the chain stops growing. Standbys are seated several round trips after the formation is whole. */
+  #settledHeight(): Promise<number> {
+    const quietMs = Math.max(500, 16 * (this.setting.delay?.oneWayMs ?? 0));
+    return until("a chain that does not grow", 60_000, async () => {
+      const { length } = await this.blocks();
+      await pause(quietMs);
+      return (await this.blocks()).length === length ? length : undefined;
+    });
   }
 
   /** The leader, the other voters and the non-voters. */
