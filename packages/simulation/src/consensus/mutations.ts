@@ -239,8 +239,8 @@ export const mutations: readonly Mutation[] = [
     patches: [
       {
         file: "core/runs.ts",
-        text: "if (isOther && nowMs - known.heardMs < aliveMs) return this.#handleSecondProcess(known, session, nowMs);",
-        replacement: "",
+        text: "isOther && overridden === undefined && nowMs - known.heardMs < aliveMs",
+        replacement: "false",
       },
     ],
   },
