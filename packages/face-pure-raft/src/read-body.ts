@@ -1,5 +1,5 @@
 import { type Face, type FormatRegistry, resourceKey, type ResourceRef } from "@revoada/fabric";
-import { encodeStored } from "@revoada/format";
+import { encodeStoredBody } from "@revoada/format";
 import { FaceDuplicateResourceError } from "./errors.ts";
 
 /** The fields of an apply that decoding needs. */
@@ -15,13 +15,9 @@ export interface EncodedResource {
 /** The resources of a body. Throws `FORMAT_INVALID`, `FORMAT_UNSUPPORTED` and `FACE_DUPLICATE_RESOURCE`. */
 export function readBody(formats: FormatRegistry, input: BodyInput): readonly EncodedResource[] {
   const source = input.source ?? `${input.format} body`;
-  const documents = formats.get(input.format).decode(input.body, source);
+  const documents = encodeStoredBody(formats.get(input.format), input.body, source);
   if (documents.length > 1) checkUnique(documents, source);
-  return documents.map((document) => ({
-    ref: document.ref,
-    key: resourceKey(document.ref),
-    value: encodeStored(input.format, document),
-  }));
+  return documents.map(({ ref, value }) => ({ ref, key: resourceKey(ref), value }));
 }
 
 function checkUnique(documents: readonly { readonly ref: ResourceRef }[], source: string): void {

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { type EncodedDocument, encodeStoredBody } from "./encode-body.ts";
 export type { TextPosition } from "./errors.ts";
 export {
   FormatEmptyError,
