@@ -35,7 +35,7 @@ import { encodeCommand, usesLeases, type CatalogCommand } from "./core/command.t
 import { conditionalPutOf } from "./core/conditional-put.ts";
 import { evaluate } from "./core/evaluate.ts";
 import { catalogLimits, keyFault, rangeFault } from "./core/limits.ts";
-import { rangeSteps, readEntry, revisionIfDifferent } from "./core/read.ts";
+import { effectiveRevision, peekValue, rangeSteps, readCurrent, readEntry } from "./core/read.ts";
 import { decodeOutcome, type CommandOutcome } from "./core/result.ts";
 import { CatalogCompactedError, CatalogFutureRevisionError, CatalogInvalidResultError } from "./errors.ts";
 import { inTurns } from "./in-turns.ts";
@@ -233,7 +233,12 @@ class LocalFront implements CatalogFront {
 
   revisionIfDifferent(key: Uint8Array, value: Uint8Array): Revision | undefined {
     checkKey(key);
-    return revisionIfDifferent(this.#store, this.#hub.state, key, value);
+    const { state } = this.#hub;
+    const record = readCurrent(this.#store, state, key);
+    if (record === undefined) return 0 as Revision;
+    const stored = record.lease === undefined ? peekValue(this.#store, state, key, record) : undefined;
+    const isSame = stored?.length === value.length && Buffer.compare(stored, value) === 0;
+    return isSame ? undefined : effectiveRevision(state, record.modRevision);
   }
 
   async range(request: RangeRequest, options: ReadOptions = {}): Promise<RangeResult> {

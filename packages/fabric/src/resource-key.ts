@@ -81,19 +81,15 @@ export function resourceKey(ref: ResourceRef): Uint8Array {
 
 /** The resource that a catalog key names. Throws `FABRIC_INVALID_VALUE` for bytes that no {@link resourceKey} gives. */
 export function resourceRefOfKey(key: Uint8Array): ResourceRef {
-  const parts: string[] = [];
-  let offset = 0;
-  while (offset < key.length && parts.length < 4) {
-    const length = key[offset] as number;
-    const end = offset + 1 + length;
-    if (end > key.length) throw new InvalidValueError("key", key, "four length-prefixed parts");
-    parts.push(decodeUtf8(key, offset + 1, end));
-    offset = end;
-  }
-  if (parts.length !== 4 || offset !== key.length)
+  const kindAt = 1 + (key[0] ?? 0);
+  const namespaceAt = kindAt + 1 + (key[kindAt] ?? 0);
+  const nameAt = namespaceAt + 1 + (key[namespaceAt] ?? 0);
+  if (nameAt + 1 + (key[nameAt] ?? 0) !== key.length)
     throw new InvalidValueError("key", key, "four length-prefixed parts");
-  const [group, kind, namespace, name] = parts;
-  return parseResourceRef({ group, kind, namespace, name }, "key");
+  const group = decodeUtf8(key, 1, kindAt);
+  const kind = decodeUtf8(key, kindAt + 1, namespaceAt);
+  const namespace = decodeUtf8(key, namespaceAt + 1, nameAt);
+  return parseResourceRef({ group, kind, namespace, name: decodeUtf8(key, nameAt + 1, key.length) }, "key");
 }
 
 /** The resource for a catalog key; undefined for keys that are no resource, such as those of a plugin. */

@@ -11,7 +11,6 @@ import {
   decodeCurrent,
   decodeHistory,
   decodeState,
-  hasValue,
   type CatalogState,
   type CurrentRecord,
   type HistoryPosition,
@@ -83,18 +82,16 @@ export function readEntry(reader: StoreReader, state: CatalogState, key: Uint8Ar
   return record === undefined ? undefined : loadEntry(reader, state, key, record);
 }
 
-/** The key's `modRevision`, or 0 if it does not exist. Undefined if it has this value and no lease. */
-export function revisionIfDifferent(
+/** The value of a live key, without a copy. It is valid only until the next read. */
+export function peekValue(
   reader: StoreReader,
   state: CatalogState,
   key: Uint8Array,
-  value: Uint8Array,
-): Revision | undefined {
-  const record = readCurrent(reader, state, key);
-  if (record === undefined) return 0 as Revision;
-  const stored = peek(reader, slotTrees[state.slot].history, transientHistoryKey(record.modRevision, record.place));
-  const isSame = record.lease === undefined && stored !== undefined && hasValue(stored, value);
-  return isSame ? undefined : effectiveRevision(state, record.modRevision);
+  { modRevision, place }: CurrentRecord,
+): Uint8Array | undefined {
+  const bytes = peek(reader, slotTrees[state.slot].history, transientHistoryKey(modRevision, place));
+  const record = bytes === undefined ? undefined : decodeHistory(bytes, key);
+  return record?.type === "put" ? record.value : undefined;
 }
 
 /** Live keys of a range and their records, without values. */

@@ -192,17 +192,6 @@ export function decodeHistory(bytes: Uint8Array, knownKey?: Uint8Array): History
   return { type: "put", key, createRevision, version, value: bytes.subarray(keyEnd), lease, link };
 }
 
-/** True if the history record of a put has this value. */
-export function hasValue(record: Uint8Array, value: Uint8Array): boolean {
-  const head = historyHeads[record[0] ?? 0];
-  if (head === undefined || record.length < head) throw corrupt("history record");
-  const start = head + (record[2] as number) * 256 + (record[3] as number);
-  if (record.length - start !== value.length) return false;
-  let at = 0;
-  while (at < value.length && record[start + at] === value[at]) at++;
-  return at === value.length;
-}
-
 /** The value of the versions tree. */
 export interface VersionRecord {
   readonly place: number;
