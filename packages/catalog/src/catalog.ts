@@ -29,6 +29,7 @@ import {
   type TransactionResult,
   type WatchBatch,
 } from "@revoada/fabric";
+import { CompactionPacer, sweepRecords } from "./compaction-pacer.ts";
 import { compareBytes } from "./core/bytes.ts";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { encodeCommand, usesLeases, type CatalogCommand } from "./core/command.ts";
@@ -134,8 +135,6 @@ function checkCounter(name: string, value: number | undefined): void {
 }
 
 const mebibyte = 1_048_576;
-/** Records per compaction command. Every replica applies one without yielding to the event loop. */
-const sweepRecords = 1_024;
 
 class LocalFront implements CatalogFront {
   readonly leases: Leases;
@@ -148,6 +147,7 @@ class LocalFront implements CatalogFront {
   readonly #unsubscribe: () => void;
   readonly #lastChanges: LastChanges;
   readonly #batcher: PutBatcher | undefined;
+  readonly #pacer: CompactionPacer;
 
   constructor(options: CatalogOptions) {
     this.#options = options;
@@ -161,9 +161,11 @@ class LocalFront implements CatalogFront {
       limits: options.watch,
     });
     this.#lastChanges = new LastChanges(this.#hub.state.revision);
+    this.#pacer = new CompactionPacer(options.clock);
     this.#unsubscribe = options.machine.subscribe({
       committed: (revisions = []) => {
         const { base } = this.#hub.state;
+        this.#pacer.committed(revisions);
         const span = spanOf(revisions);
         if (span !== undefined) this.#lastChanges.addAll(revisions, span);
         this.#hub.committed(revisions, span);
@@ -300,15 +302,15 @@ class LocalFront implements CatalogFront {
     checkCounter("revision", revision);
     const fence = options.fence === undefined ? {} : { fence: parseFence(options.fence) };
     if (!this.leases.supported && options.fence !== undefined) throw new LeasesUnsupportedError();
-    for (;;) {
+    await this.#pacer.run(async () => {
       options.signal?.throwIfAborted();
       const outcome = await this.#propose(
         { type: "compact", revision, sweep: sweepRecords, ...fence },
         signalOf(options.signal),
       );
       if (outcome.type !== "compacted") throw unexpected(outcome);
-      if (outcome.done) return;
-    }
+      return outcome.done;
+    });
   }
 
   counts(): { readonly keys: number; readonly watchers: number; readonly history: number } {
