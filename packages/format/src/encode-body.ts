@@ -1,6 +1,6 @@
 import type { FormatAdapter, PlainValue, ResourceRef } from "@revoada/fabric";
 import { encodeTape, fieldOf, hasOnlyTexts, maxTapeBytes, parseTape, textOf } from "./json-tape.ts";
-import { jsonFormat } from "./json.ts";
+import { decodeJson } from "./json.ts";
 import { PlainFault } from "./plain.ts";
 import { resourceOf } from "./resource-identity.ts";
 import { encodeStored } from "./stored.ts";
@@ -11,7 +11,6 @@ export interface EncodedDocument {
   readonly value: Uint8Array;
 }
 
-const { decode: decodeJson } = jsonFormat();
 /** What precedes the value in the encoding of a JSON document. `null` takes one byte. */
 const jsonPrefix = encodeStored("json", { ref: { kind: "A", name: "a" }, value: null }).slice(0, -1);
 

@@ -18,7 +18,7 @@ const maxNativeLength = 262_144;
  * as an array, indented by two spaces.
  */
 export function jsonFormat(): FormatAdapter {
-  return { format: "json", decode, encode };
+  return { format: "json", decode: decodeJson, encode };
 }
 
 /** Writes a value as `JSON.stringify` does, and whole numbers beyond 2^53 - 1 with all their digits. */
@@ -32,7 +32,8 @@ function hasBigInt(value: unknown): boolean {
   return typeof value === "object" && value !== null ? Object.values(value).some(hasBigInt) : typeof value === "bigint";
 }
 
-function decode(bytes: Uint8Array, source: string): readonly ResourceDocument[] {
+/** The `decode` of {@link jsonFormat}. */
+export function decodeJson(bytes: Uint8Array, source: string): readonly ResourceDocument[] {
   const text = decodeText(bytes, source);
   return (text.length <= maxNativeLength ? decodeNatively(text) : undefined) ?? decodeExactly(text, source);
 }
