@@ -39,6 +39,7 @@ test.each([
   { heap: "small and steady", utilization: 1, oldMiB: () => 30, percent: 70 },
   { heap: "large", utilization: 1, oldMiB: () => 500, percent: 40 },
   { heap: "filling", utilization: 1, oldMiB: (sample: number) => 30 + (sample % 8), percent: 40 },
+  { heap: "growing in rare bursts", utilization: 1, oldMiB: (sample: number) => 30 + (sample >> 4), percent: 70 },
   { heap: "idle", utilization: 0.05, oldMiB: () => 30, percent: 30 },
 ])("a heap that is $heap may grow by $percent percent", ({ utilization, oldMiB, percent }) => {
   const policy = new V8Policy();

@@ -11,8 +11,10 @@ const startupSamples = 16;
 const youngGrowthBytes = 24 * 1024 * 1024;
 /** V8 counts buffers that die young as growth of the old generation. Without room for them, a follower runs a full collection every two seconds. */
 const bufferBytes = 10 * 1024 * 1024;
-/** An old generation that grows by this much per sample would fill that room with garbage, so it gets none. */
-const promotingBytes = 512 * 1024;
+/** An old generation that keeps growing by this much per sample would fill that room with garbage, so it gets none. */
+const promotingBytes = 384 * 1024;
+/** Growth is averaged over about this many samples, because the compiler adds code in bursts. */
+const growthSamples = 8;
 /** V8 flags are not a stable interface. In these versions (Node 22 to 24) the ones below are read at each use, so they can change at run time. */
 const knownV8 = /^1[23]\./;
 
@@ -28,6 +30,7 @@ export class V8Policy {
   #samples = 0;
   #lastBusySample = 0;
   #lastPromotingSample = 0;
+  #growthBytes = 0;
   #last: Sample | undefined;
 
   flagsFor(sample: Sample): string {
@@ -36,7 +39,8 @@ export class V8Policy {
     this.#last = sample;
     // One slow sample may be just a garbage collection.
     if (Math.min(sample.utilization, last.utilization) > busyUtilization) this.#lastBusySample = this.#samples;
-    if (sample.oldBytes - last.oldBytes > promotingBytes) this.#lastPromotingSample = this.#samples;
+    this.#growthBytes += (Math.max(sample.oldBytes - last.oldBytes, 0) - this.#growthBytes) / growthSamples;
+    if (this.#growthBytes > promotingBytes) this.#lastPromotingSample = this.#samples;
     const isIdle = this.#samples - this.#lastBusySample >= quietSamplesUntilIdle;
     const isServing = !isIdle && this.#lastBusySample > startupSamples;
     return [
