@@ -19,6 +19,22 @@ export class UsageError extends Error {}
 
 const defaultLimitSeconds = 7200;
 
+/** The output of `--help`. */
+export const usage: string = `Usage: pnpm bench [SUITE…] [flags]
+
+  --only SECTION,…    measure only these sections
+  --quick             a short run
+  --json FILE         merge the figures into this file
+  --from FILE         render the figures of this file without measuring
+  --plots DIRECTORY   write the charts
+  --report FILE       write the tables as Markdown
+  --limit-seconds N   stop after this time (default: ${defaultLimitSeconds})
+
+Suites and their sections:
+${Object.entries(suites)
+  .map(([name, sections]) => `  ${name.padEnd(20)}${Object.keys(sections).join(", ")}\n`)
+  .join("")}`;
+
 function sectionsOf(names: readonly string[], only: string | undefined): readonly string[] {
   // `consensus` is a deprecated name for the `commits` section.
   const wanted = names.map((name) => (name === "consensus" ? "raft" : name));

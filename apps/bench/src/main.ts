@@ -10,7 +10,7 @@ import { serfVersion } from "./gossip/serf.ts";
 import { parseFigures, type Conditions, type Figures } from "./figures.ts";
 import { fileSystemOf } from "./host.ts";
 import { boundRun } from "./leftovers.ts";
-import { parseCommand, UsageError, type Command } from "./command.ts";
+import { parseCommand, usage, UsageError, type Command } from "./command.ts";
 import { plotsOf } from "./plots.ts";
 import { renderReport } from "./report.ts";
 import { measureSection } from "./sections.ts";
@@ -114,6 +114,7 @@ class Run {
 }
 
 async function main(): Promise<void> {
+  if (process.argv.includes("--help")) return void process.stdout.write(usage);
   const command = parseCommand(process.argv.slice(2));
   const run = new Run(command);
   if (command.from !== undefined) return run.deliver();
@@ -130,9 +131,9 @@ async function main(): Promise<void> {
 try {
   await main();
 } catch (error) {
-  const usage = error instanceof UsageError;
+  const isUsage = error instanceof UsageError;
   process.stderr.write(
-    `error ${usage ? `CLI_BAD_VALUE: ${error.message}` : String((error as Error).stack ?? error)}\n`,
+    `error ${isUsage ? `CLI_BAD_VALUE: ${error.message}` : String((error as Error).stack ?? error)}\n`,
   );
-  process.exitCode = usage ? 2 : 1;
+  process.exitCode = isUsage ? 2 : 1;
 }
