@@ -53,6 +53,8 @@ export interface Standing extends Turn {
   readonly ratios: Readonly<Record<string, number>>;
   /** This program's p99 to another's in the same round, round by round, by the other's name. */
   readonly p99Ratios?: Readonly<Record<string, readonly number[]>>;
+  /** The same for the CPU time of all members per operation. */
+  readonly cpuRatios?: Readonly<Record<string, readonly number[]>>;
 }
 
 /** The results of all programs under one load. */
@@ -95,14 +97,16 @@ export function compare(
   const standings: Record<string, Standing> = {};
   for (const name of names) {
     const turns = rounds.map((round) => round[name] as Turn);
-    const ratios: Record<string, number> = {};
-    const p99Ratios: Record<string, readonly number[]> = {};
-    for (const other of names) {
-      if (other === name) continue;
-      ratios[other] = median(rounds.map((round) => (round[name] as Turn).perSecond / (round[other] as Turn).perSecond));
-      p99Ratios[other] = rounds.map((round) => (round[name] as Turn).p99Ms / (round[other] as Turn).p99Ms);
-    }
-    standings[name] = { ...summarise(turns), rounds: turns.map((turn) => turn.perSecond), ratios, p99Ratios };
+    const others = names.filter((other) => other !== name);
+    const byRound = (figure: (typeof figures)[number], other: string): readonly number[] =>
+      rounds.map((round) => (round[name] as Turn)[figure] / (round[other] as Turn)[figure]);
+    standings[name] = {
+      ...summarise(turns),
+      rounds: turns.map((turn) => turn.perSecond),
+      ratios: Object.fromEntries(others.map((other) => [other, median(byRound("perSecond", other))])),
+      p99Ratios: Object.fromEntries(others.map((other) => [other, byRound("p99Ms", other)])),
+      cpuRatios: Object.fromEntries(others.map((other) => [other, byRound("allCpuSeconds", other)])),
+    };
   }
   return { callers: load.callers, payloadBytes: load.payloadBytes, standings };
 }

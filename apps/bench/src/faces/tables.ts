@@ -1,6 +1,7 @@
 import { aimOf, type Aim } from "../aim.ts";
 import type { Figures } from "../figures.ts";
-import { figure, markdownTable, mebibytes, milliseconds, ratio } from "../table.ts";
+import { median } from "../statistics.ts";
+import { figure, markdownTable, mebibytes, milliseconds, ratio, ratioOfRounds } from "../table.ts";
 import type { Standing } from "../turns.ts";
 import type { FaceFigures } from "./faces.ts";
 
@@ -33,11 +34,12 @@ export function faceCostsTable({ writes }: FaceFigures): string {
       if (standing === undefined) return "no etcd";
       return `${figure(standing.leaderCpuSeconds, 1)} / ${figure(standing.allCpuSeconds, 1)}`;
     }),
+    ratioOfRounds(standings["native"]?.cpuRatios?.["log"]),
     mebibytes(standings["native"]?.residentBytes),
     mebibytes(standings["kubernetes"]?.residentBytes),
     mebibytes(standings["etcd"]?.residentBytes),
   ]);
-  return markdownTable(["callers", ...programs, "RSS: native", "kubernetes", "etcd"], rows);
+  return markdownTable(["callers", ...programs, "native to log", "RSS: native", "kubernetes", "etcd"], rows);
 }
 
 export function faceAims({ faces }: Figures): readonly Aim[] {
@@ -53,6 +55,9 @@ export function faceAims({ faces }: Figures): readonly Aim[] {
     const [own, other] = [heaviest?.["native"]?.[name], heaviest?.[to]?.[name]];
     return own === undefined || other === undefined ? undefined : own / other;
   };
+  const cpuRounds = heaviest?.["native"]?.cpuRatios?.["log"];
+  // Figures that were recorded earlier have no rounds.
+  const cpu = cpuRounds === undefined ? relative("allCpuSeconds", "log") : median(cpuRounds);
   return [
     aimOf("writes/s through a daemon, 1 caller: as many as etcd", native("writes", 1)?.ratios["etcd"], ratio, times(1)),
     aimOf("the same, 100 callers: 3 times etcd", native("writes", 100)?.ratios["etcd"], ratio, times(3)),
@@ -61,7 +66,7 @@ export function faceAims({ faces }: Figures): readonly Aim[] {
     aimOf("the same, 1 caller: 3 times etcd", native("reads", 1)?.ratios["etcd"], ratio, times(3)),
     aimOf("the same with --lease-reads: 3 times etcd", leased?.ratios["etcd"], ratio, times(3)),
     aimOf("p50 of a write, 1 caller: at most 1.7 times the log alone", slower, ratio, (is) => is <= 1.7),
-    aimOf("CPU per write: at most 4 times the log alone", relative("allCpuSeconds", "log"), ratio, (is) => is <= 4),
+    aimOf("CPU per write: at most 4 times the log alone", cpu, ratio, (is) => is <= 4),
     aimOf("RSS under load: at most 1.5 times etcd", relative("residentBytes", "etcd"), ratio, (is) => is <= 1.5),
   ];
 }
