@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
-import { virtualClock } from "@revoada/fabric/memory";
+import { seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { ApplyPace } from "../src/driver/apply-pace.ts";
+import { walLogStore } from "../src/wal/index.ts";
 import { entry } from "./support/cluster.ts";
 import { ListMachine, World } from "./support/replicas.ts";
 
@@ -43,5 +44,40 @@ test("other events are handled between two batches of a long backlog", async () 
   expect(machine.commands).toHaveLength(1000);
   expect(batches.length).toBeGreaterThan(3);
   expect(new Set(batches).size).toBe(batches.length);
+  await world.stop();
+});
+
+test("a slow machine that replays its log reads each entry about once", async () => {
+  const world = new World();
+  const first = await world.form([1]);
+  for (let at = 0; at < 100; at++) await world.run(first.consensus.propose("x".repeat(20_000)));
+  const { disk } = world.kill(1);
+  let [slowMs, entriesRead] = [0, 0];
+  class Slow extends ListMachine {
+    override apply(entries: Parameters<ListMachine["apply"]>[0]): ReturnType<ListMachine["apply"]> {
+      slowMs += 10 * entries.length;
+      return super.apply(entries);
+    }
+  }
+  const logStore = () => {
+    const store = walLogStore({ disk, clock: world.clock, random: seededRandom("log") });
+    const read = store.read.bind(store);
+    store.read = async (...range) => {
+      const entries = await read(...range);
+      entriesRead += entries.length;
+      return entries;
+    };
+    return store;
+  };
+  const hostOf = world.clock.host.bind(world.clock);
+  world.clock.host = (name) => {
+    const host = hostOf(name);
+    const monotonicMs = host.monotonicMs.bind(host);
+    return Object.assign(host, { monotonicMs: () => monotonicMs() + slowMs });
+  };
+  const { machine } = await world.start(1, { disk, logStore, machine: new Slow() });
+  await world.until(() => machine.commands.length === 100);
+  expect(entriesRead).toBeGreaterThanOrEqual(100);
+  expect(entriesRead).toBeLessThan(150);
   await world.stop();
 });

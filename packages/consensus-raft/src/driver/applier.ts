@@ -72,13 +72,14 @@ export class Applier<Command, Result> {
 
   /** Undefined if reading failed, which is handled like a failed write, or where the core was replaced. */
   async #readToApply({ from, to }: Apply): Promise<readonly LogEntry[] | undefined> {
-    const { limits } = this.#options;
-    // No more than is applied at once: small entries would be read, checked and thrown away many times over.
-    const end = Math.min(to + 1, from + limits.maxApplyEntries);
+    const { limits, runner, store } = this.#options;
+    // Entries beyond the next batch would be read, checked and discarded again for every batch.
+    const next = runner.pace.limits;
+    const end = Math.min(to + 1, from + Math.min(next.entries, limits.maxApplyEntries));
     try {
-      const entries = await this.#options.store.read(from as LogIndex, end as LogIndex, limits.maxApplyBytes);
+      const entries = await store.read(from as LogIndex, end as LogIndex, Math.min(next.bytes, limits.maxApplyBytes));
       return this.#options.isCurrent() && this.#options.core.storage !== "failed"
-        ? this.#options.runner.pace.batchOf(entries)
+        ? runner.pace.batchOf(entries)
         : undefined;
     } catch (error) {
       this.#options.readFailed(error);

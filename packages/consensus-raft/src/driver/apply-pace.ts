@@ -23,6 +23,11 @@ export class ApplyPace {
     this.#bytes = firstBytes;
   }
 
+  /** No batch of several entries has more payload or more entries than this. */
+  get limits(): { readonly bytes: number; readonly entries: number } {
+    return { bytes: Math.floor(this.#bytes), entries: Math.floor(this.#bytes / leastBytes) };
+  }
+
   /** The first of these entries that may be applied together, one at least. */
   batchOf(entries: readonly LogEntry[]): readonly LogEntry[] {
     let count = 0;
