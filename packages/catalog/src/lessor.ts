@@ -102,8 +102,9 @@ export class Lessor {
     const countdown = this.#countdowns.get(id);
     if (countdown === undefined) throw new CatalogLeaseNotFoundError(`lease ${id} does not exist, or has ended`);
     const nowMs = clock.monotonicMs();
-    if (act === "renew") countdown.deadlineMs = nowMs + countdown.ttlMs;
-    return Math.max(0, Math.floor(countdown.deadlineMs - nowMs));
+    if (act === "look") return Math.max(0, Math.floor(countdown.deadlineMs - nowMs));
+    countdown.deadlineMs = nowMs + countdown.ttlMs;
+    return countdown.ttlMs;
   }
 
   /** Waits for `work` or the timeout, whichever comes first. */

@@ -357,3 +357,11 @@ describe("leases in the store", () => {
     }
   });
 });
+
+test("a renewal at a fractional time returns the whole TTL", async () => {
+  const clock = virtualClock();
+  // (24.1 + 1000) - 24.1 is just below 1000 in floating point.
+  using front = localCatalog({ clock: Object.assign(clock, { monotonicMs: () => 24.1 }) });
+  const { id } = await front.leases.grant({ ttlMs: oneSecond });
+  expect(await front.leases.keepAlive(id)).toMatchObject({ ttlMs: oneSecond });
+});
