@@ -99,6 +99,6 @@ export function readFiles(informer: Informer): FileSet {
 
 /** Waits until the cache has every write to this group that was committed before the call. */
 export async function catchUp(objects: ObjectCatalog, informer: Informer): Promise<void> {
-  const { changedRevision } = await objects.list({ group }, { limit: 1, consistency: "linearizable" });
+  const { changedRevision } = await objects.list({ group }, { limit: 1, count: false, consistency: "linearizable" });
   await informer.synced(changedRevision);
 }

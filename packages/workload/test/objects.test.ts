@@ -1,6 +1,8 @@
 import type { ResourceRef } from "@revoada/fabric";
 import {
+  foundWorkloads,
   refOf,
+  valueOf,
   type ConfigMap,
   type Endpoints,
   type EndpointSlice,
@@ -193,4 +195,62 @@ test("events are deleted an hour after they last happened", async () => {
   expect(await names(cluster, "Event")).toContain("old.1");
   await cluster.clock.advanceAsync(3 * 60_000);
   expect(await names(cluster, "Event")).not.toContain("old.1");
+});
+
+/** Plain data that takes several pages to scan, and sorts before the names that the tests use. */
+async function storePlainData(cluster: TestCluster): Promise<void> {
+  const objects = Array.from({ length: 2_000 }, (_, index) => configMap(`${index}`));
+  await cluster.objects.write({
+    writes: objects.map((one) => ({ type: "put", ref: refOf(one), value: valueOf(one) })),
+  });
+}
+
+/** Calls `intercept` before each page of a list of all objects. */
+function beforeScannedPage(cluster: TestCluster, intercept: (page: number) => Promise<void>): void {
+  const range = cluster.memory.range.bind(cluster.memory);
+  let pages = 0;
+  cluster.memory.range = async (request) => {
+    if (request.end?.length === 1 && request.limit === 500) await intercept(++pages);
+    return range(request);
+  };
+}
+
+test("a new holder of the duty creates pods before it has scanned the plain data", async () => {
+  await using cluster = new TestCluster(nodes);
+  await foundWorkloads(cluster.keys);
+  await storePlainData(cluster);
+  await cluster.apply(deployment("web", 2));
+  const podsAtPage: number[] = [];
+  beforeScannedPage(cluster, async () => void podsAtPage.push((await cluster.list("Pod")).length));
+  await cluster.takeDuty();
+  await cluster.clock.advanceAsync(100);
+  expect(podsAtPage).toEqual([0, 2, 2, 2, 2]);
+});
+
+test("an `orphan` deletion waits for a dependent that the scan has not reached", async () => {
+  await using cluster = new TestCluster(nodes);
+  await foundWorkloads(cluster.keys);
+  await storePlainData(cluster);
+  await cluster.apply(configMap("a", { deletionTimestamp, finalizers: ["orphan"] }));
+  await cluster.apply(configMap("dependent", ownedBy("a")));
+  await cluster.takeDuty();
+  await cluster.clock.advanceAsync(100);
+  expect(await cluster.get(refOf(configMap("a")))).toBeUndefined();
+  expect(await cluster.get(refOf(configMap("dependent")))).toEqual(configMap("dependent"));
+});
+
+test("a dependent that the scan finds before the watch has delivered its owner is kept", async () => {
+  await using cluster = new TestCluster(nodes);
+  await foundWorkloads(cluster.keys);
+  const owner = { apiVersion: "v1", kind: "ServiceAccount", name: "robot", uid: "uid-robot" };
+  const dependent = configMap("dependent", { ownerReferences: [owner] });
+  beforeScannedPage(cluster, async () => {
+    await cluster.apply({ ...configMap("robot"), kind: owner.kind });
+    await cluster.apply(dependent);
+  });
+  await cluster.takeDuty();
+  await cluster.clock.advanceAsync(100);
+  expect(await cluster.get(refOf(dependent))).toEqual(dependent);
+  await remove(cluster, { kind: owner.kind, namespace: "default", name: owner.name });
+  expect(await cluster.get(refOf(dependent))).toBeUndefined();
 });

@@ -36,7 +36,7 @@ async function runController(extension: FaceExtension, parent: FaceControllerCon
 }
 
 async function untilExists(selector: ResourceSelector, { objects, signal }: FaceControllerContext): Promise<void> {
-  const { items, revision } = await objects.list(selector, { limit: 1, signal });
+  const { items, revision } = await objects.list(selector, { limit: 1, count: false, signal });
   if (items.length > 0) return;
   for await (const batch of objects.watch(selector, { fromRevision: (revision + 1) as Revision, signal }))
     if (batch.type === "changes") return;

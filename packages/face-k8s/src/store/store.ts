@@ -236,7 +236,9 @@ export class Store {
   /** The cluster's latest revision. This node has applied it when the promise resolves. */
   async latestRevision(signal?: AbortSignal): Promise<Revision> {
     // Bindings are never stored, so this is a linearizable read of an empty range.
-    return (await this.#objects.list({ group: "", kind: "Binding" }, { limit: 1, ...(signal && { signal }) })).revision;
+    return (
+      await this.#objects.list({ group: "", kind: "Binding" }, { limit: 1, count: false, ...(signal && { signal }) })
+    ).revision;
   }
 
   /** Writes atomically. Resolves with undefined if an expected revision does not match. */

@@ -71,7 +71,7 @@ export class SourceReader {
     const selector = { group: "", kind, namespace };
     this.#watches.set(key, watch);
     void keepWatching(`failed to watch ${kind}s`, { ...this.#context, signal }, async () => {
-      const { revision } = await this.#objects.list(selector, { limit: 1, signal });
+      const { revision } = await this.#objects.list(selector, { limit: 1, count: false, signal });
       // Covers changes between the consumers' last read and this revision.
       for (const consumer of watch.consumers.keys()) consumer.refresh();
       for await (const batch of this.#objects.watch(selector, { fromRevision: (revision + 1) as Revision, signal }))

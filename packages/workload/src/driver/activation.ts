@@ -105,7 +105,7 @@ export async function activate(parts: ActivationParts): Promise<Activation> {
     const known = parse(entry);
     if (known?.isDone === true) return known;
     if (known === undefined) {
-      const { revision } = await objects.list({}, { limit: 1, consistency: "linearizable" });
+      const { revision } = await objects.list({}, { limit: 1, count: false, consistency: "linearizable" });
       await writeActivation(keys, { since: revision, isDone: false }, 0);
       continue;
     }

@@ -5,7 +5,6 @@ import {
   type Compare,
   type DutyContext,
   type ObjectCatalog,
-  type ObjectPage,
   type PrivateCatalog,
   type Revision,
   type TransactionResult,
@@ -28,6 +27,7 @@ import { uuidOf } from "../helpers/uuid.ts";
 import { activate } from "./activation.ts";
 import { beginEpoch, readEpoch, writeEpoch, type Epoch } from "./epoch.ts";
 import { Inbox } from "./inbox.ts";
+import { InitialList } from "./initial-list.ts";
 import { isNewRegistration, Members } from "./members.ts";
 import { nextTime } from "./next-time.ts";
 import { Mirror } from "./mirror.ts";
@@ -38,8 +38,6 @@ import type { WorkloadDutyOptions } from "./workload-duty.ts";
 const maxWrites = 400;
 /** How long controllers may hold the event loop. */
 const maxTurnMs = 10;
-/** Objects that are read at once when the duty starts. */
-const pageSize = 500;
 /** How long to wait after a conflict for the watch to deliver the conflicting change. */
 const conflictWaitMs = 50;
 /** The back-off before the catalog is listed again after an error. */
@@ -63,6 +61,7 @@ interface Session {
   readonly engine: Engine;
   readonly mirror: Mirror;
   readonly inbox: Inbox;
+  readonly list: InitialList;
 }
 
 /** Runs controllers and scheduler for as long as this master holds the duty. */
@@ -135,24 +134,16 @@ export class WorkloadDriver implements AsyncDisposable {
     const claims = await this.#keys.range({ ...claimRange, revision: sessions.revision });
     for (const entry of [...sessions.entries, ...claims.entries]) mirror.putKey(entry);
     state.areSessionsComplete = !this.#epoch.isRestored;
-    let page: ObjectPage | undefined;
-    do {
-      page = await this.#objects.list(
-        {},
-        page?.next === undefined
-          ? { limit: pageSize, consistency: "linearizable" }
-          : { limit: pageSize, after: page.next, revision: page.revision },
-      );
-      for (const item of page.items) mirror.put(item);
-      await new Promise<void>((resolve) => clock.nextTurn(resolve));
-    } while (page.next !== undefined);
+    const list = new InitialList(this.#objects, mirror, engine, sessions.revision);
+    await list.readActiveKinds(clock);
+    const from = (sessions.revision + 1) as Revision;
     inbox.follow(
-      { catalog: this.#objects, from: (page.revision + 1) as Revision, ignores: (object) => mirror.ignores(object) },
-      { catalog: this.#keys, from: (sessions.revision + 1) as Revision },
+      { catalog: this.#objects, from, ignores: (object) => mirror.ignores(object) },
+      { catalog: this.#keys, from },
     );
     inbox.nodesChanged();
     engine.add(expiry);
-    return { state, engine, mirror, inbox };
+    return { state, engine, mirror, inbox, list };
   }
 
   /** Retries until the CA certificate exists, then publishes it in every namespace. */
@@ -189,11 +180,12 @@ export class WorkloadDriver implements AsyncDisposable {
   }
 
   async #follow(session: Session): Promise<void> {
-    const { state, engine, inbox } = session;
+    const { state, engine, inbox, list } = session;
     const { clock } = this.#context;
     let { certificateAuthority } = this.#options;
     while (!this.#signal.aborted) {
       this.#applyChanges(session);
+      await list.advance();
       await session.mirror.loadPassive(this.#objects);
       // The first request creates the CA, which a cluster without namespaces does not need.
       if (certificateAuthority !== undefined && [...state.index.ofKind("Namespace")].length > 0) {
@@ -204,7 +196,7 @@ export class WorkloadDriver implements AsyncDisposable {
       state.placement = this.#options.placement();
       const wallMs = clock.wallMs();
       const nextMs = engine.queueDue(wallMs);
-      if (engine.isIdle && !engine.hasEvents) {
+      if (engine.isIdle && !engine.hasEvents && !list.isScanning) {
         await inbox.wait(Math.min(maxWaitMs, Math.max(1, nextMs - wallMs)));
         continue;
       }

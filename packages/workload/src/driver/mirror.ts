@@ -31,6 +31,8 @@ async function readOwner(objects: ObjectCatalog, ref: ResourceRef): Promise<Cata
 
 /** Applies catalog changes to the controllers' view. */
 export class Mirror {
+  /** The revision of the last object change from the watch. */
+  watchedRevision = 0;
   readonly #state: ClusterState;
   readonly #engine: Engine;
   readonly #logger: Logger;
@@ -109,6 +111,7 @@ export class Mirror {
   }
 
   change(change: ObjectChange): void {
+    this.watchedRevision = change.type === "put" ? change.object.revision : change.revision;
     if (change.type === "put") return this.put(change.object);
     const { ref, revision } = change;
     if (ref.kind === "Namespace") this.#changedNamespaces.add(ref.name);

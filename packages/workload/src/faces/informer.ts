@@ -83,7 +83,7 @@ export class Informer {
 
   async #list(): Promise<Revision> {
     const { objects, signal } = this.#context;
-    const { revision } = await objects.list({}, { limit: 1, signal });
+    const { revision } = await objects.list({}, { limit: 1, count: false, signal });
     const pages = await Promise.all(this.#selectors.map((selector) => objects.list(selector, { revision, signal })));
     const listed = new Map(pages.flatMap(({ items }) => items.map((object) => [refText(object.ref), object] as const)));
     const changes: ObjectChange[] = [];

@@ -68,6 +68,8 @@ export class Engine {
   /** Tasks run since the last commit, to requeue after a rollback. */
   readonly #done = new Map<string, Task>();
   readonly #alarms = new Map<string, { readonly task: Task; readonly atMs: number }>();
+  /** The tasks of paused controllers, by controller and key. */
+  readonly #paused = new Map<string, Map<string, Task>>();
   #events: EventRecord[] = [];
   #eventsUnderWay: EventRecord[] = [];
   #stagedEvents: EventRecord[] = [];
@@ -89,7 +91,21 @@ export class Engine {
   }
 
   add(task: Task): void {
-    if (controllers.has(task.controller)) this.#tasks.add(task);
+    const held = this.#paused.get(task.controller);
+    if (held !== undefined) held.set(taskKey(task), task);
+    else if (controllers.has(task.controller)) this.#tasks.add(task);
+  }
+
+  /** Holds back new tasks of these controllers until the returned function is called. */
+  pause(names: readonly string[]): () => void {
+    for (const name of names) this.#paused.set(name, new Map());
+    return () => {
+      for (const name of names) {
+        const held = this.#paused.get(name);
+        this.#paused.delete(name);
+        for (const task of held?.values() ?? []) this.add(task);
+      }
+    };
   }
 
   /** Applies a change to the index and queues the affected tasks. `after` is undefined for a deletion. */

@@ -1,4 +1,4 @@
-import type { CatalogObject, ResourceRef } from "@revoada/fabric";
+import type { CatalogObject, ResourceRef, ResourceSelector } from "@revoada/fabric";
 import type { ObjectMeta } from "../../types/meta.ts";
 import { rootCertificates } from "../controllers/namespace.ts";
 
@@ -29,10 +29,20 @@ const activeCoreKinds: ReadonlySet<string> = new Set([
   "ServiceAccount",
 ]);
 
+/** The kinds that controllers read. */
+export const activeSelectors: readonly ResourceSelector[] = [
+  ...[...activeCoreKinds].map((kind) => ({ group: "", kind })),
+  ...[...activeGroups].map((group) => ({ group })),
+];
+
+/** True if one of {@link activeSelectors} matches. */
+export function isActiveKind({ group, kind }: ResourceRef): boolean {
+  return group === undefined ? activeCoreKinds.has(kind) : activeGroups.has(group);
+}
+
 /** True for kinds that no controller reads, such as ConfigMaps and custom resources. */
-export function isPassiveKind({ group, kind, name }: ResourceRef): boolean {
-  if (group !== undefined) return !activeGroups.has(group);
-  return !activeCoreKinds.has(kind) && !(kind === "ConfigMap" && name === rootCertificates);
+export function isPassiveKind(ref: ResourceRef): boolean {
+  return !isActiveKind(ref) && !(ref.group === undefined && ref.kind === "ConfigMap" && ref.name === rootCertificates);
 }
 
 /** True if not even the garbage collector needs the object. Such objects stay out of the index, so that its memory does not grow with plain data. */
