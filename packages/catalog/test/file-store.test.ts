@@ -277,7 +277,10 @@ describe("a store in a file", () => {
     writeSync(descriptor, "y", 9_500_000);
     closeSync(descriptor);
     const damage = Promise.withResolvers<FabricError>();
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
     await using _reopened = await fileStore({ directory, onDamage: damage.resolve });
+    vi.advanceTimersByTime(5_000);
     expect(await damage.promise).toMatchObject({ code: "CATALOG_STORE_CORRUPT" });
   });
 

@@ -70,6 +70,8 @@ const maxCarriedBytes = 768 * 1024;
 const maxSpills = 8;
 /** The writer thread holds about 10 MiB, so it is stopped after this long without work. */
 const idleThreadMs = 15_000;
+/** Verifying a large file at once would compete with the replay of the log for the disk and a core. */
+const verifyDelayMs = 5_000;
 
 /**
  * Opens a durable store and locks its directory until it is closed.
@@ -136,6 +138,7 @@ class FileStore implements MachineStore {
   /** Started when there is something to write. */
   #thread: WriterThread | undefined;
   readonly #idleTimer = setTimeout(() => this.#stopIdleThread(), idleThreadMs).unref();
+  readonly #verifyTimer: NodeJS.Timeout | undefined;
   #stored: StoredTrees;
   readonly #buffers = new BufferPool();
   #active = new Memtable(this.#buffers);
@@ -178,7 +181,8 @@ class FileStore implements MachineStore {
     this.#leaves = new LeafCache(this.#nodes, halfCacheBytes);
     this.#stored = this.#stateOf(readHeader(this.#file));
     this.#committed = this.#snapshot();
-    if (this.#file.length > checkedAtOnceBytes) void this.#verify();
+    if (this.#file.length > checkedAtOnceBytes)
+      this.#verifyTimer = setTimeout(() => void this.#verify(), verifyDelayMs).unref();
   }
 
   get(tree: string, key: Uint8Array): Uint8Array | undefined {
@@ -270,6 +274,7 @@ class FileStore implements MachineStore {
   }
 
   async #close(): Promise<void> {
+    clearTimeout(this.#verifyTimer);
     try {
       if (this.#damage === undefined) await this.#flush();
     } finally {
