@@ -16,8 +16,10 @@ export class Daemons implements AsyncDisposable {
   #connectedPid: number | undefined;
 
   constructor(directory: string, extraArguments: readonly string[] = []) {
+    // A fleet shares a compile cache, which an installed daemon does not have.
+    const environment = { NODE_DISABLE_COMPILE_CACHE: "1" };
     // Not detached: Linux schedules by session, and etcd's members share this one.
-    const host = { program: [process.execPath, compiledMain], detached: false };
+    const host = { program: [process.execPath, compiledMain], detached: false, environment };
     this.fleet = new Fleet({ directory, size, extraArguments, hostOf: () => host });
     for (const daemon of this.fleet.daemons) noteEnding(() => daemon.signal("SIGKILL"));
   }
