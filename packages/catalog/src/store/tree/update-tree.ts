@@ -132,6 +132,8 @@ class TreeUpdate {
   readonly #builder: TreeBuilder;
   readonly #changes: Iterator<TreeChange>;
   #next: TreeChange | undefined;
+  /** See {@link retained}. */
+  lastNode: TreeNode | undefined;
 
   constructor(space: NodeSpace, changes: Iterable<TreeChange>) {
     this.#space = space;
@@ -158,6 +160,7 @@ class TreeUpdate {
   /** `end`: above every key that the node may hold. */
   #visit(level: number, ref: NodeRef, end: Uint8Array | undefined): void {
     const node = this.#space.read(ref, level);
+    this.lastNode = node;
     this.#space.release(ref);
     if (level === 0) {
       this.#merge(node, end);
@@ -194,13 +197,20 @@ class TreeUpdate {
   }
 }
 
+/**
+ * V8 discards optimized code once no instance is left of a class that it uses, and compiling the merge again costs more than many flushes. The last
+ * update keeps one instance of each alive.
+ */
+const retained: { update?: TreeUpdate } = {};
+
 /** Returns the root after the changes, or undefined if the tree is empty. Unchanged nodes are shared. */
 export function updateTree(
   space: NodeSpace,
   root: TreeRoot | undefined,
   changes: Iterable<TreeChange>,
 ): TreeRoot | undefined {
-  return new TreeUpdate(space, changes).run(root);
+  retained.update = new TreeUpdate(space, changes);
+  return retained.update.run(root);
 }
 
 /** Releases every node of a tree. Leaves are not read for that. */
