@@ -7,7 +7,7 @@ const maxSpareBytes = 8_388_608;
 export class BufferPool {
   readonly #spares: ArrayBuffer[] = [];
 
-  /** Returns a zeroed buffer of at least `bytes`. */
+  /** Returns a buffer of at least `bytes`, with arbitrary content. */
   take(bytes: number): ArrayBuffer {
     const spare = this.#spares.pop();
     if (spare !== undefined && spare.byteLength >= bytes) return spare;
@@ -15,10 +15,9 @@ export class BufferPool {
     return new ArrayBuffer(bytes);
   }
 
-  /** Detaches a buffer, so that stale views cannot read its next content. Only the first `usedBytes` may have been written. */
-  release(buffer: ArrayBuffer, usedBytes: number): void {
+  /** Detaches a buffer, so that stale views cannot read its next content. */
+  release(buffer: ArrayBuffer): void {
     if (this.#spares.length >= maxSpares || buffer.byteLength > maxSpareBytes) return void buffer.transfer(0);
-    new Uint8Array(buffer).fill(0, 0, usedBytes);
     this.#spares.push(buffer.transfer());
   }
 

@@ -371,7 +371,7 @@ class FileStore implements MachineStore {
       const type = spilled === undefined ? "write" : "spill";
       const order = { type, image: frozen.image(spilled), oldest: this.#oldestRead() } as const;
       const { buffer, ...header } = (await this.#writer().ask(order)) as Flushed;
-      this.#buffers.release(buffer, frozen.usedBytes);
+      this.#buffers.release(buffer);
       // Scattered writes rewrite a leaf each. Collecting more of them bounds the write amplification.
       const wantedBytes = Math.min(header.rewrittenBytes / 2, maxFlushBytes, this.#waitingBytes / 8);
       this.#flushBytes = this.#fixedFlushBytes ?? Math.max(wantedBytes, minFlushBytes);

@@ -1,7 +1,7 @@
 /*
  * The writer thread loads this file too, so it imports nothing of other packages.
  *
- * The arena is addressed in 32-bit words, and address 0 means "none".
+ * The arena is addressed in 32-bit words, and address 0 means "none". Its buffer may be a reused one, which is not zeroed.
  *   node     key (zero-padded, before the address), newest version, key length, next node on each level
  *   head     like a node without a key, then the last node and the finger on each level, then the free part of its chunk, then its live size
  *   version  previous version, value length or -1 for a deletion, value
@@ -163,7 +163,7 @@ export class Memtable {
   /** Frees the arena without waiting for a full garbage collection. No snapshot may be read afterwards. */
   free(): void {
     if (this.#pool === undefined) this.#bytes.buffer.transfer(0);
-    else this.#pool.release(this.#bytes.buffer, this.usedBytes);
+    else this.#pool.release(this.#bytes.buffer);
   }
 
   #layer(lists: () => ReadonlyMap<string, List>, end: number): Layer {
@@ -213,7 +213,7 @@ export class Memtable {
     const next = this.#next(this.#beforeProbe(head, length));
     if (!index.isComplete && next !== 0 && this.#compare(next, length) === 0) return next;
     if (!insert) return 0;
-    const node = this.#insert(head, key);
+    const node = this.#insert(head, length);
     index.add(hash, node);
     return node;
   }
@@ -275,15 +275,17 @@ export class Memtable {
     return (this.#bytes[4 * start + at] as number) - (probeBytes[at] as number);
   }
 
-  /** Links a new node behind `path`. */
-  #insert(head: number, key: Uint8Array): number {
+  /** Links a new node for the probe behind `path`. */
+  #insert(head: number, length: number): number {
     this.#random = (Math.imul(this.#random, 1_664_525) + 1_013_904_223) | 0;
     const height = Math.min(levels, 1 + (Math.clz32(this.#random) >> 1));
-    const start = this.#allocateNode(head, wordsFor(key.length) + nextAt + height);
-    const node = start + wordsFor(key.length);
+    const start = this.#allocateNode(head, wordsFor(length) + nextAt + height);
+    const node = start + wordsFor(length);
     const words = this.#words;
-    this.#bytes.set(key, 4 * start);
-    words[node + keyLengthAt] = key.length;
+    // The probe holds the key with its padding.
+    for (let at = start; at < node; at++) words[at] = probeWords[at - start] as number;
+    words[node] = 0;
+    words[node + keyLengthAt] = length;
     for (let level = 0; level < height; level++) {
       const link = (path[level] as number) + nextAt + level;
       words[node + nextAt + level] = words[link] as number;
@@ -322,6 +324,7 @@ export class Memtable {
 
   #addList(tree: string, cleared: boolean): List {
     const list = { head: this.#allocate(liveAt + 1), cleared };
+    this.#words.fill(0, list.head, list.head + liveAt + 1);
     this.#words.fill(list.head, list.head + lastAt, list.head + chunkAt);
     this.#lists = new Map(this.#lists).set(tree, list);
     return list;
