@@ -36,10 +36,10 @@ test("a single slow sample leaves an idle daemon idle", () => {
 });
 
 test.each([
-  { heap: "small and steady", utilization: 1, oldMiB: () => 30, percent: 70 },
+  { heap: "small and steady", utilization: 1, oldMiB: () => 30, percent: 110 },
   { heap: "large", utilization: 1, oldMiB: () => 500, percent: 40 },
   { heap: "filling", utilization: 1, oldMiB: (sample: number) => 30 + (sample % 8), percent: 40 },
-  { heap: "growing in rare bursts", utilization: 1, oldMiB: (sample: number) => 30 + (sample >> 4), percent: 70 },
+  { heap: "growing in rare bursts", utilization: 1, oldMiB: (sample: number) => 30 + (sample >> 4), percent: 100 },
   { heap: "idle", utilization: 0.05, oldMiB: () => 30, percent: 30 },
 ])("a heap that is $heap may grow by $percent percent", ({ utilization, oldMiB, percent }) => {
   const policy = new V8Policy();

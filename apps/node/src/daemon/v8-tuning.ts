@@ -10,7 +10,7 @@ const startupSamples = 16;
 /** The young generation doubles only while it is smaller than this. V8's own limit is 128 MiB on large hosts. */
 const youngGrowthBytes = 24 * 1024 * 1024;
 /** V8 counts buffers that die young as growth of the old generation. Without room for them, a follower runs a full collection every two seconds. */
-const bufferBytes = 10 * 1024 * 1024;
+const bufferBytes = 20 * 1024 * 1024;
 /** An old generation that keeps growing by this much per sample would fill that room with garbage, so it gets none. */
 const promotingBytes = 384 * 1024;
 /** Growth is averaged over about this many samples, because the compiler adds code in bursts. */
