@@ -1,10 +1,11 @@
 import { compareBytes } from "./compare-bytes.ts";
-import { FabricError } from "./errors.ts";
+import { FabricError, InvalidValueError } from "./errors.ts";
 import type { Revision } from "./ids.ts";
 import { mapAsync } from "./map-async.ts";
+import { inNameOrder } from "./name-order.ts";
 import type { ResourceRef, ResourceSelector } from "./resource.ts";
 import { findResourceRef, matchesSelector, nextMatchingKey, resourceKey, resourceRange } from "./resource-key.ts";
-import type { Catalog, CatalogEntry, CatalogEvent, RangeResult } from "./seams/catalog.ts";
+import type { Catalog, CatalogEntry, CatalogEvent, RangeRequest, RangeResult } from "./seams/catalog.ts";
 import type {
   CatalogObject,
   ObjectCatalog,
@@ -99,7 +100,9 @@ class KeyedObjects implements ObjectCatalog {
   }
 
   async list(selector: ResourceSelector, options: ObjectListOptions = {}): Promise<ObjectPage> {
-    const { limit, after: last, revision, count = true, ...read } = options;
+    const { order, ...others } = options;
+    if (order === "name") return this.#listByName(selector, others);
+    const { limit, after: last, revision, count = true, ...read } = others;
     const range = resourceRange(selector);
     const isExact = selectsWholeRange(selector);
     const isCounted = count && isExact && limit !== undefined;
@@ -123,9 +126,30 @@ class KeyedObjects implements ObjectCatalog {
       at = page.revision;
       const { next, rest } = this.#select(selector, page.entries, items, limit ?? Infinity);
       const more = next !== undefined && (page.more || rest > 0) && compareBytes(next, range.end) < 0;
-      if (!more || items.length >= (limit ?? Infinity)) return this.#page(page, items, more, isCounted);
+      if (!more || items.length >= (limit ?? Infinity))
+        return pageOf(page, items, more, isCounted ? page.count - page.entries.length : undefined);
       start = next;
     }
+  }
+
+  async #listByName(selector: ResourceSelector, options: ObjectListOptions): Promise<ObjectPage> {
+    const { limit = Infinity, after: last, revision, count = true, ...read } = options;
+    if (selector.group === undefined || selector.kind === undefined)
+      throw new InvalidValueError("selector", selector, "a group and a kind, to list by name");
+    const isCounted = count && limit !== Infinity && last === undefined;
+    const at = revision === undefined ? {} : { revision };
+    const whole = { ...resourceRange(selector), ...at, limit: 1, keysOnly: true, count: isCounted };
+    const first = await this.#catalog.range(whole, read);
+    const readRange = (request: RangeRequest): Promise<RangeResult> =>
+      this.#catalog.range({ ...request, revision: first.revision, count: false }, { ...read, consistency: "stale" });
+    const items: CatalogObject[] = [];
+    let more = false;
+    for await (const { ref, entry } of first.entries.length === 0 ? [] : inNameOrder(readRange, selector, last)) {
+      more = items.length >= limit;
+      if (more) break;
+      items.push(new DecodedObject(ref, entry, this.#codec));
+    }
+    return pageOf(first, items, more, isCounted ? first.count - items.length : undefined);
   }
 
   /** Selects objects from entries. Also returns where to read on, and how many entries were not checked. */
@@ -149,17 +173,6 @@ class KeyedObjects implements ObjectCatalog {
       if (items.length >= limit) return { next, rest: entries.length - index - 1 };
     }
     return { next, rest: 0 };
-  }
-
-  #page(page: RangeResult, items: readonly CatalogObject[], more: boolean, isCounted: boolean): ObjectPage {
-    const last = items.at(-1);
-    return {
-      revision: page.revision,
-      items,
-      changedRevision: page.changedRevision ?? page.revision,
-      ...(more && last !== undefined ? { next: last.ref } : {}),
-      ...(isCounted ? { remaining: Math.max(0, page.count - page.entries.length) } : {}),
-    };
   }
 
   async write(
@@ -222,6 +235,22 @@ class KeyedObjects implements ObjectCatalog {
     const object = new DecodedObject(ref, event.entry, this.#codec);
     return previous === undefined ? { type: "put", object } : { type: "put", object, previous };
   }
+}
+
+function pageOf(
+  { revision, changedRevision = revision }: RangeResult,
+  items: readonly CatalogObject[],
+  more: boolean,
+  remaining: number | undefined,
+): ObjectPage {
+  const last = items.at(-1);
+  return {
+    revision,
+    items,
+    changedRevision,
+    ...(more && last !== undefined ? { next: last.ref } : {}),
+    ...(remaining === undefined ? {} : { remaining: Math.max(0, remaining) }),
+  };
 }
 
 function isChange(change: ObjectChange | undefined): change is ObjectChange {

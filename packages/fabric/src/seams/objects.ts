@@ -27,7 +27,7 @@ export interface CatalogObject {
 /** One page of a list. All pages of a list show the same revision. */
 export interface ObjectPage {
   readonly revision: Revision;
-  /** In the order of their keys: group, kind, namespace, name. */
+  /** In the requested {@link ObjectListOptions.order}. */
   readonly items: readonly CatalogObject[];
   /** Present where there are more: pass it as `after`, with `revision`, to continue. */
   readonly next?: ResourceRef;
@@ -45,6 +45,11 @@ export interface ObjectListOptions extends ReadOptions {
   readonly limit?: number;
   /** False omits `remaining`, which makes a page cheaper. */
   readonly count?: boolean;
+  /**
+   * `key` (default): by group, kind, namespace and name, shorter ones first. `name`: alphabetically by namespace and name. It takes more reads, needs a
+   * selector with group and kind, and counts `remaining` only for the first page.
+   */
+  readonly order?: "key" | "name";
   /** The end of the previous page. */
   readonly after?: ResourceRef;
   /** Reads at this revision instead of the newest. Rejects with `CATALOG_COMPACTED` or `CATALOG_FUTURE_REVISION`. */
