@@ -73,6 +73,10 @@ function admissionPolicies(
     async parameters(type, { namespace = "", name }, signal) {
       const kind = registry.ofObject(type);
       if (kind === undefined) throw new Error(`the parameter kind ${type.kind} is not served`);
+      if (name !== undefined && (namespace !== "" || !kind.isNamespaced)) {
+        const found = await store.get(kind, namespace, name, { signal });
+        return found === undefined ? [] : [found.object];
+      }
       const { objects } = await store.list(kind, signal, kind.isNamespaced ? namespace : "");
       return objects.flatMap(({ object }) => (name === undefined || object.metadata.name === name ? object : []));
     },

@@ -7,15 +7,17 @@ export interface Continuation {
   readonly revision: Revision | undefined;
   readonly namespace: string;
   readonly name: string;
+  /** The number of objects that follow, if known. Counting them again would read all changes since `revision`. */
+  readonly remaining: number | undefined;
 }
 
 const encodedVersion = "meta.k8s.io/v1";
 
 /** Encodes a continue token. `after` is the last object of the page. */
-export function encodeContinuation(after: ResourceRef, revision: Revision | undefined): string {
+export function encodeContinuation(after: ResourceRef, revision: Revision | undefined, remaining?: number): string {
   const start = after.namespace === undefined ? after.name : `${after.namespace}/${after.name}`;
   // The trailing zero byte matches kube-apiserver's token format.
-  const token = { v: encodedVersion, rv: revision ?? -1, start: `${start}\u0000` };
+  const token = { v: encodedVersion, rv: revision ?? -1, start: `${start}\u0000`, remaining };
   return Buffer.from(JSON.stringify(token)).toString("base64url");
 }
 
@@ -24,7 +26,7 @@ export function decodeContinuation(token: string): Continuation {
   const refuse = (why: string): never => {
     throw badRequest(`invalid continue token: continue key is not valid: ${why}`);
   };
-  let fields: { readonly v?: unknown; readonly rv?: unknown; readonly start?: unknown };
+  let fields: Partial<Record<"v" | "rv" | "start" | "remaining", unknown>>;
   try {
     const value: unknown = JSON.parse(Buffer.from(token, "base64url").toString());
     if (typeof value !== "object" || value === null) return refuse("not a map");
@@ -32,7 +34,7 @@ export function decodeContinuation(token: string): Continuation {
   } catch {
     return refuse("not base64 of JSON");
   }
-  const { v, rv, start } = fields;
+  const { v, rv, start, remaining } = fields;
   if (v !== encodedVersion) return refuse(`server does not recognize this encoded version ${String(v)}`);
   if (typeof rv !== "number" || !Number.isSafeInteger(rv) || rv === 0)
     return refuse("incorrect encoded start resourceVersion (version meta.k8s.io/v1)");
@@ -40,5 +42,10 @@ export function decodeContinuation(token: string): Continuation {
   const parts = start.replace(/\0$/, "").replace(/^\//, "").split("/");
   const name = parts.pop() as string;
   if (parts.length > 1 || name === "" || name === "..") return refuse(start);
-  return { revision: rv < 0 ? undefined : (rv as Revision), namespace: parts[0] ?? "", name };
+  return {
+    revision: rv < 0 ? undefined : (rv as Revision),
+    namespace: parts[0] ?? "",
+    name,
+    remaining: Number.isSafeInteger(remaining) ? (remaining as number) : undefined,
+  };
 }

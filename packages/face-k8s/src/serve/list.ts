@@ -1,4 +1,3 @@
-import { setImmediate } from "node:timers/promises";
 import type { CatalogObject, Revision } from "@revoada/fabric";
 import { isFabricError } from "@revoada/fabric";
 import { decodeContinuation, encodeContinuation } from "../api/continue-token.ts";
@@ -7,15 +6,13 @@ import type { ListOptions } from "../api/options.ts";
 import { badRequest, StatusError, tooLargeVersion } from "../api/status.ts";
 import type { Exchange } from "../http/exchange.ts";
 import { type Kind, refOf } from "../kinds/kind.ts";
-import { byName, type Snapshot, Snapshots } from "../store/snapshots.ts";
-import { type Freshness, isCompacted, type Store } from "../store/store.ts";
+import { type Freshness, isCompacted, type Page, type PageOptions, type Store } from "../store/store.ts";
 import { type EncodedItem, type EncodedList, ItemCache } from "./item-cache.ts";
 import type { Presentation } from "./presentation.ts";
 import type { Selection } from "./selection.ts";
 
 /** A list is sent in chunks of about this size. */
 const chunkBytes = 256 * 1024;
-const itemsPerTurn = 1_000;
 const comma = Buffer.from(",");
 
 const expiredText = "The resourceVersion for the provided list is too old.";
@@ -27,6 +24,8 @@ interface Start {
   readonly freshness: Freshness;
   readonly revision?: Revision;
   readonly after?: CatalogObject["ref"];
+  /** The number of objects from there on, if known. */
+  readonly remaining?: number | undefined;
 }
 
 /** Parses a resource version. Throws a 400 if it is invalid. */
@@ -38,11 +37,11 @@ export function parseVersion(text: string): Revision {
 
 function startOf(kind: Kind, selection: Selection, options: ListOptions): Start {
   if (options.continue !== "") {
-    const { revision, namespace, name } = decodeContinuation(options.continue);
+    const { revision, namespace, name, remaining } = decodeContinuation(options.continue);
     if (options.resourceVersion !== "" && options.resourceVersion !== "0")
       throw badRequest("specifying resource version is not allowed when using continue");
     const after = refOf(kind, namespace || selection.namespace, name);
-    return { freshness: "newest", after, ...(revision === undefined ? {} : { revision }) };
+    return { freshness: "newest", after, remaining, ...(revision === undefined ? {} : { revision }) };
   }
   if (options.resourceVersion === "") return { freshness: "newest" };
   const revision = parseVersion(options.resourceVersion);
@@ -62,7 +61,6 @@ function expired(options: ListOptions, selection: Selection, kind: Kind): Status
 /** Serves lists, streaming them as they are encoded. */
 export class Lister {
   readonly #store: Store;
-  readonly #snapshots = new Snapshots();
   readonly #cache = new ItemCache();
 
   constructor(store: Store) {
@@ -89,40 +87,38 @@ export class Lister {
       for (const item of unchanged.items) if (labels?.matches(item.labels) && rows.add(item.json)) await rows.flush();
       return rows.end(unchanged.revision);
     }
-    const { revision, items } = await this.#snapshot(exchange, kind, selection, start, options);
-    const first = start.after === undefined ? 0 : firstAfter(items, start.after);
-    const key = keyOf(kind, selection);
-    const cached: EncodedItem[] = [];
+    /** Undefined if the list cannot be cached. */
+    let cached: EncodedItem[] | undefined = isWhole && labels ? [] : undefined;
     const select = (item: CatalogObject): Json | Buffer | undefined => {
-      if (labels !== undefined) {
-        const encoded = this.#cache.get(
-          kind,
-          item,
-          () => presentation.item(this.#store.present(kind, item)) as KubeObject,
-        );
-        if (isWhole && !this.#cache.isFull) cached.push(encoded);
-        return labels.matches(encoded.labels) ? encoded.json : undefined;
+      if (labels === undefined) {
+        const object = this.#store.present(kind, item);
+        return selection.matches(object) ? presentation.item(object) : undefined;
       }
-      const object = this.#store.present(kind, item);
-      return selection.matches(object) ? presentation.item(object) : undefined;
+      const present = (): KubeObject => presentation.item(this.#store.present(kind, item)) as KubeObject;
+      const encoded = this.#cache.get(kind, item, present);
+      if (this.#cache.isFull) cached = undefined;
+      cached?.push(encoded);
+      return labels.matches(encoded.labels) ? encoded.json : undefined;
     };
+    const isCounted = selection.isPlain && limit !== Infinity;
+    const read = { ...start, ...(isCounted && { wanted: limit }), signal: exchange.signal };
+    let { remaining } = start;
     let count = 0;
-    for (let index = first; index < items.length; index += 1) {
-      const item = items[index] as CatalogObject;
-      if ((index + 1) % itemsPerTurn === 0) await setImmediate();
-      const row = select(item);
-      if (row === undefined) continue;
-      if (rows.add(row)) await rows.flush();
-      count += 1;
-      const rest = items.length - index - 1;
-      if (count < limit || rest === 0) continue;
-      this.#snapshots.keep(key, { revision, items });
-      rows.end(revision, encodeContinuation(item.ref, revision), selection.isPlain ? rest : undefined);
-      return;
+    for await (const page of this.#pages(kind, selection, read, options)) {
+      const { revision, items, next } = page;
+      if (page.remaining !== undefined) remaining = items.length + page.remaining;
+      for (const item of items) {
+        const row = select(item);
+        if (row === undefined) continue;
+        if (rows.add(row)) await rows.flush();
+        if (++count < limit || (item === items.at(-1) && next === undefined)) continue;
+        const rest = isCounted && remaining !== undefined && remaining > count ? remaining - count : undefined;
+        return rows.end(revision, encodeContinuation(item.ref, revision, rest), rest);
+      }
+      if (next !== undefined) continue;
+      if (cached !== undefined) this.#cache.keepList(kind, selection.namespace, { revision, items: cached });
+      rows.end(revision);
     }
-    this.#snapshots.drop(key, revision);
-    if (cached.length === items.length) this.#cache.keepList(kind, selection.namespace, { revision, items: cached });
-    rows.end(revision);
   }
 
   /** The cached list at the current revision, if no object has changed since it was read. */
@@ -138,49 +134,21 @@ export class Lister {
     return changedRevision <= cached.revision && cached.revision <= revision ? { ...cached, revision } : undefined;
   }
 
-  async #snapshot(
-    exchange: Exchange,
+  async *#pages(
     kind: Kind,
     selection: Selection,
-    { freshness, revision }: Start,
+    read: PageOptions,
     options: ListOptions,
-  ): Promise<Snapshot> {
-    const { signal } = exchange;
-    const { namespace, name } = selection;
-    if (name !== "" && (namespace !== "" || !kind.isNamespaced) && revision === undefined) {
-      // A watch from the list's revision must not miss a change that happened during the read.
-      const before = freshness === "any" ? this.#store.revision() : await this.#store.latestRevision(signal);
-      const found = await this.#store.stored(kind, namespace, name, { freshness, signal });
-      return {
-        revision: Math.max(before, found?.revision ?? 0) as Revision,
-        items: found === undefined ? [] : [found],
-      };
-    }
-    const kept = revision === undefined ? undefined : this.#snapshots.get(keyOf(kind, selection), revision);
-    if (kept !== undefined) return kept;
+  ): AsyncGenerator<Page, void, undefined> {
     try {
-      return await this.#store.snapshot(kind, namespace, {
-        freshness,
-        signal,
-        ...(revision === undefined ? {} : { revision }),
-      });
+      yield* this.#store.pages(kind, selection, read);
     } catch (error) {
       if (isCompacted(error)) throw expired(options, selection, kind);
       if (isFabricError(error, "CATALOG_FUTURE_REVISION"))
-        throw tooLargeVersion(String(revision), this.#store.revision());
+        throw tooLargeVersion(String(read.revision), this.#store.revision());
       throw error;
     }
   }
-}
-
-function keyOf(kind: Kind, { namespace }: Selection): string {
-  return `${kind.storageGroup}/${kind.version}/${kind.kind}/${namespace}`;
-}
-
-function firstAfter(items: readonly CatalogObject[], after: CatalogObject["ref"]): number {
-  const last = { ref: after } as CatalogObject;
-  const index = items.findIndex((item) => byName(item, last) > 0);
-  return index < 0 ? items.length : index;
 }
 
 /** Writes a list response: buffered if it is short, chunked otherwise. */

@@ -242,8 +242,13 @@ export class Resources {
     const presentation = this.#presentation(call);
     const selection = new Selection(kind, { namespace: info.namespace, name: "" }, listOptions(exchange.query, false));
     const options = deleteOptions(exchange.query, await reader.deleteOptions(exchange));
-    const { revision, objects } = await store.list(kind, exchange.signal, selection.namespace);
-    const remove = async ({ object }: { readonly object: KubeObject }): Promise<readonly Json[]> => {
+    const selected: KubeObject[] = [];
+    let revision = 0;
+    for await (const page of store.pages(kind, selection, { signal: exchange.signal })) {
+      ({ revision } = page);
+      selected.push(...page.items.map((item) => store.present(kind, item)).filter((one) => selection.matches(one)));
+    }
+    const remove = async (object: KubeObject): Promise<readonly Json[]> => {
       const { name = "", namespace = "" } = object.metadata;
       try {
         const deleted = await writer.delete({ ...targetOf(call), namespace, name }, options);
@@ -255,7 +260,6 @@ export class Resources {
       }
     };
     const items: Json[] = [];
-    const selected = objects.filter((one) => selection.matches(one.object));
     for (let first = 0; first < selected.length; first += deletionsAtOnce)
       items.push(...(await Promise.all(selected.slice(first, first + deletionsAtOnce).map(remove))).flat());
     const { head, items: field } = presentation.list();

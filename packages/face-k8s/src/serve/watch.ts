@@ -88,10 +88,13 @@ export class Watcher {
     options: ListOptions,
     signal: AbortSignal,
   ): Promise<Revision> {
-    const { revision, items } = await this.#store.snapshot(kind, selection.namespace, { signal });
-    for (const item of items) {
-      const object = this.#store.present(kind, item);
-      if (selection.matches(object)) await stream.object("ADDED", object);
+    let revision = 0 as Revision;
+    for await (const page of this.#store.pages(kind, selection, { signal })) {
+      ({ revision } = page);
+      for (const item of page.items) {
+        const object = this.#store.present(kind, item);
+        if (selection.matches(object)) await stream.object("ADDED", object);
+      }
     }
     if (options.allowBookmarks) await stream.bookmark(kind, revision, { [initialEnd]: "true" });
     return revision;

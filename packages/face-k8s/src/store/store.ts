@@ -3,6 +3,7 @@ import {
   isFabricError,
   type CatalogObject,
   type ObjectCatalog,
+  type ObjectPage,
   type ObjectValue,
   type ObjectWrite,
   type ResourceRef,
@@ -15,7 +16,6 @@ import { tooLargeVersion } from "../api/status.ts";
 import { inStoredVersion, inVersion } from "../kinds/conversion.ts";
 import { apiVersionOf, refOf, type Kind } from "../kinds/kind.ts";
 import { KindFeed, type FeedBatch } from "./feed.ts";
-import { byName, type Snapshot } from "./snapshots.ts";
 import type { Converter } from "../kinds/conversion-webhook.ts";
 import { completeCustomValue } from "../schema/index.ts";
 
@@ -37,6 +37,19 @@ export interface StoreWrite {
 
 /** Read consistency: linearizable, local, or not older than a revision. */
 export type Freshness = "newest" | "any" | { readonly notBefore: Revision };
+
+/** Objects of one kind at one revision, by namespace and name. */
+export type Page = Omit<ObjectPage, "changedRevision">;
+
+/** Where a list starts, and how it is read. */
+export interface PageOptions {
+  readonly revision?: Revision;
+  readonly freshness?: Freshness;
+  readonly after?: ResourceRef;
+  /** The number of objects that the caller expects to need. The first page then also has `remaining`, unless `after` is set. */
+  readonly wanted?: number;
+  readonly signal: AbortSignal;
+}
 
 /** The number of objects per catalog read. */
 const pageSize = 1000;
@@ -152,37 +165,59 @@ export class Store {
       : { ref: found.ref, revision: found.revision, object: this.present(kind, found) };
   }
 
-  /** Lists one namespace, or all, at one revision. */
-  async snapshot(
+  /** Lists one namespace, or all, in at least one page. `name` is a hint: other objects may be left out. */
+  async *pages(
     kind: Kind,
-    namespace: string,
-    options: { readonly revision?: Revision; readonly freshness?: Freshness; readonly signal: AbortSignal },
-  ): Promise<Snapshot> {
-    const { freshness = "newest", revision, signal } = options;
+    { namespace, name = "" }: { readonly namespace: string; readonly name?: string },
+    options: PageOptions,
+  ): AsyncGenerator<Page, void, undefined> {
+    const { freshness = "newest", revision, after, wanted, signal } = options;
+    if (name !== "" && (namespace !== "" || !kind.isNamespaced) && (revision ?? after) === undefined)
+      return yield await this.#pageOfOne(kind, namespace, name, freshness, signal);
     if (typeof freshness !== "string") await this.#reach(freshness.notBefore, signal);
     if (revision !== undefined) await this.#reach(revision, signal);
     const selector = this.#selector(kind, namespace);
-    const consistency = freshness === "newest" && revision === undefined ? "linearizable" : "stale";
-    const read = { limit: pageSize, count: false, signal };
+    const read = { order: "name", limit: Math.min(wanted ?? pageSize, pageSize), signal } as const;
     let page = await this.#objects.list(selector, {
       ...read,
-      consistency,
+      count: wanted !== undefined,
+      consistency: freshness === "newest" && revision === undefined ? "linearizable" : "stale",
       ...(revision === undefined ? {} : { revision }),
+      ...(after === undefined ? {} : { after }),
     });
-    const items = [...page.items];
-    while (page.next !== undefined) {
+    for (;;) {
+      await this.#preconvert(kind, page.items);
+      yield page;
+      if (page.next === undefined) return;
       // Lets heartbeats and other requests run during a long list.
       await setImmediate();
-      page = await this.#objects.list(selector, {
-        ...read,
-        consistency: "stale",
-        after: page.next,
-        revision: page.revision,
-      });
-      items.push(...page.items);
+      const position = { after: page.next, revision: page.revision };
+      page = await this.#objects.list(selector, { ...read, ...position, consistency: "stale" });
     }
-    await this.#preconvert(kind, items);
-    return { revision: page.revision, items: items.sort(byName) };
+  }
+
+  async #pageOfOne(
+    kind: Kind,
+    namespace: string,
+    name: string,
+    freshness: Freshness,
+    signal: AbortSignal,
+  ): Promise<Page> {
+    // A watch from the list's revision must not miss a change that happened during the read.
+    const before = freshness === "any" ? this.revision() : await this.latestRevision(signal);
+    const found = await this.stored(kind, namespace, name, { freshness, signal });
+    return { revision: Math.max(before, found?.revision ?? 0) as Revision, items: found === undefined ? [] : [found] };
+  }
+
+  /** All {@link pages} as one. */
+  async snapshot(kind: Kind, namespace: string, options: PageOptions): Promise<Page> {
+    const items: CatalogObject[] = [];
+    let revision = 0 as Revision;
+    for await (const page of this.pages(kind, { namespace }, options)) {
+      items.push(...page.items);
+      ({ revision } = page);
+    }
+    return { revision, items };
   }
 
   /** The current revision, and the last one that may have changed an object of this kind and namespace. */

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { Revision } from "@revoada/fabric";
+import { objectCatalog, type Revision } from "@revoada/fabric";
+import { jsonObjectCodec } from "@revoada/fabric/memory";
 import { at, listAt, textAt } from "../../src/api/object.ts";
 import { adminClient, type Answer, type Client, clientOf, watch, type WatchEvent } from "../support/client.ts";
 import { startTestFace, type TestFace } from "../support/test-face.ts";
@@ -62,13 +63,9 @@ test("pages share one version, and an expired token offers a continuation", asyn
   expect([names(first), at(first.json, "metadata", "remainingItemCount")]).toEqual([["a", "b"], 2]);
   await ask(`${path}/c`, { method: "DELETE" });
   const second = await ask(`${path}?limit=1${next(first)}`);
-  expect(names(second)).toEqual(["c"]);
+  expect([names(second), at(second.json, "metadata", "remainingItemCount")]).toEqual([["c"], 1]);
   const { json } = await create(path, { metadata: { name: "e" } });
   face.catalog.compact(Number(textAt(json, "metadata", "resourceVersion")) as Revision);
-  // The server keeps a few lists that are being read; these take their places.
-  const rbac = "/apis/rbac.authorization.k8s.io/v1";
-  for (const other of ["/api/v1/namespaces", "/api/v1/serviceaccounts", "/api/v1/configmaps", `${rbac}/clusterroles`])
-    expect(next(await ask(`${other}?limit=1`))).not.toBe("&continue=");
   const expired = await ask(`${path}?limit=5${next(second)}`);
   expect([expired.status, expired.json["reason"]]).toEqual([410, "Expired"]);
   expect(names(await ask(`${path}?limit=5${next(expired)}`))).toEqual(["d", "e"]);
@@ -250,4 +247,35 @@ test.each([
     body: { metadata: { name }, spec: { ...spec, type } },
   });
   expect(answer.status, answer.body.toString()).toBe(200);
+});
+
+test("a list that spans several reads is complete and sorted, with a limit, a selector or neither", async () => {
+  const all = Array.from({ length: 2_100 }, (_, index) => `many-${index}`);
+  const writes = all.map((name) => {
+    const value = { metadata: { labels: { last: name.slice(-1) } } };
+    return { type: "put", ref: { kind: "PodTemplate", namespace: "default", name }, value } as const;
+  });
+  await objectCatalog(face.catalog, jsonObjectCodec()).write({ writes });
+  const pagesOf = async (query: string) => {
+    const pages: { names: string[]; remaining: unknown }[] = [];
+    let token = "";
+    do {
+      const { json } = await ask(`${inDefault}/podtemplates?${query}&continue=${token}`);
+      const names = listAt(json, "items").map((item) => textAt(item, "metadata", "name"));
+      pages.push({ names, remaining: at(json, "metadata", "remainingItemCount") });
+      token = textAt(json, "metadata", "continue");
+    } while (token !== "");
+    return pages;
+  };
+  const sorted = all.toSorted();
+  expect(await pagesOf("")).toEqual([{ names: sorted }]);
+  expect(await pagesOf("limit=1050")).toEqual([
+    { names: sorted.slice(0, 1_050), remaining: 1_050 },
+    { names: sorted.slice(1_050) },
+  ]);
+  const selected = sorted.filter((name) => name.endsWith("7"));
+  expect(await pagesOf("limit=150&labelSelector=last%3D7")).toEqual([
+    { names: selected.slice(0, 150) },
+    { names: selected.slice(150) },
+  ]);
 });
