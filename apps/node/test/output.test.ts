@@ -1,10 +1,11 @@
-import { FabricError } from "@revoada/fabric";
+import { FabricError, type Revision } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
 import { exitCodeOf } from "../src/cli/exit-codes.ts";
 import { painter, renderError, renderFacts, renderTable, renderValue } from "../src/cli/output.ts";
 import { renderCommandHelp, renderOverview } from "../src/cli/help.ts";
 import { commands } from "../src/cli/commands.ts";
 import { renderFrame } from "../src/cli/commands/status.ts";
+import { ResourceTable } from "../src/cli/resource-table.ts";
 import { captureIo } from "./helpers.ts";
 
 const plain = painter(captureIo().stdout, {});
@@ -141,4 +142,13 @@ describe("help", () => {
     const words = (text: string): readonly string[] => text.split(/\s+/);
     for (const width of [20, 80, 200]) expect(all(width).map(words)).toEqual(all().map(words));
   });
+});
+
+test("tables with more rows than a call has arguments are rendered", () => {
+  const names = Array.from({ length: 150_000 }, (_, index) => `n${index}`);
+  const rows = names.map((name) => [name, "1"]);
+  expect(renderTable(["NAME", "N"], rows, (_, text) => text).slice(0, 22)).toBe("NAME     N\nn0       1\n");
+  const table = new ResourceTable({ known: { kind: "A" }, isWide: false, withNamespace: false, nowMs: () => 0 });
+  const resources = names.map((name) => ({ ref: { kind: "A", name }, revision: 1 as Revision, value: {} }));
+  expect(table.render(resources).slice(0, 31)).toBe("NAME      REVISION\nn0        1\n");
 });

@@ -79,7 +79,7 @@ export function renderTable(
   paint: (style: Style, text: string) => string,
 ): string {
   const widths = headings.map((heading, column) =>
-    Math.max(heading.length, ...rows.map((row) => cellText(row[column] ?? "").length)),
+    rows.reduce((width, row) => Math.max(width, cellText(row[column] ?? "").length), heading.length),
   );
   const line = (cells: readonly Cell[], decorate: (cell: Cell, text: string) => string): string =>
     cells

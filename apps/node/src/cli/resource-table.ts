@@ -44,7 +44,9 @@ export class ResourceTable {
     const rows = resources.map((one) => this.#cells(one));
     const head = this.#widths === undefined ? [this.#headings()] : [];
     const lines = [...head, ...rows];
-    this.#widths ??= lines[0]?.map((_, column) => Math.max(...lines.map((line) => (line[column] ?? "").length)));
+    this.#widths ??= lines[0]?.map((_, column) =>
+      lines.reduce((width, line) => Math.max(width, (line[column] ?? "").length), 0),
+    );
     const widths = this.#widths ?? [];
     const render = (line: readonly string[]): string =>
       line
