@@ -2,6 +2,7 @@ import type { ResourceSelector, Revision } from "@revoada/fabric";
 import {
   changedRef,
   type FaceControllerContext,
+  isCountedOnly,
   keepWatching,
   type KubernetesObject,
   objectOf,
@@ -44,16 +45,17 @@ async function selectorOf(
 async function recount(context: FaceControllerContext, namespace: string): Promise<boolean> {
   const { objects, signal } = context;
   const { items, revision } = await objects.list({ ...quotaSelector, namespace }, { signal });
-  const counted = new Map<string, readonly KubernetesObject[]>();
+  const counted = new Map<string, readonly KubernetesObject[] | number>();
   for (const item of items) {
     const quota = objectOf<ResourceQuota>(item);
     for (const resource of Object.keys(quota.spec?.hard ?? {}).map(quotaResource)) {
       const selector = counted.has(resource) ? undefined : await selectorOf(context, resource);
       if (selector === undefined) continue;
-      const page = await objects.list({ ...selector, namespace }, { revision, signal });
+      const isCount = isCountedOnly(resource);
+      const page = await objects.list({ ...selector, namespace }, { revision, signal, ...(isCount && { limit: 1 }) });
       counted.set(
         resource,
-        page.items.map((object) => objectOf(object)),
+        isCount ? page.items.length + (page.remaining ?? 0) : page.items.map((one) => objectOf(one)),
       );
     }
     const next: ResourceQuota = { ...quota, status: quotaStatus(quota, counted) };

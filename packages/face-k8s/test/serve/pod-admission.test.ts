@@ -93,6 +93,16 @@ test("concurrent creations cannot exceed a quota, and deletions release it", asy
   await eventually(ask, `${scope}/resourcequotas/q`).toMatchObject({ status: { used: { "requests.cpu": "0" } } });
 });
 
+test("a quota counts the objects that exist already", async () => {
+  const scope = await namespace("counts");
+  for (const name of ["a", "b", "c"]) await created(ask, `${scope}/secrets`, { metadata: { name } });
+  const hard = { secrets: "3", "count/secrets": "9", "count/jobs.batch": "1" };
+  await created(ask, `${scope}/resourcequotas`, { metadata: { name: "q" }, spec: { hard } });
+  const used = { secrets: "3", "count/secrets": "3", "count/jobs.batch": "0" };
+  await eventually(ask, `${scope}/resourcequotas/q`).toMatchObject({ status: { used } });
+  expect(await refusal(`${scope}/secrets`, { metadata: { name: "d" } })).toContain("exceeded quota: q");
+});
+
 test("a Deployment stops at the quota and continues when it is raised", async () => {
   const scope = await namespace("replicas");
   await created(ask, `${scope}/resourcequotas`, { metadata: { name: "q" }, spec: { hard: { pods: "2" } } });

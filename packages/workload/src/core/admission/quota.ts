@@ -48,6 +48,11 @@ export function quotaResource(name: string): string {
   return name === "requests.storage" || name.includes(storageClassInfix) ? "persistentvolumeclaims" : "pods";
 }
 
+/** True if every object of a resource counts the same, so that {@link quotaStatus} needs only their number. */
+export function isCountedOnly(resource: string): boolean {
+  return resource !== "pods" && resource !== "services" && resource !== "persistentvolumeclaims";
+}
+
 function prefixed(prefix: string, amounts: Amounts): Amounts {
   return new Map([...amounts].map(([name, amount]) => [`${prefix}${name}`, amount]));
 }
@@ -103,27 +108,41 @@ function matchesScope(pod: Pod, { scopeName, operator, values = [] }: QuotaScope
   }
 }
 
-/** What one object counts against a quota; empty if it is out of the quota's scope. */
-function usageOf({ spec }: ResourceQuota, resource: string, object: KubernetesObject): Amounts {
-  const scopes = [
+function scopesOf({ spec }: ResourceQuota): readonly QuotaScope[] {
+  return [
     ...(spec?.scopes ?? []).map((scopeName) => ({ scopeName, operator: "Exists" })),
     ...(spec?.scopeSelector?.matchExpressions ?? []),
   ];
-  if (!scopes.every((scope) => resource === "pods" && matchesScope(object as Pod, scope))) return new Map();
+}
+
+/** What one object counts against a quota; empty if it is out of the quota's scope. */
+function usageOf(quota: ResourceQuota, resource: string, object: KubernetesObject): Amounts {
+  if (!scopesOf(quota).every((scope) => resource === "pods" && matchesScope(object as Pod, scope))) return new Map();
   return sum([parseAmounts({ [`count/${resource}`]: 1 }), ...specificUsage(resource, object)]);
+}
+
+function usageOfCount(quota: ResourceQuota, resource: string, count: number): Amounts {
+  if (scopesOf(quota).length > 0) return new Map();
+  return parseAmounts({ [`count/${resource}`]: count, ...(countedByName.has(resource) && { [resource]: count }) });
 }
 
 function listOf(names: readonly string[], amounts: Amounts): Record<string, string> {
   return Object.fromEntries(names.map((name) => [name, writeQuantity(amounts.get(name) ?? zero)]));
 }
 
-/** Recomputes a quota's status from the objects of its namespace, by {@link quotaResource}. */
+/** Recomputes a quota's status from the objects of its namespace, by {@link quotaResource}. Where {@link isCountedOnly}, their number is enough. */
 export function quotaStatus(
   quota: ResourceQuota,
-  objects: ReadonlyMap<string, readonly KubernetesObject[]>,
+  objects: ReadonlyMap<string, readonly KubernetesObject[] | number>,
 ): NonNullable<ResourceQuota["status"]> {
   const hard = quota.spec?.hard ?? {};
-  const used = sum([...objects].flatMap(([resource, items]) => items.map((item) => usageOf(quota, resource, item))));
+  const used = sum(
+    [...objects].flatMap(([resource, items]) =>
+      typeof items === "number"
+        ? usageOfCount(quota, resource, items)
+        : items.map((item) => usageOf(quota, resource, item)),
+    ),
+  );
   return { hard, used: listOf(Object.keys(hard), used) };
 }
 
