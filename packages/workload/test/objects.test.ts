@@ -14,7 +14,7 @@ import {
   type ReplicaSet,
   type Service,
 } from "@revoada/workload";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 
 const nodes = [{ name: "one" }, { name: "two" }];
@@ -253,4 +253,26 @@ test("a dependent that the scan finds before the watch has delivered its owner i
   expect(await cluster.get(refOf(dependent))).toEqual(dependent);
   await remove(cluster, { kind: owner.kind, namespace: "default", name: owner.name });
   expect(await cluster.get(refOf(dependent))).toBeUndefined();
+});
+
+test("a large namespace is emptied page by page, and goes last", async () => {
+  await using cluster = await started();
+  const ref = { kind: "Namespace", name: "default" };
+  await cluster.apply({ apiVersion: "v1", kind: ref.kind, metadata: { name: ref.name } });
+  await storePlainData(cluster);
+  await cluster.apply(configMap("blocked-last", { finalizers: ["example.com/hold"] }));
+  await cluster.clock.advanceAsync(100);
+  const range = vi.spyOn(cluster.memory, "range");
+  const txn = vi.spyOn(cluster.memory, "txn");
+  await cluster.change<Namespace>(ref, (namespace) => ({
+    ...{ ...namespace, spec: { finalizers: ["kubernetes"] } },
+    metadata: { ...namespace.metadata, deletionTimestamp },
+  }));
+  await cluster.clock.advanceAsync(100);
+  const firstDeletion = txn.mock.invocationCallOrder[1]!;
+  expect(range.mock.invocationCallOrder.filter((order) => order < firstDeletion).length).toBeLessThan(4);
+  expect(await names(cluster, "ConfigMap")).toEqual(["blocked-last"]);
+  expect(await cluster.get(ref)).toBeDefined();
+  await remove(cluster, refOf(configMap("blocked-last")));
+  expect(await cluster.get(ref)).toBeUndefined();
 });

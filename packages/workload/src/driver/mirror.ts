@@ -10,6 +10,7 @@ import type {
   Revision,
 } from "@revoada/fabric";
 import { parseClaim, parseSession, subjectOfKey } from "../contract/session.ts";
+import { maxNamespaceDeletions } from "../core/controllers/namespace.ts";
 import type { ClusterState } from "../core/engine/cluster-state.ts";
 import type { Engine, Staged } from "../core/engine/engine.ts";
 import { readObject } from "../core/engine/indexed.ts";
@@ -42,6 +43,8 @@ export class Mirror {
   /** Passive objects that may own an indexed object. */
   readonly #wantedOwners = new Map<string, ResourceRef>();
   readonly #changedNamespaces = new Set<string>();
+  /** Where the list of each partly loaded namespace continues. */
+  readonly #cursors = new Map<string, { readonly after?: ResourceRef }>();
 
   constructor(state: ClusterState, engine: Engine, logger: Logger, mayBeDormant: boolean) {
     this.#state = state;
@@ -68,20 +71,37 @@ export class Mirror {
     const { index, loadedNamespaces } = this.#state;
     for (const name of this.#changedNamespaces) {
       const ref = { kind: "Namespace", name };
-      if (index.get(ref)?.object.metadata.deletionTimestamp === undefined) loadedNamespaces.delete(name);
-      else if (!loadedNamespaces.has(name)) {
-        const { items } = await objects.list({ namespace: name });
-        for (const item of items) if (isPassive(item)) this.#index(item);
-        loadedNamespaces.add(name);
-        this.#engine.add({ controller: "namespace", ref });
+      if (index.get(ref)?.object.metadata.deletionTimestamp === undefined) {
+        loadedNamespaces.delete(name);
+        this.#cursors.delete(name);
+      } else if (!loadedNamespaces.has(name)) {
+        loadedNamespaces.set(name, "partly");
+        this.#cursors.set(name, {});
       }
     }
     this.#changedNamespaces.clear();
+    for (const name of this.#cursors.keys()) await this.#loadContent(objects, name);
     for (const ref of this.#wantedOwners.values()) {
       const owner = index.get(ref) === undefined ? await readOwner(objects, ref) : undefined;
       if (owner !== undefined) this.#index(owner);
     }
     this.#wantedOwners.clear();
+  }
+
+  /** Loads pages until the namespace controller has enough to delete, so that a large namespace need not fit into memory. */
+  async #loadContent(objects: ObjectCatalog, name: string): Promise<void> {
+    const { index, loadedNamespaces } = this.#state;
+    const undeleted = (): number =>
+      [...index.inNamespace(name)].filter(({ object }) => object.metadata.deletionTimestamp === undefined).length;
+    while (this.#cursors.has(name) && undeleted() < maxNamespaceDeletions) {
+      const options = { ...this.#cursors.get(name), limit: maxNamespaceDeletions, count: false };
+      const { items, next } = await objects.list({ namespace: name }, options);
+      for (const item of items) if (isPassive(item)) this.#index(item);
+      this.#engine.add({ controller: "namespace", ref: { kind: "Namespace", name } });
+      if (next === undefined) this.#cursors.delete(name);
+      else this.#cursors.set(name, { after: next });
+    }
+    if (!this.#cursors.has(name)) loadedNamespaces.set(name, "fully");
   }
 
   #wantOwners({ ownerReferences = [], namespace }: ObjectMeta): void {

@@ -6,7 +6,7 @@ import type { Condition, KubernetesObject } from "../../types/meta.ts";
 import { Plan, type Moment } from "./plan.ts";
 
 /** Objects that are deleted in one step. */
-const maxBurst = 200;
+export const maxNamespaceDeletions = 200;
 /** Keeps a namespace until it is empty. */
 const contentFinalizer = "kubernetes";
 export const rootCertificates = "kube-root-ca.crt";
@@ -78,10 +78,11 @@ function remainingConditions(remaining: readonly KubernetesObject[]): readonly C
   ];
 }
 
-function terminate(namespace: Namespace, content: readonly KubernetesObject[], plan: Plan): void {
+function terminate({ namespace, content, isContentComplete }: NamespaceView, plan: Plan): void {
   const undeleted = content.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  if (undeleted.length > maxBurst) plan.again(plan.moment.wallMs + 1);
-  for (const object of undeleted.slice(0, maxBurst)) plan.remove(object);
+  if (undeleted.length > maxNamespaceDeletions) plan.again(plan.moment.wallMs + 1);
+  for (const object of undeleted.slice(0, maxNamespaceDeletions)) plan.remove(object);
+  if (!isContentComplete) return;
   const removed = new Set(plan.writes.filter(({ isGone }) => isGone).map(({ object }) => object));
   const remaining = content.filter((object) => !removed.has(object));
   const finalizers = (namespace.spec?.finalizers ?? []).filter(
@@ -102,15 +103,18 @@ function terminate(namespace: Namespace, content: readonly KubernetesObject[], p
 export interface NamespaceView {
   readonly namespace: Namespace;
   readonly content: readonly KubernetesObject[];
+  /** False while more objects may be in the catalog. */
+  readonly isContentComplete: boolean;
   /** The certificate of the cluster's authority, as PEM; absent if there is none. */
   readonly certificateAuthority: string | undefined;
 }
 
 /** Gives a namespace its default service account and the cluster's root certificate, and empties one that is being deleted. */
-export function reconcileNamespace({ namespace, content, certificateAuthority }: NamespaceView, moment: Moment): Plan {
+export function reconcileNamespace(view: NamespaceView, moment: Moment): Plan {
+  const { namespace, content, certificateAuthority } = view;
   const plan = new Plan(moment);
   if (namespace.metadata.deletionTimestamp !== undefined) {
-    terminate(namespace, content, plan);
+    terminate(view, plan);
     return plan;
   }
   const metadata = {

@@ -12,7 +12,7 @@ export class ClusterState implements ClusterView {
   readonly sessions: Map<string, Known<NodeSession>> = new Map();
   readonly claims: Map<string, Known<PodClaim>> = new Map();
   readonly overwritten: Map<string, KubernetesObject> = new Map();
-  readonly loadedNamespaces: Set<string> = new Set();
+  readonly loadedNamespaces: Map<string, "partly" | "fully"> = new Map();
   areSessionsComplete = true;
   placement: PlacementStrategy = { policy: "none" };
   certificateAuthority: string | undefined;

@@ -34,8 +34,8 @@ export interface ClusterView {
   readonly claims: ReadonlyMap<string, Known<PodClaim>>;
   /** False after a restore, while nodes may still rely on sessions that the backup lacks. */
   readonly areSessionsComplete: boolean;
-  /** Terminating namespaces whose passive objects have been loaded into the index. */
-  readonly loadedNamespaces: ReadonlySet<string>;
+  /** Terminating namespaces whose passive objects are loaded into the index, a page at a time. */
+  readonly loadedNamespaces: ReadonlyMap<string, "partly" | "fully">;
   readonly placement: PlacementStrategy;
   /** The certificate of the cluster's authority, as PEM, once it is known. */
   readonly certificateAuthority: string | undefined;

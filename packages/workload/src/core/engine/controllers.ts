@@ -202,9 +202,9 @@ const namespace: Controller = {
   reconcile({ index, certificateAuthority, loadedNamespaces }, ref, moment) {
     const found: Namespace | undefined = index.get(ref)?.object;
     if (found === undefined) return undefined;
-    if (found.metadata.deletionTimestamp !== undefined && !loadedNamespaces.has(ref.name)) return undefined;
+    const isContentComplete = loadedNamespaces.get(ref.name) === "fully";
     const content = [...index.inNamespace(ref.name)].map(({ object }) => object);
-    return reconcileNamespace({ namespace: found, content, certificateAuthority }, moment);
+    return reconcileNamespace({ namespace: found, content, isContentComplete, certificateAuthority }, moment);
   },
 };
 
