@@ -47,7 +47,7 @@ import { LocalLeases } from "./local-leases.ts";
 import type { CatalogMachine } from "./machine.ts";
 import { PutBatcher } from "./put-batcher.ts";
 import { errorOf } from "./refusal.ts";
-import { restoreCommands } from "./restore.ts";
+import { digestSteps, restoreCommands } from "./restore.ts";
 import { loadSnapshot, writeSnapshot } from "./snapshot.ts";
 import { WatchHub, type WatchLimits } from "./watch-hub.ts";
 
@@ -336,7 +336,8 @@ class LocalFront implements CatalogFront {
     const loaded = await loadSnapshot(chunks, { maxBytes, signal: options.signal });
     const rewritten = await options.rewrite?.(loaded.entries);
     const entries = rewritten?.toSorted((one, other) => compareBytes(one.key, other.key)) ?? loaded.entries;
-    for (const command of restoreCommands(entries)) {
+    const digest = await inTurns(digestSteps(entries), this.#options.clock, options.signal);
+    for (const command of restoreCommands(entries, digest)) {
       options.signal?.throwIfAborted();
       const outcome = await this.#propose(command, options);
       if (outcome.type === "restored") {

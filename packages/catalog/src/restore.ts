@@ -19,12 +19,24 @@ function* chunksOf(entries: readonly StagedEntry[]): Generator<Uint8Array, void,
   if (pending.length > 0) yield encodeChunk(pending);
 }
 
-/** The commands of a restore: begin, bounded chunks, commit. */
-export function* restoreCommands(entries: readonly StagedEntry[]): Generator<CatalogCommand, void, undefined> {
-  const id = new Uint8Array(randomBytes(stageIdBytes));
-  // The digest precedes the chunks. Encoding them twice avoids holding them all.
+/** The digest that precedes the chunks, one step per chunk. Encoding them twice avoids holding them all. */
+export function* digestSteps(entries: readonly StagedEntry[]): Generator<void, Uint8Array, undefined> {
   let digest: Uint8Array = new Uint8Array(digestBytes);
-  for (const chunk of chunksOf(entries)) digest = nextDigest(digest, chunk);
+  let isFirst = true;
+  for (const chunk of chunksOf(entries)) {
+    if (!isFirst) yield;
+    isFirst = false;
+    digest = nextDigest(digest, chunk);
+  }
+  return digest;
+}
+
+/** The commands of a restore: begin, bounded chunks, commit. */
+export function* restoreCommands(
+  entries: readonly StagedEntry[],
+  digest: Uint8Array,
+): Generator<CatalogCommand, void, undefined> {
+  const id = new Uint8Array(randomBytes(stageIdBytes));
   yield { type: "restore-begin", id, digest, entries: entries.length };
   let sequence = 0;
   for (const chunk of chunksOf(entries)) yield { type: "restore-chunk", id, sequence: sequence++, chunk };

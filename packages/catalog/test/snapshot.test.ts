@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { catalogLimits, localCatalog, type CatalogFront } from "@revoada/catalog";
 import type { Catalog, CatalogOperation, Revision, WatchBatch } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { all, everything, put, remove, text } from "./support.ts";
 
 const write = (catalog: CatalogFront, ...then: CatalogOperation[]): Promise<unknown> =>
@@ -96,6 +96,19 @@ describe("a snapshot", () => {
     using target = localCatalog();
     await target.restore(pieces(await bytesOf(source), 1_000_000));
     expect(await all(target)).toEqual(await all(source));
+  });
+
+  test("that is large lets the event loop turn while its digest is computed", async () => {
+    using source = localCatalog();
+    const value = new Uint8Array(catalogLimits.valueBytes);
+    for (const name of ["a", "b", "c"]) await write(source, { type: "put", key: text(name), value });
+    const bytes = await bytesOf(source);
+    const clock = virtualClock();
+    const nextTurn = vi.spyOn(clock, "nextTurn").mockImplementation((callback) => void setImmediate(callback));
+    using target = localCatalog({ clock });
+    await target.restore(pieces(bytes, bytes.length));
+    expect(nextTurn).toHaveBeenCalledTimes(2);
+    expect(target.counts().keys).toBe(3);
   });
 
   test("with any byte changed, cut off or added is refused before anything happens", async () => {
