@@ -19,9 +19,14 @@ export class RaftNotLeaderError extends FabricError {
 
 /** No leader with a quorum was found in time. Nothing was appended. */
 export class RaftNoQuorumError extends FabricError {
-  constructor(what: string, waitedMs: number | undefined) {
+  /** `awaitedIndex` is the index that the leader gave for a read, if this replica has not applied it. */
+  constructor(what: string, waitedMs: number | undefined, awaitedIndex?: number) {
     const within = waitedMs === undefined ? "in time" : `within ${Math.round(waitedMs)} ms`;
-    super("RAFT_NO_QUORUM", `no leader took the ${what} ${within}`, { retryable: true });
+    const cause =
+      awaitedIndex === undefined
+        ? `no leader took the ${what}`
+        : `this replica did not catch up to index ${awaitedIndex}`;
+    super("RAFT_NO_QUORUM", `${cause} ${within}`, { retryable: true });
   }
 }
 

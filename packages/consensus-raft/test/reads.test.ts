@@ -128,3 +128,21 @@ test("clocks that diverge in small steps are detected, and normal drift is toler
   expect([stepBy(3), stepBy(3), stepBy(3), stepBy(0)]).toEqual([false, false, true, false]);
   for (let at = 0; at < 1000; at += 1) expect(stepBy(0.01)).toBe(false);
 });
+
+test("a read on a follower that cannot apply times out with the index that it waits for", async () => {
+  const world = new World();
+  const one = await world.form([1, 2, 3]);
+  const { consensus, machine } = world.member(2);
+  const apply = machine.apply.bind(machine);
+  const resumed = Promise.withResolvers<void>();
+  Object.assign(machine, {
+    apply: (...given: Parameters<typeof apply>) => resumed.promise.then(() => apply(...given)),
+  });
+  await world.run(one.consensus.propose("a"));
+  await expect(world.run(consensus.readBarrier({ timeoutMs: T }))).rejects.toMatchObject({
+    code: "RAFT_NO_QUORUM",
+    message: expect.stringContaining(`did not catch up to index ${one.consensus.status().commitIndex}`),
+  });
+  resumed.resolve();
+  await world.stop();
+});

@@ -207,13 +207,13 @@ export class Reads {
     this.onApplied(this.#dependencies.appliedIndex());
     const nowMs = this.#dependencies.clock.monotonicMs();
     const hasLeader = this.#dependencies.hasLeader();
-    const expire = (reader: Reader): void => {
+    const expire = (reader: Reader, awaitedIndex?: number): void => {
       if (nowMs >= (hasLeader ? reader.deadlineMs : reader.leaderlessMs))
-        this.#fail(reader, new RaftNoQuorumError("read", nowMs - reader.sinceMs));
+        this.#fail(reader, new RaftNoQuorumError("read", nowMs - reader.sinceMs, awaitedIndex));
     };
     for (const reader of this.#waiting) expire(reader);
-    this.#asked.forEach((readers) => readers.forEach(expire));
-    for (const group of this.#behind) for (const reader of group.readers) expire(reader);
+    this.#asked.forEach((readers) => readers.forEach((reader) => expire(reader)));
+    for (const group of this.#behind) for (const reader of group.readers) expire(reader, group.index);
     this.#behind = this.#behind.filter((group) => group.readers.some((reader) => !reader.settled));
     this.flush();
   }

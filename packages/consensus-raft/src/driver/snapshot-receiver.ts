@@ -1,5 +1,14 @@
 import { crc32 } from "node:zlib";
-import type { Clock, LogBase, Logger, Metrics, NodeId, PeerContext, StoreId } from "@revoada/fabric";
+import {
+  shortId,
+  type Clock,
+  type LogBase,
+  type Logger,
+  type Metrics,
+  type NodeId,
+  type PeerContext,
+  type StoreId,
+} from "@revoada/fabric";
 import { RaftBackpressureError, RaftBadSnapshotError } from "../errors.ts";
 import type { RaftLimits } from "./options.ts";
 import { maxChunkBytes, SnapshotFile, type SnapshotPlace } from "./snapshot-files.ts";
@@ -149,6 +158,7 @@ export class SnapshotReceiver {
     await this.#abandon();
     const file = await SnapshotFile.create(this.#dependencies, "incoming", base, chunkBytes);
     this.#incoming = { id, from, fromStore, term, file, lastMs: nowMs };
+    this.#dependencies.logger.info("receiving a snapshot", { from: shortId(from), index: base.index });
     this.#watch();
     this.#gauge(1);
     return { offset: 0, phase: "receiving" };

@@ -212,6 +212,7 @@ export class Snapshots<Command, Result> {
     try {
       await installing;
       success = true;
+      this.#dependencies.logger.info("installed a snapshot", { index: base.index });
       this.#dependencies.metrics.count("revoada_raft_snapshots_total", 1, { kind: "installed" });
     } catch (error) {
       this.#dependencies.logger.error("failed to install a snapshot", { index: base.index, error });

@@ -50,7 +50,7 @@ async function withAdvice(error: unknown, node: NodeClient): Promise<unknown> {
   if (isFabricError(error, "RAFT_NO_QUORUM"))
     return new FabricError(
       error.code,
-      "no majority of the voters answers; see revoada status, or read with --stale",
+      "no majority of the voters answers, or this node is catching up; see revoada status, or read with --stale",
       retry,
     );
   if (!isFabricError(error, "CATALOG_READ_ONLY")) return error;
