@@ -2,7 +2,7 @@
 import { createReadStream, statSync } from "node:fs";
 import { join } from "node:path";
 import { finished } from "node:stream/promises";
-import { type Daemon, until } from "@revoada/node/unstable/fleet";
+import type { Daemon } from "@revoada/node/unstable/fleet";
 import { pause } from "../host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import type { LoadResult } from "../load.ts";
@@ -10,6 +10,8 @@ import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { figure, markdownTable, mebibytes, milliseconds, ratio } from "../table.ts";
 import { Daemons } from "./daemons.ts";
+import { kubernetesPageMs, nativePageMs } from "./pages.ts";
+import { controllerFailoverMs, restartMs } from "./recovery.ts";
 
 const payloadBytes = 256;
 const objectsPerApply = 500;
@@ -28,8 +30,10 @@ const columns = [
   "largest RSS",
   "store",
   "page of 1,000",
+  "the same through Kubernetes",
   "restart to first read",
   "the same after a kill",
+  "controllers killed to new pod",
 ];
 
 /** Measures a growing cluster, in turns with one that keeps 10,000 objects. */
@@ -66,10 +70,14 @@ export async function measure({ quick, say }: Scope): Promise<string> {
       mebibytes(statSync(storeFileOf(leader)).size),
     );
     if (!quick) await pause(settleMs);
-    const [page, baselinePage] = [await pageMs(leader), await pageMs((await baseline.fleet.leader()).daemon)];
-    row.push(`${milliseconds(page)} (${ratio(page / baselinePage)})`);
-    row.push(await medianOfThree(() => restartMs(daemons, (follower) => follower.stop())));
-    row.push(await medianOfThree(() => restartMs(daemons, (follower) => killAfterLoad(daemons, follower, turnMs / 5))));
+    const { fleet } = daemons;
+    for (const pageMs of [nativePageMs, kubernetesPageMs]) {
+      const [expected, measured] = [await pageMs(baseline.fleet), await pageMs(fleet)];
+      row.push(`${milliseconds(measured)} (${ratio(measured / expected)})`);
+    }
+    row.push(await medianOfThree(() => restartMs(fleet, (follower) => follower.stop())));
+    row.push(await medianOfThree(() => restartMs(fleet, (follower) => killAfterLoad(daemons, follower, turnMs / 5))));
+    row.push(await medianOfThree(() => controllerFailoverMs(fleet)));
     say(row.join(" | "));
     rows.push(row);
   }
@@ -111,18 +119,6 @@ async function fill(leader: Daemon, from: number, to: number): Promise<void> {
   await Promise.all([writer(from), writer(from + objectsPerApply)]);
 }
 
-/** The median of the first ten pages. */
-async function pageMs(daemon: Daemon): Promise<number> {
-  const { face } = await daemon.client();
-  const times: number[] = [];
-  for (let next: string | undefined; times.length < 10;) {
-    const startMs = performance.now();
-    ({ next } = await face.list({ kind: "ConfigMap" }, next === undefined ? {} : { next }));
-    times.push(performance.now() - startMs);
-  }
-  return median(times);
-}
-
 async function medianOfThree(measureMs: () => Promise<number>): Promise<string> {
   return milliseconds(median([await measureMs(), await measureMs(), await measureMs()]));
 }
@@ -131,18 +127,4 @@ async function medianOfThree(measureMs: () => Promise<number>): Promise<string> 
 async function killAfterLoad(daemons: Daemons, follower: Daemon, loadMs: number): Promise<void> {
   await updatesPerSecond(daemons, undefined, loadMs);
   await follower.kill();
-}
-
-/** Ends a follower, and measures from the start of its next process to its first linearizable read. */
-async function restartMs({ fleet }: Daemons, end: (follower: Daemon) => Promise<unknown>): Promise<number> {
-  const { daemon: leader } = await fleet.leader();
-  const follower = fleet.daemons.find((daemon) => daemon !== leader) as Daemon;
-  await end(follower);
-  const startMs = performance.now();
-  await fleet.restart(follower);
-  const ref = { kind: "ConfigMap", namespace: "default", name: "caller-0" };
-  await until("a read", 60_000, () => follower.ask(({ face }) => face.get(ref)));
-  const tookMs = performance.now() - startMs;
-  await fleet.whole({ alive: fleet.daemons.length });
-  return tookMs;
 }

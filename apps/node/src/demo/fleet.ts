@@ -84,9 +84,9 @@ export class Fleet implements AsyncDisposable {
     await Promise.all(this.daemons.map((daemon) => this.#identify(daemon)));
   }
 
-  /** Starts a daemon again from its data directory. */
-  async restart(daemon: Daemon): Promise<void> {
-    daemon.start(this.#standing(daemon));
+  /** Starts a daemon again from its data directory. `flags` apply to this start only. */
+  async restart(daemon: Daemon, flags: readonly string[] = []): Promise<void> {
+    daemon.start([...this.#standing(daemon), ...flags]);
     await this.#identify(daemon);
   }
 
