@@ -148,7 +148,12 @@ test("tables with more rows than a call has arguments are rendered", () => {
   const names = Array.from({ length: 150_000 }, (_, index) => `n${index}`);
   const rows = names.map((name) => [name, "1"]);
   expect(renderTable(["NAME", "N"], rows, (_, text) => text).slice(0, 22)).toBe("NAME     N\nn0       1\n");
-  const table = new ResourceTable({ known: { kind: "A" }, isWide: false, withNamespace: false, nowMs: () => 0 });
+  const table = new ResourceTable({
+    known: { kind: "A", groups: [] },
+    isWide: false,
+    withNamespace: false,
+    nowMs: () => 0,
+  });
   const resources = names.map((name) => ({ ref: { kind: "A", name }, revision: 1 as Revision, value: {} }));
   expect(table.render(resources).slice(0, 31)).toBe("NAME      REVISION\nn0        1\n");
 });

@@ -258,16 +258,13 @@ test("a dependent that the scan finds before the watch has delivered its owner i
 test("a large namespace is emptied page by page, and goes last", async () => {
   await using cluster = await started();
   const ref = { kind: "Namespace", name: "default" };
-  await cluster.apply({ apiVersion: "v1", kind: ref.kind, metadata: { name: ref.name } });
+  await cluster.apply(namespace(ref.name));
   await storePlainData(cluster);
   await cluster.apply(configMap("blocked-last", { finalizers: ["example.com/hold"] }));
   await cluster.clock.advanceAsync(100);
   const range = vi.spyOn(cluster.memory, "range");
   const txn = vi.spyOn(cluster.memory, "txn");
-  await cluster.change<Namespace>(ref, (namespace) => ({
-    ...{ ...namespace, spec: { finalizers: ["kubernetes"] } },
-    metadata: { ...namespace.metadata, deletionTimestamp },
-  }));
+  await cluster.change<Namespace>(ref, () => namespace(ref.name, { deletionTimestamp }));
   await cluster.clock.advanceAsync(100);
   const firstDeletion = txn.mock.invocationCallOrder[1]!;
   expect(range.mock.invocationCallOrder.filter((order) => order < firstDeletion).length).toBeLessThan(4);
