@@ -1,4 +1,4 @@
-import type { ResourceSelector, Revision } from "@revoada/fabric";
+import type { CatalogObject, ResourceRef, ResourceSelector, Revision } from "@revoada/fabric";
 import {
   changedRef,
   type FaceControllerContext,
@@ -77,14 +77,15 @@ export function trackQuotaUsage(context: FaceControllerContext): void {
     if (!(await recount(context, namespace))) limited.delete(namespace);
     await sleep(pauseMs, context);
   });
+  const affectsQuota = ({ kind, namespace = "" }: ResourceRef): boolean =>
+    kind === quotaSelector.kind || (limited.has(namespace) && kind !== "Event" && kind !== "Lease");
+  const ignores = ({ ref }: CatalogObject): boolean => !affectsQuota(ref);
   void keepWatching("failed to watch quota usage", context, async () => {
     const { items, revision } = await objects.list(quotaSelector, { signal });
     for (const { ref } of items) queue.add(ref.namespace ?? "");
-    for await (const batch of objects.watch({}, { fromRevision: (revision + 1) as Revision, signal })) {
+    for await (const batch of objects.watch({}, { fromRevision: (revision + 1) as Revision, signal, ignores })) {
       if (batch.type !== "changes") continue;
-      for (const { kind, namespace = "" } of batch.changes.map(changedRef))
-        if (kind === quotaSelector.kind || (limited.has(namespace) && kind !== "Event" && kind !== "Lease"))
-          queue.add(namespace);
+      for (const ref of batch.changes.map(changedRef)) if (affectsQuota(ref)) queue.add(ref.namespace ?? "");
     }
   });
 }
