@@ -289,7 +289,12 @@ class LocalFront implements CatalogFront {
   watch(request: Parameters<Catalog["watch"]>[0]): AsyncIterable<WatchBatch> {
     checkRange(request.start, request.end);
     checkCounter("fromRevision", request.fromRevision);
-    const range = { start: request.start, end: request.end, ignores: request.ignores };
+    const range = {
+      start: request.start,
+      end: request.end,
+      ignores: request.ignores,
+      resetEntries: request.resetEntries,
+    };
     // The start revision is fixed at the call, not at the first iteration.
     const from = request.fromRevision ?? this.#hub.state.revision + 1;
     return { [Symbol.asyncIterator]: () => this.#hub.watch(range, from, request.signal) };

@@ -14,6 +14,7 @@ export interface WatchSource {
 
 export interface WatchedRange extends KeyRange {
   readonly ignores?: ((entry: CatalogEntry) => boolean) | undefined;
+  readonly resetEntries?: boolean | undefined;
 }
 
 type Step = IteratorResult<WatchBatch, undefined>;
@@ -172,7 +173,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     this.#next = revision + 1;
     this.#delivered = revision;
     this.#live = true;
-    const entries = await this.#source.entries(this.#range);
+    const entries = this.#range.resetEntries === false ? [] : await this.#source.entries(this.#range);
     return this.#ended ? undefined : { type: "reset", revision, reason, entries };
   }
 

@@ -99,6 +99,21 @@ test("a write that a replica refuses without a quorum goes to the next one", asy
   expect(await all(local)).toEqual([["a", "1"]]);
 });
 
+test.each([
+  { resetEntries: true, count: 1 },
+  { resetEntries: false, count: 0 },
+])("with resetEntries $resetEntries, a reset has $count entries", async ({ resetEntries, count }) => {
+  await using cluster = await peers();
+  const { clock, remote, local } = cluster;
+  for (const value of ["1", "2", "3"]) await write(local, put("a", value));
+  await local.compact(local.revision());
+  const stop = new AbortController();
+  const watch = remote.watch({ ...everything, fromRevision: 1 as Revision, resetEntries, signal: stop.signal });
+  const { value } = await clock.run(watch[Symbol.asyncIterator]().next());
+  stop.abort();
+  expect(value).toMatchObject({ type: "reset", reason: "compacted", entries: { length: count } });
+});
+
 test("refusals keep their code", async () => {
   await using cluster = await peers();
   const beyond = cluster.remote.range({ ...everything, revision: 99 as Revision });

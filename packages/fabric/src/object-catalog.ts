@@ -214,7 +214,7 @@ class KeyedObjects implements ObjectCatalog {
       },
     };
     return mapAsync(
-      this.#catalog.watch({ ...resourceRange(selector), ...options, ...hint }),
+      this.#catalog.watch({ ...resourceRange(selector), ...options, ...hint, resetEntries: false }),
       (batch): ObjectWatchBatch => {
         if (batch.type === "reset") throw new WatchExpiredError(batch.reason, batch.revision);
         if (batch.type === "progress") return batch;

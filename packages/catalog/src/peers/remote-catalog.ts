@@ -159,11 +159,11 @@ class AskedCatalog implements RemoteCatalog {
   }
 
   watch(request: Parameters<Catalog["watch"]>[0]): AsyncIterable<WatchBatch> {
-    const { start, end, fromRevision, signal } = request;
+    const { fromRevision } = request;
     // Fixes the start revision now. Before the first response, writes wait for it too, so the watch misses none of
     // them.
     const from = fromRevision ?? (this.#hasAnswer ? this.revision() + 1 : undefined);
-    return { [Symbol.asyncIterator]: () => this.#watch([start, end ?? null], from, signal) };
+    return { [Symbol.asyncIterator]: () => this.#watch(request, from) };
   }
 
   async compact(
@@ -278,9 +278,8 @@ class AskedCatalog implements RemoteCatalog {
   }
 
   async *#watch(
-    range: readonly unknown[],
+    { start, end, resetEntries = true, signal: until }: Parameters<Catalog["watch"]>[0],
     from: number | undefined,
-    until: AbortSignal,
   ): AsyncGenerator<WatchBatch, void, undefined> {
     const signal = AbortSignal.any([until, this.#life.signal]);
     let next = from;
@@ -290,7 +289,8 @@ class AskedCatalog implements RemoteCatalog {
         await this.#greet(signal);
         next = (await this.#firstRevision.promise) + 1;
       }
-      return [...range, next];
+      // Older releases ignore the last field.
+      return [start, end ?? null, next, resetEntries];
     };
     // The next replica resends a partly received batch.
     const onStart = (): void => void (reader = new BatchReader());

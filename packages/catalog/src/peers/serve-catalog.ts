@@ -173,7 +173,7 @@ function replicaIsGone(): CatalogNoReplicaError {
 
 async function* watchItems(
   catalog: Catalog,
-  [start, end, fromRevision]: readonly unknown[],
+  [start, end, fromRevision, resetEntries]: readonly unknown[],
   signal: AbortSignal,
 ): AsyncGenerator<unknown, void, undefined> {
   const last = optional(end, bytesOf);
@@ -181,6 +181,7 @@ async function* watchItems(
     start: bytesOf(start),
     ...(last === undefined ? {} : { end: last }),
     fromRevision: counterOf(fromRevision) as Revision,
+    resetEntries: resetEntries !== false,
     signal,
   };
   for await (const batch of catalog.watch(request)) yield* batchItems(batch);

@@ -160,6 +160,8 @@ export interface Catalog {
      * delivered. It must not throw or keep the entry.
      */
     readonly ignores?: (entry: CatalogEntry) => boolean;
+    /** False if the consumer does not need the entries of a reset. They may then be left out, which saves reading the whole range. */
+    readonly resetEntries?: boolean;
   }): AsyncIterable<WatchBatch>;
   /** Drops history below `revision`; the newest value of each key stays. */
   compact(revision: Revision, options?: { readonly signal?: AbortSignal; readonly fence?: Fence }): Promise<void>;
