@@ -232,17 +232,15 @@ test("a power cut at any sync leaves the last state that was written, or the one
   }
 });
 
-test("spills change neither of the two states that the headers refer to", () => {
+test("a write leaves the state of the other header intact", () => {
   const random = seededRandom(5);
   const file = created();
   const writer = new TreeWriter(file);
-  let [model, newest, fallback]: Model[] = [new Map(), new Map(), new Map()];
+  let [newest, fallback]: Model[] = [new Map(), new Map()];
   for (let round = 0; round < 60; round++) {
     const changes = randomChanges(random, 200);
-    const isSpill = random.float() < 0.6;
-    model = changed(model!, changes);
-    writer[isSpill ? "spill" : "write"](Memtable.changesOf(changesOf(changes)), Infinity);
-    if (!isSpill) [newest, fallback] = [model, newest];
+    writer.write(Memtable.changesOf(changesOf(changes)), Infinity);
+    [newest, fallback] = [changed(newest!, changes), newest];
     expect(contents(opened(file))).toEqual(sorted(newest!));
     const damaged = file.copy();
     for (const copy of [0, 2]) damaged.flip(8 * ((copy + (readHeader(file).generation % 2)) * 4_096 + 20));

@@ -12,7 +12,6 @@ import {
   silentLogger,
   silentMetrics,
   type StoreRange,
-  type StoreReader,
   type StoreReplacement,
   type StoreTransaction,
   type StoreView,
@@ -20,10 +19,8 @@ import {
 import { type DirectoryLock, lockDirectory, makeDirectories } from "@revoada/fabric/node";
 import type { SortedEntry } from "../core/sorted-map.ts";
 import { CatalogStoreBackpressureError, CatalogStoreClosedError, CatalogStoreCorruptError } from "../errors.ts";
-import { BufferPool } from "./buffer-pool.ts";
 import { FileReplacement } from "./file-replacement.ts";
 import { LayeredReader } from "./layer.ts";
-import { Memtable } from "./memtable.ts";
 import { checkedAtOnceBytes, checkedBytes, damageMarkerOf, fileName, openFile } from "./open-file.ts";
 import { CheckedTransaction } from "./transaction.ts";
 import { decodeDirectory, type Header, readHeader } from "./tree/header.ts";
@@ -34,6 +31,7 @@ import { syncDirectory, SystemFile } from "./tree/system-file.ts";
 import { WriterThread } from "./tree/thread-client.ts";
 import type { Flushed } from "./tree/thread.ts";
 import { CopyingReader } from "./view.ts";
+import { WriteBuffer } from "./write-buffer.ts";
 
 /** Options of {@link fileStore}. */
 export interface FileStoreOptions {
@@ -47,7 +45,7 @@ export interface FileStoreOptions {
   readonly damaged?: "reject" | "replace";
   /** Called once if corruption is found while the store is open. It must then be reopened. */
   readonly onDamage?: (damage: FabricError) => void;
-  /** Unflushed bytes that trigger a flush. Default: 3 to 32 MiB, more the wider the writes are spread over the file. */
+  /** Unflushed bytes that trigger a flush. Default: 3 to 32 MiB, more the wider the writes are spread over the file, or transactions that took 250 ms. */
   readonly flushBytes?: number;
   /** Unflushed bytes above which transactions are rejected. Default: 256 MiB. */
   readonly waitingBytes?: number;
@@ -58,16 +56,10 @@ export interface FileStoreOptions {
 }
 
 const mebibyte = 1_048_576;
-const minFlushBytes = 3 * mebibyte;
-const maxFlushBytes = 32 * mebibyte;
 const defaultCacheBytes = 8 * mebibyte;
 /** Branches are about this part of a file. Random lookups need all of them. */
 const branchShare = 1 / 64;
 const maxBranchBytes = 32 * mebibyte;
-/** A background flush writes only the largest tree, usually the history, if the others are at most this large and a quarter of a flush. */
-const maxCarriedBytes = 768 * 1024;
-/** Bounds the transactions that a crash loses, which the caller has to replay. */
-const maxSpills = 8;
 /** The writer thread holds about 10 MiB, so it is stopped after this long without work. */
 const idleThreadMs = 15_000;
 /** Verifying a large file at once would compete with the replay of the log for the disk and a core. */
@@ -125,9 +117,7 @@ class FileStore implements MachineStore {
   readonly #file: SystemFile;
   readonly #nodes: NodeFile;
   readonly #leaves: LeafCache;
-  readonly #fixedFlushBytes: number | undefined;
   readonly #isCacheFixed: boolean;
-  #flushBytes: number;
   readonly #waitingBytes: number;
   readonly #onDamage: (damage: FabricError) => void;
   readonly #logger: Logger;
@@ -140,19 +130,14 @@ class FileStore implements MachineStore {
   readonly #idleTimer = setTimeout(() => this.#stopIdleThread(), idleThreadMs).unref();
   readonly #verifyTimer: NodeJS.Timeout | undefined;
   #stored: StoredTrees;
-  readonly #buffers = new BufferPool();
-  #active = new Memtable(this.#buffers);
-  /** The memtable that is being flushed, or whose flush failed. */
-  #frozen: Memtable | undefined;
+  readonly #buffer: WriteBuffer;
   /** Reads what has been committed. */
   #committed: LayeredReader;
   #flushing: Promise<void> | undefined;
   /** The queued flush, shared by all callers until it starts. */
   #nextFlush: Promise<void> | undefined;
-  /** A caller waits for the queued flush. */
-  #mustCommit = false;
-  /** Spills since the last header was written. */
-  #spills = 0;
+  /** A caller waits for the queued flush, so it merges the journal too. */
+  #mustMerge = false;
   #damage: CatalogStoreCorruptError | undefined;
   /** The last flush failed. Suppresses repeated log lines. */
   #isFailing = false;
@@ -166,9 +151,8 @@ class FileStore implements MachineStore {
     this.#path = path;
     this.#lock = lock;
     this.#thread = thread;
-    this.#fixedFlushBytes = options.flushBytes;
-    this.#flushBytes = options.flushBytes ?? minFlushBytes;
     this.#waitingBytes = options.waitingBytes ?? 256 * mebibyte;
+    this.#buffer = new WriteBuffer(options.flushBytes, this.#waitingBytes);
     this.#onDamage = options.onDamage ?? (() => undefined);
     this.#logger = options.logger ?? silentLogger;
     this.#metrics = options.metrics ?? silentMetrics;
@@ -180,6 +164,7 @@ class FileStore implements MachineStore {
     );
     this.#leaves = new LeafCache(this.#nodes, halfCacheBytes);
     this.#stored = this.#stateOf(readHeader(this.#file));
+    this.#stored.replayJournal(this.#buffer.journal);
     this.#committed = this.#snapshot();
     if (this.#file.length > checkedAtOnceBytes)
       this.#verifyTimer = setTimeout(() => void this.#verify(), verifyDelayMs).unref();
@@ -215,15 +200,19 @@ class FileStore implements MachineStore {
     this.#check();
     if (this.#transacting) throw new InvariantError("store: transactions cannot be nested");
     if (this.#damage !== undefined) throw this.#damage;
-    const waitingBytes = this.#active.usedBytes + (this.#frozen?.usedBytes ?? 0);
+    const { active, unflushedBytes: waitingBytes } = this.#buffer;
     if (waitingBytes > this.#waitingBytes) throw new CatalogStoreBackpressureError(waitingBytes, this.#waitingBytes);
-    const active = this.#active;
-    const transaction = new CheckedTransaction(new LayeredReader(active.latest, this.#below()), active);
+    const transaction = new CheckedTransaction(
+      new LayeredReader(active.latest, this.#buffer.below(this.#stored)),
+      active,
+    );
     this.#transacting = true;
+    const startMs = performance.now();
     try {
       const result = active.atomically(() => body(transaction));
       this.#committed = this.#snapshot();
-      if (active.usedBytes >= this.#flushBytes) this.#flushInBackground();
+      this.#buffer.addWork(performance.now() - startMs);
+      if (this.#buffer.isDue) this.#flushInBackground();
       return result;
     } finally {
       transaction.dispose();
@@ -281,16 +270,16 @@ class FileStore implements MachineStore {
       for (const view of this.#views) view.dispose();
       clearTimeout(this.#idleTimer);
       await this.#thread?.close();
-      this.#buffers.clear();
+      this.#buffer.freeSpareBuffers();
       this.#file.close();
       await this.#lock.release();
     }
   }
 
-  /** Resolves once all transactions before the call are durable, unless it may spill. */
-  #flush(maySpill = false): Promise<void> {
+  /** Resolves once all transactions before the call are durable. */
+  #flush(mayJournal = false): Promise<void> {
     if (this.#damage !== undefined) return Promise.reject(this.#damage);
-    this.#mustCommit ||= !maySpill;
+    this.#mustMerge ||= !mayJournal;
     this.#nextFlush ??= this.#flushNext();
     return this.#nextFlush;
   }
@@ -300,9 +289,9 @@ class FileStore implements MachineStore {
     await nextTurn();
     await this.#idle();
     this.#nextFlush = undefined;
-    const maySpill = !this.#mustCommit;
-    this.#mustCommit = false;
-    await this.#exclusively(() => this.#write(maySpill));
+    const mayJournal = !this.#mustMerge;
+    this.#mustMerge = false;
+    await this.#exclusively(() => this.#write(mayJournal));
   }
 
   async #idle(): Promise<void> {
@@ -325,9 +314,7 @@ class FileStore implements MachineStore {
       const header = (await this.#writer().ask({ type: "replace", oldest: this.#oldestRead() })) as Header;
       this.#stored = this.#stateOf(header);
       this.#hasDoubtfulHeader = false;
-      this.#spills = 0;
-      this.#active = new Memtable(this.#buffers);
-      this.#frozen = undefined;
+      this.#buffer.reset();
       this.#committed = this.#snapshot();
       // Any corrupt nodes belonged to the old trees.
       this.#damage = undefined;
@@ -343,67 +330,45 @@ class FileStore implements MachineStore {
 
   /** A new thread treats everything outside the current generation as free, so no view, replacement or unfinished flush may depend on the old one. */
   #stopIdleThread(): void {
-    if (this.#spills > 0) this.#flush().catch(() => undefined);
-    const isUnfinished = this.#frozen !== undefined || this.#hasDoubtfulHeader || this.#spills > 0;
+    const hasJournal = !this.#buffer.journal.isEmpty;
+    if (hasJournal) this.#flush().catch(() => undefined);
+    const isUnfinished = this.#buffer.isFrozen || this.#hasDoubtfulHeader || hasJournal;
     if (this.#views.size > 0 || this.#isReplacing || isUnfinished) {
       this.#idleTimer.refresh();
       return;
     }
     void this.#thread?.close();
     this.#thread = undefined;
-    this.#buffers.clear();
+    this.#buffer.freeSpareBuffers();
   }
 
   #flushInBackground(): void {
-    if (this.#flushing !== undefined) return;
+    if (this.#nextFlush !== undefined) return;
     // The failure is logged and the next flush retries. The Raft log still has the entries.
     this.#flush(true).catch(() => undefined);
   }
 
-  async #write(maySpill: boolean): Promise<void> {
+  async #write(mayJournal: boolean): Promise<void> {
     if (this.#damage !== undefined) throw this.#damage;
+    const buffer = this.#buffer;
     // Retry a failed flush first.
-    const isRepeated = this.#frozen !== undefined;
-    if (!isRepeated && this.#active.isEmpty) return;
-    const spilled = isRepeated ? undefined : this.#freeze(maySpill);
-    const frozen = this.#frozen as Memtable;
+    const isRepeated = buffer.isFrozen;
+    if (!isRepeated && buffer.active.isEmpty && (mayJournal || buffer.journal.isEmpty)) return;
+    const order = buffer.beginFlush(mayJournal);
+    let flushed: Flushed;
     try {
-      const type = spilled === undefined ? "write" : "spill";
-      const order = { type, image: frozen.image(spilled), oldest: this.#oldestRead() } as const;
-      const { buffer, ...header } = (await this.#writer().ask(order)) as Flushed;
-      this.#buffers.release(buffer);
-      // Scattered writes rewrite a leaf each. Collecting more of them bounds the write amplification.
-      const wantedBytes = Math.min(header.rewrittenBytes / 2, maxFlushBytes, this.#waitingBytes / 8);
-      this.#flushBytes = this.#fixedFlushBytes ?? Math.max(wantedBytes, minFlushBytes);
-      this.#stored = this.#stateOf(header);
-      this.#hasDoubtfulHeader &&= spilled !== undefined;
-      this.#spills = spilled === undefined ? 0 : this.#spills + 1;
+      flushed = (await this.#writer().ask({ type: "flush", ...order, oldest: this.#oldestRead() })) as Flushed;
+      this.#stored = this.#stateOf(flushed);
     } catch (error) {
       this.#failed(error);
       throw error;
     }
-    this.#frozen = undefined;
+    const bytes = buffer.endFlush(order, flushed, this.#views.size > 0);
     this.#committed = this.#snapshot();
-    if (this.#views.size === 0) frozen.free();
+    this.#hasDoubtfulHeader = false;
     this.#isFailing = false;
-    this.#metrics.count("revoada_catalog_flushed_bytes", frozen.usedBytes);
-    if (isRepeated) await this.#write(maySpill);
-  }
-
-  /**
-   * Starts a new memtable. Returns the only tree to write if the others were carried over. Hot keys would otherwise rewrite their leaves at each
-   * flush.
-   */
-  #freeze(maySpill: boolean): string | undefined {
-    const frozen = this.#active;
-    this.#frozen = frozen;
-    this.#active = new Memtable(this.#buffers, Math.min(this.#flushBytes, maxFlushBytes));
-    const [largest, ...others] = frozen.sizes();
-    const bytes = others.reduce((sum, other) => sum + other.bytes, 0);
-    const fits = bytes > 0 && bytes <= Math.min(maxCarriedBytes, this.#flushBytes / 4);
-    if (!maySpill || !fits || this.#spills >= maxSpills) return undefined;
-    for (const { tree } of others) frozen.copyTo(this.#active, tree);
-    return largest?.tree;
+    this.#metrics.count("revoada_catalog_flushed_bytes", bytes);
+    if (isRepeated) await this.#write(mayJournal);
   }
 
   #failed(error: unknown): void {
@@ -455,12 +420,8 @@ class FileStore implements MachineStore {
     return Math.min(this.#stored.generation, ...this.#readers.keys());
   }
 
-  #below(): StoreReader {
-    return this.#frozen === undefined ? this.#stored : new LayeredReader(this.#frozen.latest, this.#stored);
-  }
-
   #snapshot(): LayeredReader {
-    return new LayeredReader(this.#active.snapshot(), this.#below());
+    return new LayeredReader(this.#buffer.active.snapshot(), this.#buffer.below(this.#stored));
   }
 
   #reader(): LayeredReader {

@@ -153,11 +153,10 @@ export class Memtable {
     for (const { key, value } of this.#entries(list.head, {}, Number.POSITIVE_INFINITY)) target.put(tree, key, value);
   }
 
-  /** A copy of all trees, or of one. */
-  image(only?: string): MemtableImage {
+  image(): MemtableImage {
     const buffer = this.#pool?.take(this.#bytes.length) ?? new ArrayBuffer(this.usedBytes);
     new Uint8Array(buffer).set(this.#bytes.subarray(0, this.usedBytes));
-    return { buffer, lists: new Map([...this.#lists].filter(([tree]) => only === undefined || tree === only)) };
+    return { buffer, lists: this.#lists };
   }
 
   /** Frees the arena without waiting for a full garbage collection. No snapshot may be read afterwards. */

@@ -47,13 +47,14 @@ export async function openFile(
   }
 }
 
-/** Checks the header, and all nodes of a small file. If it returns false, the writer thread migrates the file or reports the cause. */
+/** Checks the header, the journal, and all nodes of a small file. If it returns false, the writer thread migrates the file or reports the cause. */
 function isIntact(path: string): boolean {
   let file: SystemFile | undefined;
   try {
     file = new SystemFile(path, "r+");
-    const nodes = new TreeWriter(file).verify();
-    if (file.length <= checkedAtOnceBytes) while (nodes.next().done !== true);
+    const writer = new TreeWriter(file);
+    if (file.length <= checkedAtOnceBytes) Array.from(writer.verify());
+    else writer.verifyJournal();
     return true;
   } catch {
     return false;

@@ -10,7 +10,8 @@ import type { TreeRoot } from "./read-tree.ts";
  */
 
 const magic = Buffer.from("RVDTREE1");
-const formatVersion = 1;
+/** The newest format that this release reads. Format 2 adds the journal, and is written only while there is one. */
+export const formatVersion = 2;
 const checkAt = 16 + refBytes;
 const headerBytes = checkAt + 4;
 const blockBytes = 4_096;
@@ -25,7 +26,7 @@ export const firstNodeAt: number = 4 * blockBytes;
 
 /** The root of one generation of the file. */
 export interface Header {
-  /** Increases with each flush. Consecutive headers differ in its parity. */
+  /** Increases with each flush. Its parity selects the header. */
   readonly generation: number;
   readonly directory: NodeRef;
 }
@@ -42,13 +43,16 @@ export class NewerFileError extends Error {
 }
 
 /** Returns the bytes of a header and the offsets of its copies. */
-export function encodeHeader({ generation, directory }: Header): {
+export function encodeHeader(
+  { generation, directory }: Header,
+  hasJournal = false,
+): {
   readonly places: readonly number[];
   readonly bytes: Buffer;
 } {
   const bytes = Buffer.alloc(blockBytes);
   bytes.set(magic);
-  bytes.writeUInt16BE(formatVersion, 8);
+  bytes.writeUInt16BE(hasJournal ? formatVersion : 1, 8);
   bytes.writeUIntBE(generation, 10, 6);
   bytes.set(encodeRef(directory), 16);
   bytes.writeUInt32BE(checksumOf(bytes.subarray(0, checkAt)), checkAt);

@@ -1,8 +1,10 @@
 import type { StoreRange, StoreReader } from "@revoada/fabric";
 import type { SortedEntry } from "../../core/sorted-map.ts";
+import type { ChangeSink } from "../transaction.ts";
 import type { Directory } from "./header.ts";
+import { journalTree, replayJournal } from "./journal.ts";
 import type { NodeFile } from "./node-file.ts";
-import { countRecords, walkRecords } from "./read-tree.ts";
+import { countRecords, type TreeRoot, walkRecords } from "./read-tree.ts";
 import { RecordFinder } from "./record-finder.ts";
 
 /** Reads one state of a store's file. Gives views into its nodes; that of `get` is valid only until the next call. */
@@ -10,13 +12,21 @@ export class StoredTrees implements StoreReader {
   readonly generation: number;
   readonly #nodes: NodeFile;
   readonly #finders = new Map<string, RecordFinder>();
-  readonly #directory: Directory;
+  readonly #directory: Map<string, TreeRoot>;
+  readonly #journal: TreeRoot | undefined;
 
   constructor(nodes: NodeFile, generation: number, directory: Directory, leaves: Pick<NodeFile, "read"> = nodes) {
-    for (const [tree, root] of directory) this.#finders.set(tree, new RecordFinder(nodes, leaves, root));
+    this.#journal = directory.get(journalTree);
+    this.#directory = new Map(directory);
+    this.#directory.delete(journalTree);
+    for (const [tree, root] of this.#directory) this.#finders.set(tree, new RecordFinder(nodes, leaves, root));
     this.#nodes = nodes;
     this.generation = generation;
-    this.#directory = directory;
+  }
+
+  /** Replays the changes that are not in the trees yet. */
+  replayJournal(sink: ChangeSink): void {
+    replayJournal(walkRecords(this.#nodes, this.#journal, {}, false), sink);
   }
 
   get(tree: string, key: Uint8Array): Uint8Array | undefined {

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import type { FabricError } from "@revoada/fabric";
 import { CatalogNewerFormatError, CatalogStoreCorruptError, CatalogStoreFailedError } from "../../errors.ts";
-import type { Header } from "./header.ts";
+import { formatVersion, type Header } from "./header.ts";
 import type { WriterResponse, WriterRequest } from "./thread.ts";
 
 /** The worker's extension follows this file's: `.ts` from sources, `.js` when compiled. */
@@ -10,8 +10,11 @@ const threadUrl = import.meta.url.endsWith(".ts")
   ? new URL("./thread.ts", import.meta.url)
   : new URL("./thread.js", import.meta.url);
 
-/** The newest format of a store's file that this release writes. */
-const knownFormat = 1;
+/** The buffers that move to the thread. */
+function buffersOf(order: WriterRequest): ArrayBuffer[] {
+  if (!("image" in order)) return [];
+  return order.type === "flush" && order.journal ? [order.image.buffer, order.journal.buffer] : [order.image.buffer];
+}
 
 /** Sends requests to the writer thread, one at a time. */
 export class WriterThread {
@@ -67,13 +70,13 @@ export class WriterThread {
     return new Promise((resolve, reject) => {
       this.#pending = { resolve, reject };
       this.#worker.ref();
-      this.#worker.postMessage(order, "image" in order ? [order.image.buffer] : []);
+      this.#worker.postMessage(order, buffersOf(order));
     });
   }
 
   #errorOf({ reason, isDamaged, newerFormat }: Extract<WriterResponse, { ok: false }>): FabricError {
     if (newerFormat !== undefined)
-      return new CatalogNewerFormatError(`the store ${this.#path}`, newerFormat, knownFormat);
+      return new CatalogNewerFormatError(`the store ${this.#path}`, newerFormat, formatVersion);
     if (isDamaged) return new CatalogStoreCorruptError(`${this.#path} is damaged: ${reason}`);
     return new CatalogStoreFailedError(`${this.#path} cannot be written: ${reason}`, { retryable: true });
   }

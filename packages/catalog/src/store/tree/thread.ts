@@ -3,23 +3,36 @@ import { rmSync } from "node:fs";
 import { parentPort, workerData } from "node:worker_threads";
 import { Memtable, type MemtableImage } from "../memtable.ts";
 import { type Header, NewerFileError } from "./header.ts";
+import { journalRecords, journalTree } from "./journal.ts";
 import { importLmdb, isLmdbFile } from "./lmdb-import.ts";
 import { DamagedNodeError } from "./node.ts";
 import { createStoreFile, SystemFile } from "./system-file.ts";
 import { TreeWriter, type Written } from "./tree-writer.ts";
 
+/** What one flush writes. */
+export interface FlushOrder {
+  readonly image: MemtableImage;
+  /** The tree with the most changes in `image`. */
+  readonly largest: string | undefined;
+  /** The trees of `image` whose changes go to the journal. */
+  readonly journaled: readonly string[];
+  /** The journal's content, if it is to be merged into its trees first. */
+  readonly journal: MemtableImage | undefined;
+}
+
 /** A request to the writer thread. `oldest` is the oldest generation that is still being read. */
 export type WriterRequest =
   /** Opens the file, migrating it from LMDB if necessary. */
   | { readonly type: "open" }
-  | { readonly type: "write" | "spill" | "fill"; readonly image: MemtableImage; readonly oldest: number }
+  | (FlushOrder & { readonly type: "flush"; readonly oldest: number })
+  | { readonly type: "fill"; readonly image: MemtableImage; readonly oldest: number }
   | { readonly type: "replace"; readonly oldest: number }
   | { readonly type: "abandon" }
   /** Verifies the next `bytes` of the current generation. Returns false when done. */
   | { readonly type: "verify"; readonly bytes: number }
   | { readonly type: "close" };
 
-/** The result of a write. It returns the buffer of the image, for reuse. */
+/** The result of a flush. It returns the buffer of the image, for reuse. */
 export interface Flushed extends Written {
   readonly buffer: ArrayBuffer;
 }
@@ -69,14 +82,33 @@ function verify(bytes: number): boolean {
   return true;
 }
 
+function flush({ image, journaled, journal }: FlushOrder, oldest: number): Flushed {
+  const writer = store();
+  const changes = [...Memtable.changesOf(image)];
+  const merged = changes.filter(({ tree }) => !journaled.includes(tree));
+  const deferred = changes.filter(({ tree }) => journaled.includes(tree));
+  const records = journalRecords(writer.header.generation, deferred);
+  const written = writer.write(
+    [
+      { tree: journalTree, cleared: journal !== undefined, changes: records },
+      ...(journal === undefined ? [] : Memtable.changesOf(journal)),
+      ...merged,
+    ],
+    oldest,
+  );
+  // Overwrites the other header too, so that releases without a journal can open the file again.
+  const header = journal !== undefined && deferred.length === 0 ? writer.write([], oldest) : written;
+  return { ...header, rewrittenBytes: written.rewrittenBytes, buffer: image.buffer };
+}
+
 function handle(order: WriterRequest): Flushed | Header | boolean | undefined {
   switch (order.type) {
     case "open":
       migrateLmdb();
+      store().verifyJournal();
       return store().header;
-    case "write":
-    case "spill":
-      return { ...store()[order.type](Memtable.changesOf(order.image), order.oldest), buffer: order.image.buffer };
+    case "flush":
+      return flush(order, order.oldest);
     case "fill":
       store().fill(Memtable.changesOf(order.image), order.oldest);
       return undefined;
@@ -107,9 +139,9 @@ parentPort?.on("message", (order: WriterRequest) => {
       ...(error instanceof NewerFileError ? { newerFormat: error.found } : {}),
     };
   }
-  if (answer.ok && "image" in order && order.type !== "fill")
-    return parentPort?.postMessage(answer, [order.image.buffer]);
-  // Frees the image without waiting for the garbage collector.
+  // Frees the images without waiting for the garbage collector.
+  if (order.type === "flush") order.journal?.buffer.transfer(0);
+  if (answer.ok && order.type === "flush") return parentPort?.postMessage(answer, [order.image.buffer]);
   if ("image" in order) order.image.buffer.transfer(0);
   parentPort?.postMessage(answer, []);
 });

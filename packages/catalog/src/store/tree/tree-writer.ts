@@ -7,6 +7,7 @@ import {
   type Header,
   readHeader,
 } from "./header.ts";
+import { journalTree } from "./journal.ts";
 import type { NodeDraft } from "./node-draft.ts";
 import { NodeFile, type ReadableFile } from "./node-file.ts";
 import { checksumOf, DamagedNodeError, type NodeRef, type TreeNode } from "./node.ts";
@@ -22,9 +23,9 @@ export interface WritableFile extends ReadableFile {
   truncate(length: number): void;
 }
 
-/** A new generation, and the size of the existing nodes that it replaced. */
+/** A new generation, and the size of the existing nodes that it replaced in each tree but the journal. */
 export interface Written extends Header {
-  readonly rewrittenBytes: number;
+  readonly rewrittenBytes: ReadonlyMap<string, number>;
 }
 
 /** Trees that will replace all others, and their extents. */
@@ -51,10 +52,7 @@ const scratchBytes = 16_384;
 export class TreeWriter {
   readonly #file: WritableFile;
   readonly #nodes: NodeFile;
-  /** The newest generation. After a spill it is not in the file's headers. */
   #header: Header;
-  /** The generations of the two headers in the file. */
-  #durable: { readonly newest: number; readonly fallback: number };
   #directory: Directory;
   /** Built from the trees before the first write. */
   #space: Space | undefined;
@@ -75,7 +73,6 @@ export class TreeWriter {
     this.#file = file;
     this.#nodes = new NodeFile(file, 0);
     this.#header = readHeader(file);
-    this.#durable = { newest: this.#header.generation, fallback: this.#header.generation - 1 };
     this.#directory = decodeDirectory(this.#nodes.readUncached(this.#header.directory));
   }
 
@@ -100,18 +97,24 @@ export class TreeWriter {
 
   /** Writes changes as one generation. `oldest` is the oldest generation that is still being read. */
   write(changes: Iterable<TreeChanges>, oldest: number): Written {
-    return this.#write(changes, oldest, true);
-  }
-
-  /** Like `write`, without a header: readers can use the generation, but a crash reverts to the last one that `write` returned. */
-  spill(changes: Iterable<TreeChanges>, oldest: number): Written {
-    return this.#write(changes, oldest, false);
+    const draft = this.#begin(oldest);
+    return this.#attempt(draft, () => {
+      const rewrittenBytes = new Map<string, number>();
+      let directory = this.#directory;
+      for (const one of changes) {
+        const before = draft.releasedBytes;
+        directory = applyChanges(draft, directory, [one]);
+        if (one.tree !== journalTree)
+          rewrittenBytes.set(one.tree, (rewrittenBytes.get(one.tree) ?? 0) + draft.releasedBytes - before);
+      }
+      return { ...this.#finish(draft, directory, draft.released), rewrittenBytes };
+    });
   }
 
   /** Adds changes to the pending replacement. */
   fill(changes: Iterable<TreeChanges>, oldest: number): void {
     const { directory, pieces } = this.#replacement ?? { directory: new Map(), pieces: new Map<number, number>() };
-    const draft = this.#begin(oldest, false);
+    const draft = this.#begin(oldest);
     this.#attempt(draft, () => {
       const filled = applyChanges(draft, directory, changes);
       draft.flush();
@@ -127,7 +130,7 @@ export class TreeWriter {
   replace(oldest: number): Header {
     const { directory, pieces } = this.#replacement ?? { directory: new Map(), pieces: new Map<number, number>() };
     this.#replacement = undefined;
-    const draft = this.#begin(oldest, true);
+    const draft = this.#begin(oldest);
     for (const [at, length] of pieces) draft.taken.push({ at, length });
     return this.#attempt(draft, () => this.#finish(draft, directory, this.#usedBy(this.#directory, true)));
   }
@@ -143,18 +146,15 @@ export class TreeWriter {
     for (const root of this.#directory.values()) yield* verifyTree(this.#nodes, root, this.#room);
   }
 
-  #write(changes: Iterable<TreeChanges>, oldest: number, hasHeader: boolean): Written {
-    const draft = this.#begin(oldest, hasHeader);
-    return this.#attempt(draft, () => {
-      const directory = applyChanges(draft, this.#directory, changes);
-      const rewrittenBytes = draft.released.reduce((sum, { length }) => sum + length, 0);
-      return { ...this.#finish(draft, directory, draft.released), rewrittenBytes };
-    });
+  verifyJournal(): void {
+    const root = this.#directory.get(journalTree);
+    if (root !== undefined) Array.from(verifyTree(this.#nodes, root, this.#room));
   }
 
-  #begin(oldest: number, hasHeader: boolean): Draft {
+  #begin(oldest: number): Draft {
     const space = this.#spaceOf();
-    const usable = Math.min(oldest, this.#durable.fallback);
+    // The other header refers to the previous generation.
+    const usable = Math.min(oldest, this.#header.generation - 1);
     this.#length = Math.max(this.#length, space.end);
     const [free, held] = [
       this.#retired.filter((one) => one.generation < usable),
@@ -166,18 +166,8 @@ export class TreeWriter {
       this.#file.truncate(space.end);
       this.#length = space.end;
     }
-    const next = this.#header.generation + 1;
-    // The parity of a generation selects its header, and the newest header must stay intact.
-    const generation = hasHeader && next % 2 === this.#durable.newest % 2 ? next + 1 : next;
-    return new Draft({
-      file: this.#file,
-      nodes: this.#nodes,
-      space,
-      generation,
-      hasHeader,
-      run: this.#run,
-      room: this.#room,
-    });
+    const generation = this.#header.generation + 1;
+    return new Draft({ file: this.#file, nodes: this.#nodes, space, generation, run: this.#run, room: this.#room });
   }
 
   #attempt<T>(draft: Draft, work: () => T): T {
@@ -194,17 +184,12 @@ export class TreeWriter {
     const before = this.#header;
     const header: Header = { generation: draft.generation, directory: draft.write(draftDirectory(directory), 0) };
     draft.flush();
-    // A spill is synced too: its changes leave memory, so a later failure could not be retried.
     this.#file.sync();
-    const pieces = [...released, before.directory];
-    if (draft.hasHeader) {
-      const { places, bytes } = encodeHeader(header);
-      draft.isDoubtful = true;
-      for (const at of places) this.#file.write(bytes, at);
-      this.#file.sync();
-      this.#durable = { newest: header.generation, fallback: this.#durable.newest };
-      for (const piece of this.#doubtful.splice(0)) pieces.push(piece);
-    }
+    const { places, bytes } = encodeHeader(header, directory.has(journalTree));
+    draft.isDoubtful = true;
+    for (const at of places) this.#file.write(bytes, at);
+    this.#file.sync();
+    const pieces = [...released, before.directory, ...this.#doubtful.splice(0)];
     this.#header = header;
     this.#directory = directory;
     this.#retired.push({ generation: before.generation, pieces });
@@ -251,8 +236,6 @@ interface DraftParts {
   readonly nodes: NodeFile;
   readonly space: Space;
   readonly generation: number;
-  /** False if the generation will not be written to a header. */
-  readonly hasHeader: boolean;
   readonly run: Uint8Array;
   readonly room: Uint8Array;
 }
@@ -261,10 +244,10 @@ interface DraftParts {
 class Draft implements NodeSpace {
   readonly taken: Extent[] = [];
   readonly released: Extent[] = [];
+  releasedBytes = 0;
   /** True once a header may refer to the allocated extents. */
   isDoubtful = false;
   readonly generation: number;
-  readonly hasHeader: boolean;
   readonly #parts: DraftParts;
   /** File offset of the buffered run of adjacent nodes. */
   #runAt = 0;
@@ -273,7 +256,6 @@ class Draft implements NodeSpace {
   constructor(parts: DraftParts) {
     this.#parts = parts;
     this.generation = parts.generation;
-    this.hasHeader = parts.hasHeader;
   }
 
   read(ref: NodeRef, level: number): TreeNode {
@@ -295,6 +277,7 @@ class Draft implements NodeSpace {
 
   release({ at, length }: NodeRef): void {
     this.released.push({ at, length });
+    this.releasedBytes += length;
   }
 
   flush(): void {
