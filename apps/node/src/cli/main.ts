@@ -1,7 +1,7 @@
 /** Runs the command of `process.argv`, and handles the signals and output errors of the process. */
 import { constants } from "node:os";
-import type { CommandSpec } from "./command.ts";
 import { processIo } from "./io.ts";
+import { loadCommands } from "./load-commands.ts";
 import { renderError } from "./output.ts";
 import { runCli } from "./run.ts";
 import { CliFileError } from "../errors.ts";
@@ -24,17 +24,6 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   process.exit(1);
 });
 process.stderr.on("error", () => process.exit(1));
-
-/** The daemon does not load the other commands, which would stay in its memory. */
-async function loadCommands(first: string | undefined): Promise<readonly CommandSpec[]> {
-  if (first !== "up") return (await import("./commands.ts")).commands;
-  (await import("../daemon/v8-tuning.ts")).tuneV8();
-  const { withFastResolution } = await import("../module-resolution.ts");
-  const [{ upCommand }] = await withFastResolution(import.meta.url, () =>
-    Promise.all([import("./commands/up.ts"), import("../daemon/daemon.ts")]),
-  );
-  return [upCommand];
-}
 
 const words = process.argv.slice(2);
 process.exitCode = await runCli(words, await loadCommands(words[0]), processIo(interruption.signal));
