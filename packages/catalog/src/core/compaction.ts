@@ -65,7 +65,7 @@ export function sweep(transaction: StoreTransaction, state: CatalogState, limit:
       linked.push({ key: record.key, link: record.link });
       continue;
     }
-    // Only a deletion can precede a first version, and it has dropped itself by now.
+    // A first version can follow only a deletion, which drops itself and what came before.
     if (record.type === "put" && record.version === 1) continue;
     const before = indexedBefore(transaction, state, record.key, at.revision);
     if (before !== undefined) dropVersion(transaction, state, record.key, before);
