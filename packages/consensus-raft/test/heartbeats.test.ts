@@ -46,3 +46,35 @@ test("a read whose round was lost completes under load", () => {
   heartbeatsUnderLoad(world);
   expect(leader.effects.filter(({ type }) => type === "read-ready")).toMatchObject([{ ids: [7] }]);
 });
+
+/** Reads at the leader. Returns the nodes that received a heartbeat for it. */
+function askedFor(world: TestCluster, id: number): string[] {
+  world.delivered = [];
+  world.node(1).step({ type: "read", id });
+  world.settle();
+  return world.delivered.filter(({ type }) => type === "heartbeat").map(({ to }) => to);
+}
+
+function readyIds(world: TestCluster): number[] {
+  return world.node(1).effects.flatMap((effect) => (effect.type === "read-ready" ? effect.ids : []));
+}
+
+test("reads in quick succession ask only the quorum that confirmed the last one", () => {
+  const world = elected();
+  expect(askedFor(world, 1)).toEqual([nodeId(2), nodeId(3)]);
+  expect(askedFor(world, 2)).toEqual([nodeId(2)]);
+  world.run(10, 1);
+  expect(askedFor(world, 3)).toEqual([nodeId(2), nodeId(3)]);
+  expect(readyIds(world)).toEqual([1, 2, 3]);
+});
+
+test("a read whose quorum is silent is confirmed by the other follower after 5 ms", () => {
+  const world = elected();
+  askedFor(world, 1);
+  world.passes = ({ from }) => from !== nodeId(2);
+  askedFor(world, 2);
+  world.run(4, 1);
+  expect(readyIds(world)).toEqual([1]);
+  world.run(1, 1);
+  expect(readyIds(world)).toEqual([1, 2]);
+});

@@ -3,6 +3,9 @@ import { holdsLease } from "./lease.ts";
 import type { Progress } from "./progress.ts";
 import type { CoreState } from "./state.ts";
 
+/** For how long after a broadcast read rounds go to a quorum only. This bounds the delay that a slow follower adds to a read. */
+const quorumOnlyMs = 5;
+
 /** Starts the round that the next heartbeat carries. */
 export function beginRound(core: CoreState): number {
   core.round += 1;
@@ -15,12 +18,14 @@ export function broadcastHeartbeat(core: CoreState, fresh = false): void {
   // A lease starts at a round's send time, so each send needs its own round.
   if (!fresh && core.lease !== undefined) beginRound(core);
   core.heartbeatDueMs = core.nowMs + core.heartbeatMs;
-  for (const peer of core.progress.values()) {
-    // Capped at `matchIndex`, because the follower's log may diverge after it.
-    const commit = Math.min(peer.matchIndex, core.commitIndex);
-    peer.sentCommit = Math.max(peer.sentCommit, commit);
-    core.send(peer, { type: "heartbeat", round: core.round, commit, repairIndex: peer.repairIndex });
-  }
+  for (const peer of core.progress.values()) sendHeartbeat(core, peer);
+}
+
+function sendHeartbeat(core: CoreState, peer: Progress): void {
+  // Capped at `matchIndex`, because the follower's log may diverge after it.
+  const commit = Math.min(peer.matchIndex, core.commitIndex);
+  peer.sentCommit = Math.max(peer.sentCommit, commit);
+  core.send(peer, { type: "heartbeat", round: core.round, commit, repairIndex: peer.repairIndex });
 }
 
 export function handleRead(core: CoreState, id: number): void {
@@ -46,8 +51,23 @@ export function startRound(core: CoreState): void {
   reads.queued = [];
   reads.index = core.commitIndex;
   reads.round = beginRound(core);
-  broadcastHeartbeat(core, true);
+  sendRound(core);
   finishRound(core);
+}
+
+/**
+ * Rounds in quick succession go only to the quorum that confirmed the last one. If a member of it does not respond, the next heartbeat carries the
+ * round to all followers, so it is brought forward.
+ */
+function sendRound(core: CoreState): void {
+  const { reads } = core;
+  if (core.nowMs < reads.broadcastDueMs) {
+    core.heartbeatDueMs = Math.min(core.heartbeatDueMs, core.nowMs + quorumOnlyMs);
+    for (const peer of reads.quorum) sendHeartbeat(core, peer);
+    return;
+  }
+  reads.broadcastDueMs = core.nowMs + quorumOnlyMs;
+  broadcastHeartbeat(core, true);
 }
 
 /** Answers the reads of the current round once a quorum has confirmed that this is still the leader. */
@@ -62,6 +82,8 @@ export function finishRound(core: CoreState): void {
   if (confirmed < reads.round) return;
   core.effect({ type: "read-ready", ids: reads.inRound, index: reads.index });
   reads.inRound = [];
+  reads.quorum = [];
+  for (const peer of core.progress.values()) if (peer.round >= reads.round) reads.quorum.push(peer);
   startRound(core);
 }
 

@@ -1,5 +1,5 @@
 import type { NodeId } from "@revoada/fabric";
-import type { CoreState } from "./state.ts";
+import { type CoreState, noPendingReads } from "./state.ts";
 
 /** Starts the election timer anew, uniform in [T, 2T): equal timeouts would split votes for ever (§5.2). */
 export function restartElectionTimer(core: CoreState): void {
@@ -111,7 +111,7 @@ function stopLeading(core: CoreState): void {
   core.uncommittedBytes = 0;
   core.leaderHeardMs = -Infinity;
   for (const id of [...core.reads.inRound, ...core.reads.queued]) core.reject(id, "not-leader");
-  core.reads = { queued: [], inRound: [], index: 0, round: 0 };
+  core.reads = noPendingReads();
   if (core.change !== undefined) core.reject(core.change.id, "lost-leadership");
   core.change = undefined;
   // The driver learns the result of a transfer from who leads next.

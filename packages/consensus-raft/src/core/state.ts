@@ -40,6 +40,14 @@ interface PendingReads {
   inRound: number[];
   index: number;
   round: number;
+  /** The peers that confirmed the last round. */
+  quorum: Progress[];
+  /** From this time on, a round goes to all followers. */
+  broadcastDueMs: number;
+}
+
+export function noPendingReads(): PendingReads {
+  return { queued: [], inRound: [], index: 0, round: 0, quorum: [], broadcastDueMs: -Infinity };
 }
 
 /** The state of a Raft core and its pending effects. The rules are in the other modules of this folder. */
@@ -87,7 +95,7 @@ export class CoreState {
   termStartIndex = 0;
   uncommittedBytes = 0;
   round = 0;
-  reads: PendingReads = { queued: [], inRound: [], index: 0, round: 0 };
+  reads: PendingReads = noPendingReads();
   change: PendingChange | undefined;
   transfer: PendingTransfer | undefined;
   /** The commit index advanced in this step and `afterCommit` has not run yet. */
