@@ -29,7 +29,7 @@ import { gossipMembership } from "@revoada/membership-gossip";
 import { encryptedFace } from "../access/encrypted-face.ts";
 import type { Encryption } from "../access/encryption.ts";
 import { advertisedAddresses, cachedHostAddresses } from "./addresses.ts";
-import { openedLogStore, walCacheBytes } from "./opened-log.ts";
+import { openedLogStore, walSizes } from "./opened-log.ts";
 import { groupIdOf, type PreparedNode } from "./prepare.ts";
 
 /** Options of {@link nodeLayers}. */
@@ -146,7 +146,7 @@ function logStores(options: LayerOptions, groupId: Uint8Array): () => LogStore {
   const { disk, clock, random, logger, metrics } = options;
   let first: LogStore | undefined = openedLogStore(options.node.log);
   return () => {
-    const store = first ?? walLogStore({ disk, clock, random, groupId, logger, metrics, cacheBytes: walCacheBytes });
+    const store = first ?? walLogStore({ disk, clock, random, groupId, logger, metrics, ...walSizes });
     first = undefined;
     return store;
   };

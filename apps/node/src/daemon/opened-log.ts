@@ -1,4 +1,4 @@
-import type { WalLogStore } from "@revoada/consensus-raft";
+import type { WalLogStore, WalOptions } from "@revoada/consensus-raft";
 import type { LogStore, RecoveredLog } from "@revoada/fabric";
 
 /** A log opened before consensus starts, with its recovered state. */
@@ -23,5 +23,9 @@ export function openedLogStore({ store, recovered }: OpenedLog): WalLogStore {
   return Object.defineProperty(opened, "faults", { get: () => store.faults }) as WalLogStore;
 }
 
-/** The replica caches the newest entries itself. A second cache would only keep them alive until the garbage collector promotes them. */
-export const walCacheBytes = 0;
+export const walSizes: Pick<WalOptions, "cacheBytes" | "segmentBytes"> = {
+  // The replica caches the newest entries itself. A second cache would only keep them alive until the garbage collector promotes them.
+  cacheBytes: 0,
+  // A start verifies whole segments, including their compacted entries.
+  segmentBytes: 16 * 1024 * 1024,
+};

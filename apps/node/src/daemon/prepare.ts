@@ -43,7 +43,7 @@ import { readBounded } from "../files.ts";
 import { version } from "../version.ts";
 import { advertisedAddresses } from "./addresses.ts";
 import { checkDeclaration, checkOperators, declare, foundingOperators, understoodDeclaration } from "./declare.ts";
-import { walCacheBytes } from "./opened-log.ts";
+import { walSizes } from "./opened-log.ts";
 import { retryJoin } from "./retry-join.ts";
 import { Expectation } from "./expect/expectation.ts";
 import type { ExpectDependencies } from "./expect/protocol.ts";
@@ -423,7 +423,7 @@ async function enter(
 async function openLog(options: PrepareOptions, cluster: ClusterId | undefined): Promise<OpenedLog> {
   const { disk, clock, random, logger, metrics } = options;
   const group = cluster === undefined ? {} : { groupId: groupIdOf(cluster) };
-  const store = walLogStore({ disk, clock, random, logger, metrics, cacheBytes: walCacheBytes, ...group });
+  const store = walLogStore({ disk, clock, random, logger, metrics, ...walSizes, ...group });
   return { store, recovered: await store.open() };
 }
 
