@@ -49,7 +49,8 @@ export function baseOf(index: number, term: number, configuration: Uint8Array): 
 
 /** Bytes processed before yielding to the event loop. */
 const bytesPerTurn = 128 * 1024;
-const sliceMs = 4;
+/** A write needs several turns of the event loop, and waits for one slice in each. */
+const sliceMs = 0.5;
 
 /** Passes a stream through, yielding to the event loop by size and time. */
 export async function* paced(chunks: AsyncIterable<Uint8Array>, clock: Clock): AsyncGenerator<Uint8Array> {
