@@ -246,21 +246,19 @@ export class SnapshotReader {
   }
 }
 
-/** How many records are hashed before other work gets a turn. */
-const recordsPerTurn = 500;
-
-/** SHA-256 over the named trees: (tree, key, value), length-prefixed, in order. Equal states have equal hashes. */
+/** SHA-256 over the named trees: (tree, key, value), length-prefixed, in order. Equal states have equal hashes. Yields to the event loop after each chunk. */
 export async function hashTrees(store: StoreReader, trees: readonly string[]): Promise<string> {
   const hash = createHash("sha256");
-  const head = Buffer.alloc(recordHeader);
-  let records = 0;
+  const chunk = new ChunkWriter(hash);
   for (const [tree, name] of trees.entries()) {
     for (const { key, value } of store.range(name)) {
-      writeRecordHead(head, 0, tree, key, value);
-      hash.update(head).update(key).update(value);
-      records += 1;
-      if (records % recordsPerTurn === 0) await new Promise((resolve) => setImmediate(resolve));
+      if (!chunk.hasRoom(recordHeader + key.length + value.length)) {
+        chunk.take();
+        await new Promise((resolve) => setImmediate(resolve));
+      }
+      chunk.record(tree, key, value);
     }
   }
+  chunk.take();
   return hash.digest("hex");
 }
