@@ -292,6 +292,7 @@ class LocalFront implements CatalogFront {
     const range = {
       start: request.start,
       end: request.end,
+      within: request.within,
       ignores: request.ignores,
       resetEntries: request.resetEntries,
     };

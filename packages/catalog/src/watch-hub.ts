@@ -1,13 +1,13 @@
 import type { CatalogEntry, CatalogEvent, Clock, MachineStore, Metrics, Revision, WatchBatch } from "@revoada/fabric";
 import { copyBytes } from "@revoada/fabric";
-import { inRange, type KeyRange } from "./core/bytes.ts";
+import type { KeyRange } from "./core/bytes.ts";
 import { catalogLimits } from "./core/limits.ts";
 import { rangeSteps, readHistory, readPrevious, readState, type HistoryItem } from "./core/read.ts";
 import type { CatalogState } from "./core/records.ts";
 import { inTurns } from "./in-turns.ts";
 import type { KeySpan } from "./key-span.ts";
 import { keyOf, RecentRevisions, type RevisionEvents, sizeOf } from "./recent-revisions.ts";
-import { type WatchedRange, Watcher, type WatchSource } from "./watcher.ts";
+import { isWatched, type WatchedRange, Watcher, type WatchSource } from "./watcher.ts";
 
 /** Limits of watches. Slow watchers read from the store, so they hold no memory. */
 export interface WatchLimits {
@@ -124,21 +124,21 @@ export class WatchHub implements WatchSource {
   /**
    * Finds the next batch of a range from a revision on, with bounded work. `next` is the revision at which to continue.
    */
-  scan(range: KeyRange, from: number): { readonly batch?: WatchBatch; readonly next: number } {
+  scan(range: WatchedRange, from: number): { readonly batch?: WatchBatch; readonly next: number } {
     const { revision } = this.#state;
     let at = from;
     for (let looked = 0; at <= revision && looked < scanRecords; at++) {
       const held = this.#recent.at(at);
       if (held === undefined) return this.#scanHistory(range, at);
       looked += held.events.length;
-      const isWatched = (event: CatalogEvent): boolean => inRange(keyOf(event), range);
-      const events = held.events.every(isWatched) ? held.events : held.events.filter(isWatched);
+      const isWanted = (event: CatalogEvent): boolean => isWatched(keyOf(event), range);
+      const events = held.events.every(isWanted) ? held.events : held.events.filter(isWanted);
       if (events.length > 0) return { batch: { type: "events", revision: held.revision, events }, next: at + 1 };
     }
     return { next: at };
   }
 
-  #scanHistory(range: KeyRange, from: number): { readonly batch?: WatchBatch; readonly next: number } {
+  #scanHistory(range: WatchedRange, from: number): { readonly batch?: WatchBatch; readonly next: number } {
     let looked = 0;
     let bytes = 0;
     const found: HistoryItem[] = [];
@@ -149,7 +149,7 @@ export class WatchHub implements WatchSource {
         return { next: item.revision };
       looked++;
       bytes += sizeOf(item.event);
-      if (inRange(keyOf(item.event), range)) found.push(item);
+      if (isWatched(keyOf(item.event), range)) found.push(item);
     }
     const first = found[0];
     if (first === undefined) return { next: this.#state.revision + 1 };

@@ -8,14 +8,24 @@ export interface WatchSource {
   readonly clock: Clock;
   readonly state: CatalogState;
   readonly lagRevisions: number;
-  scan(range: KeyRange, from: number): { readonly batch?: WatchBatch; readonly next: number };
+  scan(range: WatchedRange, from: number): { readonly batch?: WatchBatch; readonly next: number };
   entries(range: KeyRange): Promise<readonly CatalogEntry[]>;
 }
 
+type Bounds = ReturnType<typeof boundsOf>;
+
 export interface WatchedRange extends KeyRange {
+  readonly within?: readonly Bounds[] | undefined;
   readonly ignores?: ((entry: CatalogEntry) => boolean) | undefined;
   readonly resetEntries?: boolean | undefined;
 }
+
+export function isWatched(key: Uint8Array, range: WatchedRange): boolean {
+  return inRange(key, range) && range.within?.some((part) => inRange(key, part)) !== false;
+}
+
+/** The least time between two notifications of changes outside `within`. */
+const skippedProgressMs = 50;
 
 type Step = IteratorResult<WatchBatch, undefined>;
 const ended: Step = { done: true, value: undefined };
@@ -28,7 +38,7 @@ const ended: Step = { done: true, value: undefined };
 export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   readonly #source: WatchSource;
   readonly #range: WatchedRange;
-  readonly #bounds: ReturnType<typeof boundsOf>;
+  readonly #parts: readonly Bounds[];
   readonly #signal: AbortSignal;
   readonly #onEnd: () => void;
   /** The next revision to look at. */
@@ -39,6 +49,8 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   #live = false;
   #replaced = false;
   #progressDue = false;
+  /** Set during the pause after a notification of skipped changes. */
+  #cancelPause: (() => void) | undefined;
   #ended = false;
   /** Wakes the call that waits. */
   #wake: (() => void) | undefined;
@@ -49,7 +61,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   constructor(source: WatchSource, range: WatchedRange, fromRevision: number, signal: AbortSignal, onEnd: () => void) {
     this.#source = source;
     this.#range = range;
-    this.#bounds = boundsOf(range);
+    this.#parts = range.within ?? [boundsOf(range)];
     this.#next = fromRevision;
     this.#delivered = fromRevision - 1;
     this.#signal = signal;
@@ -76,16 +88,16 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   /** If it is up to date, skips the new revisions that are outside its range or ignored. Returns the next revision it needs. */
   skipUnrelated(revisions: readonly RevisionEvents[], { first, last }: KeySpan): number {
     if (this.#next !== revisions[0]?.revision) return this.#next;
-    const { start, end } = this.#bounds;
     const afterAll = this.#source.state.revision + 1;
-    if (compareBytes(last, start) < 0 || compareBytes(first, end) >= 0) this.#next = afterAll;
+    if (this.#parts.every(({ start, end }) => compareBytes(last, start) < 0 || compareBytes(first, end) >= 0))
+      this.#next = afterAll;
     else if (this.#wake !== undefined)
       this.#next = revisions.find(({ events }) => events.some(this.#isWanted))?.revision ?? afterAll;
     return this.#next;
   }
 
   readonly #isWanted = (event: CatalogEvent): boolean =>
-    inRange(keyOf(event), this.#range) && (event.type === "delete" || this.#range.ignores?.(event.entry) !== true);
+    isWatched(keyOf(event), this.#range) && (event.type === "delete" || this.#range.ignores?.(event.entry) !== true);
 
   async return(): Promise<Step> {
     this.#end();
@@ -102,6 +114,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
       if (batch !== undefined || next <= this.#source.state.revision) this.#wake();
       else this.#next = next;
     }
+    this.#reportSkipped();
   }
 
   /** The state was replaced by one that is older than what this consumer has seen. */
@@ -109,11 +122,20 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     if (this.#next > this.#source.state.revision + 1) this.#replaced = true;
   }
 
-  /** Sends a waiting consumer a progress notification. */
-  requestProgress(): void {
-    if (this.#wake === undefined || this.#next - 1 <= this.#delivered) return;
+  /** Sends a waiting consumer a progress notification. Returns false if there is no progress. */
+  requestProgress(): boolean {
+    if (this.#wake === undefined || this.#next - 1 <= this.#delivered) return false;
     this.#progressDue = true;
     this.#wake();
+    return true;
+  }
+
+  #reportSkipped(): void {
+    if (this.#range.within === undefined || this.#cancelPause !== undefined || !this.requestProgress()) return;
+    this.#cancelPause = this.#source.clock.schedule(skippedProgressMs, () => {
+      this.#cancelPause = undefined;
+      this.#reportSkipped();
+    });
   }
 
   async #step(): Promise<Step> {
@@ -183,6 +205,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
         this.#wake = undefined;
         resolve();
       };
+      this.#reportSkipped();
     });
   }
 
@@ -194,6 +217,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     if (this.#ended) return;
     this.#ended = true;
     this.#signal.removeEventListener("abort", this.#onAbort);
+    this.#cancelPause?.();
     this.#wake?.();
     this.#onEnd();
   }

@@ -139,7 +139,7 @@ test("a damaged journal is found at the start, also in a file that is verified i
   await append((transaction) => transaction.put("other", text("key"), text("journaled value")), 17_000_000);
   const directory = crash();
   const bytes = readFileSync(join(directory, "data.mdb"));
-  bytes[bytes.indexOf("journaled value")] ^= 1;
+  bytes.write("J", bytes.indexOf("journaled value"));
   writeFileSync(join(directory, "data.mdb"), bytes);
   await expect(fileStore({ directory })).rejects.toMatchObject({ code: "CATALOG_STORE_CORRUPT" });
   await using replaced = await fileStore({ directory, damaged: "replace" });

@@ -114,6 +114,20 @@ test.each([
   expect(value).toMatchObject({ type: "reset", reason: "compacted", entries: { length: count } });
 });
 
+test("a replica sends only the changes within the given parts, and progress for the others", async () => {
+  await using cluster = await peers();
+  const { clock, remote, local } = cluster;
+  for (const key of ["a", "b", "c"]) await write(local, put(key, "1"));
+  const stop = new AbortController();
+  const within = [{ start: text("b"), end: text("c") }];
+  const batches = remote.watch({ ...everything, fromRevision: 1 as Revision, within, signal: stop.signal });
+  const watch = batches[Symbol.asyncIterator]();
+  expect((await clock.run(watch.next())).value).toMatchObject({ type: "events", revision: 2 });
+  expect((await clock.run(watch.next())).value).toEqual({ type: "progress", revision: 3 });
+  expect(clock.monotonicMs()).toBeLessThan(1_000);
+  stop.abort();
+});
+
 test("refusals keep their code", async () => {
   await using cluster = await peers();
   const beyond = cluster.remote.range({ ...everything, revision: 99 as Revision });

@@ -2,7 +2,7 @@ import { localCatalog, memoryStore, catalog as makeCatalog, catalogMachine, type
 import type { ApplyContext, CatalogOperation, Revision, WatchBatch } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { encodeCommand } from "../src/core/command.ts";
 import { everything, put, remove, show, text } from "./support.ts";
 
@@ -38,6 +38,42 @@ function tell(batch: WatchBatch): string {
   );
   return `${batch.revision} ${events.join(",")}`;
 }
+
+describe("a watch within parts of its range", () => {
+  async function follow() {
+    const clock = virtualClock();
+    const catalog = localCatalog({ clock });
+    onTestFinished(() => catalog.close());
+    const within = ["bc", "xy"].map(([start, end]) => ({ start: text(start!), end: text(end!) }));
+    const told: string[] = [];
+    const { signal } = new AbortController();
+    void (async () => {
+      for await (const batch of catalog.watch({ ...everything, within, signal })) told.push(tell(batch));
+    })();
+    const after = async (delayMs: number, ...operations: CatalogOperation[]) => {
+      if (operations.length > 0) await write(catalog, ...operations);
+      await clock.advanceAsync(delayMs);
+      return told.splice(0);
+    };
+    await after(0);
+    return after;
+  }
+
+  test("yields the puts and deletions of those parts only", async () => {
+    const after = await follow();
+    expect(await after(0, put("a", "1"), put("b", "1"), put("c", "1"), put("x", "1"))).toEqual(["1 b=1,x=1"]);
+    expect(await after(0, remove("a"), remove("x"))).toEqual(["2 -x"]);
+  });
+
+  test("reports the first other change at once, and later ones every 50 ms", async () => {
+    const after = await follow();
+    expect(await after(0, put("a", "1"))).toEqual(["progress 1"]);
+    expect(await after(10, put("a", "2"), put("z", "2"))).toEqual([]);
+    expect(await after(39, put("m", "3"))).toEqual([]);
+    expect(await after(1)).toEqual(["progress 3"]);
+    expect(await after(1_000)).toEqual([]);
+  });
+});
 
 describe("a watch", () => {
   test("yields later changes in operation order, one batch per revision", async () => {

@@ -205,7 +205,7 @@ class KeyedObjects implements ObjectCatalog {
 
   watch(
     selector: ResourceSelector,
-    { ignores, ...options }: Parameters<ObjectCatalog["watch"]>[1],
+    { ignores, within, ...options }: Parameters<ObjectCatalog["watch"]>[1],
   ): AsyncIterable<ObjectWatchBatch> {
     const hint = ignores && {
       ignores: (entry: CatalogEntry): boolean => {
@@ -213,8 +213,9 @@ class KeyedObjects implements ObjectCatalog {
         return ref !== undefined && ignores(new DecodedObject(ref, entry, this.#codec));
       },
     };
+    const parts = within && { within: within.map(resourceRange) };
     return mapAsync(
-      this.#catalog.watch({ ...resourceRange(selector), ...options, ...hint, resetEntries: false }),
+      this.#catalog.watch({ ...resourceRange(selector), ...options, ...hint, ...parts, resetEntries: false }),
       (batch): ObjectWatchBatch => {
         if (batch.type === "reset") throw new WatchExpiredError(batch.reason, batch.revision);
         if (batch.type === "progress") return batch;

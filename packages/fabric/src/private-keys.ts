@@ -74,9 +74,10 @@ export function privateCatalog(catalog: PrivateCatalog, owner: string): PrivateC
       return { ...result, results };
     },
     async *watch(request) {
-      const { ignores } = request;
+      const { ignores, within } = request;
       const hint = ignores && { ignores: (entry: CatalogEntry) => ignores(inner(entry)) };
-      for await (const batch of catalog.watch({ ...outerRange(request), ...hint })) {
+      const parts = within && { within: within.map(outerRange) };
+      for await (const batch of catalog.watch({ ...outerRange(request), ...hint, ...parts })) {
         if (batch.type === "progress") yield batch;
         else if (batch.type === "reset") yield { ...batch, entries: batch.entries.map(inner) };
         else {

@@ -1,7 +1,7 @@
 import { FabricError, objectCatalog, type ObjectCatalog, silentLogger } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog, virtualClock } from "@revoada/fabric/memory";
 import { changedRef, Informer, WorkQueue } from "@revoada/workload";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 function setUp() {
   const stop = new AbortController();
@@ -41,6 +41,14 @@ describe("Informer", () => {
     await context.put("Pod", "added");
     await context.clock.advanceAsync(1_000);
     expect(seen).toEqual(["delete deleted", "put added"]);
+  });
+
+  test("asks the catalog only for the selected kinds", async () => {
+    const context = setUp();
+    const watch = vi.spyOn(context.objects, "watch");
+    await new Informer(context, [{ group: "", kind: "Pod" }]).synced(await context.put("Pod", "a"));
+    await context.clock.advanceAsync(0);
+    expect(watch.mock.calls[0]?.[1].within).toEqual([{ group: "", kind: "Pod" }]);
   });
 
   test("rejects waiters when it stops", async () => {

@@ -278,7 +278,7 @@ class AskedCatalog implements RemoteCatalog {
   }
 
   async *#watch(
-    { start, end, resetEntries = true, signal: until }: Parameters<Catalog["watch"]>[0],
+    { start, end, within, resetEntries = true, signal: until }: Parameters<Catalog["watch"]>[0],
     from: number | undefined,
   ): AsyncGenerator<WatchBatch, void, undefined> {
     const signal = AbortSignal.any([until, this.#life.signal]);
@@ -289,8 +289,8 @@ class AskedCatalog implements RemoteCatalog {
         await this.#greet(signal);
         next = (await this.#firstRevision.promise) + 1;
       }
-      // Older releases ignore the last field.
-      return [start, end ?? null, next, resetEntries];
+      // Older releases ignore the last two fields.
+      return [start, end ?? null, next, resetEntries, within?.map((part) => [part.start, part.end]) ?? null];
     };
     // The next replica resends a partly received batch.
     const onStart = (): void => void (reader = new BatchReader());

@@ -173,12 +173,14 @@ function replicaIsGone(): CatalogNoReplicaError {
 
 async function* watchItems(
   catalog: Catalog,
-  [start, end, fromRevision, resetEntries]: readonly unknown[],
+  [start, end, fromRevision, resetEntries, within]: readonly unknown[],
   signal: AbortSignal,
 ): AsyncGenerator<unknown, void, undefined> {
   const last = optional(end, bytesOf);
+  const parts = optional(within, listOf)?.map(listOf);
   const request = {
     start: bytesOf(start),
+    ...(parts && { within: parts.map(([from, to]) => ({ start: bytesOf(from), end: bytesOf(to) })) }),
     ...(last === undefined ? {} : { end: last }),
     fromRevision: counterOf(fromRevision) as Revision,
     resetEntries: resetEntries !== false,

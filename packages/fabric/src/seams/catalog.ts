@@ -160,6 +160,11 @@ export interface Catalog {
      * delivered. It must not throw or keep the entry.
      */
     readonly ignores?: (entry: CatalogEntry) => boolean;
+    /**
+     * The parts of the range that the consumer needs, each with an exclusive end. It is a hint: a catalog may still deliver other changes. One that
+     * skips them sends `progress` within 50 ms instead.
+     */
+    readonly within?: readonly { readonly start: Uint8Array; readonly end: Uint8Array }[];
     /** False if the consumer does not need the entries of a reset. They may then be left out, which saves reading the whole range. */
     readonly resetEntries?: boolean;
   }): AsyncIterable<WatchBatch>;

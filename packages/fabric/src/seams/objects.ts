@@ -120,6 +120,8 @@ export interface ObjectCatalog {
       readonly signal: AbortSignal;
       /** The `ignores` hint of `Catalog.watch`, for objects. */
       readonly ignores?: (object: CatalogObject) => boolean;
+      /** The `within` hint of `Catalog.watch`, for objects. */
+      readonly within?: readonly ResourceSelector[];
     },
   ): AsyncIterable<ObjectWatchBatch>;
 }

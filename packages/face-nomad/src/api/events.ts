@@ -168,7 +168,8 @@ class Subscription {
     const fromRevision = (await oldestReadable(this.#request, index)) as Revision;
     const matching = (name: string): readonly string[] =>
       this.#filters.filter(({ topic }) => topic === "*" || topic === name).map(({ key }) => key);
-    for await (const batch of context.objects.watch({}, { fromRevision, signal })) {
+    const within = [lastCommitRef, ...Object.values(schemas)].map(({ group = "", kind }) => ({ group, kind }));
+    for await (const batch of context.objects.watch({}, { fromRevision, signal, within })) {
       if (batch.type !== "changes") continue;
       await store.synced(batch.revision);
       const rights = this.#authorize();

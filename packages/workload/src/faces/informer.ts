@@ -75,7 +75,7 @@ export class Informer {
     const { objects, signal } = this.#context;
     const fromRevision = ((await this.#list()) + 1) as Revision;
     // One watch over all objects keeps the selectors in step. Values are decoded only when they are read.
-    for await (const batch of objects.watch({}, { fromRevision, signal })) {
+    for await (const batch of objects.watch({}, { fromRevision, signal, within: this.#selectors })) {
       const changes = batch.type === "changes" ? batch.changes.filter((change) => this.#selects(change)) : [];
       this.#apply(changes, batch.revision);
     }
