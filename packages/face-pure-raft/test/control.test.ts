@@ -2,6 +2,7 @@ import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { queryObjects } from "node:v8";
 import { FabricError, type Logger, silentLogger } from "@revoada/fabric";
 import { faceContract, realTime } from "@revoada/fabric/contract/face";
 import { virtualClock } from "@revoada/fabric/memory";
@@ -219,6 +220,20 @@ describe("methods", () => {
     await using client = await controlClient(path, { clock });
     await expect(client.call("slow")).rejects.toMatchObject({ code: "CONTROL_TIMEOUT" });
     expect(await heard).toBe("CONTROL_CLOSED");
+  });
+
+  test("do not keep the items that an open stream has sent", async () => {
+    class Item {
+      readonly text = "item";
+    }
+    control.register("items", async function* () {
+      for (;;) yield new Item() as { readonly text: string };
+    });
+    await using client = await controlClient(path);
+    const stream = client.stream("items")[Symbol.asyncIterator]();
+    for (let count = 0; count < 200; count++) await stream.next();
+    expect(queryObjects(Item, { format: "count" })).toBeLessThan(20);
+    await stream.return?.();
   });
 
   test("stream as fast as they are read, and end when their reader leaves", async () => {

@@ -268,14 +268,17 @@ export class Session {
   async #stream(call: Call, items: AsyncIterable<unknown>): Promise<void> {
     const { signal } = call.controller;
     const iterator = items[Symbol.asyncIterator]();
-    const aborted = new Promise<never>((_, reject) => {
-      signal.addEventListener("abort", () => reject(signal.reason as Error), { once: true });
-    });
-    aborted.catch(() => {});
+    // A race against one long-lived promise would keep every item until the stream ends.
+    let interrupt: ((reason: unknown) => void) | undefined;
+    signal.addEventListener("abort", () => interrupt?.(signal.reason), { once: true });
     try {
       for (;;) {
         await call.credit?.take();
-        const step = await Promise.race([iterator.next(), aborted]);
+        signal.throwIfAborted();
+        const step = await new Promise<IteratorResult<unknown>>((resolve, reject) => {
+          interrupt = reject;
+          iterator.next().then(resolve, reject);
+        });
         if (step.done === true) return;
         this.#socket.send(["item", call.id, step.value]);
         await this.#socket.drained();
