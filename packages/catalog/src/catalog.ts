@@ -135,6 +135,7 @@ function checkCounter(name: string, value: number | undefined): void {
 }
 
 const mebibyte = 1_048_576;
+const snapshotSliceMs = 0.5;
 
 class LocalFront implements CatalogFront {
   readonly leases: Leases;
@@ -328,7 +329,14 @@ class LocalFront implements CatalogFront {
     await this.#barrier(options);
     const view = this.#store.view();
     try {
-      for (const chunk of writeSnapshot(view, this.#options.clusterId)) {
+      const { clock, clusterId } = this.#options;
+      let sinceMs = clock.monotonicMs();
+      for (const chunk of writeSnapshot(view, clusterId)) {
+        // A consumer with room would otherwise take megabytes in one turn of the event loop.
+        if (clock.monotonicMs() - sinceMs >= snapshotSliceMs) {
+          await new Promise<void>((resolve) => clock.nextTurn(resolve));
+          sinceMs = clock.monotonicMs();
+        }
         options.signal?.throwIfAborted();
         yield chunk;
       }

@@ -19,9 +19,11 @@ const formatVersion = 1;
 const preambleBytes = magic.length + 2;
 const frameHeadBytes = 5;
 const kinds = { header: 1, entries: 2, end: 3 } as const;
-/** A frame closes once it holds this much; one entry may go beyond it. */
-const frameTargetBytes = 262_144;
-const maxFrameBytes = frameTargetBytes + catalogLimits.valueBytes + 4_096;
+/** A frame closes once it holds this much; one entry may go beyond it. Small, because it is encoded without yielding to the event loop. */
+const frameTargetBytes = 16_384;
+/** Earlier releases wrote frames of this size. */
+const largeFrameBytes = 262_144;
+const maxFrameBytes = largeFrameBytes + catalogLimits.valueBytes + 4_096;
 
 export interface SnapshotHeader {
   readonly revision: number;
@@ -205,7 +207,7 @@ export async function loadSnapshot(
     if (bytes > options.maxBytes)
       throw new CatalogTooLargeError(`the snapshot is larger than ${options.maxBytes} bytes`);
     // Slicing avoids copying the rest of a huge chunk for every frame.
-    for (let at = 0; at < chunk.length; at += frameTargetBytes) parser.push(chunk.subarray(at, at + frameTargetBytes));
+    for (let at = 0; at < chunk.length; at += largeFrameBytes) parser.push(chunk.subarray(at, at + largeFrameBytes));
   }
   return parser.finish();
 }

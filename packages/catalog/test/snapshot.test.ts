@@ -69,6 +69,24 @@ describe("a snapshot", () => {
     expect(target.revision()).toBe(3);
   });
 
+  test("yields to the event loop once a slice of time has passed", async () => {
+    let nowMs = 0;
+    let turns = 0;
+    const nextTurn = (callback: () => void) => {
+      turns++;
+      callback();
+    };
+    using source = localCatalog({ clock: { ...virtualClock(), monotonicMs: () => nowMs, nextTurn } });
+    await source.txn({ compare: [], then: ["a", "b", "c"].map((key) => put(key, "v".repeat(20_000))), else: [] });
+    const seen: number[] = [];
+    turns = 0;
+    for await (const _ of source.snapshot()) {
+      seen.push(turns);
+      nowMs += 0.3;
+    }
+    expect(seen).toEqual([0, 0, 1, 1, 2]);
+  });
+
   test("reflects one revision despite concurrent writes", async () => {
     using source = localCatalog({ clock: virtualClock() });
     const large = "v".repeat(200_000);

@@ -241,7 +241,7 @@ test("a write leaves the state of the other header intact", () => {
     const changes = randomChanges(random, 200);
     writer.write(Memtable.changesOf(changesOf(changes)), Infinity);
     [newest, fallback] = [changed(newest!, changes), newest];
-    expect(contents(opened(file))).toEqual(sorted(newest!));
+    expect(contents(opened(file))).toEqual(sorted(newest));
     const damaged = file.copy();
     for (const copy of [0, 2]) damaged.flip(8 * ((copy + (readHeader(file).generation % 2)) * 4_096 + 20));
     expect(contents(opened(damaged))).toEqual(sorted(fallback!));
