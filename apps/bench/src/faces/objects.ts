@@ -19,8 +19,10 @@ const objectsPerApply = 500;
 const idleMs = 30_000;
 
 const baselineObjects = 10_000;
-/** Longer than the daemons wait to flush, so that one cluster's work does not fall into the other's turn. */
-const settleMs = 12_000;
+/** Longer than the daemons wait to merge their journals, so that one cluster's work does not fall into the other's turn. */
+const settleMs = 17_000;
+/** Short turns let both clusters see the same changes in the host's speed. */
+const turns = 8;
 
 const columns = [
   "objects",
@@ -32,7 +34,8 @@ const columns = [
   "page of 1,000",
   "the same through Kubernetes",
   "restart to first read",
-  "the same after a kill",
+  "after a kill, 100 objects updated",
+  "after a kill, random objects",
   "controllers killed to new pod",
 ];
 
@@ -47,23 +50,26 @@ export async function measure({ quick, say }: Scope): Promise<string> {
   await pause(idleMs);
   const idle = (await daemons.members()).map((member) => mebibytes(member.residentBytes)).join(", ");
   await fill((await baseline.fleet.leader()).daemon, 0, baselineObjects);
-  const turnMs = quick ? 1_000 : 15_000;
+  const turnMs = quick ? 200 : 2_500;
   // Unmeasured turns warm up the JIT compiler.
-  await updatesPerSecond(baseline, baselineObjects, turnMs);
+  await updatesPerSecond(baseline, baselineObjects, turns * turnMs);
   const rows: string[][] = [];
   let stored = 0;
   for (const objects of quick ? [30_000] : [100_000, 1_000_000]) {
     const { daemon: leader } = await daemons.fleet.leader();
     await fill(leader, stored, objects);
-    await updatesPerSecond(daemons, baselineObjects, turnMs);
+    await updatesPerSecond(daemons, baselineObjects, turns * turnMs);
     stored = objects;
     const row = [figure(objects)];
     for (const load of ["hot", "random", "random, cached"] as const) {
-      if (!quick) await pause(settleMs);
-      const expected = await updatesPerSecond(baseline, load === "hot" ? undefined : baselineObjects, turnMs);
-      if (load === "random, cached") await cacheStores(daemons);
-      const measured = await updatesPerSecond(daemons, load === "hot" ? undefined : objects, turnMs);
-      row.push(`${figure(measured)} (${ratio(measured / expected)})`);
+      let [expected, measured] = [0, 0];
+      // The mean, because merges of the journal fall into only some of the turns.
+      for (let turn = 0; turn < turns; turn++) {
+        expected += await updatesPerSecond(baseline, load === "hot" ? undefined : baselineObjects, turnMs);
+        if (load === "random, cached") await cacheStores(daemons);
+        measured += await updatesPerSecond(daemons, load === "hot" ? undefined : objects, turnMs);
+      }
+      row.push(`${figure(measured / turns)} (${ratio(measured / expected)})`);
     }
     row.push(
       mebibytes(Math.max(...(await daemons.members()).map((member) => member.residentBytes))),
@@ -76,7 +82,12 @@ export async function measure({ quick, say }: Scope): Promise<string> {
       row.push(`${milliseconds(measured)} (${ratio(measured / expected)})`);
     }
     row.push(await medianOfThree(() => restartMs(fleet, (follower) => follower.stop())));
-    row.push(await medianOfThree(() => restartMs(fleet, (follower) => killAfterLoad(daemons, follower, turnMs / 5))));
+    for (const updated of [undefined, objects]) {
+      // Leaves writes that the follower has logged but not flushed.
+      const kill = (follower: Daemon): Promise<unknown> =>
+        updatesPerSecond(daemons, updated, turnMs).then(() => follower.kill());
+      row.push(await medianOfThree(() => restartMs(fleet, kill)));
+    }
     row.push(await medianOfThree(() => controllerFailoverMs(fleet)));
     say(row.join(" | "));
     rows.push(row);
@@ -88,7 +99,7 @@ export async function measure({ quick, say }: Scope): Promise<string> {
 /** 100 callers update random objects among the first `objects`, or each its own. */
 async function updatesPerSecond(daemons: Daemons, objects: number | undefined, measureMs: number): Promise<number> {
   await daemons.members();
-  const options = { callers: 100, payloadBytes, warmUpMs: measureMs / 3, measureMs };
+  const options = { callers: 100, payloadBytes, warmUpMs: measureMs / 8, measureMs };
   const spread = objects === undefined ? {} : { objects };
   return ((await daemons.ask({ type: "load", face: "native", reads: false, options, ...spread })) as LoadResult)
     .perSecond;
@@ -121,10 +132,4 @@ async function fill(leader: Daemon, from: number, to: number): Promise<void> {
 
 async function medianOfThree(measureMs: () => Promise<number>): Promise<string> {
   return milliseconds(median([await measureMs(), await measureMs(), await measureMs()]));
-}
-
-/** Leaves writes that the follower has logged but not flushed. */
-async function killAfterLoad(daemons: Daemons, follower: Daemon, loadMs: number): Promise<void> {
-  await updatesPerSecond(daemons, undefined, loadMs);
-  await follower.kill();
 }
