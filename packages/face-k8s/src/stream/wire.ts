@@ -1,4 +1,3 @@
-import { once } from "node:events";
 import type { Duplex } from "node:stream";
 import type { WebSocket } from "ws";
 
@@ -22,11 +21,22 @@ export function socketWire(socket: Duplex, head: Uint8Array): Wire {
       }
     },
     async write(bytes) {
+      if (!socket.destroyed && !socket.write(bytes)) await drained(socket);
       if (socket.destroyed) throw new Error("the connection is closed");
-      if (!socket.write(bytes)) await Promise.race([once(socket, "drain"), once(socket, "close")]);
     },
     close: () => socket.end(() => socket.destroy()),
   };
+}
+
+/** Resolves once the socket has room again or has closed. */
+function drained(socket: Duplex): Promise<void> {
+  return new Promise((resolve) => {
+    const wake = (): void => {
+      socket.off("drain", wake).off("close", wake);
+      resolve();
+    };
+    socket.on("drain", wake).on("close", wake);
+  });
 }
 
 /** Yields WebSocket messages with backpressure. */
