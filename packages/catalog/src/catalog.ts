@@ -16,6 +16,7 @@ import {
   type MachineStore,
   type Metrics,
   noLeases,
+  pacedChunks,
   parseFence,
   type ProposeOptions,
   type RangeRequest,
@@ -135,7 +136,6 @@ function checkCounter(name: string, value: number | undefined): void {
 }
 
 const mebibyte = 1_048_576;
-const snapshotSliceMs = 0.5;
 
 class LocalFront implements CatalogFront {
   readonly leases: Leases;
@@ -330,13 +330,7 @@ class LocalFront implements CatalogFront {
     const view = this.#store.view();
     try {
       const { clock, clusterId } = this.#options;
-      let sinceMs = clock.monotonicMs();
-      for (const chunk of writeSnapshot(view, clusterId)) {
-        // A consumer with room would otherwise take megabytes in one turn of the event loop.
-        if (clock.monotonicMs() - sinceMs >= snapshotSliceMs) {
-          await new Promise<void>((resolve) => clock.nextTurn(resolve));
-          sinceMs = clock.monotonicMs();
-        }
+      for await (const chunk of pacedChunks(writeSnapshot(view, clusterId), clock)) {
         options.signal?.throwIfAborted();
         yield chunk;
       }

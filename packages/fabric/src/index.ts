@@ -21,6 +21,7 @@ export * from "./ids.ts";
 export * from "./liveness.ts";
 export * from "./map-async.ts";
 export * from "./object-catalog.ts";
+export * from "./paced-chunks.ts";
 export * from "./serial-map.ts";
 export * from "./prescribed.ts";
 export * from "./private-keys.ts";

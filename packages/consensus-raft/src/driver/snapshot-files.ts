@@ -1,6 +1,6 @@
 import { createHash, type Hash } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { isFabricError, type Clock, type Disk, type DiskFile, type LogBase } from "@revoada/fabric";
+import { isFabricError, pacedChunks, type Clock, type Disk, type DiskFile, type LogBase } from "@revoada/fabric";
 import { decodeConfiguration, encodeConfiguration } from "../core/configuration-codec.ts";
 import { asIndex, asTerm } from "../core/types.ts";
 import { RaftBadSnapshotError } from "../errors.ts";
@@ -48,23 +48,7 @@ export function baseOf(index: number, term: number, configuration: Uint8Array): 
 }
 
 /** Bytes processed before yielding to the event loop. */
-const bytesPerTurn = 128 * 1024;
-/** A write needs several turns of the event loop, and waits for one slice in each. */
-const sliceMs = 0.5;
-
-/** Passes a stream through, yielding to the event loop by size and time. */
-export async function* paced(chunks: AsyncIterable<Uint8Array>, clock: Clock): AsyncGenerator<Uint8Array> {
-  let sinceMs = clock.monotonicMs();
-  let bytes = 0;
-  for await (const chunk of chunks) {
-    yield chunk;
-    bytes += chunk.length;
-    if (bytes < bytesPerTurn && clock.monotonicMs() - sinceMs < sliceMs) continue;
-    await new Promise<void>((resolve) => clock.nextTurn(resolve));
-    sinceMs = clock.monotonicMs();
-    bytes = 0;
-  }
-}
+export const bytesPerTurn: number = 128 * 1024;
 
 /** Cuts a stream of bytes into pieces of `size`, the last one shorter. */
 async function* rechunk(chunks: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Uint8Array> {
@@ -161,7 +145,7 @@ export class SnapshotFile {
 
   /** Writes the machine's chunks, yielding to the event loop in between. */
   async fill(chunks: AsyncIterable<Uint8Array>, clock: Clock, grown: () => void): Promise<void> {
-    for await (const chunk of rechunk(paced(chunks, clock), this.chunkBytes)) {
+    for await (const chunk of rechunk(pacedChunks(chunks, clock, bytesPerTurn), this.chunkBytes)) {
       await this.append(chunk);
       grown();
     }

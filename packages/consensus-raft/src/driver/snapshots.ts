@@ -1,20 +1,27 @@
 import type { Event, Effect } from "../core/types.ts";
-import type {
-  Disk,
-  LogBase,
-  Logger,
-  Metrics,
-  NodeId,
-  PeerContext,
-  Random,
-  StoreId,
-  Transport,
-  Clock,
+import {
+  type Clock,
+  type Disk,
+  type LogBase,
+  type Logger,
+  type Metrics,
+  type NodeId,
+  pacedChunks,
+  type PeerContext,
+  type Random,
+  type StoreId,
+  type Transport,
 } from "@revoada/fabric";
 import { RaftBadFrameError } from "../errors.ts";
 import type { MachineRunner } from "./machine-runner.ts";
 import type { RaftLimits } from "./options.ts";
-import { paced, readSnapshot, removeOldSnapshots, removeUnfinished, type SnapshotPlace } from "./snapshot-files.ts";
+import {
+  bytesPerTurn,
+  readSnapshot,
+  removeOldSnapshots,
+  removeUnfinished,
+  type SnapshotPlace,
+} from "./snapshot-files.ts";
 import { SnapshotLibrary } from "./snapshot-library.ts";
 import { SnapshotReceiver, type ReceivedSnapshot } from "./snapshot-receiver.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
@@ -250,7 +257,11 @@ export class Snapshots<Command, Result> {
   }
 
   async *#reading(path: string): AsyncGenerator<Uint8Array> {
-    for await (const chunk of paced(readSnapshot(this.#dependencies, path), this.#dependencies.clock)) {
+    for await (const chunk of pacedChunks(
+      readSnapshot(this.#dependencies, path),
+      this.#dependencies.clock,
+      bytesPerTurn,
+    )) {
       yield chunk;
       this.#receiver.restored(chunk.length);
     }
