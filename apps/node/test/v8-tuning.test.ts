@@ -29,6 +29,23 @@ test("code is optimized early under load, but not during the start or while idle
   expect(flags(policy, 0.05)).toContain(late);
 });
 
+test("early optimization ends after 20 busy seconds and resumes after an idle period", () => {
+  const policy = new V8Policy();
+  const isEarly = (utilization: number, samples: number) =>
+    Array.from({ length: samples }, () => flags(policy, utilization))
+      .at(-1)
+      ?.includes("--invocation-count-for-turbofan=400");
+  isEarly(0, 20);
+  expect([isEarly(1, 60), isEarly(0, 30), isEarly(1, 30)]).toEqual([true, true, false]);
+  expect([isEarly(0, 40), isEarly(1, 2)]).toEqual([false, true]);
+});
+
+test("V8's memory reducer shrinks the heap only while the daemon is idle", () => {
+  const policy = new V8Policy();
+  for (let sample = 1; sample < 40; sample++) expect(flags(policy, 0)).toContain("--no-memory-reducer-favors-memory");
+  expect(flags(policy, 0)).toContain("--memory-reducer-favors-memory");
+});
+
 test("a single slow sample leaves an idle daemon idle", () => {
   const policy = new V8Policy();
   for (let sample = 0; sample < 40; sample++) flags(policy, 0.06);

@@ -7,6 +7,8 @@ const busyUtilization = 0.2;
 const quietSamplesUntilIdle = 40;
 /** Code that is busy only while the daemon starts is not worth optimizing. */
 const startupSamples = 16;
+/** After this many busy samples the write path is optimized. Early optimization would then only reach periodic code, such as gossip. */
+const warmUpSamples = 80;
 /** The young generation doubles only while it is smaller than this. V8's own limit is 128 MiB on large hosts. */
 const youngGrowthBytes = 24 * 1024 * 1024;
 /** V8 counts buffers that die young as growth of the old generation. Without room for them, a follower runs a full collection every two seconds. */
@@ -17,6 +19,7 @@ const promotingBytes = 384 * 1024;
 const growthSamples = 8;
 /** V8 flags are not a stable interface. In these versions (Node 22 to 24) the ones below are read at each use, so they can change at run time. */
 const knownV8 = /^1[23]\./;
+const hasReducerFlag = process.versions.v8.startsWith("13.");
 
 interface Sample {
   readonly utilization: number;
@@ -29,6 +32,8 @@ interface Sample {
 export class V8Policy {
   #samples = 0;
   #lastBusySample = 0;
+  /** Busy samples since the start or the last idle period. */
+  #busySamples = 0;
   #lastPromotingSample = 0;
   #growthBytes = 0;
   #last: Sample | undefined;
@@ -42,7 +47,9 @@ export class V8Policy {
     this.#growthBytes += (Math.max(sample.oldBytes - last.oldBytes, 0) - this.#growthBytes) / growthSamples;
     if (this.#growthBytes > promotingBytes) this.#lastPromotingSample = this.#samples;
     const isIdle = this.#samples - this.#lastBusySample >= quietSamplesUntilIdle;
-    const isServing = !isIdle && this.#lastBusySample > startupSamples;
+    if (isIdle || this.#samples <= startupSamples) this.#busySamples = 0;
+    else if (this.#lastBusySample === this.#samples) this.#busySamples += 1;
+    const isWarmingUp = this.#busySamples > 0 && this.#busySamples <= warmUpSamples;
     return [
       // Requests in flight survive a collection, so V8 would allocate later ones in the old generation.
       "--no-allocation-site-pretenuring",
@@ -51,8 +58,10 @@ export class V8Policy {
       // The shapes of request objects would be collected in a short pause, and the code that was optimized for them discarded.
       "--retain-maps-for-n-gc=100",
       // Raft and the transport run only once per batch, so they reach V8's default threshold late.
-      `--invocation-count-for-turbofan=${isServing ? 400 : 3000}`,
+      `--invocation-count-for-turbofan=${isWarmingUp ? 400 : 3000}`,
       isIdle ? "--optimize-for-size" : "--no-optimize-for-size",
+      // 100 s after a full collection V8 shrinks even a busy heap, which discards optimized code.
+      ...(hasReducerFlag ? [`--${isIdle ? "" : "no-"}memory-reducer-favors-memory`] : []),
       `--semi-space-growth-factor=${isIdle || sample.youngBytes >= youngGrowthBytes ? 1 : 2}`,
       `--heap-growing-percent=${isIdle ? 30 : 40 + this.#bufferPercent(sample.oldBytes)}`,
     ].join(" ");
