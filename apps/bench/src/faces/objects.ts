@@ -10,7 +10,7 @@ import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { figure, markdownTable, mebibytes, milliseconds, ratio } from "../table.ts";
 import { Daemons } from "./daemons.ts";
-import { kubernetesPageMs, nativePageMs } from "./pages.ts";
+import { comparePages, kubernetesPages, nativePages } from "./pages.ts";
 import { controllerFailoverMs, restartMs } from "./recovery.ts";
 
 const payloadBytes = 256;
@@ -77,8 +77,8 @@ export async function measure({ quick, say }: Scope): Promise<string> {
     );
     if (!quick) await pause(settleMs);
     const { fleet } = daemons;
-    for (const pageMs of [nativePageMs, kubernetesPageMs]) {
-      const [expected, measured] = [await pageMs(baseline.fleet), await pageMs(fleet)];
+    for (const open of [nativePages, kubernetesPages]) {
+      const [expected, measured] = await comparePages(open, baseline.fleet, fleet);
       row.push(`${milliseconds(measured)} (${ratio(measured / expected)})`);
     }
     row.push(await medianOfThree(() => restartMs(fleet, (follower) => follower.stop())));

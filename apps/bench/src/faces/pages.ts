@@ -5,36 +5,60 @@ import { ApiClient } from "../k8s/api-client.ts";
 import { median } from "../statistics.ts";
 import { followerOf } from "./recovery.ts";
 
-/** The median of the first ten pages. `read` returns the token of the next one. */
-async function medianPageMs(read: (token: string | undefined) => Promise<string | undefined>): Promise<number> {
-  const times: number[] = [];
-  for (let token: string | undefined; times.length < 10;) {
-    const startMs = performance.now();
-    token = await read(token);
-    times.push(performance.now() - startMs);
-  }
-  return median(times);
+const pagesPerCluster = 30;
+
+/** Lists the ConfigMaps of one cluster. */
+interface Pages extends AsyncDisposable {
+  /** Reads one page and returns the token of the next one. */
+  read(token: string | undefined): Promise<string | undefined>;
 }
 
-export async function nativePageMs(fleet: Fleet): Promise<number> {
+/** The median time of a page in each of two clusters, which alternate page by page. A list that ends starts over. */
+export async function comparePages(
+  open: (fleet: Fleet) => Promise<Pages>,
+  one: Fleet,
+  other: Fleet,
+): Promise<readonly [number, number]> {
+  await using first = await open(one);
+  await using second = await open(other);
+  const tokens = new Map<Pages, string | undefined>();
+  const pageMs = async (pages: Pages): Promise<number> => {
+    const startMs = performance.now();
+    tokens.set(pages, await pages.read(tokens.get(pages)));
+    return performance.now() - startMs;
+  };
+  const [firstMs, secondMs]: [number[], number[]] = [[], []];
+  while (firstMs.length < pagesPerCluster) {
+    firstMs.push(await pageMs(first));
+    secondMs.push(await pageMs(second));
+  }
+  return [median(firstMs), median(secondMs)];
+}
+
+export async function nativePages(fleet: Fleet): Promise<Pages> {
   const { face } = await (await fleet.leader()).daemon.client();
-  return medianPageMs(
-    async (next) => (await face.list({ kind: "ConfigMap" }, next === undefined ? {} : { next })).next,
-  );
+  return {
+    read: async (next) => (await face.list({ kind: "ConfigMap" }, next === undefined ? {} : { next })).next,
+    [Symbol.asyncDispose]: () => Promise.resolve(),
+  };
 }
 
 /** Serves the Kubernetes API from a follower for this measurement only, so that it adds nothing to the others. */
-export async function kubernetesPageMs(fleet: Fleet): Promise<number> {
+export async function kubernetesPages(fleet: Fleet): Promise<Pages> {
   const follower = await followerOf(fleet);
   await restartWith(fleet, follower, ["--face", "kubernetes?listen=127.0.0.1:0"]);
   await until("the API", 60_000, async () => (await follower.status()).faces[0]?.state === "serving" || undefined);
-  using api = new ApiClient(await (await follower.client()).kubeconfig());
-  const pageMs = await medianPageMs(async (token = "") => {
-    const page = await json(await api.open("GET", `/api/v1/configmaps?limit=1000&continue=${token}`));
-    return (page as { readonly metadata: { readonly continue?: string } }).metadata.continue;
-  });
-  await restartWith(fleet, follower, []);
-  return pageMs;
+  const api = new ApiClient(await (await follower.client()).kubeconfig());
+  return {
+    async read(token = "") {
+      const page = await json(await api.open("GET", `/api/v1/configmaps?limit=1000&continue=${token}`));
+      return (page as { readonly metadata: { readonly continue?: string } }).metadata.continue;
+    },
+    [Symbol.asyncDispose]() {
+      api[Symbol.dispose]();
+      return restartWith(fleet, follower, []);
+    },
+  };
 }
 
 async function restartWith(fleet: Fleet, daemon: Daemon, flags: readonly string[]): Promise<void> {
