@@ -36,6 +36,7 @@ import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { encodeCommand, usesLeases, type CatalogCommand } from "./core/command.ts";
 import { conditionalPutOf } from "./core/conditional-put.ts";
 import { evaluate } from "./core/evaluate.ts";
+import { fingerprintOf } from "./core/fingerprint.ts";
 import { catalogLimits, keyFault, rangeFault } from "./core/limits.ts";
 import { effectiveRevision, peekValue, rangeSteps, readCurrent, readEntry } from "./core/read.ts";
 import { decodeOutcome, type CommandOutcome } from "./core/result.ts";
@@ -65,6 +66,8 @@ export interface CatalogOptions {
       readonly needs?: "leases";
       /** True for a batch of puts, which older releases cannot apply. */
       readonly isBatch?: boolean;
+      /** True for a command that stores fingerprints, which older releases cannot apply. */
+      readonly isFingerprinted?: boolean;
     },
   ) => Promise<Uint8Array>;
   /**
@@ -72,6 +75,11 @@ export interface CatalogOptions {
    * replica may run one. Default: each put is a command of its own.
    */
   readonly mayBatch?: () => boolean;
+  /**
+   * Lets puts store a fingerprint of their value, so that `revisionIfDifferent` need not read it. Like `mayBatch`, this must return false while any
+   * replica may run an older release. Default: no fingerprints.
+   */
+  readonly mayFingerprint?: () => boolean;
   /** Resolves once the store has every write that was acknowledged before the call. */
   readonly readBarrier: (options: { readonly signal?: AbortSignal }) => Promise<unknown>;
   readonly clock: Clock;
@@ -186,7 +194,7 @@ class LocalFront implements CatalogFront {
     const { mayBatch, clock } = this.#options;
     if (mayBatch === undefined) return undefined;
     return new PutBatcher(clock, mayBatch, async (puts, options) => {
-      const answer = await this.#options.propose(encodeCommand({ type: "puts", puts }), options);
+      const answer = await this.#submit({ type: "puts", puts }, options);
       const outcome = this.#outcomeOf("txn", answer, puts.length);
       if (outcome.type !== "puts" || outcome.succeeded.length !== puts.length) throw unexpected(outcome);
       return outcome;
@@ -239,7 +247,9 @@ class LocalFront implements CatalogFront {
     const { state } = this.#hub;
     const record = readCurrent(this.#store, state, key);
     if (record === undefined) return 0 as Revision;
-    const stored = record.lease === undefined ? peekValue(this.#store, state, key, record) : undefined;
+    const { lease, fingerprint } = record;
+    const mayBeSame = lease === undefined && (fingerprint === undefined || fingerprint === fingerprintOf(value));
+    const stored = mayBeSame ? peekValue(this.#store, state, key, record) : undefined;
     const isSame = stored?.length === value.length && Buffer.compare(stored, value) === 0;
     return isSame ? undefined : effectiveRevision(state, record.modRevision);
   }
@@ -388,8 +398,15 @@ class LocalFront implements CatalogFront {
   async #propose(command: CatalogCommand, options: ProposeOptions): Promise<CommandOutcome> {
     // Commands enter the log in the order of the calls.
     this.#batcher?.flush();
-    const marked = usesLeases(command) ? ({ ...options, needs: "leases" } as const) : options;
-    return this.#outcomeOf(command.type, await this.#options.propose(encodeCommand(command), marked));
+    return this.#outcomeOf(command.type, await this.#submit(command, options));
+  }
+
+  /** Encodes a command, and tells the log what a replica must support to apply it. */
+  #submit(command: CatalogCommand, options: ProposeOptions): Promise<Uint8Array> {
+    const log = this.#options;
+    if (usesLeases(command)) return log.propose(encodeCommand(command), { ...options, needs: "leases" });
+    if (log.mayFingerprint?.() !== true) return log.propose(encodeCommand(command), options);
+    return log.propose(encodeCommand({ ...command, isFingerprinted: true }), { ...options, isFingerprinted: true });
   }
 
   /** Throws the error of a refused command. The puts of a batch are counted as transactions. */

@@ -74,8 +74,13 @@ class BatchEffects {
   readonly revisions: RevisionEvents[] = [];
 
   /** Writes the changes of one transaction as one revision. */
-  readonly write = (transaction: StoreTransaction, state: CatalogState, changes: readonly Change[]): CatalogState => {
-    const after = writeChanges(transaction, state, changes);
+  readonly write = (
+    transaction: StoreTransaction,
+    state: CatalogState,
+    changes: readonly Change[],
+    isFingerprinted = false,
+  ): CatalogState => {
+    const after = writeChanges(transaction, state, changes, isFingerprinted);
     const events = changes.map((one) => eventOf(after, one));
     const replaced = changes.map((one) => one.replaced);
     this.revisions.push({ revision: after.revision as Revision, events, replaced });
@@ -91,24 +96,24 @@ interface Run {
   state: CatalogState;
 }
 
-function applyTransaction(run: Run, command: CatalogTransaction): CommandOutcome {
+function applyTransaction(run: Run, command: CatalogTransaction, isFingerprinted: boolean): CommandOutcome {
   const { transaction, state } = run;
   const fault = checkTransaction(command);
   if (fault !== undefined) return refused(fault);
   const evaluation = evaluate(transaction, state, command, run.detail === "full");
   if ("refusal" in evaluation) return refused(evaluation.refusal);
   const { succeeded, results, changes } = evaluation;
-  if (changes.length > 0) run.state = run.effects.write(transaction, state, changes);
+  if (changes.length > 0) run.state = run.effects.write(transaction, state, changes, isFingerprinted);
   return { type: "txn", result: { succeeded, revision: run.state.revision as Revision, results } };
 }
 
-function applyPuts(run: Run, puts: readonly ConditionalPut[]): CommandOutcome {
+function applyPuts(run: Run, puts: readonly ConditionalPut[], isFingerprinted: boolean): CommandOutcome {
   const { transaction, effects } = run;
   const { revision } = run.state;
   const succeeded = puts.map((put) => {
     const change = evaluatePut(transaction, run.state, put);
     if (change === undefined) return false;
-    run.state = writeLinkedPut(transaction, run.state, change);
+    run.state = writeLinkedPut(transaction, run.state, change, isFingerprinted);
     const events = [eventOf(run.state, change)];
     effects.revisions.push({ revision: run.state.revision as Revision, events, replaced: [change.replaced] });
     return true;
@@ -162,9 +167,9 @@ function applyCommand(run: Run, command: CatalogCommand, context: ApplyContext):
   const { transaction, state, effects } = run;
   switch (command.type) {
     case "txn":
-      return applyTransaction(run, command.transaction);
+      return applyTransaction(run, command.transaction, command.isFingerprinted === true);
     case "puts":
-      return applyPuts(run, command.puts);
+      return applyPuts(run, command.puts, command.isFingerprinted === true);
     case "compact":
       return applyCompaction(run, command);
     case "restore-begin":

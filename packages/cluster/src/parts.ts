@@ -64,10 +64,13 @@ export interface CatalogParts {
       readonly brief?: boolean;
       readonly needs?: "leases";
       readonly isBatch?: boolean;
+      readonly isFingerprinted?: boolean;
     },
   ) => Promise<Uint8Array>;
   /** True while every node of the formation announces that it can apply batches of puts. */
   readonly mayBatch?: () => boolean;
+  /** The same for commands that store fingerprints. */
+  readonly mayFingerprint?: () => boolean;
   /** Determines which node expires leases. */
   readonly leadership: Leadership;
   readonly readBarrier: (options: { readonly signal?: AbortSignal }) => Promise<void>;

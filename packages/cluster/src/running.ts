@@ -57,7 +57,7 @@ function requireOperators({ strategy }: ClusterDeclaration, { operators }: Genes
 }
 
 /** Commands that a node with a role limit may propose: no formation changes, no seals, and no tokens, which could admit nodes without the limit. */
-const openCommands: ReadonlySet<CommandKind> = new Set(["catalog", "leases", "puts", "cosignature"]);
+const openCommands: ReadonlySet<CommandKind> = new Set(["catalog", "leases", "puts", "fingerprints", "cosignature"]);
 
 /** The lease of a singleton lasts for this many election timeouts, so that an election does not end it. */
 const dutyLeaseElections = 10;
@@ -498,14 +498,19 @@ export class RunningCluster {
 
   #createCatalog(layer: CatalogLayer, stack: ReleaseStack): Catalog {
     const { consensus, transport } = this;
-    const supportsPuts = commandSupport("puts");
+    const isSupported = (kind: CommandKind): (() => boolean) => {
+      const check = commandSupport(kind);
+      return () => check(this.formationView.formation(), this.membership.view());
+    };
     const catalog = layer.create({
       store: this.store,
       propose: (command, options) => {
-        const kind = options.isBatch === true ? "puts" : (options.needs ?? "catalog");
+        const { isFingerprinted = false, isBatch = false, needs = "catalog" } = options;
+        const kind = isFingerprinted ? "fingerprints" : isBatch ? "puts" : needs;
         return consensus.propose(sealEnvelope(kind, command), options).then(({ result }) => result);
       },
-      mayBatch: () => supportsPuts(this.formationView.formation(), this.membership.view()),
+      mayBatch: isSupported("puts"),
+      mayFingerprint: isSupported("fingerprints"),
       leadership: new LogLeadership({ consensus, transport, leader: () => this.#leader() }),
       readBarrier: (options) => consensus.readBarrier(options).then(() => undefined),
       ageMs: () => this.#ageMs(),

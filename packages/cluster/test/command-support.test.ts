@@ -21,6 +21,12 @@ test.each([
   expect(commandSupport("puts")(formationOf("a", "b"), viewOf({ a: knownCommands, ...other }))).toBe(expected);
 });
 
+test("a node that knows batches but not fingerprints disables only fingerprints", () => {
+  const view = viewOf({ a: knownCommands, b: "11" });
+  const kinds = ["puts", "fingerprints"] as const;
+  expect(kinds.map((kind) => commandSupport(kind)(formationOf("a", "b"), view))).toEqual([true, false]);
+});
+
 test("support follows the upgrade of the last node and the admission of an older one", () => {
   const supports = commandSupport("puts");
   const formation = formationOf("a", "b");

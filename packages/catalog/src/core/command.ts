@@ -5,7 +5,12 @@ import { type ConditionalPut, validPut } from "./conditional-put.ts";
 import { catalogLimits } from "./limits.ts";
 
 /** A catalog command in the replicated log. */
-export type CatalogCommand =
+export type CatalogCommand = CommandBody & {
+  /** Stores the fingerprint of each value that the command puts without a lease. */
+  readonly isFingerprinted?: boolean;
+};
+
+type CommandBody =
   | { readonly type: "txn"; readonly transaction: CatalogTransaction }
   /** Raises the floor and sweeps up to `sweep` records out of history. */
   | { readonly type: "compact"; readonly revision: number; readonly sweep: number; readonly fence?: Fence }
@@ -27,6 +32,7 @@ export type CatalogCommand =
 
 /** The numbers are the wire format and never change their meaning. */
 const commandVersion = 1;
+const fingerprintedVersion = 2;
 const kinds = {
   txn: 1,
   compact: 2,
@@ -130,7 +136,8 @@ export function usesLeases(command: CatalogCommand): boolean {
 }
 
 export function encodeCommand(command: CatalogCommand): Uint8Array {
-  return encodeCanonical([commandVersion, kinds[command.type], ...commandFields(command)]);
+  const version = command.isFingerprinted === true ? fingerprintedVersion : commandVersion;
+  return encodeCanonical([version, kinds[command.type], ...commandFields(command)]);
 }
 
 function decodeCompare(value: unknown): Compare | undefined {
@@ -234,11 +241,15 @@ function isBytesOf(value: unknown, length: number): value is Uint8Array {
 /** Returns undefined for malformed or unknown commands. Does not check the limits of a `txn`. Keys and values are views into `bytes`. */
 export function decodeCommand(bytes: Uint8Array): CatalogCommand | undefined {
   const all = decodeCanonical(bytes, decodeCborInPlace);
-  if (!Array.isArray(all) || all[0] !== commandVersion) return undefined;
-  const fields = (all as unknown[]).slice(2);
+  if (!Array.isArray(all) || (all[0] !== commandVersion && all[0] !== fingerprintedVersion)) return undefined;
+  const body = decodeBody(all[1], (all as unknown[]).slice(2));
+  return body === undefined || all[0] === commandVersion ? body : { ...body, isFingerprinted: true };
+}
+
+function decodeBody(kind: unknown, fields: readonly unknown[]): CommandBody | undefined {
   const [first, second, third] = fields;
   const count = fields.length;
-  switch (all[1]) {
+  switch (kind) {
     case kinds.txn:
       return decodeTransaction(fields);
     case kinds.puts:
@@ -256,7 +267,7 @@ export function decodeCommand(bytes: Uint8Array): CatalogCommand | undefined {
     case kinds["restore-commit"]:
       return count === 1 && isBytesOf(first, stageIdBytes) ? { type: "restore-commit", id: first } : undefined;
     default:
-      return decodeLeaseCommand(all[1], fields);
+      return decodeLeaseCommand(kind, fields);
   }
 }
 

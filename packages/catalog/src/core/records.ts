@@ -94,16 +94,19 @@ export interface CurrentRecord extends HistoryPosition {
   readonly lease?: number | undefined;
   /** True if this version has no entry in the versions tree. */
   readonly isUnindexed?: boolean | undefined;
+  /** The value's `fingerprintOf`, if its command asked for it. Never together with a lease. */
+  readonly fingerprint?: number | undefined;
 }
 
 const currentBytes = 29;
 
 /** Overwrites all bytes that `allocate` returns. */
 export function encodeCurrent(record: CurrentRecord, allocate: typeof allocateBytes = allocateBytes): Uint8Array {
-  const { lease } = record;
-  const bytes = allocate(currentBytes + (lease === undefined ? 0 : leaseBytes));
+  const { lease, fingerprint } = record;
+  const bytes = allocate(currentBytes + (lease !== undefined ? leaseBytes : Number(fingerprint !== undefined)));
   bytes[0] = lease !== undefined ? leasedVersion : record.isUnindexed === true ? linkedVersion : recordVersion;
   if (lease !== undefined) writeCounter(bytes, currentBytes, lease);
+  else if (fingerprint !== undefined) bytes[currentBytes] = fingerprint;
   writeCounter(bytes, 1, record.createRevision);
   writeCounter(bytes, 9, record.modRevision);
   writeCounter(bytes, 17, record.version);
@@ -113,7 +116,8 @@ export function encodeCurrent(record: CurrentRecord, allocate: typeof allocateBy
 
 export function decodeCurrent(bytes: Uint8Array): CurrentRecord {
   const isLeased = bytes[0] === leasedVersion;
-  const length = currentBytes + (isLeased ? leaseBytes : 0);
+  const fingerprint = bytes.length === currentBytes + 1 ? bytes[currentBytes] : undefined;
+  const length = currentBytes + (isLeased ? leaseBytes : Number(fingerprint !== undefined));
   const isUnindexed = bytes[0] === linkedVersion || undefined;
   if (bytes.length !== length || (!isLeased && !isUnindexed && bytes[0] !== recordVersion)) throw corrupt("key record");
   const lease = isLeased ? readCounter(bytes, currentBytes) : undefined;
@@ -121,7 +125,7 @@ export function decodeCurrent(bytes: Uint8Array): CurrentRecord {
   const modRevision = readCounter(bytes, 9);
   const version = readCounter(bytes, 17);
   if (createRevision === undefined || modRevision === undefined || version === undefined) throw corrupt("key record");
-  return { createRevision, modRevision, version, place: readUint32(bytes, 25), lease, isUnindexed };
+  return { createRevision, modRevision, version, place: readUint32(bytes, 25), lease, isUnindexed, fingerprint };
 }
 
 /** One change of one key, as history keeps it. */

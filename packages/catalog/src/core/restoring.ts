@@ -1,7 +1,8 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import type { StoreTransaction } from "@revoada/fabric";
 import { compareBytes, equalBytes } from "./bytes.ts";
-import { decodeChunk, digestBytes, type StagedEntry } from "./command.ts";
+import { type CatalogCommand, decodeChunk, digestBytes, type StagedEntry } from "./command.ts";
+import { fingerprintOf } from "./fingerprint.ts";
 import { catalogLimits, keyFault } from "./limits.ts";
 import {
   decodeStage,
@@ -81,7 +82,7 @@ function checkEntries(entries: readonly StagedEntry[], lastKey: Uint8Array): str
 export function stageChunk(
   transaction: StoreTransaction,
   state: CatalogState,
-  command: { readonly id: Uint8Array; readonly sequence: number; readonly chunk: Uint8Array },
+  command: Extract<CatalogCommand, { type: "restore-chunk" }>,
 ): CommandOutcome {
   const stage = openStage(transaction, command.id);
   if (stage === undefined) return refused("CATALOG_RESTORE_SUPERSEDED", "superseded by another restore");
@@ -99,7 +100,12 @@ export function stageChunk(
       encodeHistory({ type: "put", key, createRevision: 0, version: 1, value }),
     );
     transaction.put(trees.versions, versionKey(key, 0), encodeVersion({ place, deleted: false }));
-    transaction.put(trees.current, key, encodeCurrent({ createRevision: 0, modRevision: 0, version: 1, place }));
+    const fingerprint = command.isFingerprinted === true ? fingerprintOf(value) : undefined;
+    transaction.put(
+      trees.current,
+      key,
+      encodeCurrent({ createRevision: 0, modRevision: 0, version: 1, place, fingerprint }),
+    );
     place++;
   }
   const next: StageRecord = {

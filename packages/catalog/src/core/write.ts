@@ -1,5 +1,6 @@
 import { allocateBytes, InvariantError, type StoreTransaction } from "@revoada/fabric";
 import type { Change, PutChange } from "./evaluate.ts";
+import { fingerprintOf } from "./fingerprint.ts";
 import { attachKey, readLease, writeLease } from "./lease-records.ts";
 import { type CatalogState, encodeCurrent, encodeHistory, encodeVersion } from "./records.ts";
 import { transientBytes } from "./scratch.ts";
@@ -11,6 +12,7 @@ export function writeChanges(
   transaction: StoreTransaction,
   state: CatalogState,
   changes: readonly Change[],
+  isFingerprinted = false,
 ): CatalogState {
   const { current, history, versions } = slotTrees[state.slot];
   const revision = state.revision + 1;
@@ -40,7 +42,12 @@ export function writeChanges(
       continue;
     }
     const { createRevision, version } = change;
-    transaction.put(current, key, encodeCurrent({ createRevision, modRevision: revision, version, place, lease }));
+    const fingerprint = isFingerprinted ? fingerprintOf(change.value) : undefined;
+    transaction.put(
+      current,
+      key,
+      encodeCurrent({ createRevision, modRevision: revision, version, place, lease, fingerprint }),
+    );
     if (version === 1) keys++;
   }
   attached?.forEach((by, id) => countKeys(transaction, id, by));
@@ -48,7 +55,12 @@ export function writeChanges(
 }
 
 /** Writes a put without a lease as one revision. It links to the version that it replaces, and is rarely indexed. */
-export function writeLinkedPut(transaction: StoreTransaction, state: CatalogState, change: PutChange): CatalogState {
+export function writeLinkedPut(
+  transaction: StoreTransaction,
+  state: CatalogState,
+  change: PutChange,
+  isFingerprinted: boolean,
+): CatalogState {
   const { current, history, versions } = slotTrees[state.slot];
   const { key, value, createRevision, version, leaseBefore, replaced: link } = change;
   const modRevision = state.revision + 1;
@@ -63,10 +75,11 @@ export function writeLinkedPut(transaction: StoreTransaction, state: CatalogStat
   transaction.put(history, keyAt(modRevision, 0), record);
   if (!isUnindexed)
     transaction.put(versions, versionKey(key, modRevision), encodeVersion({ place: 0, deleted: false }));
+  const fingerprint = isFingerprinted ? fingerprintOf(value) : undefined;
   transaction.put(
     current,
     key,
-    encodeCurrent({ createRevision, modRevision, version, place: 0, isUnindexed }, allocate),
+    encodeCurrent({ createRevision, modRevision, version, place: 0, isUnindexed, fingerprint }, allocate),
   );
   return advanced(state, version === 1 ? state.keys + 1 : state.keys);
 }

@@ -18,8 +18,17 @@ export const commandKinds = {
   drop: 10,
   /** A catalog command that holds a batch of puts. Versions without batches stop at it. */
   puts: 11,
+  /** A catalog command that stores fingerprints of values. Versions without fingerprints stop at it. */
+  fingerprints: 12,
 } as const;
 export type CommandKind = keyof typeof commandKinds;
+
+/** The kinds that the catalog applies. They differ only in which releases know them. */
+export type CatalogKind = "catalog" | "leases" | "puts" | "fingerprints";
+
+export function isCatalogKind(kind: CommandKind): kind is CatalogKind {
+  return kind === "catalog" || kind === "leases" || kind === "puts" || kind === "fingerprints";
+}
 
 const envelopeVersion = 1;
 const names: readonly (CommandKind | undefined)[] = Array.from({ length: 256 }, (_, kind) =>

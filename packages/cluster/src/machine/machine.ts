@@ -17,7 +17,7 @@ import {
   type Term,
 } from "@revoada/fabric";
 import { textKey } from "../codec.ts";
-import { type CommandKind, isHashMarker, openEnvelope } from "./envelope.ts";
+import { type CatalogKind, isCatalogKind, type CommandKind, isHashMarker, openEnvelope } from "./envelope.ts";
 import { FormationMachine } from "./formation-machine.ts";
 import { MachineRefusal } from "./result.ts";
 import { hashTrees, SnapshotReader, writeSnapshot } from "./snapshot.ts";
@@ -197,7 +197,7 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
       }
       const { kind, body } = openEnvelope(entry.command);
       const context = this.#contextOf(entry);
-      if (kind === "catalog" || kind === "leases" || kind === "puts") run.push({ command: body, context });
+      if (isCatalogKind(kind)) run.push({ command: body, context });
       else {
         endRun();
         results.push(this.#route(transaction, kind, { command: body, context }, configuration));
@@ -214,7 +214,7 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
 
   #route(
     transaction: StoreTransaction,
-    kind: Exclude<CommandKind, "catalog" | "leases" | "puts">,
+    kind: Exclude<CommandKind, CatalogKind>,
     { command: body, context }: SubCommand,
     configuration: Configuration | undefined,
   ): Uint8Array {
