@@ -105,7 +105,7 @@ test("the stored forms: command version 2, and one more byte in the key's record
   expect(decodeCommand(encodeCommand(command))).toEqual(command);
   const record = { createRevision: 1, modRevision: 2, version: 3, place: 4, fingerprint: 0 };
   expect(hex(encodeCurrent(record))).toBe(
-    "01" + "0000000000000001" + "0000000000000002" + "0000000000000003" + "00000004" + "00",
+    ["01", "0000000000000001", "0000000000000002", "0000000000000003", "00000004", "00"].join(""),
   );
   expect(decodeCurrent(encodeCurrent(record))).toEqual(record);
 });
