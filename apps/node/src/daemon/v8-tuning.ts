@@ -19,6 +19,7 @@ const promotingBytes = 384 * 1024;
 const growthSamples = 8;
 /** V8 flags are not a stable interface. In these versions (Node 22 to 24) the ones below are read at each use, so they can change at run time. */
 const knownV8 = /^1[23]\./;
+/** `--memory-reducer-favors-memory` was checked only in V8 13 (Node 24). */
 const hasReducerFlag = process.versions.v8.startsWith("13.");
 
 interface Sample {
