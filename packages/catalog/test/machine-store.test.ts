@@ -107,6 +107,37 @@ describe.each(kinds)("a $name store", ({ create }) => {
     expect(entriesOf(store, "t")).toEqual([["d", "3"]]);
   });
 
+  test("erases flushed, unflushed and missing keys", async () => {
+    const store = await make();
+    store.transact((transaction) => ["a", "b"].forEach((key) => transaction.put("t", text(key), text("1"))));
+    await store.flush();
+    store.transact((transaction) => {
+      transaction.put("t", text("c"), text("2"));
+      for (const key of ["a", "c", "d"]) transaction.erase!("t", text(key));
+      transaction.erase!("other", text("a"));
+    });
+    for (let round = 0; round < 2; round++) {
+      expect([entriesOf(store, "t"), store.trees(), store.count?.("t") ?? 1]).toEqual([[["b", "1"]], ["t"], 1]);
+      await store.flush();
+    }
+  });
+
+  test("scans many leaves without copies while the transaction looks up and erases other keys", async () => {
+    const store = await make();
+    const rows = Array.from({ length: 400 }, (_, index) => [String(1_000 + index), String(index).padEnd(200, "v")]);
+    store.transact((transaction) => rows.forEach(([key, value]) => transaction.put("t", text(key!), text(value!))));
+    await store.flush();
+    const seen = store.transact((transaction) =>
+      Array.from(transaction.peekRange!("t", { start: text("1200") }), ({ key, value }, index) => {
+        const earlier = text(rows[index]![0]!);
+        expect(show(transaction.peek!("t", earlier))).toBe(rows[index]![1]);
+        transaction.erase!("t", earlier);
+        return [show(key), show(value)];
+      }),
+    );
+    expect([seen, entriesOf(store, "t")]).toEqual([rows.slice(200), rows.slice(200)]);
+  });
+
   test("a transaction that throws leaves nothing behind and passes the error on", async () => {
     const store = await make();
     store.transact((transaction) => transaction.put("t", text("a"), text("1")));

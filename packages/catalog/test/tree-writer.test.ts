@@ -23,7 +23,7 @@ const opened = (file: MemoryFile): StoredTrees => {
 };
 
 const contents = (trees: StoredTrees, reverse = false): [string, string][] =>
-  [...trees.range("t", { reverse })].map(({ key, value }) => [
+  Array.from(trees.range("t", { reverse }), ({ key, value }) => [
     Buffer.from(key).toString(),
     Buffer.from(value).toString(),
   ]);
@@ -85,7 +85,7 @@ test("a tree matches a map after any changes, forwards, backwards, by key and by
       const range = { start: Buffer.from(one), end: Buffer.from(other) };
       const within = expected.filter(([key]) => key >= one && key < other).map(([key]) => key);
       expect(trees.count("t", range)).toBe(within.length);
-      expect([...trees.range("t", range)].map(({ key }) => Buffer.from(key).toString())).toEqual(within);
+      expect(Array.from(trees.range("t", range), ({ key }) => Buffer.from(key).toString())).toEqual(within);
       expect([...trees.range("t", { ...range, reverse: true })].map(({ key }) => Buffer.from(key).toString())).toEqual(
         within.toReversed(),
       );

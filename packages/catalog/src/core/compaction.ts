@@ -1,13 +1,12 @@
 import { InvariantError, type StoreTransaction } from "@revoada/fabric";
 import { peek } from "./read.ts";
-import { type CatalogState, decodeHistory, type HistoryPosition } from "./records.ts";
+import { type CatalogState, decodeHistory, historyLinkOf, type HistoryPosition, historyVersionOf } from "./records.ts";
 import { historyKey, parseHistoryKey, slotTrees, transientHistoryKey, versionKey } from "./store-keys.ts";
 import { indexedBefore, indexedVersionInterval } from "./versions.ts";
 
-/** A version that a batched put has superseded. */
-interface LinkedVersion {
-  readonly key: Uint8Array;
-  readonly link: HistoryPosition;
+function erase(transaction: StoreTransaction, tree: string, key: Uint8Array): void {
+  if (transaction.erase === undefined) transaction.delete(tree, key);
+  else transaction.erase(tree, key);
 }
 
 function dropVersion(
@@ -18,20 +17,24 @@ function dropVersion(
 ): void {
   const { history, versions } = slotTrees[state.slot];
   transaction.delete(versions, versionKey(key, modRevision));
-  transaction.delete(history, historyKey(modRevision, place));
+  erase(transaction, history, historyKey(modRevision, place));
 }
 
-/** Drops versions in the order of history, which the store handles fastest. Most were never indexed, as their records show. */
-function dropLinked(transaction: StoreTransaction, state: CatalogState, linked: readonly LinkedVersion[]): void {
+/**
+ * Drops the versions that batched puts have superseded, in the order of history, which the store handles fastest. Most were never indexed, as their
+ * records show.
+ */
+function dropLinked(transaction: StoreTransaction, state: CatalogState, links: readonly HistoryPosition[]): void {
   const { history } = slotTrees[state.slot];
   const keyAt = transaction.copiesInput === true ? transientHistoryKey : historyKey;
-  for (const { key, link } of linked.toSorted((one, other) => one.link.modRevision - other.link.modRevision)) {
+  for (const link of links.toSorted((one, other) => one.modRevision - other.modRevision)) {
     const position = keyAt(link.modRevision, link.place);
     const bytes = peek(transaction, history, position);
-    const record = bytes === undefined ? undefined : decodeHistory(bytes, key);
-    const isBatched = record?.type === "put" && record.link !== undefined;
-    if (isBatched && record.version % indexedVersionInterval !== 0) transaction.delete(history, position);
-    else dropVersion(transaction, state, key, link);
+    // The revision at which the last compaction ended is visited twice.
+    if (bytes === undefined) continue;
+    const isUnindexed = historyLinkOf(bytes) !== undefined && historyVersionOf(bytes) % indexedVersionInterval !== 0;
+    if (isUnindexed) erase(transaction, history, position);
+    else dropVersion(transaction, state, decodeHistory(bytes).key, link);
   }
 }
 
@@ -46,12 +49,12 @@ export function sweep(transaction: StoreTransaction, state: CatalogState, limit:
   if (state.swept >= state.floor) return state;
   const { history } = slotTrees[state.slot];
   const range = { start: historyKey(state.swept, 0), end: historyKey(state.floor + 1, 0) };
-  const linked: LinkedVersion[] = [];
+  const links: HistoryPosition[] = [];
   let swept = state.floor;
   let done = 0;
   // A revision is swept whole, so that progress is one number; a transaction's changes are bounded.
   let last = state.swept;
-  for (const { key, value } of transaction.range(history, range)) {
+  for (const { key, value } of transaction.peekRange?.(history, range) ?? transaction.range(history, range)) {
     const at = parseHistoryKey(key);
     if (at === undefined) throw new InvariantError("catalog: a stored history key cannot be read");
     if (done >= limit && at.revision > last) {
@@ -60,18 +63,16 @@ export function sweep(transaction: StoreTransaction, state: CatalogState, limit:
     }
     last = at.revision;
     done++;
-    const record = decodeHistory(value);
-    if (record.type === "put" && record.link !== undefined) {
-      linked.push({ key: record.key, link: record.link });
-      continue;
-    }
+    const link = historyLinkOf(value);
+    if (link !== undefined) links.push(link);
     // A first version can follow only a deletion, which drops itself and what came before.
-    if (record.type === "put" && record.version === 1) continue;
+    if (link !== undefined || historyVersionOf(value) === 1) continue;
+    const record = decodeHistory(value);
     const before = indexedBefore(transaction, state, record.key, at.revision);
     if (before !== undefined) dropVersion(transaction, state, record.key, before);
     if (record.type === "delete" && at.revision < state.floor)
       dropVersion(transaction, state, record.key, { modRevision: at.revision, place: at.place });
   }
-  dropLinked(transaction, state, linked);
+  dropLinked(transaction, state, links);
   return { ...state, swept };
 }

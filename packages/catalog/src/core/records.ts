@@ -188,12 +188,25 @@ export function decodeHistory(bytes: Uint8Array, knownKey?: Uint8Array): History
   const createRevision = readCounter(bytes, 4);
   const version = readCounter(bytes, 12);
   if (bytes[1] !== putKind || createRevision === undefined || version === undefined) throw corrupt("history record");
-  const extra = format === recordVersion ? undefined : readCounter(bytes, historyHead);
-  if (format !== recordVersion && extra === undefined) throw corrupt("history record");
-  const lease = format === leasedVersion ? extra : undefined;
-  const link =
-    format === linkedVersion ? { modRevision: extra as number, place: readUint32(bytes, historyHead + 8) } : undefined;
+  const lease = format === leasedVersion ? readCounter(bytes, historyHead) : undefined;
+  if (format === leasedVersion && lease === undefined) throw corrupt("history record");
+  const link = historyLinkOf(bytes);
   return { type: "put", key, createRevision, version, value: bytes.subarray(keyEnd), lease, link };
+}
+
+/** The `link` of a history record. Cheaper than {@link decodeHistory}. */
+export function historyLinkOf(bytes: Uint8Array): HistoryPosition | undefined {
+  if (bytes[0] !== linkedVersion) return undefined;
+  const modRevision = readCounter(bytes, historyHead);
+  if (modRevision === undefined || bytes.length < historyHead + linkBytes) throw corrupt("history record");
+  return { modRevision, place: readUint32(bytes, historyHead + 8) };
+}
+
+/** The `version` of a history record, or 0 for a deletion. Cheaper than {@link decodeHistory}. */
+export function historyVersionOf(bytes: Uint8Array): number {
+  const version = readCounter(bytes, 12);
+  if (version === undefined || bytes.length < historyHead) throw corrupt("history record");
+  return bytes[1] === deleteKind ? 0 : version;
 }
 
 /** The value of the versions tree. */

@@ -56,9 +56,11 @@ export class LayeredReader implements StoreReader {
 
   range(tree: string, range: StoreRange = {}): Iterable<SortedEntry<Uint8Array>> {
     const top = this.#layer.tree(tree);
-    if (top === undefined) return this.#base.range(tree, range);
-    const below = top.cleared ? [] : this.#base.range(tree, { ...range, limit: Number.POSITIVE_INFINITY });
-    return merge(top.entries(range), below[Symbol.iterator](), range);
+    const changes = top?.entries(range);
+    const first = changes && nextOf(changes);
+    if (changes === undefined || first === undefined) return top?.cleared === true ? [] : this.#base.range(tree, range);
+    const below = top?.cleared === true ? [] : this.#base.range(tree, { ...range, limit: Number.POSITIVE_INFINITY });
+    return merge(first, changes, below[Symbol.iterator](), range);
   }
 
   count(tree: string, range?: Pick<StoreRange, "start" | "end">): number {
@@ -88,14 +90,15 @@ export class LayeredReader implements StoreReader {
   }
 }
 
-/** Merges two sorted sources. Of equal keys the one from `top` wins. */
+/** Merges two sorted sources. Of equal keys the one from `top` wins. `first` was already taken from `top`. */
 function* merge(
+  first: SortedEntry<Uint8Array | null>,
   top: Changes,
   below: Iterator<SortedEntry<Uint8Array>>,
   { reverse = false, limit = Number.POSITIVE_INFINITY }: StoreRange,
 ): Generator<SortedEntry<Uint8Array>, void, undefined> {
   const direction = reverse ? -1 : 1;
-  let upper = nextOf(top);
+  let upper: typeof first | undefined = first;
   let lower = nextOf(below);
   for (let left = limit; left > 0;) {
     const order = upper === undefined ? 1 : lower === undefined ? -1 : direction * compareBytes(upper.key, lower.key);

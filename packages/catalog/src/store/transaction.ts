@@ -31,6 +31,12 @@ export class CheckedTransaction extends CopyingReader implements StoreTransactio
     return true;
   }
 
+  erase(tree: string, key: Uint8Array): void {
+    this.#checkTree(tree);
+    checkStoreKey(key);
+    this.#sink.put(tree, key, null);
+  }
+
   clear(tree: string): void {
     this.#checkTree(tree);
     this.#sink.clear(tree);

@@ -31,6 +31,10 @@ export class CopyingReader implements StoreView {
     }
   }
 
+  peekRange(tree: string, range?: StoreRange): Iterable<SortedEntry<Uint8Array>> {
+    return this.source().range(tree, range);
+  }
+
   count(tree: string, range?: StoreRange): number {
     return countOf(this.source(), tree, range);
   }

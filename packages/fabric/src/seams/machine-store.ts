@@ -15,6 +15,8 @@ export interface StoreReader {
   /** Like `get`, without a copy. The bytes must not be modified, and are valid only until the next call on the store. */
   peek?(tree: string, key: Uint8Array): Uint8Array | undefined;
   range(tree: string, range?: StoreRange): Iterable<{ readonly key: Uint8Array; readonly value: Uint8Array }>;
+  /** Like `range`, without copies. The bytes of an entry must not be modified, and are valid only until the next entry is read. */
+  peekRange?: StoreReader["range"];
   /** Counts the keys in a range. Present only if the store can do so without a scan. */
   count?(tree: string, range?: Pick<StoreRange, "start" | "end">): number;
   /** Like `count`, but yields every few milliseconds so that others can run. The reader must not change meanwhile. */
@@ -30,6 +32,8 @@ export interface StoreTransaction extends StoreReader {
   put(tree: string, key: Uint8Array, value: Uint8Array): void;
   /** Returns true if the key existed. */
   delete(tree: string, key: Uint8Array): boolean;
+  /** Like `delete`, but does not look up whether the key exists. */
+  erase?(tree: string, key: Uint8Array): void;
   clear(tree: string): void;
 }
 

@@ -32,7 +32,7 @@ export function replayJournal(records: Iterable<NodeRecord>, sink: ChangeSink): 
   let tree = "";
   for (const { key, value } of records) {
     if (prefix.length === 0 || !startsWith(key, prefix)) {
-      prefix = key.subarray(0, nameAt + (key[generationBytes] as number));
+      prefix = key.slice(0, nameAt + (key[generationBytes] as number));
       tree = String.fromCharCode(...prefix.subarray(nameAt));
     }
     if (key.length === prefix.length) sink.clear(tree);

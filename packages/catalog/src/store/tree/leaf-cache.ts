@@ -12,6 +12,8 @@ export class LeafCache {
   #written = 0;
   /** A direct-mapped index with three numbers per slot: file offset, generation, and the value of `#written` when the leaf was read. */
   readonly #slots = new Float64Array(3 << slotBits);
+  /** Nothing has overwritten the leaf that was read last. */
+  #last: { readonly ref: NodeRef; readonly leaf: TreeNode } | undefined;
 
   constructor(nodes: NodeFile, capacity: number) {
     this.#nodes = nodes;
@@ -20,6 +22,15 @@ export class LeafCache {
 
   /** The leaf is valid only until the next call. */
   read(ref: NodeRef): TreeNode {
+    if (this.#last?.ref !== ref) {
+      // A read that fails may overwrite it.
+      this.#last = undefined;
+      this.#last = { ref, leaf: this.#find(ref) };
+    }
+    return this.#last.leaf;
+  }
+
+  #find(ref: NodeRef): TreeNode {
     const capacity = this.#capacity;
     if (ref.length > capacity) return this.#nodes.readUncached(ref);
     const slots = this.#slots;

@@ -6,8 +6,6 @@ export interface ReadableFile {
   read(target: Uint8Array, at: number): number;
 }
 
-const slabBytes = 32_768;
-
 interface Cached {
   readonly node: TreeNode;
   readonly born: number;
@@ -22,8 +20,6 @@ export class NodeFile {
   /** By file offset, oldest first. */
   readonly #cached = new Map<number, Cached>();
   #bytes = 0;
-  /** The unused part of the buffer for scanned leaves. */
-  #slab = new Uint8Array(0);
   readonly #onDamage: (damage: DamagedNodeError) => Error;
 
   /** `onDamage` returns the error to throw for a damaged node. */
@@ -52,15 +48,6 @@ export class NodeFile {
     this.#cached.set(at, { node, born, used: false });
     this.#bytes += node.length;
     if (this.#bytes > this.cacheBytes) this.#evict();
-  }
-
-  /** Reads a leaf that is not cached and stays valid. Leaves share a buffer, which saves an allocation and a finalizer for each. */
-  readScanned(ref: NodeRef): TreeNode {
-    if (ref.length > slabBytes / 4) return this.readUncached(ref);
-    if (ref.length > this.#slab.length) this.#slab = new Uint8Array(slabBytes);
-    const room = this.#slab;
-    this.#slab = room.subarray(ref.length);
-    return this.readUncached(ref, room);
   }
 
   /** Reads a node into `room`, where it fits. */

@@ -1,4 +1,4 @@
-import { compareBytes } from "../../core/bytes.ts";
+import type { StoreRange } from "@revoada/fabric";
 import type { NodeFile } from "./node-file.ts";
 import type { NodeRecord, NodeRef, TreeNode } from "./node.ts";
 
@@ -15,50 +15,57 @@ export interface KeyBounds {
   readonly end?: Uint8Array | undefined;
 }
 
-/** Yields records in ascending or descending key order. */
+/** Leaves up to this size are scanned in one buffer. */
+const scannedLeafBytes = 8_192;
+
+/** Yields the records of a range. Each is valid only until the next is read. */
 export function* walkRecords(
   nodes: NodeFile,
   root: TreeRoot | undefined,
-  bounds: KeyBounds,
-  reverse: boolean,
+  range: StoreRange,
 ): Generator<NodeRecord, void, undefined> {
-  if (root === undefined) return;
-  yield* reverse ? walkBack(nodes, nodes.read(root.ref), bounds) : walkForward(nodes, nodes.read(root.ref), bounds);
-}
-
-function* walkForward(
-  nodes: NodeFile,
-  node: TreeNode,
-  { start, end }: KeyBounds,
-): Generator<NodeRecord, void, undefined> {
-  const isLeaf = node.level === 0;
-  let index = start === undefined ? 0 : isLeaf ? node.lowerBound(start) : node.childIndex(start);
-  for (let isFirst = true; index < node.count; index++, isFirst = false) {
-    const key = node.keyAt(index);
-    if (end !== undefined && (isLeaf || !isFirst) && compareBytes(key, end) >= 0) return;
-    if (isLeaf) yield { key, value: node.valueAt(index) };
-    else {
-      // Only the leaf that a seek finds is cached. The others would evict branches, and outlive the young generation.
-      const isScanned = node.level === 1 && !(isFirst && start !== undefined);
-      const child = isScanned ? nodes.readScanned(node.refAt(index)) : nodes.read(node.refAt(index));
-      yield* walkForward(nodes, child, isFirst ? { start, end } : { end });
+  const { start, end, reverse = false, limit = Number.POSITIVE_INFINITY } = range;
+  if (root === undefined || limit <= 0) return;
+  let left = limit;
+  const top = nodes.read(root.ref);
+  for (const leaf of reverse ? leavesBack(nodes, top, range) : leavesForward({ nodes, room: undefined }, top, range)) {
+    const from = start === undefined || leaf.compareKey(0, start) >= 0 ? 0 : leaf.lowerBound(start);
+    const to = end === undefined || leaf.compareKey(leaf.count - 1, end) < 0 ? leaf.count : leaf.lowerBound(end);
+    for (let step = 0; step < to - from; step++) {
+      const index = reverse ? to - 1 - step : from + step;
+      yield { key: leaf.keyAt(index), value: leaf.valueAt(index) };
+      if (--left <= 0) return;
     }
   }
 }
 
-function* walkBack(nodes: NodeFile, node: TreeNode, { start, end }: KeyBounds): Generator<NodeRecord, void, undefined> {
-  const isLeaf = node.level === 0;
+/** Yields the leaves that may hold keys within the bounds, in ascending order. */
+function* leavesForward(
+  scan: { readonly nodes: NodeFile; room: Uint8Array | undefined },
+  node: TreeNode,
+  { start, end }: KeyBounds,
+): Generator<TreeNode, void, undefined> {
+  if (node.level === 0) return yield node;
+  const first = start === undefined ? 0 : node.childIndex(start);
+  for (let index = first; index < node.count; index++) {
+    if (end !== undefined && index > first && node.compareKey(index, end) >= 0) return;
+    const isSought = index === first && start !== undefined;
+    // Only the leaf that a seek finds is cached. The others would evict branches, and outlive the young generation.
+    const ref = node.refAt(index);
+    if (node.level === 1 && !isSought)
+      yield scan.nodes.readUncached(ref, (scan.room ??= new Uint8Array(scannedLeafBytes)));
+    else yield* leavesForward(scan, scan.nodes.read(ref), isSought ? { start, end } : { end });
+  }
+}
+
+function* leavesBack(nodes: NodeFile, node: TreeNode, bounds: KeyBounds): Generator<TreeNode, void, undefined> {
+  if (node.level === 0) return yield node;
+  const { start, end } = bounds;
   const below = end === undefined ? node.count : node.lowerBound(end);
   // The first child may hold keys below its bound.
-  for (let index = Math.max(below - 1, isLeaf ? -1 : 0); index >= 0; index--) {
-    const key = node.keyAt(index);
-    if (isLeaf) {
-      if (start !== undefined && compareBytes(key, start) < 0) return;
-      yield { key, value: node.valueAt(index) };
-      continue;
-    }
-    yield* walkBack(nodes, nodes.read(node.refAt(index)), { start, end });
-    if (start !== undefined && compareBytes(key, start) <= 0) return;
+  for (let index = Math.max(below - 1, 0); index >= 0; index--) {
+    yield* leavesBack(nodes, nodes.read(node.refAt(index)), bounds);
+    if (start !== undefined && node.compareKey(index, start) <= 0) return;
   }
 }
 

@@ -10,6 +10,9 @@ export class RecordFinder {
   /** The parent of the last leaf, and the leaf's index in it. */
   #branch: TreeNode | undefined;
   #index = 0;
+  #leaf: NodeRef | undefined;
+  /** The position in that leaf after the last record that was found. */
+  #nextRecord = 0;
 
   constructor(nodes: NodeFile, leaves: Pick<NodeFile, "read">, root: TreeRoot) {
     this.#nodes = nodes;
@@ -19,9 +22,15 @@ export class RecordFinder {
 
   /** The value is valid only until the next call. */
   get(key: Uint8Array): Uint8Array | undefined {
-    const leaf = this.#leaves.read(this.#nearLast(key) ?? this.#descend(key));
-    const index = leaf.lowerBound(key);
-    return index < leaf.count && leaf.compareKey(index, key) === 0 ? leaf.valueAt(index) : undefined;
+    this.#leaf = this.#nearLast(key) ?? this.#descend(key);
+    const leaf = this.#leaves.read(this.#leaf);
+    let index = this.#nextRecord;
+    if (index >= leaf.count || leaf.compareKey(index, key) !== 0) {
+      index = leaf.lowerBound(key);
+      if (index === leaf.count || leaf.compareKey(index, key) !== 0) return undefined;
+    }
+    this.#nextRecord = index + 1;
+    return leaf.valueAt(index);
   }
 
   /** The last leaf or the next one, if its range includes `key`. */
@@ -31,6 +40,7 @@ export class RecordFinder {
     const end = Math.min(this.#index + 3, branch.count);
     for (let next = this.#index + 1; next < end; next++) {
       if (branch.compareKey(next, key) <= 0) continue;
+      if (next - 1 === this.#index) return this.#leaf;
       this.#index = next - 1;
       return branch.refAt(this.#index);
     }

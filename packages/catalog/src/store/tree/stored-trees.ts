@@ -7,7 +7,7 @@ import type { NodeFile } from "./node-file.ts";
 import { countRecords, type TreeRoot, walkRecords } from "./read-tree.ts";
 import { RecordFinder } from "./record-finder.ts";
 
-/** Reads one state of a store's file. Gives views into its nodes; that of `get` is valid only until the next call. */
+/** Reads one state of a store's file. Returns views into its nodes, which are valid only until the next `get` or the next entry of their range. */
 export class StoredTrees implements StoreReader {
   readonly generation: number;
   readonly #nodes: NodeFile;
@@ -26,21 +26,15 @@ export class StoredTrees implements StoreReader {
 
   /** Replays the changes that are not in the trees yet. */
   replayJournal(sink: ChangeSink): void {
-    replayJournal(walkRecords(this.#nodes, this.#journal, {}, false), sink);
+    replayJournal(walkRecords(this.#nodes, this.#journal, {}), sink);
   }
 
   get(tree: string, key: Uint8Array): Uint8Array | undefined {
     return this.#finders.get(tree)?.get(key);
   }
 
-  *range(tree: string, range: StoreRange = {}): Generator<SortedEntry<Uint8Array>, void, undefined> {
-    const { limit = Number.POSITIVE_INFINITY, reverse = false } = range;
-    let left = limit;
-    if (left <= 0) return;
-    for (const record of walkRecords(this.#nodes, this.#directory.get(tree), range, reverse)) {
-      yield record;
-      if (--left <= 0) return;
-    }
+  range(tree: string, range: StoreRange = {}): Iterable<SortedEntry<Uint8Array>> {
+    return walkRecords(this.#nodes, this.#directory.get(tree), range);
   }
 
   count(tree: string, range: StoreRange = {}): number {

@@ -181,11 +181,15 @@ class TreeUpdate {
     let index = 0;
     while (this.#isBelow(end)) {
       const change = this.#next as TreeChange;
-      // New versions of a key are adjacent.
-      const isNext = index === node.count || node.compareKey(index, change.key) > 0;
-      const at = isNext ? index : node.lowerBound(change.key, index);
-      this.#builder.addRecords(0, node, index, at);
-      index = !isNext && at < node.count && node.compareKey(at, change.key) === 0 ? at + 1 : at;
+      // New versions of a key are adjacent, and so are the records that a compaction deletes.
+      let order = index === node.count ? 1 : node.compareKey(index, change.key);
+      if (order < 0) {
+        const at = node.lowerBound(change.key, index + 1);
+        this.#builder.addRecords(0, node, index, at);
+        index = at;
+        order = at === node.count ? 1 : node.compareKey(at, change.key);
+      }
+      if (order === 0) index++;
       this.#put(change);
     }
     this.#builder.addRecords(0, node, index, node.count);
