@@ -294,7 +294,10 @@ class LocalFront implements CatalogFront {
     if (!writes(transaction)) return this.#read(transaction, options.signal);
     const outcome = await this.#propose({ type: "txn", transaction }, options);
     if (outcome.type !== "txn") throw unexpected(outcome);
-    return outcome.result;
+    if (options.brief !== true) return outcome.result;
+    // Another command of the same batch may have asked for full results.
+    const results = outcome.result.results.map((one) => (one.type === "put" ? { type: one.type } : one));
+    return { ...outcome.result, results };
   }
 
   watch(request: Parameters<Catalog["watch"]>[0]): AsyncIterable<WatchBatch> {

@@ -188,6 +188,26 @@ test("compaction removes the indexed and the unindexed versions of batched and o
   expect(["history", "versions"].map((tree) => [...store.range(`catalog/0/${tree}`)].length)).toEqual([1, 0]);
 });
 
+test("a compaction that starts at the floor of the previous one keeps every later version", async () => {
+  const store = memoryStore();
+  using front = localCatalog({ store, clock: virtualClock() });
+  for (let revision = 0; revision < 20; revision++) await front.txn(putIf("a", revision, `v${revision + 1}`), brief);
+  for (const floor of [5, 17, 18]) await front.compact(floor as Revision);
+  expect(await all(front, 18)).toEqual([["a", "v18"]]);
+  expect(["history", "versions"].map((tree) => [...store.range(`catalog/0/${tree}`)].length)).toEqual([3, 0]);
+});
+
+test("a brief result has no replaced value, even if the log returns a full one", async () => {
+  const { front, log } = replica({ isEnabled: false });
+  const results = [front.txn(putIf("a", 0), brief), front.txn(putIf("a", 1), brief), front.txn(putIf("a", 2))];
+  for (const { commit } of log) commit();
+  expect((await Promise.all(results)).map((one) => Object.keys(one.results[0]!))).toEqual([
+    ["type"],
+    ["type"],
+    ["type", "previous"],
+  ]);
+});
+
 test("a read of a key with a long history follows at most 16 links", async () => {
   const store = memoryStore();
   using front = localCatalog({ store, clock: virtualClock() });
