@@ -60,28 +60,36 @@ export function encodeUtf8(text: string): Uint8Array {
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
+const recentSlots = 2_048;
 /** Recently decoded short ASCII strings, by hash. Field names, kinds and namespaces repeat in every object. */
-const recentTexts: string[] = Array.from({ length: 4_096 }, () => "");
+const recentTexts: string[] = Array.from({ length: recentSlots }, () => "");
+/** Their bytes, which are cheaper to compare than the characters of a string. */
+const recentBytes = new Uint8Array(recentSlots * onHeapBytes);
 
 /** Decodes `bytes[start..end)` as UTF-8. Keeps a leading U+FEFF and replaces invalid sequences with U+FFFD. */
 export function decodeUtf8(bytes: Uint8Array, start: number, end: number): string {
   const length = end - start;
+  if (length === 0) return "";
   if (length > onHeapBytes) return decoder.decode(bytes.subarray(start, end));
-  let hash = 0;
+  // Hashes only the length, the first byte and the last three.
+  let sample = bytes[start] as number;
+  for (let at = Math.max(start + 1, end - 3); at < end; at++) sample = (sample << 8) | (bytes[at] as number);
+  const slot = ((Math.imul(sample, 0x9e37_79b1) >>> 21) + length) & (recentSlots - 1);
+  const recent = recentTexts[slot] as string;
+  const shift = slot * onHeapBytes - start;
+  let at = start;
+  while (at < end && bytes[at] === recentBytes[at + shift]) at++;
+  return at === end && recent.length === length ? recent : decodeAndRemember(bytes, start, end, slot);
+}
+
+function decodeAndRemember(bytes: Uint8Array, start: number, end: number, slot: number): string {
+  const codes: number[] = [];
   for (let at = start; at < end; at++) {
     const byte = bytes[at] as number;
     if (byte > 0x7f) return decoder.decode(bytes.subarray(start, end));
-    hash = (Math.imul(hash, 31) + byte) | 0;
+    codes.push(byte);
   }
-  const slot = hash & (recentTexts.length - 1);
-  const recent = recentTexts[slot] as string;
-  if (recent.length === length) {
-    let equal = 0;
-    while (equal < length && recent.charCodeAt(equal) === bytes[start + equal]) equal++;
-    if (equal === length) return recent;
-  }
-  const codes: number[] = [];
-  for (let at = start; at < end; at++) codes.push(bytes[at] as number);
+  recentBytes.set(codes, slot * onHeapBytes);
   const text = String.fromCharCode(...codes);
   recentTexts[slot] = text;
   return text;

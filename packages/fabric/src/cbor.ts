@@ -220,8 +220,8 @@ class Reader {
   }
 
   #array(count: number, depth: number): unknown[] {
-    // oxlint-disable-next-line unicorn/no-new-array -- `push` reserves 17 slots; the bound keeps a false count harmless
-    const items = new Array<unknown>(Math.min(count, 16));
+    // oxlint-disable-next-line unicorn/no-new-array -- growing is slow; the bounds keep false counts harmless
+    const items = new Array<unknown>(Math.min(count, depth <= 2 ? 1_024 : 16));
     for (let index = 0; index < count; index++) items[index] = this.#value(depth);
     return items;
   }
