@@ -43,13 +43,15 @@ export class ObjectIndex {
   readonly #uncontrolled = new Map<string, Bucket>();
   readonly #podsByNode = new Map<string, Bucket>();
   readonly #byUid = new Map<string, Indexed>();
+  /** The number of objects with each name. Every write of a passive object is looked up, and a miss here saves building its key. */
+  readonly #nameCounts = new Map<string, number>();
 
   get size(): number {
     return this.#all.size;
   }
 
   get(ref: ResourceRef): Indexed | undefined {
-    return this.#all.get(refText(ref));
+    return this.#nameCounts.has(ref.name) ? this.#all.get(refText(ref)) : undefined;
   }
 
   withUid(uid: string): Indexed | undefined {
@@ -98,6 +100,7 @@ export class ObjectIndex {
     const text = refText(item.ref);
     this.#remove(text);
     this.#all.set(text, item);
+    this.#countName(item.ref.name, 1);
     for (const [index, key] of this.#places(item)) addTo(index, key, text, item);
     const { uid } = item.object.metadata;
     if (uid !== undefined && item.ignored === undefined) this.#byUid.set(uid, item);
@@ -111,9 +114,16 @@ export class ObjectIndex {
     const item = this.#all.get(text);
     if (item === undefined) return;
     this.#all.delete(text);
+    this.#countName(item.ref.name, -1);
     for (const [index, key] of this.#places(item)) takeFrom(index, key, text);
     const { uid } = item.object.metadata;
     if (uid !== undefined && this.#byUid.get(uid) === item) this.#byUid.delete(uid);
+  }
+
+  #countName(name: string, change: 1 | -1): void {
+    const count = (this.#nameCounts.get(name) ?? 0) + change;
+    if (count === 0) this.#nameCounts.delete(name);
+    else this.#nameCounts.set(name, count);
   }
 
   #places({ ref, object, ignored }: Indexed): readonly (readonly [Map<string, Bucket>, string])[] {
