@@ -15,6 +15,7 @@ import {
   parseRevision,
   type ProposeOptions,
   type ReadOptions,
+  resourceKey,
   type Revision,
 } from "@revoada/fabric";
 import type { BodyReader } from "./body-reader.ts";
@@ -69,13 +70,16 @@ export function applyBody(
   }
 }
 
-/** The first attempt of {@link applyResources} for the most common apply. Not async, because each scavenge copies the state of every waiting write. */
+/**
+ * The first attempt of {@link applyResources} for the most common apply. It is not async and does not keep the key, because each scavenge copies the
+ * state of every waiting write.
+ */
 function applyOne(
   parts: ApplyParts,
   resource: EncodedResource,
   signal: AbortSignal | undefined,
 ): Promise<readonly AppliedResource[]> {
-  const { key, value } = resource;
+  const { ref, key, value } = resource;
   signal?.throwIfAborted();
   const read = parts.catalog.revisionIfDifferent?.(key, value);
   if (read === undefined) return applyResources(parts, [resource], noConditions, signal, 0);
@@ -87,8 +91,8 @@ function applyOne(
     )
     .then(({ succeeded, revision }) =>
       succeeded
-        ? [{ ref: resource.ref, revision, outcome: read === 0 ? "created" : "updated" }]
-        : applyResources(parts, [resource], noConditions, signal, 1),
+        ? [{ ref, revision, outcome: read === 0 ? "created" : "updated" }]
+        : applyResources(parts, [{ ref, key: resourceKey(ref), value }], noConditions, signal, 1),
     );
 }
 
