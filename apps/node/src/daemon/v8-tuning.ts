@@ -82,6 +82,8 @@ export class V8Policy {
 export function tuneV8(): void {
   const options = `${process.execArgv.join(" ")} ${process.env["NODE_OPTIONS"] ?? ""}`;
   if (!knownV8.test(process.versions.v8) || /semi.space.size/.test(options)) return;
+  // The first detached buffer discards all optimized code that uses typed arrays. Otherwise that happens at the first flush, under load.
+  new ArrayBuffer(1).transfer();
   const policy = new V8Policy();
   let previous = performance.eventLoopUtilization();
   let applied = "";

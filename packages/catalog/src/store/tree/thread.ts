@@ -46,6 +46,9 @@ export type WriterResponse =
       readonly newerFormat?: number;
     };
 
+// V8 discards optimized code that uses typed arrays when a thread first detaches a buffer. Otherwise that happens after the first flush.
+new ArrayBuffer(1).transfer();
+
 const { path } = workerData as { readonly path: string };
 let opened: { readonly file: SystemFile; readonly writer: TreeWriter } | undefined;
 let verifying: Generator<number, void, undefined> | undefined;
