@@ -150,19 +150,22 @@ function checkDistinct(replicas: readonly ReplicaId[], path: string): void {
  * (dissertation §4.1).
  */
 export class ConfigurationHistory {
-  #known: IndexedConfiguration[];
+  #known: readonly IndexedConfiguration[] = [];
+  // Every request reads these. Reading them from the last entry can make V8 deoptimize its callers over and over, once that entry's shape is deprecated.
+  #current: Configuration | undefined;
+  #currentIndex = 0;
 
   constructor(known: readonly IndexedConfiguration[]) {
-    this.#known = [...known];
+    this.#set([...known]);
   }
 
   get current(): Configuration | undefined {
-    return this.#known.at(-1)?.configuration;
+    return this.#current;
   }
 
   /** Index of the active configuration's entry, or 0. */
   get currentIndex(): number {
-    return this.#known.at(-1)?.index ?? 0;
+    return this.#currentIndex;
   }
 
   /** The previous configuration, unless it was compacted. */
@@ -175,24 +178,30 @@ export class ConfigurationHistory {
   }
 
   push(index: number, configuration: Configuration): void {
-    this.#known.push({ index, configuration });
+    this.#set([...this.#known, { index, configuration }]);
   }
 
   /** Drops the configurations from `index` on. Returns true if the active one changed. */
   truncate(index: number): boolean {
     const before = this.#known.length;
-    while (this.#known.length > 0 && (this.#known.at(-1) as IndexedConfiguration).index >= index) this.#known.pop();
+    this.#set(this.#known.filter((known) => known.index < index));
     return this.#known.length !== before;
   }
 
   /** Forgets what was superseded at or before `index`. */
   compact(index: number): void {
     const keepFrom = this.#known.findLastIndex((known) => known.index <= index);
-    if (keepFrom > 0) this.#known = this.#known.slice(keepFrom);
+    if (keepFrom > 0) this.#set(this.#known.slice(keepFrom));
   }
 
   reset(index: number, configuration: Configuration | undefined): void {
-    this.#known = configuration === undefined ? [] : [{ index, configuration }];
+    this.#set(configuration === undefined ? [] : [{ index, configuration }]);
+  }
+
+  #set(known: readonly IndexedConfiguration[]): void {
+    this.#known = known;
+    this.#current = known.at(-1)?.configuration;
+    this.#currentIndex = known.at(-1)?.index ?? 0;
   }
 }
 
