@@ -152,6 +152,7 @@ export class Chaos {
     const { setup, clock } = this.#dependencies;
     if (!this.#mayDamage(target)) return;
     this.#claimsDoneMs = clock.monotonicMs() + forMs + claimWithin * setup.electionTimeoutMs;
+    this.#dependencies.operator.cloned(target);
     this.#last(forMs, target.startCopy());
     this.#last(forMs, this.shortenReigns(0.6, setup.electionTimeoutMs));
     clock.schedule(random.float() * 0.3 * forMs, () => {

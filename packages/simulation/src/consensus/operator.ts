@@ -21,6 +21,8 @@ export class Operator {
   readonly #dependencies: OperatorDependencies;
   #generation = 0;
   #changing = false;
+  /** Replicas that were cloned outside the configuration. A leader may take them for old copies when they are added. */
+  readonly #unchecked = new Set<ReplicaId["id"]>();
 
   constructor(dependencies: OperatorDependencies) {
     this.#dependencies = dependencies;
@@ -49,6 +51,10 @@ export class Operator {
     return !isVoter || configuration.voters.length >= 3;
   }
 
+  cloned({ id }: SimulatedReplica): void {
+    this.#unchecked.add(id);
+  }
+
   /** Asks the leader for another set of voters and learners. */
   reconfigure(random: SeededRandom): void {
     const leader = this.#dependencies.leader();
@@ -61,7 +67,12 @@ export class Operator {
     const { configuration } = leader.life.consensus.status();
     if (configuration.outgoing !== undefined) return;
     const target = this.#draw(leader, configuration, random);
-    if (target !== undefined) this.#change(leader, target);
+    if (target === undefined) return;
+    const { voters, learners } = configuration;
+    for (const { id } of [...voters, ...learners]) this.#unchecked.delete(id);
+    // Two voters cannot refill one of them without a leader, so such a replica becomes a learner first.
+    const risky = target.voters.length < 3 ? target.voters.filter(({ id }) => this.#unchecked.has(id)) : [];
+    this.#change(leader, risky.length === 0 ? target : { voters, learners: [...learners, ...risky] });
   }
 
   #draw(
