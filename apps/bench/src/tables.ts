@@ -1,7 +1,7 @@
 /** Renders results as Markdown tables. */
 import { aimsTable } from "./aims.ts";
 import { chainsTable } from "./chain/chain.ts";
-import { faceCostsTable, facesTable } from "./faces/tables.ts";
+import { compactingTable, faceCostsTable, facesTable } from "./faces/tables.ts";
 import type { Conditions, Figures } from "./figures.ts";
 import type { DetectionFigures } from "./gossip/detection.ts";
 import type { SimulatedSize } from "./gossip/spread.ts";
@@ -329,6 +329,7 @@ function addFaces({ faces }: Figures, add: Add): void {
   add("faces", "Writes and reads per second through a daemon, and p50", faces && facesTable(faces));
   const cost = "CPU seconds per 100,000 writes, leader's / all members', and RSS";
   add("face-costs", cost, faces && faceCostsTable(faces));
+  add("face-compacting", "The same while history is compacted", faces?.compacting && compactingTable(faces));
 }
 
 function addLosses({ groups, losses, masters, snapshots, chain }: Figures, add: Add): void {

@@ -1,4 +1,5 @@
 import { EtcdCluster, EtcdProgram } from "../etcd/cluster.ts";
+import { pause } from "../host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import type { LoadOptions, LoadResult } from "../load.ts";
 import { comparedTiming } from "../raft/commits.ts";
@@ -12,6 +13,8 @@ import { Daemons } from "./daemons.ts";
 export interface FaceFigures {
   readonly writes: readonly Comparison[];
   readonly reads: readonly Comparison[];
+  /** Writes to daemons that compact their history meanwhile, beside the log alone. Missing in figures that were recorded earlier. */
+  readonly compacting?: readonly Comparison[];
 }
 
 interface Timing {
@@ -21,6 +24,8 @@ interface Timing {
 }
 
 const payloadBytes = 256;
+/** Long enough for the daemons to compact the last writes of a turn. */
+const compactionMs = 3_000;
 
 /** Callers of one face on the leader. */
 class FaceProgram implements Program {
@@ -48,7 +53,11 @@ class FaceProgram implements Program {
 }
 
 /** Writes and reads through the faces of three daemons, the log alone, and etcd if it is installed, taking turns. */
-export async function measureFaces({ quick, etcd, say }: Scope): Promise<FaceFigures> {
+export async function measureFaces(scope: Scope): Promise<FaceFigures> {
+  return { ...(await compareFaces(scope)), compacting: await measureCompacting(scope) };
+}
+
+async function compareFaces({ quick, etcd, say }: Scope): Promise<FaceFigures> {
   await using stack = new AsyncDisposableStack();
   // Each face has its own cluster, so that the memory of one is not charged to the other.
   const form = async (name: string, flags: readonly string[]): Promise<Daemons> => {
@@ -80,5 +89,27 @@ export async function measureFaces({ quick, etcd, say }: Scope): Promise<FaceFig
   await leased.members();
   await new FaceProgram("native", leased, false).load({ callers: 1000, payloadBytes, warmUpMs: 0, measureMs: 500 });
   const readers = [...programs(true), new FaceProgram("native", leased, true, "leased")];
-  return { writes, reads: await compare(readers, { measureMs: 800, withinMs: 250_000, firstWarmUpMs: 2_000 }) };
+  const reads = await compare(readers, { measureMs: 800, withinMs: 250_000, firstWarmUpMs: 2_000 });
+  return { writes, reads };
+}
+
+/** By default history is compacted after five minutes, so most turns above end before that cost begins. These daemons keep it for a second. */
+async function measureCompacting({ quick, say }: Scope): Promise<readonly Comparison[]> {
+  await using directory = new TemporaryDirectory("compacting");
+  await using daemons = new Daemons(directory.path, ["--history-seconds", "1"]);
+  await daemons.form();
+  await using log = await RaftGroup.open(comparedTiming);
+  const native = new FaceProgram("native", daemons, false);
+  const compacting: Program = {
+    name: native.name,
+    members: () => native.members(),
+    async load(options) {
+      const result = await native.load(options);
+      await pause(compactionMs);
+      return result;
+    },
+  };
+  const load = { callers: 1000, payloadBytes, warmUpMs: 300, measureMs: quick ? 1_000 : 6_000 };
+  const rounds = { rounds: quick ? 1 : 5, withinMs: 150_000, firstWarmUpMs: quick ? 1_000 : 20_000 };
+  return await takeTurns([compacting, new RaftProgram("log", log, "leader", false)], [load], rounds, say);
 }

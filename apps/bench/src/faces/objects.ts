@@ -31,7 +31,7 @@ const columns = [
   "the same, files cached",
   "largest RSS",
   "store",
-  "page of 1,000",
+  "page of 1,000, files cached",
   "the same through Kubernetes",
   "restart to first read",
   "after a kill, 100 objects updated",
@@ -78,6 +78,7 @@ export async function measure({ quick, say }: Scope): Promise<string> {
     if (!quick) await pause(settleMs);
     const { fleet } = daemons;
     for (const open of [nativePages, kubernetesPages]) {
+      for (const one of [daemons, baseline]) await cacheStores(one);
       const [expected, measured] = await comparePages(open, baseline.fleet, fleet);
       row.push(`${milliseconds(measured)} (${ratio(measured / expected)})`);
     }

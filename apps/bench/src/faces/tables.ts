@@ -42,6 +42,17 @@ export function faceCostsTable({ writes }: FaceFigures): string {
   return markdownTable(["callers", ...programs, "native to log", "RSS: native", "kubernetes", "etcd"], rows);
 }
 
+export function compactingTable({ compacting = [] }: FaceFigures): string {
+  const rows = compacting.map(({ callers, standings: { native, log } }) => [
+    figure(callers),
+    figure(native?.perSecond),
+    ...[native, log].map((one) => `${figure(one?.leaderCpuSeconds, 1)} / ${figure(one?.allCpuSeconds, 1)}`),
+    ratioOfRounds(native?.cpuRatios?.["log"]),
+    mebibytes(native?.residentBytes),
+  ]);
+  return markdownTable(["callers", "writes/s", "native", "log", "native to log", "RSS"], rows);
+}
+
 export function faceAims({ faces }: Figures): readonly Aim[] {
   const native = (of: "writes" | "reads", callers: number): Standing | undefined =>
     faces?.[of].find((each) => each.callers === callers)?.standings["native"];
