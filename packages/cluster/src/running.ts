@@ -26,7 +26,7 @@ import { DiskSpace } from "./disk-space.ts";
 import { Duties } from "./duties/duties.ts";
 import { LogLeadership } from "./duties/leadership.ts";
 import { apiDuty, storeDuty } from "./duties/own-duties.ts";
-import { OperatorKeysError } from "./errors.ts";
+import { CommandRefusedError, OperatorKeysError } from "./errors.ts";
 import { FormationFollower } from "./formation-follower.ts";
 import { JoinServer } from "./join/join-server.ts";
 import { gossipedLeadership, publishKey, publishLeadership, replicasByPreference } from "./gossip-keys.ts";
@@ -413,7 +413,10 @@ export class RunningCluster {
       () => this.activeDeclaration.current.strategy.attestation.sealIntervalMs,
       () => consensus.status().role === "leader",
     );
-    stack.push(() => this.#abort.abort());
+    // Peers that wait for the renewal of a lease get this reason, and retry on the next leader.
+    stack.push(() =>
+      this.#abort.abort(new CommandRefusedError("RAFT_NOT_LEADER", "this node is shutting down", { retryable: true })),
+    );
     await this.localFace.start();
     stack.push(() => this.localFace.shutdown());
     await this.remoteFace?.start();

@@ -1,7 +1,15 @@
-import { Cluster, sealEnvelope, type ClusterLayers, type SharedCatalogParts } from "@revoada/cluster";
+import {
+  Cluster,
+  sealEnvelope,
+  type ClusterLayers,
+  type ServedCatalog,
+  type SharedCatalogParts,
+} from "@revoada/cluster";
 import type { Catalog } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
+import { protocols } from "../src/protocols.ts";
 import { ClusterKit, rawFace } from "./doubles/cluster-kit.ts";
+import { CounterMachine } from "./doubles/counter-machine.ts";
 import { nodeId, storeId } from "./doubles/keys.ts";
 import { PlannedFailure } from "./doubles/ledger.ts";
 import { TestStore } from "./doubles/test-store.ts";
@@ -387,4 +395,34 @@ test("the shared catalog is made over the local one, stays the same while the cl
   await kit.run(cluster.shutdown());
   expect(disposed).toBe(1);
   expect(() => cluster.catalog()).toThrow(expect.objectContaining({ code: "CLUSTER_NOT_STARTED" }));
+});
+
+test("a lease request that a shutdown interrupts fails with a retryable error", async () => {
+  const kit = new ClusterKit();
+  const { layers } = kit.founder;
+  let ask!: () => Promise<Uint8Array>;
+  const transport: ClusterLayers["transport"] = async () => {
+    const opened = await layers.transport();
+    const { handle } = opened;
+    opened.handle = (protocol, handler) => {
+      if (protocol === protocols.lease) ask = async () => handler.onRequest!(new Uint8Array(), undefined as never);
+      return handle(protocol, handler);
+    };
+    return opened;
+  };
+  const answerLease: ServedCatalog["answerLease"] = async (request, options) => {
+    const signal = options.signal!;
+    await new Promise((resolve) => signal.addEventListener("abort", resolve));
+    signal.throwIfAborted();
+    return request;
+  };
+  const catalog = () => ({
+    machine: new CounterMachine(),
+    create: () => ({ answerLease, [Symbol.dispose]() {} }) as ServedCatalog,
+  });
+  const cluster = new Cluster(kit.declaration, { ...layers, transport, catalog });
+  await kit.run(cluster.start());
+  const failure = ask().catch((error: unknown) => error);
+  await kit.run(cluster.shutdown());
+  expect(await failure).toMatchObject({ code: "RAFT_NOT_LEADER", retryable: true });
 });
