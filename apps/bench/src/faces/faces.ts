@@ -109,7 +109,8 @@ async function measureCompacting({ quick, say }: Scope): Promise<readonly Compar
       return result;
     },
   };
-  const load = { callers: 1000, payloadBytes, warmUpMs: 300, measureMs: quick ? 1_000 : 6_000 };
-  const rounds = { rounds: quick ? 1 : 5, withinMs: 150_000, firstWarmUpMs: quick ? 1_000 : 20_000 };
+  // Daemons that wait ten seconds for their next turn count as idle, and lose optimized code.
+  const load = { callers: 1000, payloadBytes, warmUpMs: 300, measureMs: quick ? 1_000 : 3_000 };
+  const rounds = { rounds: quick ? 1 : 9, withinMs: 150_000, firstWarmUpMs: quick ? 1_000 : 20_000 };
   return await takeTurns([compacting, new RaftProgram("log", log, "leader", false)], [load], rounds, say);
 }
