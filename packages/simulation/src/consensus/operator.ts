@@ -21,7 +21,7 @@ export class Operator {
   readonly #dependencies: OperatorDependencies;
   #generation = 0;
   #changing = false;
-  /** Replicas that were cloned outside the configuration. A leader may take them for old copies when they are added. */
+  /** Replicas that were cloned outside the configuration. A leader may take them for old copies some time after they are added. */
   readonly #unchecked = new Set<ReplicaId["id"]>();
 
   constructor(dependencies: OperatorDependencies) {
@@ -52,7 +52,8 @@ export class Operator {
   }
 
   cloned({ id }: SimulatedReplica): void {
-    this.#unchecked.add(id);
+    const { voters = [], learners = [] } = this.settled() ?? {};
+    if (![...voters, ...learners].some((member) => member.id === id)) this.#unchecked.add(id);
   }
 
   /** Asks the leader for another set of voters and learners. */
@@ -68,11 +69,9 @@ export class Operator {
     if (configuration.outgoing !== undefined) return;
     const target = this.#draw(leader, configuration, random);
     if (target === undefined) return;
-    const { voters, learners } = configuration;
-    for (const { id } of [...voters, ...learners]) this.#unchecked.delete(id);
-    // Two voters cannot refill one of them without a leader, so such a replica becomes a learner first.
-    const risky = target.voters.length < 3 ? target.voters.filter(({ id }) => this.#unchecked.has(id)) : [];
-    this.#change(leader, risky.length === 0 ? target : { voters, learners: [...learners, ...risky] });
+    // Two voters cannot refill one of them without a leader.
+    if (target.voters.length < 3 && target.voters.some(({ id }) => this.#unchecked.has(id))) return;
+    this.#change(leader, target);
   }
 
   #draw(
