@@ -170,7 +170,15 @@ export class SupervisorClient implements AsyncDisposable {
   }
 }
 
+/** A supervisor that dies resets the connections that it has not accepted. The second attempt tells whether it is gone. */
 function connectTo(path: string): Promise<Socket> {
+  return connectOnce(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== "ECONNRESET") throw error;
+    return connectOnce(path);
+  });
+}
+
+function connectOnce(path: string): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect(path);
     socket.once("error", reject);
