@@ -10,10 +10,11 @@ const exitGraceMs = 2000;
 const stopSignals = ["SIGINT", "SIGTERM"] as const;
 
 const interruption = new AbortController();
+let hasEnded = false;
 for (const name of stopSignals) {
   process.on(name, () => {
     // The first signal starts a graceful shutdown, the second exits at once.
-    if (interruption.signal.aborted) process.exit(128 + constants.signals[name]);
+    if (interruption.signal.aborted || hasEnded) process.exit(128 + constants.signals[name]);
     interruption.abort();
   });
 }
@@ -25,7 +26,15 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 });
 process.stderr.on("error", () => process.exit(1));
 
+/** Resolves once the operating system has taken everything that was written. */
+function flushed(stream: NodeJS.WriteStream): Promise<unknown> {
+  return stream.writableLength === 0 ? Promise.resolve() : new Promise((resolve) => stream.write("", resolve));
+}
+
 const words = process.argv.slice(2);
 process.exitCode = await runCli(words, await loadCommands(words[0]), processIo(interruption.signal));
+hasEnded = true;
+// Writes to a full pipe are queued, and exiting would drop them.
+if (!interruption.signal.aborted) await Promise.all([flushed(process.stdout), flushed(process.stderr)]);
 // A leaked handle must not keep a stopped daemon alive.
 setTimeout(() => process.exit(), exitGraceMs).unref();

@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -33,12 +33,17 @@ export async function revoada(...words: readonly string[]): Promise<Finished> {
   return { code: await runCli(words, commands, io), out: io.out(), err: io.err() };
 }
 
-/** Runs a command as its own process. */
-export async function revoadaInto(output: "pipe" | number, ...words: readonly string[]): Promise<Finished> {
-  const child = spawn(process.execPath, [...nodeArguments, ...words], {
+/** Starts a command as its own process. */
+export function spawnRevoada(output: "pipe" | number, ...words: readonly string[]): ChildProcess {
+  return spawn(process.execPath, [...nodeArguments, ...words], {
     stdio: ["ignore", output, "pipe"],
     timeout: deadlineMs,
   });
+}
+
+/** Runs a command as its own process. */
+export async function revoadaInto(output: "pipe" | number, ...words: readonly string[]): Promise<Finished> {
+  const child = spawnRevoada(output, ...words);
   const [out, err] = await Promise.all([
     child.stdout === null ? "" : text(child.stdout),
     child.stderr === null ? "" : text(child.stderr),
