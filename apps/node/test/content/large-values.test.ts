@@ -3,7 +3,7 @@ import { buffer } from "node:stream/consumers";
 import { localCatalog } from "@revoada/catalog";
 import { openClusterContent } from "@revoada/content-p2p/cluster";
 import { withLargeValues } from "@revoada/content-p2p/large-values";
-import { parseNodeId, privateKey, resourceKey, resourceRange, type CatalogEntry } from "@revoada/fabric";
+import { parseNodeId, privateKey, resourceKey, resourceRange, type Catalog, type CatalogEntry } from "@revoada/fabric";
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
 import { expect, onTestFinished, test } from "vitest";
@@ -50,6 +50,17 @@ test("a value above 1 MiB is stored as a reference, and returned whole by reads,
   expect(Buffer.from((await raw.get(keyOf("one")))!.value).toString("hex")).toMatch(
     /^ff52564452454601[0-9a-f]{64}00100001$/,
   );
+});
+
+test("a replaced large value is resolved if the catalog returns it in a brief result", async () => {
+  const { raw, content, put } = await setUp();
+  await put(keyOf("one"), large("a"));
+  const verbose = { txn: (transaction) => raw.txn(transaction) } as Catalog;
+  const { results } = await withLargeValues(verbose, async () => content.values).txn(
+    { compare: [], then: [{ type: "put", key: keyOf("one"), value: Buffer.from("small") }], else: [] },
+    { brief: true },
+  );
+  expect(results.map((result) => result.type === "put" && letterOf(result.previous))).toEqual(["a"]);
 });
 
 test("a large value is not compared with its reference", async () => {

@@ -46,14 +46,10 @@ export function withLargeValues<T extends Catalog>(catalog: T, blobs: () => Prom
       const result = await catalog.range(request, options);
       return result.entries.some(isReference) ? resolver.page(result, request.maxBytes, options?.signal) : result;
     },
-    txn(transaction, options) {
-      const writing = write(catalog, blobs, transaction, options);
-      // A replica leaves the replaced values out of a brief result.
-      if (options?.brief === true && !transaction.then.some(isRead) && !transaction.else.some(isRead)) return writing;
-      return writing.then((result) =>
+    txn: (transaction, options) =>
+      write(catalog, blobs, transaction, options).then((result) =>
         result.results.some(resultHasReference) ? resolver.outcome(result, options?.signal) : result,
-      );
-    },
+      ),
     watch(request) {
       const { ignores, signal } = request;
       const hint = ignores && { ignores: (entry: CatalogEntry) => !isReference(entry) && ignores(entry) };
@@ -82,10 +78,6 @@ function override<T extends Catalog>(target: T, methods: Partial<Catalog>): T {
 
 function isLargePut(operation: CatalogOperation): operation is Put {
   return operation.type === "put" && operation.value.length > maxInlineBytes && mayBeLarge(operation.key);
-}
-
-function isRead(operation: CatalogOperation): boolean {
-  return operation.type === "get";
 }
 
 function write(
