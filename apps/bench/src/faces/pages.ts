@@ -5,7 +5,9 @@ import { ApiClient } from "../k8s/api-client.ts";
 import { median } from "../statistics.ts";
 import { followerOf } from "./recovery.ts";
 
-const pagesPerCluster = 30;
+/** The size of the smallest catalog. A face caches what it has encoded, so a pass reads no page twice. */
+const pagesPerPass = 10;
+const passes = 3;
 
 /** Lists the ConfigMaps of one cluster. */
 interface Pages extends AsyncDisposable {
@@ -19,18 +21,20 @@ export async function comparePages(
   one: Fleet,
   other: Fleet,
 ): Promise<readonly [number, number]> {
-  await using first = await open(one);
-  await using second = await open(other);
-  const tokens = new Map<Pages, string | undefined>();
-  const pageMs = async (pages: Pages): Promise<number> => {
+  const tokens = new Map<Fleet, string | undefined>();
+  const pageMs = async (fleet: Fleet, pages: Pages): Promise<number> => {
     const startMs = performance.now();
-    tokens.set(pages, await pages.read(tokens.get(pages)));
+    tokens.set(fleet, await pages.read(tokens.get(fleet)));
     return performance.now() - startMs;
   };
   const [firstMs, secondMs]: [number[], number[]] = [[], []];
-  while (firstMs.length < pagesPerCluster) {
-    firstMs.push(await pageMs(first));
-    secondMs.push(await pageMs(second));
+  for (let pass = 0; pass < passes; pass++) {
+    await using first = await open(one);
+    await using second = await open(other);
+    for (let page = 0; page < pagesPerPass; page++) {
+      firstMs.push(await pageMs(one, first));
+      secondMs.push(await pageMs(other, second));
+    }
   }
   return [median(firstMs), median(secondMs)];
 }
