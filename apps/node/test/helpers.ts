@@ -13,6 +13,7 @@ export interface CapturedIo extends CliIo {
 }
 
 export interface CaptureOptions {
+  readonly flushed?: () => Promise<void>;
   readonly isTerminal?: boolean;
   readonly environment?: Readonly<Record<string, string>>;
   readonly stdin?: readonly Uint8Array[];
@@ -31,6 +32,7 @@ export function captureIo(options: CaptureOptions = {}): CapturedIo {
       target.push(Buffer.from(data));
       if (target === out) options.onOutput?.(Buffer.from(data).toString("utf8"));
     },
+    flushed: options.flushed ?? (() => Promise.resolve()),
     isTerminal: options.isTerminal ?? false,
     columns: 80,
     rows: 24,

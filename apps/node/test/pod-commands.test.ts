@@ -72,6 +72,15 @@ test("exec passes input and output on, and ends with the exit code", async () =>
   expect(await run(words, { stdin: [Buffer.from("typed")] })).toEqual({ code: 7, out: "typed", err: "wrong\n" });
 });
 
+test.each(["logs web -c side", "exec web -c main -- echo hello"])(
+  "%s waits until its output is taken",
+  async (line) => {
+    const steps: string[] = [];
+    await run(line, { onOutput: () => steps.push("write"), flushed: async () => void steps.push("taken") });
+    expect(steps.slice(0, 2)).toEqual(["write", "taken"]);
+  },
+);
+
 test("describe explains a pod that is not running, with conditions and events", async () => {
   const { out } = await run("describe pod lost");
   expect(out).toMatch(/^status +Pending$/m);

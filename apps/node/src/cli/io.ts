@@ -3,6 +3,8 @@ import { isatty } from "node:tty";
 /** An output stream of a command. */
 export interface CliOutput {
   write(data: string | Uint8Array): void;
+  /** Resolves once the operating system has taken all that was written, or the user interrupts. Writes to a full pipe are queued without a limit. */
+  flushed(): Promise<void>;
   readonly isTerminal: boolean;
   /** Width of the terminal in characters. */
   readonly columns: number;
@@ -43,12 +45,25 @@ const processTerminal: CliTerminal = {
   },
 };
 
+function flushed(stream: NodeJS.WriteStream, signal: AbortSignal): Promise<void> {
+  if (stream.writableLength === 0 || signal.aborted) return Promise.resolve();
+  return new Promise((resolve) => {
+    const done = (): void => {
+      signal.removeEventListener("abort", done);
+      resolve();
+    };
+    signal.addEventListener("abort", done);
+    stream.write("", done);
+  });
+}
+
 /** The process's own streams and environment. */
 export function processIo(signal: AbortSignal): CliIo {
   const output = (stream: NodeJS.WriteStream & { readonly fd: number }): CliOutput => ({
     write: (data) => {
       stream.write(data);
     },
+    flushed: () => flushed(stream, signal),
     isTerminal: isatty(stream.fd),
     get columns() {
       return stream.columns || 80;

@@ -26,15 +26,11 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 });
 process.stderr.on("error", () => process.exit(1));
 
-/** Resolves once the operating system has taken everything that was written. */
-function flushed(stream: NodeJS.WriteStream): Promise<unknown> {
-  return stream.writableLength === 0 ? Promise.resolve() : new Promise((resolve) => stream.write("", resolve));
-}
-
 const words = process.argv.slice(2);
-process.exitCode = await runCli(words, await loadCommands(words[0]), processIo(interruption.signal));
+const io = processIo(interruption.signal);
+process.exitCode = await runCli(words, await loadCommands(words[0]), io);
 hasEnded = true;
-// Writes to a full pipe are queued, and exiting would drop them.
-if (!interruption.signal.aborted) await Promise.all([flushed(process.stdout), flushed(process.stderr)]);
+// Exiting would drop the output that a slow reader has not taken yet.
+await Promise.all([io.stdout.flushed(), io.stderr.flushed()]);
 // A leaked handle must not keep a stopped daemon alive.
 setTimeout(() => process.exit(), exitGraceMs).unref();

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { contentHash } from "@revoada/content-p2p";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { desk, type Desk } from "../desk.ts";
@@ -50,6 +51,17 @@ test("standard input and output carry a blob, and gc spares its recently replace
     "deleted 0 blobs, 0 B\n",
     "deleted 1 blob, 3 B\n",
   ]);
+});
+
+test("get writes no chunk until standard output has taken the previous one", async () => {
+  await node.run("content add model.bin");
+  const steps: string[] = [];
+  await node.run("content get model.bin", {
+    onOutput: () => steps.push("write"),
+    flushed: () => nextTurn().then(() => void steps.push("taken")),
+  });
+  await node.run("content rm model.bin");
+  expect(steps.join(" ")).toMatch(/^write taken( write taken)+$/);
 });
 
 test("a terminal gets a progress bar that is cleared at the end", async () => {

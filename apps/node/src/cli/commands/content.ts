@@ -57,7 +57,10 @@ async function download(client: ContentClient, invocation: Invocation): Promise<
     }
   };
   if (file === "-") {
-    for await (const chunk of chunks()) stdout.write(chunk);
+    for await (const chunk of chunks()) {
+      stdout.write(chunk);
+      await stdout.flushed();
+    }
     return;
   }
   await save(resolve(workingDirectory, file), chunks()).catch((error: unknown) => {

@@ -60,7 +60,9 @@ async function exec(invocation: Invocation, node: NodeClient): Promise<number> {
     if (stdin) void sendInput(io, stream);
     for await (const { channel, bytes } of stream.receive()) {
       if (channel === "exit") return exitCodeOf(JSON.parse(Buffer.from(bytes).toString("utf8")) as Exit);
-      (channel === "stderr" ? io.stderr : io.stdout).write(bytes);
+      const output = channel === "stderr" ? io.stderr : io.stdout;
+      output.write(bytes);
+      await output.flushed();
     }
   } finally {
     disconnect();

@@ -17,7 +17,10 @@ async function logs(invocation: Invocation, node: NodeClient): Promise<number> {
     ...(tailLines === undefined ? {} : { tailLines }),
     ...(sinceMs === undefined ? {} : { sinceMs: Date.now() - sinceMs }),
   });
-  for await (const { channel, bytes } of stream.receive()) if (channel !== "exit") stdout.write(bytes);
+  for await (const { channel, bytes } of stream.receive()) {
+    if (channel !== "exit") stdout.write(bytes);
+    await stdout.flushed();
+  }
   return exitCodes.ok;
 }
 
