@@ -1,4 +1,4 @@
-import { FabricError, type Revision } from "@revoada/fabric";
+import { FabricError } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
 import { exitCodeOf } from "../src/cli/exit-codes.ts";
 import { painter, renderError, renderFacts, renderTable, renderValue } from "../src/cli/output.ts";
@@ -154,6 +154,6 @@ test("tables with more rows than a call has arguments are rendered", () => {
     withNamespace: false,
     nowMs: () => 0,
   });
-  const resources = names.map((name) => ({ ref: { kind: "A", name }, revision: 1 as Revision, value: {} }));
-  expect(table.render(resources).slice(0, 31)).toBe("NAME      REVISION\nn0        1\n");
+  const resources = names.map((name) => ({ cells: [name, "1"], notes: "" }));
+  expect([...table.print(resources)].join("").slice(0, 31)).toBe("NAME      REVISION\nn0        1\n");
 });

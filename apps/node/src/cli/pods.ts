@@ -31,8 +31,8 @@ async function findPod(invocation: Invocation, node: NodeClient): Promise<Pod> {
     if (ref.kind === "Pod" && ref.group === undefined) return podOf(found);
     const { spec } = valueOf(found) as { readonly spec?: { readonly selector?: LabelSelector } };
     const selector = { kind: "Pod", group: "", namespace: ref.namespace ?? "default" };
-    const { items } = await listAll(node.face, selector, { format: "json", signal });
-    const pods = items.map(podOf).filter(({ metadata }) => matchesLabels(spec?.selector, metadata.labels));
+    const { items } = await listAll(node.face, selector, { format: "json", signal }, podOf);
+    const pods = items.filter(({ metadata }) => matchesLabels(spec?.selector, metadata.labels));
     const pod = pods.find(({ status }) => status?.phase === "Running") ?? pods[0];
     if (spec?.selector !== undefined && pod !== undefined) return pod;
     throw new CliUsageError("CLI_INVALID_VALUE", `${word} has no pods`);

@@ -86,35 +86,43 @@ export async function atItsPlace<T>(
 }
 
 /** The result of a list. */
-export interface Listing {
+export interface Listing<Item> {
   readonly revision: Revision;
   /** The maximum staleness of a stale read. */
   readonly ageMs?: number;
-  readonly items: readonly StoredResource[];
+  readonly items: readonly Item[];
 }
 
-/** All resources that a selector matches, page by page, sorted by kind, namespace and name. */
-export async function listAll(
+/** Lists all resources that a selector matches, page by page, and returns what `keep` makes of each, sorted by kind, namespace and name. */
+export async function listAll<Item>(
   face: Pick<Face, "list">,
   selector: ResourceSelector,
   options: FaceReadOptions,
-): Promise<Listing> {
-  const items: StoredResource[] = [];
+  keep: (resource: StoredResource) => Item,
+): Promise<Listing<Item>> {
+  const found: { readonly ref: ResourceRef; readonly item: Item }[] = [];
   let page = await face.list(selector, { limit: pageSize, ...options });
   const { revision, ageMs } = page;
-  items.push(...page.items);
-  while (page.next !== undefined) {
+  for (;;) {
+    for (const resource of page.items) found.push({ ref: resource.ref, item: keep(resource) });
+    if (page.next === undefined) break;
     page = await face.list(selector, { limit: pageSize, ...options, next: page.next });
-    items.push(...page.items);
   }
-  return { revision, ...(ageMs === undefined ? {} : { ageMs }), items: items.toSorted(byName) };
+  const items = found.toSorted((one, other) => compareRefs(one.ref, other.ref)).map(({ item }) => item);
+  return { revision, ...(ageMs === undefined ? {} : { ageMs }), items };
 }
 
-function byName({ ref: one }: StoredResource, { ref: other }: StoredResource): number {
-  const parts = (ref: ResourceRef): readonly string[] => [ref.kind, ref.group ?? "", ref.namespace ?? "", ref.name];
-  const [left, right] = [parts(one), parts(other)];
-  const differing = left.findIndex((part, index) => part !== right[index]);
-  return differing < 0 ? 0 : (left[differing] as string) < (right[differing] as string) ? -1 : 1;
+function compareRefs(one: ResourceRef, other: ResourceRef): number {
+  return (
+    compareText(one.kind, other.kind) ||
+    compareText(one.group, other.group) ||
+    compareText(one.namespace, other.namespace) ||
+    compareText(one.name, other.name)
+  );
+}
+
+function compareText(one = "", other = ""): number {
+  return one === other ? 0 : one < other ? -1 : 1;
 }
 
 /** The selectors of what `KIND` means in the namespaces that the flags name. */

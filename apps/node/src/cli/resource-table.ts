@@ -1,14 +1,22 @@
-import type { PlainValue, ResourceRef, Revision } from "@revoada/fabric";
+import type { PlainValue, ResourceRef, Revision, StoredResource } from "@revoada/fabric";
 import type { Column } from "@revoada/face-k8s/kinds";
 import type { Pod } from "@revoada/workload";
 import { objectOf, type KnownKind } from "./kinds.ts";
+import type { ListPrinter } from "./list-printers.ts";
 import { oneLine } from "./output.ts";
+import { valueOf } from "./resource-access.ts";
 
 /** A resource as a row shows it. */
-export interface ShownResource {
+interface ShownResource {
   readonly ref: ResourceRef;
   readonly revision: Revision;
   readonly value: PlainValue;
+}
+
+export interface TableRow {
+  readonly cells: readonly string[];
+  /** Lines to show below the table, each with its line break. */
+  readonly notes: string;
 }
 
 export interface ResourceTableOptions {
@@ -23,15 +31,16 @@ export interface ResourceTableOptions {
 const waitReasons: ReadonlySet<string> = new Set(["WaitingForFormerPod", "WaitingForSessionEnd"]);
 
 /** Lines below the table that explain why a singleton is not replaced yet. */
-function waitNotes({ ref, value }: ShownResource): readonly string[] {
+function waitNotes({ ref, value }: ShownResource): string {
   const conditions = ref.kind === "Pod" ? (value as Partial<Pod>).status?.conditions : undefined;
   return (conditions ?? [])
     .filter(({ reason = "" }) => waitReasons.has(reason))
-    .map(({ message = "" }) => oneLine(`${ref.name}: ${message}`));
+    .map(({ message = "" }) => `${oneLine(`${ref.name}: ${message}`)}\n`)
+    .join("");
 }
 
 /** Resources of one kind in the columns of kubectl, one row after another. The first rows set the widths. */
-export class ResourceTable {
+export class ResourceTable implements ListPrinter<TableRow> {
   readonly #options: ResourceTableOptions;
   #widths: readonly number[] | undefined;
 
@@ -39,21 +48,28 @@ export class ResourceTable {
     this.#options = options;
   }
 
-  /** Renders rows. The first call also renders the headings. */
-  render(resources: readonly ShownResource[]): string {
-    const rows = resources.map((one) => this.#cells(one));
-    const head = this.#widths === undefined ? [this.#headings()] : [];
-    const lines = [...head, ...rows];
-    this.#widths ??= lines[0]?.map((_, column) =>
-      lines.reduce((width, line) => Math.max(width, (line[column] ?? "").length), 0),
-    );
-    const widths = this.#widths ?? [];
-    const render = (line: readonly string[]): string =>
-      line
-        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-        .join("   ")
-        .trimEnd();
-    return `${[...lines.map(render), ...resources.flatMap(waitNotes)].join("\n")}\n`;
+  rowOf(resource: StoredResource): TableRow {
+    const shown = { ref: resource.ref, revision: resource.revision, value: valueOf(resource) };
+    return { cells: this.#cells(shown), notes: waitNotes(shown) };
+  }
+
+  /** Prints the headings before the first rows. */
+  *print(rows: readonly TableRow[]): Generator<string, void, undefined> {
+    if (rows.length === 0) return;
+    if (this.#widths === undefined) {
+      const headings = this.#headings();
+      this.#widths = headings.map((heading, column) =>
+        rows.reduce((width, { cells }) => Math.max(width, (cells[column] ?? "").length), heading.length),
+      );
+      yield this.#line(headings);
+    }
+    for (const { cells } of rows) yield this.#line(cells);
+    for (const { notes } of rows) yield notes;
+  }
+
+  #line(cells: readonly string[]): string {
+    const padded = cells.map((cell, column) => cell.padEnd(this.#widths?.[column] ?? 0));
+    return `${padded.join("   ").trimEnd()}\n`;
   }
 
   /** Unlike kubectl, always shows a pod's node. */

@@ -84,11 +84,12 @@ async function eventsOf(
 ): Promise<readonly Event[]> {
   const { uid } = (value["metadata"] ?? {}) as { readonly uid?: string };
   const selector = { group: "", kind: "Event", namespace: ref.namespace ?? defaultNamespace };
-  const { items } = await listAll(node.face, selector, { format: "json", signal: invocation.io.signal });
+  const { items } = await listAll(node.face, selector, { format: "json", signal: invocation.io.signal }, (item) =>
+    objectOf<Event>({ ref: item.ref, value: valueOf(item) as never }),
+  );
   const timeOf = ({ lastTimestamp, eventTime, metadata }: Event): string =>
     lastTimestamp ?? eventTime ?? metadata.creationTimestamp ?? "";
   return items
-    .map((item) => objectOf<Event>({ ref: item.ref, value: valueOf(item) as never }))
     .filter(({ involvedObject: about }) => about?.kind === ref.kind && about.name === ref.name)
     .filter(({ involvedObject: about }) => about?.uid === undefined || uid === undefined || about.uid === uid)
     .toSorted((one, other) => (timeOf(one) < timeOf(other) ? -1 : 1));

@@ -1,11 +1,11 @@
 import { formatResourceRef, type ResourceFormat, type Revision, type StoredResource } from "@revoada/fabric";
-import { writeJson, writeYaml } from "@revoada/format";
 import type { NodeClient } from "../../client.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { findKind, type KnownKind } from "../kinds.ts";
+import { documentPrinter, type ListPrinter, namePrinter, nativePrinter, writePieces } from "../list-printers.ts";
 import {
   allNamespacesFlag,
   atItsPlace,
@@ -15,8 +15,6 @@ import {
   selectorsOf,
   staleFlag,
   targetsOf,
-  valueOf,
-  type Listing,
   type Target,
 } from "../resource-access.ts";
 import { ResourceTable } from "../resource-table.ts";
@@ -45,21 +43,19 @@ async function getOne(invocation: Invocation, node: NodeClient, target: Target):
   await atItsPlace(invocation, node, target, async (ref, known) => {
     const found = await node.face.get(ref, { ...(format === undefined ? {} : { format }), ...readOptions(invocation) });
     if (isBody) writeBody(invocation, found);
-    else write(invocation, known, { revision: found.revision, items: [found] });
+    else printOne(invocation, printerOf(invocation, known), found);
   });
 }
 
-/** Prints a list as names, a table, or one document that `apply` accepts. */
-function write(invocation: Invocation, known: KnownKind, listing: Listing, table = tableOf(invocation, known)): void {
-  const { stdout } = invocation.io;
+function printerOf(invocation: Invocation, known: KnownKind): ListPrinter<unknown> {
   const output = formatOf(invocation);
-  const { items } = listing;
-  if (output === "native") for (const { body } of items) stdout.write(body);
-  else if (output === "name") stdout.write(items.map(({ ref }) => `${ref.kind.toLowerCase()}/${ref.name}\n`).join(""));
-  else if (output === "json" || output === "yaml") {
-    const list = { apiVersion: "v1", items: items.map(valueOf), kind: "List" };
-    stdout.write(output === "json" ? `${writeJson(list, 2)}\n` : writeYaml(list));
-  } else if (items.length > 0) stdout.write(table.render(items.map((item) => ({ ...item, value: valueOf(item) }))));
+  if (output === undefined || output === "wide") return tableOf(invocation, known);
+  if (output === "name") return namePrinter;
+  return output === "native" ? nativePrinter : documentPrinter(output);
+}
+
+function printOne({ io }: Invocation, printer: ListPrinter<unknown>, resource: StoredResource): void {
+  writePieces(io.stdout, printer.print([printer.rowOf(resource)]));
 }
 
 function tableOf(invocation: Invocation, known: KnownKind): ResourceTable {
@@ -74,15 +70,17 @@ async function getList(invocation: Invocation, node: NodeClient, { kind }: Targe
   const format: ResourceFormat = formatOf(invocation) === "native" ? "native" : "json";
   const selectors = selectorsOf(invocation, known);
   const options = { format, ...readOptions(invocation) };
-  const listings = await Promise.all(selectors.map((selector) => listAll(node.face, selector, options)));
+  const printer = printerOf(invocation, known);
+  const listings = await Promise.all(
+    selectors.map((selector) => listAll(node.face, selector, options, (resource) => printer.rowOf(resource))),
+  );
   const items = listings.flatMap((one) => one.items);
   // Watch from the oldest list revision: a change may be repeated, but none is missed.
   const revision = Math.min(...listings.map((one) => one.revision)) as Revision;
-  const table = tableOf(invocation, known);
-  write(invocation, known, { revision, items }, table);
+  writePieces(io.stdout, printer.print(items));
   const ageMs = Math.max(-1, ...listings.map((one) => one.ageMs ?? -1));
   if (ageMs >= 0) io.stderr.write(`${renderAge(ageMs)}\n`);
-  if (invocation.has("watch")) return watch(invocation, node, known, revision, table);
+  if (invocation.has("watch")) return watch(invocation, node, known, revision, printer);
   if (items.length === 0 && formatOf(invocation) !== "json" && formatOf(invocation) !== "yaml")
     io.stderr.write(await nothingFound(invocation, node, known));
 }
@@ -102,7 +100,7 @@ async function watch(
   node: NodeClient,
   known: KnownKind,
   revision: Revision,
-  table: ResourceTable,
+  printer: ListPrinter<unknown>,
 ): Promise<void> {
   const { signal, stdout } = invocation.io;
   const namespaces = selectorsOf(invocation, known).map(({ namespace }) => namespace);
@@ -114,7 +112,7 @@ async function watch(
     if (event.type === "reset") continue;
     if (!namespaces.includes(undefined) && !namespaces.includes(event.ref.namespace ?? "")) continue;
     if (event.type === "deleted") stdout.write(`${formatResourceRef(event.ref)} deleted\n`);
-    else write(invocation, known, { revision: event.revision, items: [event] }, table);
+    else printOne(invocation, printer, event);
   }
 }
 

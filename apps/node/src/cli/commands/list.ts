@@ -1,6 +1,7 @@
 import {
   formatResourceRef,
   parseResourceSelector,
+  type PlainValue,
   type ResourceSelector,
   type ResourceWatchEvent,
   type Revision,
@@ -13,9 +14,10 @@ import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { findKind } from "../kinds.ts";
-import { oneLine, renderTable, type Cell } from "../output.ts";
+import { renderDocument, renderItem, writePieces } from "../list-printers.ts";
+import { oneLine, painter, renderTable, type Cell } from "../output.ts";
 import { listAll, readOptions, renderAge, staleFlag, valueOf } from "../resource-access.ts";
-import { clientFlags, kindArgument, namespaceFlag, numberFlag, outputOf, show, withNode } from "./common.ts";
+import { clientFlags, kindArgument, namespaceFlag, numberFlag, outputOf, withNode } from "./common.ts";
 
 const selectorFlag = { ...namespaceFlag, summary: 'only this namespace ("" for none)' };
 
@@ -32,25 +34,26 @@ async function selectorOf(invocation: Invocation, node: NodeClient): Promise<Res
 
 async function list(invocation: Invocation, node: NodeClient): Promise<number> {
   const selector = await selectorOf(invocation, node);
-  const { revision, ageMs, items } = await listAll(node.face, selector, { format: "json", ...readOptions(invocation) });
-  const value = {
-    revision,
-    ...(ageMs === undefined ? {} : { ageMs }),
-    items: items.map(({ ref, revision: own, lease, ...stored }) => ({
-      ref,
-      revision: own,
-      ...(lease === undefined ? {} : { lease }),
-      value: valueOf({ ref, ...stored }),
-    })),
-  };
-  show(invocation, value, (paint) => {
-    const table =
-      items.length === 0
-        ? "no resources\n"
-        : renderTable(["KIND", "NAMESPACE", "NAME", "REVISION"], items.map(rowOf), paint);
-    return ageMs === undefined ? table : `${table}${paint("dim", renderAge(ageMs))}\n`;
-  });
+  const options = { format: "json", ...readOptions(invocation) } as const;
+  const { stdout, environment } = invocation.io;
+  const format = outputOf(invocation);
+  if (format !== undefined) {
+    const { items, ...fields } = await listAll(node.face, selector, options, (one) => renderItem(itemOf(one), format));
+    writePieces(stdout, renderDocument({ ...fields, items: [] }, items, format));
+    return exitCodes.ok;
+  }
+  const { ageMs, items: rows } = await listAll(node.face, selector, options, rowOf);
+  const paint = painter(stdout, environment);
+  stdout.write(
+    rows.length === 0 ? "no resources\n" : renderTable(["KIND", "NAMESPACE", "NAME", "REVISION"], rows, paint),
+  );
+  if (ageMs !== undefined) stdout.write(`${paint("dim", renderAge(ageMs))}\n`);
   return exitCodes.ok;
+}
+
+function itemOf(resource: StoredResource): PlainValue {
+  const { ref, revision, lease } = resource;
+  return toPlain({ ref, revision, lease, value: valueOf(resource) });
 }
 
 function rowOf({ ref, revision }: StoredResource): readonly Cell[] {
