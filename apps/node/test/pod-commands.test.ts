@@ -73,7 +73,7 @@ test("exec passes input and output on, and ends with the exit code", async () =>
 });
 
 test.each(["logs web -c side", "exec web -c main -- echo hello"])(
-  "%s waits until its output is taken",
+  "%s flushes its output after a write",
   async (line) => {
     const steps: string[] = [];
     await run(line, { onOutput: () => steps.push("write"), flushed: async () => void steps.push("taken") });
