@@ -6,75 +6,91 @@ export interface Extent {
 
 /** Extents are aligned to the smallest sector size. */
 const unitBytes = 512;
+const unitsPerWord = 32;
 /** Larger allocations do not advance the cursor, so they skip no extents that small ones can use. */
 const largeBytes = 65_536;
 /** Free extents that a large allocation tries. */
 const largeTries = 256;
 
-function roundUp(length: number): number {
-  return Math.ceil(length / unitBytes) * unitBytes;
+function unitsOf(bytes: number): number {
+  return Math.ceil(bytes / unitBytes);
 }
 
-/** A next-fit allocator of file space. Each release resets the cursor. */
+/**
+ * A next-fit allocator of file space. Each release resets the cursor.
+ *
+ * It keeps one bit per unit, because random updates leave a large file with more free extents than a flush can afford to visit as objects.
+ */
 export class Space {
-  /** Sorted by offset and coalesced. */
-  #free: { at: number; length: number }[] = [];
+  /** A set bit is a used unit. */
+  #words = new Int32Array(1_024);
   #cursor = 0;
-  #end: number;
+  /** The unit after the last used one. */
+  #end = 0;
 
-  constructor(end: number) {
-    this.#end = roundUp(end);
+  /** The first `reservedBytes` are never allocated. */
+  constructor(reservedBytes: number) {
+    this.reserve({ at: 0, length: reservedBytes });
   }
 
   /** The end of the last allocated extent. */
   get end(): number {
-    return this.#end;
+    return this.#end * unitBytes;
   }
 
-  /** Builds the free list from the extents in use. */
-  static around(used: Extent[], start: number): Space {
-    const space = new Space(start);
-    for (const { at, length } of used.toSorted((one, other) => one.at - other.at)) {
-      if (at > space.#end) space.#free.push({ at: space.#end, length: at - space.#end });
-      space.#end = Math.max(space.#end, at + roundUp(length));
+  /** Marks an extent as used. */
+  reserve({ at, length }: Extent): void {
+    const end = unitsOf(at + length);
+    if (end > unitsPerWord * this.#words.length) {
+      const larger = new Int32Array(2 * Math.ceil(end / unitsPerWord));
+      larger.set(this.#words);
+      this.#words = larger;
     }
-    return space;
+    this.#mark(at / unitBytes, end, true);
+    this.#end = Math.max(this.#end, end);
   }
 
   take(length: number): number {
-    const needed = roundUp(length);
-    const last = needed > largeBytes ? Math.min(this.#free.length, this.#cursor + largeTries) : this.#free.length;
-    for (let index = this.#cursor; index < last; index++) {
-      const piece = this.#free[index] as { at: number; length: number };
-      if (piece.length < needed) continue;
-      if (needed <= largeBytes) this.#cursor = index;
-      const { at } = piece;
-      piece.at += needed;
-      piece.length -= needed;
-      return at;
+    const needed = unitsOf(length);
+    const isLarge = length > largeBytes;
+    let start = this.#find(false, this.#cursor, this.#end);
+    for (let tries = 1; start < this.#end; tries++) {
+      const used = this.#find(true, start, start + needed);
+      if (used === start + needed) break;
+      start = isLarge && tries === largeTries ? this.#end : this.#find(false, used, this.#end);
     }
-    if (needed <= largeBytes) this.#cursor = this.#free.length;
-    const at = this.#end;
-    this.#end += needed;
+    if (!isLarge) this.#cursor = start + needed;
+    const at = start * unitBytes;
+    this.reserve({ at, length });
     return at;
   }
 
   release(pieces: readonly Extent[]): void {
-    const all = [...this.#free, ...pieces.map(({ at, length }) => ({ at, length: roundUp(length) }))]
-      .filter(({ length }) => length > 0)
-      .toSorted((one, other) => one.at - other.at);
-    const joined: { at: number; length: number }[] = [];
-    for (const piece of all) {
-      const before = joined.at(-1);
-      if (before !== undefined && before.at + before.length === piece.at) before.length += piece.length;
-      else joined.push({ ...piece });
-    }
-    const last = joined.at(-1);
-    if (last !== undefined && last.at + last.length === this.#end) {
-      this.#end = last.at;
-      joined.pop();
-    }
-    this.#free = joined;
+    for (const { at, length } of pieces) this.#mark(at / unitBytes, unitsOf(at + length), false);
+    let word = Math.ceil(this.#end / unitsPerWord);
+    while (word > 0 && this.#words[word - 1] === 0) word--;
+    this.#end = word === 0 ? 0 : unitsPerWord * word - Math.clz32(this.#words[word - 1] as number);
     this.#cursor = 0;
+  }
+
+  /** The first used or free unit in `[from, to)`, or `to`. */
+  #find(isUsed: boolean, from: number, to: number): number {
+    const flipped = isUsed ? 0 : -1;
+    for (let unit = from; unit < to; unit += unitsPerWord - (unit % unitsPerWord)) {
+      const bits = ((this.#words[Math.floor(unit / unitsPerWord)] as number) ^ flipped) >> (unit % unitsPerWord);
+      if (bits !== 0) return Math.min(to, unit + 31 - Math.clz32(bits & -bits));
+    }
+    return to;
+  }
+
+  #mark(from: number, to: number, isUsed: boolean): void {
+    const words = this.#words;
+    for (let unit = from; unit < to;) {
+      const [word, offset] = [Math.floor(unit / unitsPerWord), unit % unitsPerWord];
+      const count = Math.min(to - unit, unitsPerWord - offset);
+      const mask = (-1 >>> (unitsPerWord - count)) << offset;
+      words[word] = isUsed ? (words[word] as number) | mask : (words[word] as number) & ~mask;
+      unit += count;
+    }
   }
 }

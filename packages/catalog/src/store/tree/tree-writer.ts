@@ -132,7 +132,11 @@ export class TreeWriter {
     this.#replacement = undefined;
     const draft = this.#begin(oldest);
     for (const [at, length] of pieces) draft.taken.push({ at, length });
-    return this.#attempt(draft, () => this.#finish(draft, directory, this.#usedBy(this.#directory, true)));
+    return this.#attempt(draft, () => {
+      const released: Extent[] = [];
+      this.#visitExtents(({ at, length }) => released.push({ at, length }), true);
+      return this.#finish(draft, directory, released);
+    });
   }
 
   abandon(): void {
@@ -198,28 +202,23 @@ export class TreeWriter {
 
   /** Space that no tree refers to is free. */
   #spaceOf(): Space {
-    this.#space ??= Space.around([...this.#usedBy(this.#directory), this.#header.directory], firstNodeAt);
-    return this.#space;
+    if (this.#space !== undefined) return this.#space;
+    const space = new Space(firstNodeAt);
+    space.reserve(this.#header.directory);
+    this.#visitExtents((extent) => space.reserve(extent));
+    return (this.#space = space);
   }
 
-  /**
-   * The extents of these trees. With `skipDamage`, corrupt subtrees are skipped; their space is reclaimed at the next
-   * open.
-   */
-  #usedBy(directory: Directory, skipDamage = false): Extent[] {
-    const used: Extent[] = [];
-    const collect = {
-      read: (ref: NodeRef) => this.#nodes.readUncached(ref),
-      release: ({ at, length }: NodeRef) => void used.push({ at, length }),
-    };
-    for (const root of directory.values()) {
+  /** Visits the extents of all trees. With `skipDamage`, corrupt subtrees are skipped; their space is reclaimed at the next open. */
+  #visitExtents(visit: (extent: Extent) => void, skipDamage = false): void {
+    const visitor = { read: (ref: NodeRef) => this.#nodes.readUncached(ref), release: visit };
+    for (const root of this.#directory.values()) {
       try {
-        releaseTree(collect, root);
+        releaseTree(visitor, root);
       } catch (error) {
         if (!skipDamage || !(error instanceof DamagedNodeError)) throw error;
       }
     }
-    return used;
   }
 }
 
