@@ -197,6 +197,35 @@ test("a compaction that starts at the floor of the previous one keeps every late
   expect(["history", "versions"].map((tree) => [...store.range(`catalog/0/${tree}`)].length)).toEqual([3, 0]);
 });
 
+test("compaction drops scattered versions, indexed or not, without reading them", async () => {
+  const store = memoryStore();
+  using front = localCatalog({ store, clock: virtualClock() });
+  const keys = 4_000;
+  // Every third key is written outside a batch, which indexes it.
+  for (let key = 0; key < keys; key++) await front.txn(putIf(`${key}`, 0, "old"), key % 3 === 0 ? {} : brief);
+  const updated = Array.from({ length: 100 }, (_, turn) => turn + (turn % 2) * (keys / 2));
+  for (const key of updated) await front.txn(putIf(`${key}`, key + 1), brief);
+  const transact = store.transact.bind(store);
+  let historyReads = 0;
+  store.transact = (body) =>
+    transact((transaction) => {
+      const peek = transaction.peek.bind(transaction);
+      transaction.peek = (tree, key) => {
+        if (tree.endsWith("history")) historyReads++;
+        return peek(tree, key);
+      };
+      return body(transaction);
+    });
+  await front.compact((keys + updated.length) as Revision);
+  const stillIndexed = Math.ceil(keys / 3) - updated.filter((key) => key % 3 === 0).length;
+  expect(["history", "versions"].map((tree) => [...store.range(`catalog/0/${tree}`)].length)).toEqual([
+    keys,
+    stillIndexed,
+  ]);
+  for (const key of updated) expect(show((await front.get(text(`${key}`))).value)).toBe("new");
+  expect(historyReads).toBeLessThan(5);
+});
+
 test("a brief result has no replaced value, even if the log returns a full one", async () => {
   const { front, log } = replica({ isEnabled: false });
   const results = [front.txn(putIf("a", 0), brief), front.txn(putIf("a", 1), brief), front.txn(putIf("a", 2))];

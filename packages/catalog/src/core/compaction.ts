@@ -4,6 +4,9 @@ import { type CatalogState, decodeHistory, historyLinkOf, type HistoryPosition, 
 import { historyKey, parseHistoryKey, slotTrees, transientHistoryKey, versionKey } from "./store-keys.ts";
 import { indexedBefore, indexedVersionInterval } from "./versions.ts";
 
+/** Consecutive links within this distance probably lead to the same few leaves of history. */
+const nearbyRevisions = 1_024;
+
 function erase(transaction: StoreTransaction, tree: string, key: Uint8Array): void {
   if (transaction.erase === undefined) transaction.delete(tree, key);
   else transaction.erase(tree, key);
@@ -16,13 +19,13 @@ function dropVersion(
   { modRevision, place }: HistoryPosition,
 ): void {
   const { history, versions } = slotTrees[state.slot];
-  transaction.delete(versions, versionKey(key, modRevision));
+  erase(transaction, versions, versionKey(key, modRevision));
   erase(transaction, history, historyKey(modRevision, place));
 }
 
 /**
- * Drops the versions that batched puts have superseded, in the order of history, which the store handles fastest. Most were never indexed, as their
- * records show.
+ * Drops neighboring versions that batched puts have superseded, in the order of history, which the store handles fastest. Most were never indexed,
+ * as their records show.
  */
 function dropLinked(transaction: StoreTransaction, state: CatalogState, links: readonly HistoryPosition[]): void {
   const { history } = slotTrees[state.slot];
@@ -54,6 +57,7 @@ export function sweep(transaction: StoreTransaction, state: CatalogState, limit:
   let done = 0;
   // A revision is swept whole, so that progress is one number; a transaction's changes are bounded.
   let last = state.swept;
+  let lastLinked = state.swept;
   for (const { key, value } of transaction.peekRange?.(history, range) ?? transaction.range(history, range)) {
     const at = parseHistoryKey(key);
     if (at === undefined) throw new InvariantError("catalog: a stored history key cannot be read");
@@ -64,9 +68,15 @@ export function sweep(transaction: StoreTransaction, state: CatalogState, limit:
     last = at.revision;
     done++;
     const link = historyLinkOf(value);
-    if (link !== undefined) links.push(link);
+    if (link !== undefined) {
+      // Reading a scattered predecessor costs more than erasing an index entry that it may not have.
+      if (Math.abs(link.modRevision - lastLinked) <= nearbyRevisions) links.push(link);
+      else dropVersion(transaction, state, decodeHistory(value).key, link);
+      lastLinked = link.modRevision;
+      continue;
+    }
     // A first version can follow only a deletion, which drops itself and what came before.
-    if (link !== undefined || historyVersionOf(value) === 1) continue;
+    if (historyVersionOf(value) === 1) continue;
     const record = decodeHistory(value);
     const before = indexedBefore(transaction, state, record.key, at.revision);
     if (before !== undefined) dropVersion(transaction, state, record.key, before);
