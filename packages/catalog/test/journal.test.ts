@@ -104,6 +104,35 @@ test("a full journal is merged, so the next start loads a bounded amount", async
   expect(isMerged()).toBe(true);
 });
 
+test("a flush of deletions alone does not merge the journal", async () => {
+  const { store, append, crash, nextFlush } = await setUp();
+  await append((transaction) => transaction.put("other", text("first"), text("written once")));
+  store.transact((transaction) => {
+    for (let key = 0; key < 1_000; key++) transaction.erase("index", text(`${key}`.padStart(100)));
+  });
+  await nextFlush();
+  expect(readFileSync(join(crash(), "data.mdb")).includes("firstwritten once")).toBe(false);
+});
+
+test("an explicit flush merges the journal, unless the last merge rewrote several mebibytes", async () => {
+  const { store, afterCrash, formats } = await setUp({ flushBytes: 100_000_000 });
+  const write = (keys: number, value: Uint8Array) => {
+    store.transact((transaction) => {
+      transaction.put("log", text("row"), new Uint8Array(flushBytes));
+      for (let key = 0; key < keys; key++) transaction.put("other", text(`${key}`), value);
+    });
+    return store.flush();
+  };
+  await write(2_000, new Uint8Array(3_000));
+  await write(2_000, text("scattered"));
+  expect(formats()).toEqual([1, 1]);
+  await write(1, text("journaled"));
+  expect(formats()).toContain(2);
+  expect((await afterCrash()).other.slice(0, 2)).toEqual(["0=journaled", "1=scattered"]);
+  await store.close();
+  expect(formats()).toEqual([1, 1]);
+});
+
 test("a closed store has the format of releases without a journal", async () => {
   const { store, append, afterCrash, formats } = await setUp();
   await append();

@@ -136,7 +136,7 @@ class FileStore implements MachineStore {
   #flushing: Promise<void> | undefined;
   /** The queued flush, shared by all callers until it starts. */
   #nextFlush: Promise<void> | undefined;
-  /** A caller waits for the queued flush, so it merges the journal too. */
+  /** The queued flush merges the journal too. */
   #mustMerge = false;
   #damage: CatalogStoreCorruptError | undefined;
   /** The last flush failed. Suppresses repeated log lines. */
@@ -250,7 +250,8 @@ class FileStore implements MachineStore {
 
   flush(): Promise<void> {
     if (this.#closing !== undefined) return Promise.reject(new CatalogStoreClosedError("store"));
-    return this.#flush();
+    // Raft flushes every few seconds under load. In a large file, each merge would rewrite most of an index.
+    return this.#flush(this.#buffer.isMergeCostly);
   }
 
   close(): Promise<void> {

@@ -3,7 +3,7 @@
  *
  * The arena is addressed in 32-bit words, and address 0 means "none". Its buffer may be a reused one, which is not zeroed.
  *   node     key (zero-padded, before the address), newest version, key length, next node on each level
- *   head     like a node without a key, then the last node and the finger on each level, then the free part of its chunk, then its live size
+ *   head     like a node without a key, then the last node and the finger on each level, then the free part of its chunk, then its live sizes
  *   version  previous version, value length or -1 for a deletion, value
  */
 import type { SortedEntry, SortedRange } from "../core/sorted-map.ts";
@@ -25,6 +25,9 @@ const fingerAt = lastAt + levels;
 const chunkAt = fingerAt + levels;
 /** The words of a list's nodes and newest versions. Only an estimate after a rollback. */
 const liveAt = chunkAt + 2;
+/** The part of those words that holds values. */
+const liveValuesAt = liveAt + 1;
+const headWords = liveValuesAt + 1;
 /** The nodes of a list are allocated from chunks of this size, apart from the values, so that a search touches few cache lines. */
 const chunkWords = 1_024;
 const minBytes = 65_536;
@@ -106,12 +109,13 @@ export class Memtable {
   put(tree: string, key: Uint8Array, value: Uint8Array | null): void {
     const { head } = this.#lists.get(tree) ?? this.#addList(tree, false);
     const node = this.#find(head, key, true);
-    const size = valueAt + wordsFor(value?.length ?? 0);
-    const version = this.#allocate(size);
+    const valueWords = wordsFor(value?.length ?? 0);
+    const version = this.#allocate(valueAt + valueWords);
     const words = this.#words;
     const previous = words[node] as number;
-    const replaced = previous === 0 ? 0 : valueAt + wordsFor(words[previous + valueLengthAt] as number);
-    words[head + liveAt] = (words[head + liveAt] as number) + size - replaced;
+    const added = previous === 0 ? valueWords : valueWords - wordsFor(words[previous + valueLengthAt] as number);
+    words[head + liveAt] = (words[head + liveAt] as number) + added + (previous === 0 ? valueAt : 0);
+    words[head + liveValuesAt] = (words[head + liveValuesAt] as number) + added;
     words[version] = previous;
     words[version + valueLengthAt] = value?.length ?? deleted;
     if (value !== null) this.#bytes.set(value, 4 * (version + valueAt));
@@ -138,11 +142,12 @@ export class Memtable {
     }
   }
 
-  /** The size of each tree without superseded versions, the largest first. */
-  sizes(): { readonly tree: string; readonly bytes: number }[] {
+  /** The size of each tree without superseded versions, and that of its values alone. The tree with the most bytes of values is first. */
+  sizes(): { readonly tree: string; readonly bytes: number; readonly valueBytes: number }[] {
+    const bytesAt = (address: number): number => 4 * (this.#words[address] as number);
     return [...this.#lists]
-      .map(([tree, { head }]) => ({ tree, bytes: 4 * (this.#words[head + liveAt] as number) }))
-      .toSorted((one, other) => other.bytes - one.bytes);
+      .map(([tree, { head }]) => ({ tree, bytes: bytesAt(head + liveAt), valueBytes: bytesAt(head + liveValuesAt) }))
+      .toSorted((one, other) => other.valueBytes - one.valueBytes);
   }
 
   /** Copies the newest changes of a tree to another memtable. */
@@ -322,8 +327,8 @@ export class Memtable {
   }
 
   #addList(tree: string, cleared: boolean): List {
-    const list = { head: this.#allocate(liveAt + 1), cleared };
-    this.#words.fill(0, list.head, list.head + liveAt + 1);
+    const list = { head: this.#allocate(headWords), cleared };
+    this.#words.fill(0, list.head, list.head + headWords);
     this.#words.fill(list.head, list.head + lastAt, list.head + chunkAt);
     this.#lists = new Map(this.#lists).set(tree, list);
     return list;

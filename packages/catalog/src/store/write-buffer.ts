@@ -12,12 +12,14 @@ const maxWorkMs = 250;
 const minJournalBytes = mebibyte;
 /** Bounds the time to load the journal after a crash. */
 const maxJournalBytes = 8 * mebibyte;
+/** A flush with fewer bytes of values, such as one of a compaction, does not show which tree grows fastest. */
+const minLargestBytes = 65_536;
 
 /**
  * The changes that are not in their trees yet, in three layers: the active memtable, the one that is being flushed, and the journal's content.
  *
- * A scattered write costs a whole leaf, unless it is merged together with many others. So a background flush merges only the largest tree, usually an
- * append-only history, and appends the changes of the others to the journal.
+ * A scattered write costs a whole leaf, unless it is merged together with many others. So a flush merges only the largest tree, the one that receives the
+ * most bytes of values and is usually an append-only history. It appends the changes of the others to the journal.
  */
 export class WriteBuffer {
   readonly #buffers = new BufferPool();
@@ -30,6 +32,7 @@ export class WriteBuffer {
   /** The memtable that is being flushed, or whose flush failed. */
   #frozen: Memtable | undefined;
   #journal = new Memtable(undefined, minJournalBytes);
+  #largest: string | undefined;
 
   constructor(flushBytes: number | undefined, waitingBytes: number) {
     this.#fixedFlushBytes = flushBytes;
@@ -54,6 +57,11 @@ export class WriteBuffer {
     return this.#active.usedBytes >= this.#flushBytes || this.#workMs >= maxWorkMs;
   }
 
+  /** True if the last merge of the journaled trees rewrote so much that the journal has been enlarged. */
+  get isMergeCostly(): boolean {
+    return this.#journalBytes > minJournalBytes;
+  }
+
   get unflushedBytes(): number {
     return this.#active.usedBytes + (this.#frozen?.usedBytes ?? 0);
   }
@@ -76,8 +84,10 @@ export class WriteBuffer {
       this.#workMs = 0;
       this.#active = new Memtable(this.#buffers, Math.min(this.#flushBytes, maxFlushBytes));
     }
-    const [first, ...others] = this.#frozen.sizes();
-    const largest = first?.tree;
+    const sizes = this.#frozen.sizes();
+    if (sizes[0] !== undefined && sizes[0].valueBytes >= minLargestBytes) this.#largest = sizes[0].tree;
+    const largest = this.#largest;
+    const others = sizes.filter(({ tree }) => tree !== largest);
     const otherBytes = others.reduce((sum, { bytes }) => sum + bytes, 0);
     const journaled = mayJournal && otherBytes <= this.#journalBytes ? others.map(({ tree }) => tree) : [];
     // The journal's older changes to a tree must not hide newer ones in the tree itself.

@@ -12,7 +12,7 @@ import { TreeWriter, type Written } from "./tree-writer.ts";
 /** What one flush writes. */
 export interface FlushOrder {
   readonly image: MemtableImage;
-  /** The tree with the most changes in `image`. */
+  /** The tree that receives the most bytes of values. It is never journaled. */
   readonly largest: string | undefined;
   /** The trees of `image` whose changes go to the journal. */
   readonly journaled: readonly string[];
