@@ -209,7 +209,7 @@ test("compaction drops scattered versions, indexed or not, without reading them"
   let historyReads = 0;
   store.transact = (body) =>
     transact((transaction) => {
-      const peek = transaction.peek.bind(transaction);
+      const peek = transaction.peek!.bind(transaction);
       transaction.peek = (tree, key) => {
         if (tree.endsWith("history")) historyReads++;
         return peek(tree, key);
@@ -222,7 +222,7 @@ test("compaction drops scattered versions, indexed or not, without reading them"
     keys,
     stillIndexed,
   ]);
-  for (const key of updated) expect(show((await front.get(text(`${key}`))).value)).toBe("new");
+  for (const key of updated) expect(show((await front.get(text(`${key}`)))!.value)).toBe("new");
   expect(historyReads).toBeLessThan(5);
 });
 

@@ -108,7 +108,7 @@ test("a flush of deletions alone does not merge the journal", async () => {
   const { store, append, crash, nextFlush } = await setUp();
   await append((transaction) => transaction.put("other", text("first"), text("written once")));
   store.transact((transaction) => {
-    for (let key = 0; key < 1_000; key++) transaction.erase("index", text(`${key}`.padStart(100)));
+    for (let key = 0; key < 1_000; key++) transaction.erase!("index", text(`${key}`.padStart(100)));
   });
   await nextFlush();
   expect(readFileSync(join(crash(), "data.mdb")).includes("firstwritten once")).toBe(false);

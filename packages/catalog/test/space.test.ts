@@ -32,7 +32,7 @@ test("random allocations never overlap, and the end follows the last one in use"
   const random = seededRandom(7);
   const below = (limit: number) => Math.floor(limit * random.float());
   const space = new Space(unit);
-  let used = [];
+  let used: { at: number; length: number; isKept: boolean }[] = [];
   for (let round = 0; round < 200; round++) {
     for (let count = 0; count < 20; count++) {
       const length = 1 + below(below(20) === 0 ? 2_000_000 : 20_000);
@@ -40,7 +40,7 @@ test("random allocations never overlap, and the end follows the last one in use"
     }
     used.sort((one, other) => one.at - other.at);
     const ends = [unit, ...used.map(({ at, length }) => at + unit * Math.ceil(length / unit))];
-    expect(used.filter(({ at }, index) => at < ends[index] || at % unit !== 0)).toEqual([]);
+    expect(used.filter(({ at }, index) => at < ends[index]! || at % unit !== 0)).toEqual([]);
     expect(space.end).toBe(ends.at(-1));
     space.release(used.filter(({ isKept }) => !isKept));
     used = used.filter(({ isKept }) => isKept).map((extent) => ({ ...extent, isKept: below(4) > 0 }));
