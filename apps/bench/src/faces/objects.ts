@@ -2,7 +2,7 @@
 import { createReadStream, statSync } from "node:fs";
 import { join } from "node:path";
 import { finished } from "node:stream/promises";
-import type { Daemon } from "@revoada/node/unstable/fleet";
+import { type Daemon, until } from "@revoada/node/unstable/fleet";
 import { pause } from "../host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import type { LoadResult } from "../load.ts";
@@ -23,6 +23,9 @@ const baselineObjects = 10_000;
 const settleMs = 17_000;
 /** Short turns let both clusters see the same changes in the host's speed. */
 const turns = 8;
+/** Turns with compaction are longer, so that it cannot put its work off until they are over. */
+const sustainedTurns = 3;
+const sustainedTurnMs = 15_000;
 
 const columns = [
   "objects",
@@ -93,8 +96,47 @@ export async function measure({ quick, say }: Scope): Promise<string> {
     say(row.join(" | "));
     rows.push(row);
   }
-  const notes = `Ratios are to a cluster with 10,000 objects. RSS of the idle, empty daemons, the leader first: ${idle}.`;
-  return `${markdownTable(columns, rows)}\n\n${notes}`;
+  const sustained = await sustainedUpdates(daemons, baseline, stored, quick ? turnMs : sustainedTurnMs);
+  const notes = [
+    `Ratios are to a cluster with 10,000 objects. RSS of the idle, empty daemons, the leader first: ${idle}.`,
+    `Updates/s of random objects among ${figure(stored)} while history is compacted, files cached: ${sustained}.`,
+  ];
+  return `${markdownTable(columns, rows)}\n\n${notes.join(" ")}`;
+}
+
+/** By default history is compacted after five minutes. Both clusters now keep it for a second, so that each update also pays for its compaction. */
+async function sustainedUpdates(daemons: Daemons, baseline: Daemons, objects: number, turnMs: number): Promise<string> {
+  const turn = async (cluster: Daemons): Promise<number> => {
+    await cacheStores(cluster);
+    const perSecond = await updatesPerSecond(cluster, cluster === baseline ? baselineObjects : objects, turnMs);
+    await untilIdle(cluster);
+    return perSecond;
+  };
+  for (const cluster of [baseline, daemons]) {
+    const { fleet } = cluster;
+    await fleet.stopAll();
+    await Promise.all(fleet.daemons.map((daemon) => fleet.restart(daemon, ["--history-seconds", "1"])));
+    await fleet.whole({ alive: fleet.daemons.length });
+    // Warms up the JIT compiler, and lets the earlier history be compacted.
+    await turn(cluster);
+  }
+  let [expected, measured] = [0, 0];
+  for (let round = 0; round < sustainedTurns; round++) {
+    expected += await turn(baseline);
+    measured += await turn(daemons);
+  }
+  return `${figure(measured / sustainedTurns)} (${ratio(measured / expected)})`;
+}
+
+/** Waits until the daemons together use less than a third of a core. */
+async function untilIdle(daemons: Daemons): Promise<void> {
+  const members = await daemons.members();
+  const cpuSeconds = (): number => members.reduce((sum, member) => sum + member.cpuSeconds, 0);
+  await until("the end of the compaction", 600_000, async () => {
+    const before = cpuSeconds();
+    await pause(3_000);
+    return cpuSeconds() - before < 1 || undefined;
+  });
 }
 
 /** 100 callers update random objects among the first `objects`, or each its own. */
