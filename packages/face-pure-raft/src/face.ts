@@ -29,7 +29,7 @@ import { FaceConflictError, FaceNotRunningError, FaceResourceNotFoundError } fro
 import { faceLeases } from "./leases.ts";
 import { linkSignals } from "./link-signals.ts";
 import { defaultPageLimits, type PageLimits, readPage, resourceOf } from "./pages.ts";
-import { changeEvents, stateEvents } from "./watch-events.ts";
+import { changeEvents, type ResetEvent, stateEvents } from "./watch-events.ts";
 
 export interface PureRaftFaceOptions {
   /** Most items in one page of a list; 1,000 by default. A larger `limit` is reduced to it. */
@@ -180,9 +180,13 @@ class PureRaftFace implements Face {
     const { signal, release } = linkSignals(options.signal, life.signal);
     this.#subscribers++;
     try {
-      const next = from ?? (((yield* this.#state(checked, format, signal)) + 1) as Revision);
+      let next = from ?? (((yield* this.#state(checked, format, signal)) + 1) as Revision);
       const parts = { catalog: this.#catalog, formats: this.#formats };
-      yield* changeEvents(parts, { selector: checked, fromRevision: next, format, signal });
+      for (;;) {
+        const reset = yield* changeEvents(parts, { selector: checked, fromRevision: next, format, signal });
+        if (reset === undefined) break;
+        next = ((yield* this.#state(checked, format, signal, reset)) + 1) as Revision;
+      }
     } catch (error) {
       // An abort by the consumer ends the watch without an error.
       if (!options.signal.aborted) throw error;
@@ -194,21 +198,29 @@ class PureRaftFace implements Face {
     if (!options.signal.aborted) life.signal.throwIfAborted();
   }
 
+  /** Reads the state in pages. After a reset it needs no quorum, like the watch itself. */
   #state(
     selector: ResourceSelector,
     format: StoredResource["format"] | undefined,
     signal: AbortSignal,
+    reset?: ResetEvent,
   ): AsyncGenerator<ResourceWatchEvent, Revision, undefined> {
     const parts = { catalog: this.#catalog, formats: this.#formats, limits: this.#limits, clock: this.#clock };
+    // Only the first attempt reads at the revision of the reset. Another follows if that has been compacted.
+    let pinned = reset?.revision;
     return stateEvents((next) => {
       signal.throwIfAborted();
+      const revision = pinned;
+      pinned = undefined;
       return readPage(parts, {
         selector,
         signal,
+        consistency: reset === undefined ? "linearizable" : "stale",
+        ...(revision === undefined ? {} : { revision }),
         ...(format === undefined ? {} : { format }),
         ...(next === undefined ? {} : { next }),
       });
-    });
+    }, reset?.reason);
   }
 
   async *snapshot(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<Uint8Array, void, undefined> {

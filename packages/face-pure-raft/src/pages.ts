@@ -41,6 +41,8 @@ export interface PageRequest {
   readonly consistency?: Consistency;
   readonly limit?: number;
   readonly next?: string;
+  /** The revision of a first page. Default: the newest. */
+  readonly revision?: Revision;
   readonly signal?: AbortSignal;
 }
 
@@ -100,7 +102,7 @@ export async function readPage(
   }
   let after = position?.after;
   let from = after === undefined ? start : successor(after);
-  let revision: Revision | undefined = position?.revision;
+  let revision: Revision | undefined = position?.revision ?? request.revision;
   let batch = Math.min(firstBatch, most + 1);
   let bytes = 0;
   let age: { readonly ageMs?: number } = {};

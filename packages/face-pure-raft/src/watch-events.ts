@@ -14,6 +14,8 @@ import {
 } from "@revoada/fabric";
 import { resourceOf } from "./pages.ts";
 
+export type ResetEvent = Extract<ResourceWatchEvent, { type: "reset" }>;
+
 /** Reads one page of the current state; the first one without a token. */
 export type ReadPage = (next: string | undefined) => Promise<ResourceList>;
 
@@ -23,7 +25,7 @@ export type ReadPage = (next: string | undefined) => Promise<ResourceList>;
  */
 export async function* stateEvents(
   readPage: ReadPage,
-  reset?: Extract<ResourceWatchEvent, { type: "reset" }>["reason"],
+  reset?: ResetEvent["reason"],
 ): AsyncGenerator<ResourceWatchEvent, Revision, undefined> {
   let reason = reset;
   for (;;) {
@@ -43,7 +45,7 @@ export async function* stateEvents(
   }
 }
 
-/** The changes of what a selector matches from a revision on, until the signal aborts. */
+/** Yields the changes that match a selector from a revision on, until the signal aborts or the catalog resets the watch. Returns that reset. */
 export async function* changeEvents(
   parts: { readonly catalog: Catalog; readonly formats: FormatRegistry },
   request: {
@@ -52,26 +54,19 @@ export async function* changeEvents(
     readonly format: ResourceFormat | undefined;
     readonly signal: AbortSignal;
   },
-): AsyncGenerator<ResourceWatchEvent, void, undefined> {
+): AsyncGenerator<ResourceWatchEvent, ResetEvent | undefined, undefined> {
   const { catalog, formats } = parts;
   const { selector, fromRevision, format, signal } = request;
   const { start, end } = resourceRange(selector);
-  for await (const batch of catalog.watch({ start, end, fromRevision, signal })) {
+  for await (const batch of catalog.watch({ start, end, fromRevision, signal, resetEntries: false })) {
     if (batch.type === "progress") continue;
-    if (batch.type === "reset") {
-      yield { type: "reset", revision: batch.revision, reason: batch.reason };
-      for (const entry of batch.entries) {
-        const ref = findResourceRef(entry.key);
-        if (ref !== undefined && matchesSelector(selector, ref))
-          yield { type: "added", ...resourceOf(formats, entry, { format, ref }) };
-      }
-      continue;
-    }
+    if (batch.type === "reset") return { type: "reset", revision: batch.revision, reason: batch.reason };
     for (const event of batch.events) {
       const matching = eventOf(formats, event, selector, format);
       if (matching !== undefined) yield matching;
     }
   }
+  return undefined;
 }
 
 function eventOf(

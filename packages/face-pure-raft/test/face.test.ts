@@ -1,7 +1,7 @@
 import { FabricError, resourceKey, type ResourceWatchEvent, type Revision } from "@revoada/fabric";
 import { defaultFormats, encodeStored } from "@revoada/format";
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { decodePageToken, encodePageToken } from "../src/page-token.ts";
 import {
   bytesOf,
@@ -277,6 +277,24 @@ describe("watch", () => {
       })(),
     );
     expect((await watching).map((event) => event.type)).toEqual(["reset", "added"]);
+  });
+
+  test("after a reset, reads the state page by page without a quorum, and then the changes since", async () => {
+    const { face, catalog } = await startedFace({ pageItems: 1 });
+    for (const name of ["a", "b", "c"]) await face.apply(machines(name));
+    await catalog.compact(catalog.revision());
+    const [watch, range] = [vi.spyOn(catalog, "watch"), vi.spyOn(catalog, "range")];
+    const seen: string[] = [];
+    for await (const event of face.watch({}, { fromRevision: revision(1), signal: new AbortController().signal })) {
+      seen.push(`${event.type} ${event.type === "reset" ? event.reason : event.ref.name} ${event.revision}`);
+      if (event.type === "deleted") break;
+      if (event.type !== "reset") continue;
+      expect(range).toHaveBeenCalledOnce();
+      await face.delete({ kind: "Machine", name: "c" });
+    }
+    expect(seen).toEqual(["reset compacted 3", "added a 1", "added b 2", "added c 3", "deleted c 4"]);
+    expect(watch.mock.calls.map(([request]) => request.resetEntries)).toEqual([false, false]);
+    expect(range.mock.calls.map(([, options]) => options?.consistency)).toEqual(["stale", "stale", "stale"]);
   });
 
   test("ends when aborted and fails when the face shuts down", async () => {

@@ -1,13 +1,12 @@
 import { formatResourceRef, type ResourceWatchEvent, type Revision } from "@revoada/fabric";
-
-type Reset = Extract<ResourceWatchEvent, { type: "reset" }>;
+import type { ResetEvent } from "../watch-events.ts";
 
 /** How far a watch has got. When it goes on at another replica, no event is repeated or missed. */
 export class WatchPosition {
   #next: Revision;
   /** Resources of revision `#next` whose events were given: a stream may break in the middle of a revision. */
   #told = new Set<string>();
-  #reset: Reset | undefined;
+  #reset: ResetEvent | undefined;
 
   constructor(next: Revision) {
     this.#next = next;
@@ -19,7 +18,7 @@ export class WatchPosition {
   }
 
   /** The last reset, while its state may be incomplete. */
-  get openReset(): Reset | undefined {
+  get openReset(): ResetEvent | undefined {
     return this.#reset;
   }
 
