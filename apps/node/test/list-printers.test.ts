@@ -12,14 +12,14 @@ function configMaps(count: number) {
   }));
 }
 
-function piecesOf(printer: ListPrinter<string>, values: ReturnType<typeof configMaps>) {
+async function piecesOf(printer: ListPrinter<string>, values: ReturnType<typeof configMaps>) {
   const resources = values.map((value): StoredResource => {
     const ref = { kind: value.kind, name: value.metadata.name };
     return { ref, revision: 1 as Revision, format: "json", body: Buffer.from(JSON.stringify(value)) };
   });
   const pieces: string[] = [];
   const rows = resources.map((resource) => printer.rowOf(resource));
-  writePieces({ write: (data) => void pieces.push(String(data)) }, printer.print(rows));
+  await writePieces({ write: (data) => void pieces.push(String(data)), flushed: async () => {} }, printer.print(rows));
   return pieces;
 }
 
@@ -27,13 +27,13 @@ describe.each([
   ["JSON", documentPrinter("json"), (list: Parameters<typeof writeJson>[0]) => `${writeJson(list, 2)}\n`],
   ["YAML", documentPrinter("yaml"), writeYaml],
 ] as const)("a list in %s", (_, printer, writeWhole) => {
-  test.each([0, 1, 2, 2_000])("of %i resources equals the document that is written at once", (count) => {
+  test.each([0, 1, 2, 2_000])("of %i resources equals the document that is written at once", async (count) => {
     const items = configMaps(count);
-    expect(piecesOf(printer, items).join("")).toBe(writeWhole({ apiVersion: "v1", items, kind: "List" }));
+    expect((await piecesOf(printer, items)).join("")).toBe(writeWhole({ apiVersion: "v1", items, kind: "List" }));
   });
 
-  test("of many resources is written in pieces", () => {
-    const lengths = piecesOf(printer, configMaps(4_000)).map(({ length }) => length);
+  test("of many resources is written in pieces", async () => {
+    const lengths = (await piecesOf(printer, configMaps(4_000))).map(({ length }) => length);
     expect(Math.max(...lengths)).toBeLessThan(lengths.reduce((sum, length) => sum + length) / 3);
   });
 });

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { silentLogger } from "@revoada/fabric";
 import { maxDocumentBytes } from "@revoada/format";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -182,6 +183,53 @@ describe("get", () => {
     expect(seen.at(0)).toMatch(/^NAME +DATA +AGE\nw /);
     expect(seen.at(-1)).toBe("ConfigMap watched/w deleted\n");
   });
+
+  test("reports a reset of the watch, and shows the state again", async () => {
+    const own = await desk();
+    writeFileSync(join(own.folder, "kept.yaml"), configMap("kept"));
+    await own.run("apply -f kept.yaml");
+    await own.run("snapshot save kept.snapshot");
+    const interrupt = new AbortController();
+    const listed = Promise.withResolvers<void>();
+    let writes = 0;
+    const watching = own.run("get cm -w -o name", {
+      signal: interrupt.signal,
+      onOutput: () => (++writes === 1 ? listed.resolve() : interrupt.abort()),
+    });
+    await listed.promise;
+    await own.run("snapshot restore kept.snapshot");
+    expect(await watching).toMatchObject({
+      out: "configmap/kept\nconfigmap/kept\n",
+      err: "the watch was reset (restored): changes were skipped, the current state follows\n",
+    });
+  });
+});
+
+test.each([
+  ["get", "get cm -n get -w -o name"],
+  ["watch", "watch cm -n watch"],
+])("%s writes the next change only when the last one has been read", async (namespace, line) => {
+  const apply = (...names: string[]) => {
+    writeFileSync(join(folder, "paced.yaml"), names.map((name) => configMap(name, namespace)).join("---\n"));
+    return run("apply -f paced.yaml");
+  };
+  await apply("p1");
+  const interrupt = new AbortController();
+  const started = Promise.withResolvers<void>();
+  const steps: string[] = [];
+  const watching = run(line, {
+    signal: interrupt.signal,
+    flushed: () => nextTurn().then(() => void steps.push("read")),
+    onOutput: (text) => {
+      steps.push(text.trimEnd().slice(-2));
+      started.resolve();
+      if (steps.includes("p3")) interrupt.abort();
+    },
+  });
+  await started.promise;
+  await apply("p2", "p3");
+  await watching;
+  expect(steps).toEqual(["p1", "read", "p2", "read", "p3", "read"]);
 });
 
 describe("delete", () => {

@@ -11,8 +11,11 @@ export interface ListPrinter<Row> {
 
 const writeLength = 65_536;
 
-/** Joins short pieces of text, because each write is a system call. */
-export function writePieces(output: Pick<CliOutput, "write">, pieces: Iterable<string | Uint8Array>): void {
+/** Writes at the pace of the reader. Joins short pieces of text, because each write is a system call. */
+export async function writePieces(
+  output: Pick<CliOutput, "write" | "flushed">,
+  pieces: Iterable<string | Uint8Array>,
+): Promise<void> {
   let text = "";
   for (const piece of pieces) {
     if (typeof piece === "string" && text.length < writeLength) text += piece;
@@ -20,9 +23,11 @@ export function writePieces(output: Pick<CliOutput, "write">, pieces: Iterable<s
       if (text !== "") output.write(text);
       output.write(piece);
       text = "";
+      await output.flushed();
     }
   }
   if (text !== "") output.write(text);
+  await output.flushed();
 }
 
 export const namePrinter: ListPrinter<string> = {

@@ -43,7 +43,7 @@ async function getOne(invocation: Invocation, node: NodeClient, target: Target):
   await atItsPlace(invocation, node, target, async (ref, known) => {
     const found = await node.face.get(ref, { ...(format === undefined ? {} : { format }), ...readOptions(invocation) });
     if (isBody) writeBody(invocation, found);
-    else printOne(invocation, printerOf(invocation, known), found);
+    else await printOne(invocation, printerOf(invocation, known), found);
   });
 }
 
@@ -54,8 +54,8 @@ function printerOf(invocation: Invocation, known: KnownKind): ListPrinter<unknow
   return output === "native" ? nativePrinter : documentPrinter(output);
 }
 
-function printOne({ io }: Invocation, printer: ListPrinter<unknown>, resource: StoredResource): void {
-  writePieces(io.stdout, printer.print([printer.rowOf(resource)]));
+function printOne({ io }: Invocation, printer: ListPrinter<unknown>, resource: StoredResource): Promise<void> {
+  return writePieces(io.stdout, printer.print([printer.rowOf(resource)]));
 }
 
 function tableOf(invocation: Invocation, known: KnownKind): ResourceTable {
@@ -77,7 +77,7 @@ async function getList(invocation: Invocation, node: NodeClient, { kind }: Targe
   const items = listings.flatMap((one) => one.items);
   // Watch from the oldest list revision: a change may be repeated, but none is missed.
   const revision = Math.min(...listings.map((one) => one.revision)) as Revision;
-  writePieces(io.stdout, printer.print(items));
+  await writePieces(io.stdout, printer.print(items));
   const ageMs = Math.max(-1, ...listings.map((one) => one.ageMs ?? -1));
   if (ageMs >= 0) io.stderr.write(`${renderAge(ageMs)}\n`);
   if (invocation.has("watch")) return watch(invocation, node, known, revision, printer);
@@ -102,17 +102,20 @@ async function watch(
   revision: Revision,
   printer: ListPrinter<unknown>,
 ): Promise<void> {
-  const { signal, stdout } = invocation.io;
+  const { signal, stdout, stderr } = invocation.io;
   const namespaces = selectorsOf(invocation, known).map(({ namespace }) => namespace);
   const selector = { kind: known.kind, ...(known.group === undefined ? {} : { group: known.group }) };
   const [only] = namespaces;
   const watched = namespaces.length === 1 && only !== undefined ? { ...selector, namespace: only } : selector;
   const events = node.face.watch(watched, { fromRevision: (revision + 1) as Revision, format: "json", signal });
   for await (const event of events) {
-    if (event.type === "reset") continue;
+    if (event.type === "reset") {
+      stderr.write(`the watch was reset (${event.reason}): changes were skipped, the current state follows\n`);
+      continue;
+    }
     if (!namespaces.includes(undefined) && !namespaces.includes(event.ref.namespace ?? "")) continue;
-    if (event.type === "deleted") stdout.write(`${formatResourceRef(event.ref)} deleted\n`);
-    else printOne(invocation, printer, event);
+    if (event.type === "deleted") await writePieces(stdout, [`${formatResourceRef(event.ref)} deleted\n`]);
+    else await printOne(invocation, printer, event);
   }
 }
 

@@ -39,7 +39,7 @@ async function list(invocation: Invocation, node: NodeClient): Promise<number> {
   const format = outputOf(invocation);
   if (format !== undefined) {
     const { items, ...fields } = await listAll(node.face, selector, options, (one) => renderItem(itemOf(one), format));
-    writePieces(stdout, renderDocument({ ...fields, items: [] }, items, format));
+    await writePieces(stdout, renderDocument({ ...fields, items: [] }, items, format));
     return exitCodes.ok;
   }
   const { ageMs, items: rows } = await listAll(node.face, selector, options, rowOf);
@@ -103,6 +103,7 @@ async function watch(invocation: Invocation, node: NodeClient): Promise<number> 
     for await (const event of events) {
       const isJson = outputOf(invocation) === "json";
       io.stdout.write(isJson ? `${writeJson(toPlain(eventValue(event)))}\n` : eventLine(event));
+      await io.stdout.flushed();
     }
   } catch (error) {
     if (!io.signal.aborted) throw error;
@@ -117,6 +118,7 @@ export const watchCommand: CommandSpec = {
   details: [
     "Resources that were applied together change in one revision, with a line each.",
     "To resume, give the revision of the last line to --from-revision, not the next one: its lines come again, and none is missed.",
+    'If the output is read too slowly, a line "reset" and the current state replace the changes that were missed.',
   ],
   arguments: [{ ...kindArgument, required: false }],
   flags: [
