@@ -85,12 +85,15 @@ export async function measure({ quick, say }: Scope): Promise<string> {
       const [expected, measured] = await comparePages(open, baseline.fleet, fleet);
       row.push(`${milliseconds(measured)} (${ratio(measured / expected)})`);
     }
-    row.push(await medianOfThree(() => restartMs(fleet, (follower) => follower.stop())));
-    for (const updated of [undefined, objects]) {
+    row.push(await compareRestarts(daemons, baseline, (_, follower) => follower.stop()));
+    for (const isRandom of [false, true]) {
       // Leaves writes that the follower has logged but not flushed.
-      const kill = (follower: Daemon): Promise<unknown> =>
-        updatesPerSecond(daemons, updated, turnMs).then(() => follower.kill());
-      row.push(await medianOfThree(() => restartMs(fleet, kill)));
+      const kill = async (cluster: Daemons, follower: Daemon): Promise<void> => {
+        const all = cluster === baseline ? baselineObjects : objects;
+        await updatesPerSecond(cluster, isRandom ? all : undefined, turnMs);
+        await follower.kill();
+      };
+      row.push(await compareRestarts(daemons, baseline, kill));
     }
     row.push(await medianOfThree(() => controllerFailoverMs(fleet)));
     say(row.join(" | "));
@@ -102,6 +105,21 @@ export async function measure({ quick, say }: Scope): Promise<string> {
     `Updates/s of random objects among ${figure(stored)} while history is compacted, files cached: ${sustained}.`,
   ];
   return `${markdownTable(columns, rows)}\n\n${notes.join(" ")}`;
+}
+
+/** Medians of three restarts of a follower, in turns with the baseline. */
+async function compareRestarts(
+  daemons: Daemons,
+  baseline: Daemons,
+  end: (cluster: Daemons, follower: Daemon) => Promise<unknown>,
+): Promise<string> {
+  const restart = (cluster: Daemons): Promise<number> => restartMs(cluster.fleet, (follower) => end(cluster, follower));
+  const [expected, measured]: [number[], number[]] = [[], []];
+  for (let round = 0; round < 3; round++) {
+    expected.push(await restart(baseline));
+    measured.push(await restart(daemons));
+  }
+  return `${milliseconds(median(measured))} (${ratio(median(measured) / median(expected))})`;
 }
 
 /** By default history is compacted after five minutes. Both clusters now keep it for a second, so that each update also pays for its compaction. */
