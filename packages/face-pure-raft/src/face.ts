@@ -28,7 +28,7 @@ import { BodyReader } from "./body-reader.ts";
 import { FaceConflictError, FaceNotRunningError, FaceResourceNotFoundError } from "./errors.ts";
 import { faceLeases } from "./leases.ts";
 import { linkSignals } from "./link-signals.ts";
-import { defaultPageLimits, type PageLimits, readPage, resourceOf } from "./pages.ts";
+import { defaultPageLimits, type PageLimits, type PageRequest, readPage, resourceOf } from "./pages.ts";
 import { changeEvents, type ResetEvent, stateEvents } from "./watch-events.ts";
 
 export interface PureRaftFaceOptions {
@@ -212,14 +212,14 @@ class PureRaftFace implements Face {
       signal.throwIfAborted();
       const revision = pinned;
       pinned = undefined;
-      return readPage(parts, {
+      const request: PageRequest = {
         selector,
         signal,
         consistency: reset === undefined ? "linearizable" : "stale",
-        ...(revision === undefined ? {} : { revision }),
         ...(format === undefined ? {} : { format }),
         ...(next === undefined ? {} : { next }),
-      });
+      };
+      return readPage(parts, request, revision);
     }, reset?.reason);
   }
 

@@ -41,8 +41,6 @@ export interface PageRequest {
   readonly consistency?: Consistency;
   readonly limit?: number;
   readonly next?: string;
-  /** The revision of a first page. Default: the newest. */
-  readonly revision?: Revision;
   readonly signal?: AbortSignal;
 }
 
@@ -90,6 +88,8 @@ export async function readPage(
     readonly clock: Clock;
   },
   request: PageRequest,
+  /** The revision of a first page. Default: the newest. */
+  firstRevision?: Revision,
 ): Promise<ResourceList> {
   const { catalog, formats, limits, clock } = parts;
   const { selector, format, signal } = request;
@@ -102,7 +102,7 @@ export async function readPage(
   }
   let after = position?.after;
   let from = after === undefined ? start : successor(after);
-  let revision: Revision | undefined = position?.revision ?? request.revision;
+  let revision: Revision | undefined = position?.revision ?? firstRevision;
   let batch = Math.min(firstBatch, most + 1);
   let bytes = 0;
   let age: { readonly ageMs?: number } = {};
