@@ -36,6 +36,22 @@ test("ascending inserts before appended keys keep the list in order", () => {
   expect(numbers.filter((number) => table.latest.get("t", keyOf(number)) !== null)).toEqual([]);
 });
 
+test("ascending runs with small and large gaps keep the list in order", () => {
+  const random = seededRandom(2);
+  const keyOf = (number: number) => Uint8Array.of(7, 7, 7, 7, 7, number >> 16, number >> 8, number);
+  const table = new Memtable(undefined, 0);
+  const numbers = new Set<number>();
+  for (const gap of [300, 30, 3_000, 100, 10_000, 20, 1_000])
+    for (let number = 0; number < 30_000; number += 1 + Math.floor(random.float() * gap)) {
+      numbers.add(number);
+      table.put("t", keyOf(number), null);
+    }
+  const keys = (reverse: boolean) => [...table.latest.tree("t")!.entries({ reverse })].map(({ key }) => hex(key));
+  const sorted = [...numbers].toSorted((a, b) => a - b).map((number) => hex(keyOf(number)));
+  expect(keys(false)).toEqual(sorted);
+  expect(keys(true)).toEqual(sorted.toReversed());
+});
+
 test("snapshots of a memtable match a sorted map after random writes, rollbacks and growth", () => {
   const random = seededRandom(1);
   const below = (bound: number) => Math.floor(random.float() * bound);

@@ -20,7 +20,7 @@ const deleted = -1;
 /** Each level links a quarter of the nodes of the level below. */
 const levels = 9;
 const lastAt = nextAt + levels;
-/** The path to the last node that was inserted before others. Compaction deletes keys in ascending order. */
+/** The path to the last node that was inserted before others. Compaction and the journal insert keys in ascending order. */
 const fingerAt = lastAt + levels;
 const chunkAt = fingerAt + levels;
 /** The words of a list's nodes and newest versions. Only an estimate after a rollback. */
@@ -30,6 +30,8 @@ const liveValuesAt = liveAt + 1;
 const headWords = liveValuesAt + 1;
 /** The nodes of a list are allocated from chunks of this size, apart from the values, so that a search touches few cache lines. */
 const chunkWords = 1_024;
+/** A search starts at the finger if the key is within its reach on this many levels. */
+const fingerLevels = 4;
 const minBytes = 65_536;
 const typicalRecordBytes = 400;
 
@@ -235,13 +237,17 @@ export class Memtable {
     if (last === head || this.#compare(last, length) < 0) return this.#loadPath(head + lastAt);
     // A prefix that the probe shares with both bounds of the search is shared by all keys in between.
     let matchedAbove = this.#matched;
-    const finger = words[head + fingerAt] as number;
-    if (finger !== head && this.#compare(finger, length) < 0 && this.#compare(this.#next(finger), length) >= 0)
-      return this.#loadPath(head + fingerAt);
     let node = head;
     let limit = 0;
     let matchedBelow = 0;
-    for (let level = levels - 1; level >= 0; level--) {
+    const top = this.#fingerLevel(head, length);
+    if (top < levels) {
+      this.#loadPath(head + fingerAt);
+      node = path[top] as number;
+      limit = words[node + nextAt + top] as number;
+      if (limit !== 0) matchedAbove = this.#matched;
+    }
+    for (let level = top - 1; level >= 0; level--) {
       let next = words[node + nextAt + level] as number;
       while (next !== limit) {
         if (this.#compare(next, length, Math.min(matchedBelow, matchedAbove)) >= 0) {
@@ -256,6 +262,18 @@ export class Memtable {
       path[level] = node;
     }
     return node;
+  }
+
+  /** The lowest level on which the probe lies between the finger's node and the next one, or `levels`. */
+  #fingerLevel(head: number, length: number): number {
+    const words = this.#words;
+    const finger = words[head + fingerAt] as number;
+    if (finger === head || this.#compare(finger, length) >= 0) return levels;
+    for (let level = 0; level < fingerLevels; level++) {
+      const next = words[(words[head + fingerAt + level] as number) + nextAt + level] as number;
+      if (next === 0 || this.#compare(next, length) >= 0) return level;
+    }
+    return levels;
   }
 
   /** Fills `path` from a head's stored path, and returns its node on the lowest level. */
