@@ -72,12 +72,30 @@ export function checksumOf(bytes: Uint8Array): number {
   return crc32(bytes);
 }
 
+/** A branch that is searched this often abbreviates its keys. */
+const searchesBeforeAbbreviating = 8;
+/** As many as a number holds exactly. */
+const abbreviatedBytes = 6;
+
+/** The bytes `[start, end)` as a number, cut off or padded with zeros. A lower number means a lower key. */
+function abbreviate(bytes: Uint8Array, start: number, end: number): number {
+  let value = 0;
+  for (let at = start; at < start + abbreviatedBytes; at++)
+    value = value * 256 + (at < end ? (bytes[at] as number) : 0);
+  return value;
+}
+
 /** A node as it is stored. Keys and values are views into its bytes. */
 export class TreeNode {
   readonly level: number;
   readonly count: number;
   readonly #bytes: Uint8Array;
   readonly #first: number;
+  #searches = 0;
+  /** The length of the prefix that all keys but the first share. */
+  #prefixBytes = 0;
+  /** The bytes that follow this prefix in each key. A search in them touches few cache lines, as with PostgreSQL's abbreviated keys. */
+  #abbreviations: readonly number[] | undefined;
 
   /** `bytes` must have been verified. */
   constructor(bytes: Uint8Array) {
@@ -139,8 +157,37 @@ export class TreeNode {
 
   /** The child in which `key` is or would be: the keys of a branch are lower bounds of their children. */
   childIndex(key: Uint8Array): number {
+    if (this.count > 2 && ++this.#searches === searchesBeforeAbbreviating) this.#abbreviateKeys();
+    if (this.#abbreviations !== undefined) return this.#searchAbbreviations(this.#abbreviations, key);
     const index = this.lowerBound(key);
     return index < this.count && this.compareKey(index, key) === 0 ? index : Math.max(index - 1, 0);
+  }
+
+  #abbreviateKeys(): void {
+    this.#prefixBytes = -this.compareKey(1, this.keyAt(this.count - 1)) - 1;
+    const abbreviations: number[] = [];
+    for (let index = 0; index < this.count; index++) {
+      const start = this.startAt(index) + keyHeadBytes;
+      abbreviations.push(abbreviate(this.#bytes, start + this.#prefixBytes, this.startAt(index + 1) - refBytes));
+    }
+    this.#abbreviations = abbreviations;
+  }
+
+  #searchAbbreviations(abbreviations: readonly number[], key: Uint8Array): number {
+    const order = this.compareKey(1, key);
+    if (order >= 0) return order === 0 ? 1 : 0;
+    // The key is above the common prefix.
+    if (-order <= this.#prefixBytes) return this.count - 1;
+    const wanted = abbreviate(key, this.#prefixBytes, key.length);
+    let low = 2;
+    let high = this.count;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      const found = abbreviations[middle] as number;
+      if (found === wanted ? this.compareKey(middle, key, this.#prefixBytes) <= 0 : found < wanted) low = middle + 1;
+      else high = middle;
+    }
+    return low - 1;
   }
 
   /** The sign is the order of the record to `key`, and the magnitude one more than their common prefix. Skips `equalBytes` that are known to match. */
