@@ -66,15 +66,33 @@ test("reads and writes go to the next replica where the first cannot be reached"
   expect(await clock.run(remote.get(text("a")))).toMatchObject({ modRevision: revision });
 });
 
-/** A catalog whose transactions are answered by `txn`. */
-function withTransactions(catalog: Catalog, txn: Catalog["txn"]): Catalog {
+/** A catalog with some of its methods replaced. */
+function overriding(catalog: Catalog, methods: Partial<Catalog>): Catalog {
   return new Proxy(catalog, {
     get(target, name) {
-      const value: unknown = name === "txn" ? txn : Reflect.get(target, name, target);
+      const value: unknown = Reflect.get(methods, name) ?? Reflect.get(target, name, target);
       return typeof value === "function" ? value.bind(target) : value;
     },
   });
 }
+
+test("a stale read at a revision of a lost replica waits for a lagging one", async () => {
+  const lagging = (catalog: Catalog) =>
+    overriding(catalog, {
+      async range(request, options) {
+        if (options?.consistency !== "stale") return catalog.range(request, options);
+        throw new FabricError("CATALOG_FUTURE_REVISION", "not applied yet", { retryable: true });
+      },
+    });
+  await using cluster = await peers({ one: lagging });
+  const { clock, remote, network } = cluster;
+  const { revision } = await clock.run(write(remote, put("a", "1")));
+  network.down(two);
+  const read = (at: number) =>
+    clock.run(remote.range({ ...everything, revision: at as Revision }, { consistency: "stale" }));
+  expect(await read(revision)).toMatchObject({ revision, count: 1 });
+  await expect(read(revision + 1)).rejects.toMatchObject({ code: "CATALOG_FUTURE_REVISION" });
+});
 
 test("a write whose answer is lost is RAFT_OUTCOME_UNKNOWN and is sent once", async () => {
   let calls = 0;
@@ -83,7 +101,7 @@ test("a write whose answer is lost is RAFT_OUTCOME_UNKNOWN and is sent once", as
     cluster.network.down(one);
     return new Promise(() => undefined);
   };
-  await using cluster = await peers({ one: (catalog) => withTransactions(catalog, loseAnswer) });
+  await using cluster = await peers({ one: (catalog) => overriding(catalog, { txn: loseAnswer }) });
   const { clock, remote, local } = cluster;
   await expect(clock.run(write(remote, put("a", "1")))).rejects.toMatchObject({ code: "RAFT_OUTCOME_UNKNOWN" });
   expect([calls, await all(local)]).toEqual([1, []]);
@@ -93,7 +111,7 @@ test("a write that a replica refuses without a quorum goes to the next one", asy
   const refuse = async (): Promise<never> => {
     throw new FabricError("RAFT_NO_QUORUM", "no leader", { retryable: true });
   };
-  await using cluster = await peers({ one: (catalog) => withTransactions(catalog, refuse) });
+  await using cluster = await peers({ one: (catalog) => overriding(catalog, { txn: refuse }) });
   const { clock, remote, local } = cluster;
   await clock.run(write(remote, put("a", "1")));
   expect(await all(local)).toEqual([["a", "1"]]);

@@ -4,6 +4,7 @@ import {
   type CatalogTransaction,
   type Clock,
   type Fence,
+  isFabricError,
   type Leases,
   type NodeId,
   parseFence,
@@ -255,17 +256,15 @@ class AskedCatalog implements RemoteCatalog {
   ): Promise<RangeResult> {
     const limit = Number.isFinite(page.limit) ? page.limit : null;
     const maxBytes = Math.min(page.maxBytes, messageBytes);
-    const parameters = [
-      start,
-      end ?? null,
-      revision ?? null,
-      limit,
-      maxBytes,
-      keysOnly === true,
-      page.count,
-      isStale(options),
-    ];
-    const [at, entries, more, count, ageMs, changed] = listOf(await this.#read("range", parameters, options.signal));
+    const parameters = [start, end ?? null, revision ?? null, limit, maxBytes, keysOnly === true, page.count];
+    const read = (how: ReadOptions): Promise<unknown> =>
+      this.#read("range", [...parameters, isStale(how)], options.signal);
+    const answer = await read(options).catch((error: unknown) => {
+      if (options.consistency !== "stale" || !isFabricError(error, "CATALOG_FUTURE_REVISION")) throw error;
+      // The replica that reported this revision may be gone. A linearizable read waits until another has applied it.
+      return read({ consistency: "linearizable" });
+    });
+    const [at, entries, more, count, ageMs, changed] = listOf(answer);
     const changedRevision = optional(changed, counterOf) as Revision | undefined;
     return {
       revision: counterOf(at) as Revision,
