@@ -44,8 +44,10 @@ export class ContainerCluster implements AsyncDisposable {
     for (const name of ["a", "b", "c"] as const) await this.untilNetworkReady(name);
     const schedulable = async () =>
       (await this.list<Node>("Node")).filter(
-        ({ metadata, spec }) =>
-          "node-role.kubernetes.io/control-plane" in (metadata.labels ?? {}) && spec?.taints === undefined,
+        ({ metadata, spec, status }) =>
+          "node-role.kubernetes.io/control-plane" in (metadata.labels ?? {}) &&
+          spec?.taints === undefined &&
+          status?.runtimeHandlers?.some(({ name }) => name === "cri") === true,
       );
     await until("three schedulable masters", async () => (await schedulable())[2], patienceMs);
   }
