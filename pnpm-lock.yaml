@@ -492,10 +492,6 @@ importers:
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/catalog:
-    dependencies:
-      '@noble/hashes':
-        specifier: 'catalog:'
-        version: 2.4.0
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^

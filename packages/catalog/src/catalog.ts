@@ -6,7 +6,6 @@ import {
   type ClusterId,
   type Fence,
   InvalidValueError,
-  InvariantError,
   type Leadership,
   type LeaseId,
   type LeaseOptions,
@@ -31,7 +30,6 @@ import {
   type WatchBatch,
 } from "@revoada/fabric";
 import { CompactionPacer, sweepRecords } from "./compaction-pacer.ts";
-import { compareBytes } from "./core/bytes.ts";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { encodeCommand, usesLeases, type CatalogCommand } from "./core/command.ts";
 import { conditionalPutOf } from "./core/conditional-put.ts";
@@ -49,8 +47,8 @@ import { LocalLeases } from "./local-leases.ts";
 import type { CatalogMachine } from "./machine.ts";
 import { PutBatcher } from "./put-batcher.ts";
 import { errorOf } from "./refusal.ts";
-import { digestSteps, restoreCommands } from "./restore.ts";
-import { loadSnapshot, writeSnapshot } from "./snapshot.ts";
+import { restoreSnapshot } from "./restore.ts";
+import { writeSnapshot } from "./snapshot.ts";
 import { WatchHub, type WatchLimits } from "./watch-hub.ts";
 
 /** Options of {@link catalog}. */
@@ -90,7 +88,7 @@ export interface CatalogOptions {
   /** Recorded in snapshot headers. */
   readonly clusterId?: ClusterId;
   readonly watch?: WatchLimits;
-  /** Largest snapshot that `restore` loads into memory. Default: 512 MiB. */
+  /** Largest snapshot that `restore` accepts. Default: 512 MiB if it must be held in memory, otherwise what the store can spool. */
   readonly maxSnapshotBytes?: number;
   readonly logger?: Logger;
   readonly metrics?: Metrics;
@@ -142,8 +140,6 @@ function checkCounter(name: string, value: number | undefined): void {
   if (value === undefined || (Number.isSafeInteger(value) && value >= 0)) return;
   throw new InvalidValueError(name, value, "an integer from 0 to 2^53 - 1");
 }
-
-const mebibyte = 1_048_576;
 
 class LocalFront implements CatalogFront {
   readonly leases: Leases;
@@ -353,26 +349,12 @@ class LocalFront implements CatalogFront {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, options: RestoreOptions = {}): Promise<Revision> {
-    const maxBytes = this.#options.maxSnapshotBytes ?? 512 * mebibyte;
-    const loaded = await loadSnapshot(chunks, { maxBytes, signal: options.signal });
-    const rewritten = await options.rewrite?.(loaded.entries);
-    const entries = rewritten?.toSorted((one, other) => compareBytes(one.key, other.key)) ?? loaded.entries;
-    const digest = await inTurns(digestSteps(entries), this.#options.clock, options.signal);
-    for (const command of restoreCommands(entries, digest)) {
-      options.signal?.throwIfAborted();
-      const outcome = await this.#propose(command, options);
-      if (outcome.type === "restored") {
-        const { revision } = outcome;
-        this.#logger.info("the catalog was restored", {
-          revision,
-          entries: entries.length,
-          from: loaded.header.revision,
-        });
-        return revision as Revision;
-      }
-      if (outcome.type !== "staged") throw unexpected(outcome);
-    }
-    throw new InvariantError("catalog: a restore ended without being committed");
+    const { store, clock, maxSnapshotBytes: maxBytes } = this.#options;
+    const propose = (command: CatalogCommand): Promise<CommandOutcome> =>
+      this.#propose(command, signalOf(options.signal));
+    const restored = await restoreSnapshot({ store, clock, maxBytes, propose }, chunks, options);
+    this.#logger.info("the catalog was restored", { ...restored });
+    return restored.revision as Revision;
   }
 
   close(): void {

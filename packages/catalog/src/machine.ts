@@ -24,6 +24,7 @@ import { encodeOutcome, type CommandOutcome, type Refusal } from "./core/result.
 import { allTrees, metaTree, stateKey } from "./core/store-keys.ts";
 import { writeChanges, writeLinkedPut } from "./core/write.ts";
 import type { RevisionEvents } from "./recent-revisions.ts";
+import { nextDigest } from "./restore-digest.ts";
 
 /** Notified after changes to the catalog are committed. */
 export interface CatalogMachineListener {
@@ -175,7 +176,7 @@ function applyCommand(run: Run, command: CatalogCommand, context: ApplyContext):
     case "restore-begin":
       return beginStage(transaction, state, command);
     case "restore-chunk":
-      return stageChunk(transaction, state, command);
+      return stageChunk(transaction, state, command, nextDigest);
     case "restore-commit":
       return applyRestoreCommit(run, command);
     case "grant":

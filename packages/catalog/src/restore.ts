@@ -1,44 +1,109 @@
 import { randomBytes } from "node:crypto";
-import { digestBytes, encodeChunk, stageIdBytes, type CatalogCommand, type StagedEntry } from "./core/command.ts";
+import { type Clock, InvariantError, type MachineStore, type RestoreOptions, type Spool } from "@revoada/fabric";
+import { compareBytes } from "./core/bytes.ts";
+import { encodeChunk, stageIdBytes, type CatalogCommand, type StagedEntry } from "./core/command.ts";
 import { catalogLimits } from "./core/limits.ts";
-import { nextDigest } from "./core/restoring.ts";
+import { firstDigest } from "./core/restoring.ts";
+import type { CommandOutcome } from "./core/result.ts";
+import { nextDigest } from "./restore-digest.ts";
+import { SnapshotReader } from "./snapshot.ts";
 
-function* chunksOf(entries: readonly StagedEntry[]): Generator<Uint8Array, void, undefined> {
+/** The default limit of a snapshot that has to be held in memory. */
+const maxHeldBytes = 536_870_912;
+
+type Batches = AsyncIterable<readonly StagedEntry[]>;
+
+export interface RestoreParts {
+  readonly store: MachineStore;
+  readonly clock: Clock;
+  readonly maxBytes: number | undefined;
+  /** Commits a command. Rejects if it is refused. */
+  readonly propose: (command: CatalogCommand) => Promise<CommandOutcome>;
+}
+
+export interface Restored {
+  readonly revision: number;
+  readonly entries: number;
+  /** The revision of the snapshot. */
+  readonly from: number;
+}
+
+/**
+ * Verifies a snapshot, stages it in bounded commands and commits it.
+ *
+ * The first command announces the digest of all chunks, and a corrupt snapshot must not reach the log, so the chunks are spooled first.
+ */
+export async function restoreSnapshot(
+  { store, clock, maxBytes, propose }: RestoreParts,
+  snapshot: AsyncIterable<Uint8Array>,
+  { signal, rewrite, transform }: RestoreOptions,
+): Promise<Restored> {
+  const isHeld = store.spool === undefined || rewrite !== undefined;
+  const reader = new SnapshotReader(maxBytes ?? (isHeld ? maxHeldBytes : Number.POSITIVE_INFINITY));
+  const read = reader.read(snapshot, signal);
+  const batches = rewrite === undefined ? read : rewritten(read, rewrite);
+  await using spool = (await store.spool?.()) ?? memorySpool();
+  let digest = firstDigest();
+  let entries = 0;
+  for await (const batch of inChunks(transform?.(batches) ?? batches)) {
+    if (entries > 0) await new Promise<void>((resolve) => clock.nextTurn(resolve));
+    signal?.throwIfAborted();
+    const chunk = encodeChunk(batch);
+    digest = nextDigest(digest, chunk);
+    entries += batch.length;
+    await spool.append(chunk);
+  }
+  // Also throws if `transform` has not read to the end.
+  const header = reader.finish();
+  for await (const command of commandsOf(spool, digest, entries)) {
+    signal?.throwIfAborted();
+    const outcome = await propose(command);
+    if (outcome.type === "restored") return { revision: outcome.revision, entries, from: header.revision };
+    if (outcome.type !== "staged") break;
+  }
+  throw new InvariantError("catalog: a restore ended without being committed");
+}
+
+async function* rewritten(batches: Batches, rewrite: NonNullable<RestoreOptions["rewrite"]>): Batches {
+  const all: StagedEntry[] = [];
+  for await (const batch of batches) for (const entry of batch) all.push(entry);
+  yield (await rewrite(all)).toSorted((one, other) => compareBytes(one.key, other.key));
+}
+
+/** Regroups entries so that each group fits into one command. */
+async function* inChunks(batches: Batches): Batches {
   let pending: StagedEntry[] = [];
   let size = 0;
-  for (const entry of entries) {
-    const entryBytes = entry.key.length + entry.value.length + 16;
-    if (pending.length > 0 && size + entryBytes > catalogLimits.stagedBytes) {
-      yield encodeChunk(pending);
-      pending = [];
-      size = 0;
+  for await (const batch of batches) {
+    for (const entry of batch) {
+      const entryBytes = entry.key.length + entry.value.length + 16;
+      if (pending.length > 0 && size + entryBytes > catalogLimits.stagedBytes) {
+        yield pending;
+        pending = [];
+        size = 0;
+      }
+      pending.push(entry);
+      size += entryBytes;
     }
-    pending.push(entry);
-    size += entryBytes;
   }
-  if (pending.length > 0) yield encodeChunk(pending);
+  if (pending.length > 0) yield pending;
 }
 
-/** The digest that precedes the chunks, one step per chunk. Encoding them twice avoids holding them all. */
-export function* digestSteps(entries: readonly StagedEntry[]): Generator<void, Uint8Array, undefined> {
-  let digest: Uint8Array = new Uint8Array(digestBytes);
-  let isFirst = true;
-  for (const chunk of chunksOf(entries)) {
-    if (!isFirst) yield;
-    isFirst = false;
-    digest = nextDigest(digest, chunk);
-  }
-  return digest;
-}
-
-/** The commands of a restore: begin, bounded chunks, commit. */
-export function* restoreCommands(
-  entries: readonly StagedEntry[],
-  digest: Uint8Array,
-): Generator<CatalogCommand, void, undefined> {
+async function* commandsOf(spool: Spool, digest: Uint8Array, entries: number): AsyncIterable<CatalogCommand> {
   const id = new Uint8Array(randomBytes(stageIdBytes));
-  yield { type: "restore-begin", id, digest, entries: entries.length };
+  yield { type: "restore-begin", id, digest, entries };
   let sequence = 0;
-  for (const chunk of chunksOf(entries)) yield { type: "restore-chunk", id, sequence: sequence++, chunk };
+  for await (const chunk of spool.chunks()) yield { type: "restore-chunk", id, sequence: sequence++, chunk };
   yield { type: "restore-commit", id };
+}
+
+function memorySpool(): Spool {
+  const chunks: Uint8Array[] = [];
+  return {
+    append: async (chunk) => void chunks.push(chunk),
+    async *chunks() {
+      yield* chunks;
+    },
+    [Symbol.asyncDispose]: async () => void (chunks.length = 0),
+  };
 }

@@ -30,11 +30,6 @@ export interface SnapshotHeader {
   readonly clusterId?: ClusterId | undefined;
 }
 
-export interface LoadedSnapshot {
-  readonly header: SnapshotHeader;
-  readonly entries: readonly StagedEntry[];
-}
-
 function frame(kind: number, payload: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(frameHeadBytes + payload.length);
   bytes[0] = kind;
@@ -92,25 +87,59 @@ export function* writeSnapshot(
   yield frame(kinds.end, encodeCanonical([count, new Uint8Array(hash.digest())]));
 }
 
-/** Parses a snapshot stream frame by frame. */
-class FrameParser {
+/** Parses and verifies one snapshot stream, frame by frame. */
+export class SnapshotReader {
+  readonly #maxBytes: number;
   readonly #hash: Hash = createHash("sha256");
+  /** Parsed, but not yet yielded. */
   readonly #entries: StagedEntry[] = [];
+  #count = 0;
   #buffer: Uint8Array = new Uint8Array(0);
   #begun = false;
   #header: SnapshotHeader | undefined;
   #lastKey: Uint8Array = new Uint8Array(0);
   #ended = false;
+  #isVerified = false;
 
-  push(chunk: Uint8Array): void {
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
+
+  /**
+   * Yields the entries in key order. They are verified only once it has ended.
+   *
+   * Throws `CATALOG_SNAPSHOT_INVALID`, `CATALOG_NEWER_FORMAT`, and `CATALOG_TOO_LARGE` beyond `maxBytes`.
+   */
+  async *read(
+    chunks: AsyncIterable<Uint8Array>,
+    signal: AbortSignal | undefined,
+  ): AsyncIterable<readonly StagedEntry[]> {
+    let bytes = 0;
+    for await (const chunk of chunks) {
+      signal?.throwIfAborted();
+      if (!(chunk instanceof Uint8Array)) throw new CatalogSnapshotInvalidError("it does not consist of bytes");
+      bytes += chunk.length;
+      if (bytes > this.#maxBytes) throw new CatalogTooLargeError(`the snapshot is larger than ${this.#maxBytes} bytes`);
+      // Slicing avoids copying the rest of a huge chunk for every frame.
+      for (let at = 0; at < chunk.length; at += largeFrameBytes) {
+        this.#push(chunk.subarray(at, at + largeFrameBytes));
+        if (this.#entries.length > 0) yield this.#entries.splice(0);
+      }
+    }
+    if (!this.#ended) throw new CatalogSnapshotInvalidError("it is truncated");
+    this.#isVerified = true;
+  }
+
+  /** Returns the header. Throws unless `read` has verified the whole stream. */
+  finish(): SnapshotHeader {
+    if (this.#isVerified && this.#header !== undefined) return this.#header;
+    throw new CatalogSnapshotInvalidError("it was not read to its end");
+  }
+
+  #push(chunk: Uint8Array): void {
     this.#buffer = this.#buffer.length === 0 ? copyBytes(chunk) : concatBytes(this.#buffer, chunk);
     if (!this.#begun && !this.#begin()) return;
     while (this.#next());
-  }
-
-  finish(): LoadedSnapshot {
-    if (!this.#ended || this.#header === undefined) throw new CatalogSnapshotInvalidError("it is truncated");
-    return { header: this.#header, entries: this.#entries };
   }
 
   #begin(): boolean {
@@ -156,6 +185,7 @@ class FrameParser {
       if (compareBytes(this.#lastKey, entry.key) >= 0) throw new CatalogSnapshotInvalidError("keys are out of order");
       this.#lastKey = entry.key;
       this.#entries.push(entry);
+      this.#count++;
     }
   }
 
@@ -163,8 +193,7 @@ class FrameParser {
     const fields = decodeCanonical(payload);
     const [count, digest] = Array.isArray(fields) ? (fields as unknown[]) : [];
     if (!isCounter(count) || !isBytes(digest)) throw new CatalogSnapshotInvalidError("its end cannot be read");
-    if (count !== this.#entries.length)
-      throw new CatalogSnapshotInvalidError(`expected ${count} entries, found ${this.#entries.length}`);
+    if (count !== this.#count) throw new CatalogSnapshotInvalidError(`expected ${count} entries, found ${this.#count}`);
     if (!equalBytes(digest, this.#hash.digest())) throw new CatalogSnapshotInvalidError("checksum mismatch");
     this.#ended = true;
   }
@@ -187,27 +216,4 @@ function readEntryRow(row: unknown): StagedEntry | undefined {
   if (!isBytes(key) || !isBytes(value) || !numbers.every(isCounter)) return undefined;
   if (keyFault(key) !== undefined || value.length > catalogLimits.valueBytes) return undefined;
   return { key, value };
-}
-
-/**
- * Reads and verifies a whole snapshot.
- *
- * Throws `CATALOG_SNAPSHOT_INVALID`, `CATALOG_NEWER_FORMAT`, and `CATALOG_TOO_LARGE` beyond `maxBytes`.
- */
-export async function loadSnapshot(
-  chunks: AsyncIterable<Uint8Array>,
-  options: { readonly maxBytes: number; readonly signal?: AbortSignal | undefined },
-): Promise<LoadedSnapshot> {
-  const parser = new FrameParser();
-  let bytes = 0;
-  for await (const chunk of chunks) {
-    options.signal?.throwIfAborted();
-    if (!(chunk instanceof Uint8Array)) throw new CatalogSnapshotInvalidError("it does not consist of bytes");
-    bytes += chunk.length;
-    if (bytes > options.maxBytes)
-      throw new CatalogTooLargeError(`the snapshot is larger than ${options.maxBytes} bytes`);
-    // Slicing avoids copying the rest of a huge chunk for every frame.
-    for (let at = 0; at < chunk.length; at += largeFrameBytes) parser.push(chunk.subarray(at, at + largeFrameBytes));
-  }
-  return parser.finish();
 }

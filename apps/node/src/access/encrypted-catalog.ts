@@ -11,6 +11,7 @@ import {
   type PrivateCatalog,
   privateKey,
   resourceRange,
+  type RestoredEntry,
   type WatchBatch,
 } from "@revoada/fabric";
 import { keyIdOfValue } from "./cipher.ts";
@@ -170,6 +171,27 @@ export function encryptValues(catalog: PrivateCatalog, cipher: ValueCipher): Pri
   };
 }
 
+/** Encrypts the plaintext Secrets of a snapshot, and replaces its keyring and certificate authority with those of `catalog`. */
+async function* adaptSnapshot(
+  catalog: Catalog,
+  cipher: ValueCipher,
+  batches: AsyncIterable<readonly RestoredEntry[]>,
+): AsyncIterable<readonly RestoredEntry[]> {
+  const isPlainSecret = ({ key, value }: RestoredEntry): boolean =>
+    isSensitive(key) && keyIdOfValue(value) === undefined;
+  const encrypt = async (entry: RestoredEntry): Promise<RestoredEntry> =>
+    isPlainSecret(entry) ? { key: entry.key, value: await cipher.encrypt(entry.key, entry.value) } : entry;
+  let hasOwnKeys = false;
+  for await (const batch of batches) {
+    const kept = batch.filter(({ key }) => !contains(accessKeys, key));
+    const entries = kept.some(isPlainSecret) ? await mapBounded(kept, encrypt) : kept;
+    const at = hasOwnKeys ? -1 : entries.findIndex(({ key }) => Buffer.compare(key, accessKeys.end) >= 0);
+    if (at >= 0) hasOwnKeys = true;
+    yield at < 0 ? entries : entries.toSpliced(at, 0, ...(await catalog.range(accessKeys)).entries);
+  }
+  if (!hasOwnKeys) yield (await catalog.range(accessKeys)).entries;
+}
+
 /** {@link encryptValues} for a whole catalog. A restore encrypts plaintext Secrets, and keeps this cluster's keyring and certificate authority. */
 export function encryptedCatalog(catalog: Catalog, cipher: ValueCipher): Catalog {
   return {
@@ -183,16 +205,7 @@ export function encryptedCatalog(catalog: Catalog, cipher: ValueCipher): Catalog
     restore: (chunks, options) =>
       catalog.restore(chunks, {
         ...options,
-        async rewrite(entries) {
-          const restored = await mapBounded(
-            entries.filter(({ key }) => !contains(accessKeys, key)),
-            async (entry) =>
-              isSensitive(entry.key) && keyIdOfValue(entry.value) === undefined
-                ? { ...entry, value: await cipher.encrypt(entry.key, entry.value) }
-                : entry,
-          );
-          return [...restored, ...(await catalog.range(accessKeys)).entries];
-        },
+        transform: (batches) => adaptSnapshot(catalog, cipher, options?.transform?.(batches) ?? batches),
       }),
   };
 }

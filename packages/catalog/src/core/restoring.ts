@@ -1,4 +1,3 @@
-import { sha256 } from "@noble/hashes/sha2.js";
 import type { StoreTransaction } from "@revoada/fabric";
 import { compareBytes, equalBytes } from "./bytes.ts";
 import { type CatalogCommand, decodeChunk, digestBytes, type StagedEntry } from "./command.ts";
@@ -25,10 +24,6 @@ function refused(code: Refusal["code"], message: string): CommandOutcome {
 /** The start of the hash chain over the chunks. */
 export function firstDigest(): Uint8Array {
   return new Uint8Array(digestBytes);
-}
-
-export function nextDigest(digest: Uint8Array, chunk: Uint8Array): Uint8Array {
-  return sha256.create().update(digest).update(chunk).digest();
 }
 
 function clearSlot(transaction: StoreTransaction, trees: SlotTrees): void {
@@ -83,6 +78,7 @@ export function stageChunk(
   transaction: StoreTransaction,
   state: CatalogState,
   command: Extract<CatalogCommand, { type: "restore-chunk" }>,
+  nextDigest: (digest: Uint8Array, chunk: Uint8Array) => Uint8Array,
 ): CommandOutcome {
   const stage = openStage(transaction, command.id);
   if (stage === undefined) return refused("CATALOG_RESTORE_SUPERSEDED", "superseded by another restore");

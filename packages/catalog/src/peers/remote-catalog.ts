@@ -183,8 +183,10 @@ class AskedCatalog implements RemoteCatalog {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, options: RestoreOptions = {}): Promise<Revision> {
-    if (options.rewrite !== undefined)
-      throw new InvalidValueError("rewrite", options.rewrite, "none on a node without a replica");
+    for (const name of ["rewrite", "transform"] as const) {
+      if (options[name] !== undefined)
+        throw new InvalidValueError(name, options[name], "none on a node without a replica");
+    }
     const stream = await this.#pool.open("restore", [], options.signal);
     const answer = this.#pool.items(stream, options.signal).next();
     const refused = answer.then(() => new CatalogProtocolError("an answer before the snapshot was sent"));

@@ -11,6 +11,7 @@ import {
   type Metrics,
   silentLogger,
   silentMetrics,
+  type Spool,
   type StoreRange,
   type StoreReplacement,
   type StoreTransaction,
@@ -20,6 +21,7 @@ import { type DirectoryLock, lockDirectory, makeDirectories } from "@revoada/fab
 import type { SortedEntry } from "../core/sorted-map.ts";
 import { CatalogStoreBackpressureError, CatalogStoreClosedError, CatalogStoreCorruptError } from "../errors.ts";
 import { FileReplacement } from "./file-replacement.ts";
+import { FileSpool } from "./file-spool.ts";
 import { LayeredReader } from "./layer.ts";
 import { checkedAtOnceBytes, checkedBytes, damageMarkerOf, fileName, openFile } from "./open-file.ts";
 import { CheckedTransaction } from "./transaction.ts";
@@ -246,6 +248,11 @@ class FileStore implements MachineStore {
       abandon: () => writer.ask({ type: "abandon" }).then(() => undefined),
       ended: () => (this.#isReplacing = false),
     });
+  }
+
+  async spool(): Promise<Spool> {
+    this.#check();
+    return FileSpool.open(dirname(this.#path));
   }
 
   flush(): Promise<void> {

@@ -123,8 +123,16 @@ export type RestoredEntry = Pick<CatalogEntry, "key" | "value">;
 /** Options of {@link Catalog.restore}. */
 export interface RestoreOptions {
   readonly signal?: AbortSignal;
-  /** Maps the verified entries of the snapshot to those that are restored: unique keys, in any order. Rejected on nodes without a replica. */
+  /**
+   * Maps the verified entries of the snapshot to those that are restored: unique keys, in any order. The whole snapshot is held in memory for it.
+   * Rejected on nodes without a replica.
+   */
   readonly rewrite?: (entries: readonly RestoredEntry[]) => Promise<readonly RestoredEntry[]>;
+  /**
+   * Like `rewrite`, and applied after it, but as a stream of batches whose keys ascend. It must keep that order and read its input to the end. The
+   * snapshot's checksum is verified only at that end, so it should have no side effects.
+   */
+  readonly transform?: (batches: AsyncIterable<readonly RestoredEntry[]>) => AsyncIterable<readonly RestoredEntry[]>;
 }
 
 /**

@@ -57,6 +57,13 @@ export interface StoreReplacement {
   abandon(): Promise<void>;
 }
 
+/** Temporary storage for chunks that are written once and then read in order. Disposing it frees them. */
+export interface Spool extends AsyncDisposable {
+  /** Calls must not overlap. The chunk must not be modified afterwards. */
+  append(chunk: Uint8Array): Promise<void>;
+  chunks(): AsyncIterable<Uint8Array>;
+}
+
 /** Storage for the replicated state: one ordered store, one writer, atomic transactions. */
 export interface MachineStore extends StoreReader, AsyncDisposable {
   /** True if flushed transactions survive the process. */
@@ -69,6 +76,8 @@ export interface MachineStore extends StoreReader, AsyncDisposable {
    * meanwhile. Open views keep their snapshot.
    */
   replace(): Promise<StoreReplacement>;
+  /** Opens a spool on the store's disk. Without it, a restore holds its snapshot in memory. */
+  spool?(): Promise<Spool>;
   /** Makes every transaction that has returned durable. */
   flush(): Promise<void>;
   close(): Promise<void>;
