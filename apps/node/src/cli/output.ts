@@ -78,6 +78,15 @@ export function renderTable(
   rows: readonly (readonly Cell[])[],
   paint: (style: Style, text: string) => string,
 ): string {
+  return [...tableLines(headings, rows, paint)].join("");
+}
+
+/** The lines of {@link renderTable}, each with its line break. */
+export function* tableLines(
+  headings: readonly string[],
+  rows: readonly (readonly Cell[])[],
+  paint: (style: Style, text: string) => string,
+): Generator<string, void, undefined> {
   const widths = headings.map((heading, column) =>
     rows.reduce((width, row) => Math.max(width, cellText(row[column] ?? "").length), heading.length),
   );
@@ -90,11 +99,9 @@ export function renderTable(
       })
       .join("")
       .trimEnd();
-  const head = line(headings, (_cell, text) => paint("bold", text));
-  const body = rows.map((row) =>
-    line(row, (cell, text) => (typeof cell === "string" ? text : paint(cell.style, text))),
-  );
-  return `${[head, ...body].join("\n")}\n`;
+  yield `${line(headings, (_cell, text) => paint("bold", text))}\n`;
+  for (const row of rows)
+    yield `${line(row, (cell, text) => (typeof cell === "string" ? text : paint(cell.style, text)))}\n`;
 }
 
 /** Lines of `label  value`. */

@@ -15,7 +15,7 @@ import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { findKind } from "../kinds.ts";
 import { renderDocument, renderItem, writePieces } from "../list-printers.ts";
-import { oneLine, painter, renderTable, type Cell } from "../output.ts";
+import { oneLine, painter, tableLines, type Cell } from "../output.ts";
 import { listAll, readOptions, renderAge, staleFlag, valueOf } from "../resource-access.ts";
 import { clientFlags, kindArgument, namespaceFlag, numberFlag, outputOf, withNode } from "./common.ts";
 
@@ -44,9 +44,8 @@ async function list(invocation: Invocation, node: NodeClient): Promise<number> {
   }
   const { ageMs, items: rows } = await listAll(node.face, selector, options, rowOf);
   const paint = painter(stdout, environment);
-  stdout.write(
-    rows.length === 0 ? "no resources\n" : renderTable(["KIND", "NAMESPACE", "NAME", "REVISION"], rows, paint),
-  );
+  const headings = ["KIND", "NAMESPACE", "NAME", "REVISION"];
+  await writePieces(stdout, rows.length === 0 ? ["no resources\n"] : tableLines(headings, rows, paint));
   if (ageMs !== undefined) stdout.write(`${paint("dim", renderAge(ageMs))}\n`);
   return exitCodes.ok;
 }
