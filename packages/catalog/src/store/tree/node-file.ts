@@ -46,7 +46,7 @@ export class NodeFile {
     const replaced = this.#cached.get(at);
     if (replaced !== undefined) this.#drop(at, replaced);
     this.#cached.set(at, { node, born, used: false });
-    this.#bytes += node.length;
+    this.#bytes += node.heldBytes;
     if (this.#bytes > this.cacheBytes) this.#evict();
   }
 
@@ -81,6 +81,6 @@ export class NodeFile {
 
   #drop(at: number, { node }: Cached): void {
     this.#cached.delete(at);
-    this.#bytes -= node.length;
+    this.#bytes -= node.heldBytes;
   }
 }

@@ -109,6 +109,11 @@ export class TreeNode {
     return this.#bytes.length;
   }
 
+  /** The memory that a cache must allow for it, which includes a branch's abbreviated keys. */
+  get heldBytes(): number {
+    return this.#bytes.length + (this.level === 0 ? 0 : Float64Array.BYTES_PER_ELEMENT * this.count);
+  }
+
   keyAt(index: number): Uint8Array {
     const start = this.startAt(index);
     return this.#bytes.subarray(start + keyHeadBytes, start + keyHeadBytes + this.#keyLength(start));
