@@ -16,7 +16,10 @@ import { controllerFailoverMs, restartMs } from "./recovery.ts";
 const payloadBytes = 256;
 const objectsPerApply = 500;
 /** Long enough for the daemons to shrink their heaps. */
-const idleMs = 30_000;
+const shrinkMs = 30_000;
+/** They then grow again for minutes, while V8 compiles periodic code. */
+const idleSamples = 60;
+const idleSampleMs = 5_000;
 
 const baselineObjects = 10_000;
 /** Longer than the daemons wait to merge their journals, so that one cluster's work does not fall into the other's turn. */
@@ -50,8 +53,7 @@ export async function measure({ quick, say }: Scope): Promise<string> {
   await using baseline = new Daemons(baselineDirectory.path);
   await daemons.form();
   await baseline.form();
-  await pause(idleMs);
-  const idle = (await daemons.members()).map((member) => mebibytes(member.residentBytes)).join(", ");
+  const idle = await idleMemory(daemons, quick ? 1 : idleSamples);
   await fill((await baseline.fleet.leader()).daemon, 0, baselineObjects);
   const turnMs = quick ? 200 : 2_500;
   // Unmeasured turns warm up the JIT compiler.
@@ -101,10 +103,22 @@ export async function measure({ quick, say }: Scope): Promise<string> {
   }
   const sustained = await sustainedUpdates(daemons, baseline, stored, quick ? turnMs : sustainedTurnMs);
   const notes = [
-    `Ratios are to a cluster with 10,000 objects. RSS of the idle, empty daemons, the leader first: ${idle}.`,
+    `Ratios are to a cluster with 10,000 objects. RSS of the idle, empty daemons over five minutes, the leader first: ${idle}.`,
     `Updates/s of random objects among ${figure(stored)} while history is compacted, files cached: ${sustained}.`,
   ];
   return `${markdownTable(columns, rows)}\n\n${notes.join(" ")}`;
+}
+
+/** The lowest and highest RSS of each daemon. */
+async function idleMemory(daemons: Daemons, samples: number): Promise<string> {
+  const members = await daemons.members();
+  const series = members.map((): number[] => []);
+  await pause(shrinkMs);
+  for (let sample = 0; sample < samples; sample++) {
+    if (sample > 0) await pause(idleSampleMs);
+    members.forEach((member, at) => series[at]?.push(member.residentBytes));
+  }
+  return series.map((bytes) => `${mebibytes(Math.min(...bytes))} to ${mebibytes(Math.max(...bytes))}`).join(", ");
 }
 
 /** Medians of three restarts of a follower, in turns with the baseline. */
