@@ -255,3 +255,45 @@ describe("a voter that was down while the leader joined", () => {
     await world.stop();
   });
 });
+
+test("a restarted replica catches up at once with a leader that knows its last run and is not in its configuration", async () => {
+  const world = new World();
+  const three = await world.form([3, 1, 2, 4]);
+  const [one, two, away, four] = [world.replica(1), world.replica(2), world.replica(3), world.replica(4)];
+  // Node 4 learns the run of node 3 from its periodic claim.
+  await world.clock.advanceAsync(25 * T);
+  await world.run(three.consensus.changeVoters({ voters: [away, one, two], learners: [], generation: 4 as never }));
+  const { disk } = world.kill(3);
+  const between = await world.newLeader();
+  await world.run(between.consensus.changeVoters({ voters: [one, two, four], learners: [], generation: 5 as never }));
+  await write(world, between, 0, 5);
+  await world.clock.advanceAsync(40 * T);
+  const restarted = await world.start(3, { disk });
+  await world.until(() => restarted.consensus.status().withheld === undefined);
+  await world.run(between.consensus.transferLeadership(four.id));
+  await write(world, world.member(4), 5, 10);
+  const configuration = { voters: [one, two, four], learners: [away], generation: 6 as never };
+  await world.run(world.member(4).consensus.changeVoters(configuration));
+  await world.until(() => restarted.machine.commands.length === 10, 2 * T);
+  await world.stop();
+});
+
+test("a restarted voter whose claim did not reach the next leader repeats it as soon as it hears from that leader", async () => {
+  const world = new World();
+  const one = await world.form([1, 2, 3]);
+  await world.run(one.consensus.transferLeadership(nodeId(2)));
+  await world.clock.advanceAsync(25 * T);
+  const { disk } = world.kill(3);
+  let isCut = true;
+  const cutEnds = new Set([nodeId(1), nodeId(3)]);
+  world.network.shape(({ from, to }) => ({ drop: isCut && cutEnds.has(from) && cutEnds.has(to) }));
+  const restarted = await world.start(3, { disk });
+  await world.until(() => restarted.consensus.status().withheld === undefined);
+  await world.clock.advanceAsync(5 * T);
+  isCut = false;
+  await world.run(world.member(2).consensus.transferLeadership(one.id));
+  world.kill(2);
+  // Node 3 is needed for the quorum.
+  await world.run(one.consensus.propose("w0"), 2 * T);
+  await world.stop();
+});

@@ -83,6 +83,8 @@ export class RunGuard {
   #askedLeader: NodeId | undefined;
   /** Possible leaders, to be asked in the next round. One that joined while this replica was down is not in its configuration. */
   readonly #candidates = new Set<NodeId>();
+  /** The peers that were asked since the round began, and the earliest time to ask each again before the next. */
+  readonly #askAgainMs = new Map<NodeId, number>();
 
   constructor(options: GuardOptions, replica: GuardedReplica) {
     this.#options = options;
@@ -143,8 +145,19 @@ export class RunGuard {
 
   /** Returns false for messages from a duplicate process. */
   hears(context: PeerContext, storeId: StoreId): boolean {
+    const nowMs = this.#options.clock.monotonicMs();
     this.#noteCandidate(context.peer);
-    return this.#register.hear(context.peer, storeId, context.session, this.#options.clock.monotonicMs());
+    this.#announceTo(context.peer, nowMs);
+    return this.#register.hear(context.peer, storeId, context.session, nowMs);
+  }
+
+  /**
+   * Sends the claim to a peer that the last round missed. If that peer remembers an earlier run, it drops this replica's responses. As a leader it
+   * could then never send the configuration that includes itself.
+   */
+  #announceTo(peer: NodeId, nowMs: number): void {
+    if (!this.isAdmitted || nowMs < (this.#askAgainMs.get(peer) ?? nowMs)) return;
+    if (this.#options.mayLead?.(peer) !== false) void this.#askOne(peer, this.#claim());
   }
 
   /** A leader has refilled the log. */
@@ -197,6 +210,7 @@ export class RunGuard {
     const peers = new Set([...others, ...this.#candidates]);
     peers.delete(id);
     this.#candidates.clear();
+    this.#askAgainMs.clear();
     const round: Round = { answers: new Map(), pending: peers.size, isOver: false };
     const claim = this.#claim();
     for (const peer of peers) void this.#askOne(peer, claim, round);
@@ -209,15 +223,18 @@ export class RunGuard {
     });
   }
 
-  async #askOne(peer: NodeId, claim: RunClaim, round: Round): Promise<void> {
+  async #askOne(peer: NodeId, claim: RunClaim, round?: Round): Promise<void> {
+    const { clock, electionTimeoutMs } = this.#options;
+    this.#askAgainMs.set(peer, Number.POSITIVE_INFINITY);
     const answer = await this.#request(peer, claim);
-    round.pending -= 1;
+    if (round !== undefined) round.pending -= 1;
     if (!this.#isCurrent(claim)) return;
-    if (answer !== undefined) {
-      round.answers.set(peer, answer);
+    if (answer === undefined) this.#askAgainMs.set(peer, clock.monotonicMs() + electionTimeoutMs);
+    else {
+      round?.answers.set(peer, answer);
       this.#consider(peer, answer);
     }
-    if (this.#isEnough(round)) this.#admit();
+    if (round !== undefined && this.#isEnough(round)) this.#admit();
   }
 
   /** Resolves with undefined if the peer does not answer. */
