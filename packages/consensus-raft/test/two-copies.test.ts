@@ -110,30 +110,50 @@ describe("a peer that has just restarted and accepts a copy", () => {
   });
 });
 
-test("a voter that could not record its start does so later, and is not taken for an old copy at the next one", async () => {
-  const world = new World();
-  let isFull = false;
-  const disk = memoryDisk({
-    onOperation({ path }) {
-      if (isFull && path.endsWith("runs.tmp")) throw new Error("no space left");
-    },
+describe("a voter that cannot record its start", () => {
+  async function withFullDisk() {
+    const world = new World();
+    const state = { isFull: false };
+    const onOperation = ({ path }: { path: string }): void => {
+      if (state.isFull && path.endsWith("runs.tmp")) throw new Error("no space left");
+    };
+    const disk = memoryDisk({ onOperation });
+    const leader = await world.form([1, 2, 3], (n) => (n === 3 ? { disk } : {}));
+    /** Returns the reasons for which it was withheld. */
+    const restart = async (whileStopped = async () => {}): Promise<Set<string | undefined>> => {
+      await world.run(world.member(3).consensus.shutdown());
+      world.kill(3);
+      await whileStopped();
+      const { consensus } = await world.start(3, { disk });
+      const seen = new Set<string | undefined>();
+      await world.until(() => seen.add(consensus.status().withheld).has(undefined));
+      return seen;
+    };
+    await write(world, leader, 0, 5);
+    await world.clock.advanceAsync(25 * T);
+    return { world, leader, state, restart, copy: () => disk.image("unsynced-lost", { onOperation }) };
+  }
+
+  test("is not taken for an old copy, although its disk is freed only while it is stopped", async () => {
+    const { world, state, restart } = await withFullDisk();
+    state.isFull = true;
+    expect(await restart()).not.toContain("outdated");
+    expect(await restart()).not.toContain("outdated");
+    expect(await restart(async () => void (state.isFull = false))).not.toContain("outdated");
+    await world.stop();
   });
-  const leader = await world.form([1, 2, 3], (n) => (n === 3 ? { disk } : {}));
-  const restart = async (): Promise<Set<string | undefined>> => {
-    await world.run(world.member(3).consensus.shutdown());
+
+  test("is taken for an old copy if its log lacks what it had acknowledged", async () => {
+    const { world, leader, state, copy } = await withFullDisk();
+    const disk = copy();
+    await write(world, leader, 5, 10);
+    await levelled(world, 10);
     world.kill(3);
+    state.isFull = true;
     const { consensus } = await world.start(3, { disk });
-    const seen = new Set<string | undefined>();
-    await world.until(() => seen.add(consensus.status().withheld).has(undefined));
-    return seen;
-  };
-  await write(world, leader, 0, 5);
-  isFull = true;
-  await restart();
-  isFull = false;
-  await world.clock.advanceAsync(2 * T);
-  expect(await restart()).not.toContain("outdated");
-  await world.stop();
+    await world.until(() => consensus.status().withheld === "outdated");
+    await world.stop();
+  });
 });
 
 describe("an old copy of a voter's directory that is put back", () => {

@@ -24,7 +24,7 @@ export interface Run {
 export interface RunClaim {
   readonly storeId: StoreId;
   readonly run: Run;
-  /** The id of the run before it; empty for the first one. */
+  /** The id of the run before it. Empty for the first one, and for one that is continued because a new one could not be recorded. */
   readonly previousId: string;
   /** The last entry of its log. */
   readonly lastIndex: number;
@@ -152,14 +152,14 @@ export class RunRegister {
       return this.#handleSecondProcess(known, session, nowMs);
     const newest = overridden === undefined ? known.run : overridden.previous;
     const isNew = known.run?.id !== claim.run.id;
-    if (
-      isNew &&
-      newest?.id !== claim.run.id &&
-      isOutdated(claim, newest, Math.max(witness.matchIndex, known.heldIndex))
-    )
-      return { verdict: "outdated", newestRun: known.run?.number ?? 0 };
+    const heldIndex = Math.max(witness.matchIndex, known.heldIndex);
+    const isContinued = !isNew && claim.stage === "asking" && known.session !== session;
+    const isOld = isContinued
+      ? claim.run.number < (known.run?.number ?? 0) || claim.lastIndex < heldIndex
+      : isNew && newest?.id !== claim.run.id && isOutdated(claim, newest, heldIndex);
+    if (isOld) return { verdict: "outdated", newestRun: known.run?.number ?? 0 };
     if (!asks || isLeader) known.provisional = undefined;
-    else if (isNew) known.provisional ??= { previous: known.run };
+    else if (isNew || isContinued) known.provisional ??= { previous: known.run };
     if (isOther) known.retired = [...known.retired, known.session as string].slice(-maxRetired);
     known.asking = undefined;
     known.run = claim.run;
@@ -198,6 +198,7 @@ function isOutdated(claim: RunClaim, newest: Run | undefined, heldIndex: number)
   if (newest !== undefined && run.number <= newest.number) return true;
   // A replica that knows that its directory is old, or was admitted already, only needs a new number.
   if (stage !== "asking") return false;
-  if (newest !== undefined && run.number === newest.number + 1 && claim.previousId !== newest.id) return true;
+  const namesPrevious = claim.previousId !== "" && newest !== undefined && run.number === newest.number + 1;
+  if (namesPrevious && claim.previousId !== newest.id) return true;
   return claim.lastIndex < heldIndex;
 }

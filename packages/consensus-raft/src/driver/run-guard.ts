@@ -105,7 +105,7 @@ export class RunGuard {
     return this.#state === "duplicate";
   }
 
-  /** Starts a run and persists it before announcing it. Reopening the log continues the same run. */
+  /** Starts a run and persists it before announcing it. Continues the last run if that fails, or if the log is only reopened. */
   async open(storeId: StoreId): Promise<void> {
     if (this.#run.number > 0) return;
     const { disk, runFile, random, electionTimeoutMs, logger } = this.#options;
@@ -115,10 +115,14 @@ export class RunGuard {
     this.#outdated = last?.outdated ?? false;
     this.#run = { number: (last?.run.number ?? 0) + 1, id: Buffer.from(random.bytes(16)).toString("hex") };
     this.#register = new RunRegister(electionTimeoutMs, last?.others);
-    await this.#save().catch((error: unknown) =>
-      // Safe: unless a retry succeeds, the next start is treated as an old copy and refilled.
-      logger.warn("failed to record this replica's start", { path: runFile, error }),
-    );
+    try {
+      await this.#save();
+    } catch (error) {
+      logger.warn("failed to record this replica's start", { path: runFile, error });
+      // Announcing a run that the directory lacks would make the next start look like an old copy.
+      this.#run = last?.run ?? this.#run;
+      this.#previousId = "";
+    }
   }
 
   /** Registers the protocol and requests admission. */
@@ -182,7 +186,7 @@ export class RunGuard {
     return saved;
   }
 
-  /** A record that stayed unwritten after a full disk would cost this replica its vote at the next start. */
+  /** The record also holds the runs of the peers, and whether this directory is outdated. */
   #retrySave(): void {
     if (this.#state === "stopped" || this.#state === "duplicate") return;
     const { clock, electionTimeoutMs } = this.#options;
