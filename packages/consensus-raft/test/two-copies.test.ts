@@ -251,6 +251,43 @@ test("a restarted voter that no peer admits times out proposals and reads", asyn
   await world.stop();
 });
 
+describe("the only voter of a group with a learner", () => {
+  async function withLearner(): Promise<{ world: World; voter: Member }> {
+    const world = new World();
+    const voter = await world.form([1]);
+    await world.start(2);
+    const configuration = { voters: [world.replica(1)], learners: [world.replica(2)], generation: 2 as never };
+    await world.run(voter.consensus.changeVoters(configuration));
+    await write(world, voter, 0, 5);
+    return { world, voter };
+  }
+
+  test("leads again after a restart, although the learner is down", async () => {
+    const { world } = await withLearner();
+    world.kill(2);
+    const { consensus, machine } = await world.start(1, { disk: world.kill(1).disk });
+    await world.until(() => consensus.status().role === "leader", 15 * T);
+    await world.run(consensus.propose("w5"));
+    expect(machine.commands).toEqual(written(6));
+    await world.stop();
+  });
+
+  test("is recognized as an old copy by a learner that starts a little later", async () => {
+    const { world, voter } = await withLearner();
+    const copy = copyOf(voter);
+    await world.start(1, { disk: world.kill(1).disk });
+    await write(world, await world.newLeader(), 5, 10);
+    const { disk } = world.kill(2);
+    world.kill(1);
+    const { consensus } = await world.start(1, { disk: copy });
+    await world.clock.advanceAsync(5 * T);
+    expect(consensus.status().withheld).toBe("starting");
+    await world.start(2, { disk });
+    await world.until(() => consensus.status().withheld === "outdated", 4 * T);
+    await world.stop();
+  });
+});
+
 describe("a voter that was down while the leader joined", () => {
   test.each([
     ["a former peer refers it to the leader", []],

@@ -58,7 +58,7 @@ interface Round {
   isOver: boolean;
 }
 
-/** Election timeouts after which one other replica's consent is enough: the others may be gone, and a configuration old. */
+/** Election timeouts after which one peer's consent is enough, or none for a single voter: the others may be gone, and a configuration old. */
 const patienceTimeouts = 10;
 
 /**
@@ -209,7 +209,7 @@ export class RunGuard {
     const configuration = this.#replica.configuration();
     const others =
       configuration === undefined ? [] : [...replicasOf(configuration).keys()].filter((peer) => peer !== id);
-    // A single voter, or a replica without a configuration, has no peer to ask.
+    // A single voter without learners, or a replica without a configuration, has no peer to ask.
     if (others.length === 0) this.#admit();
     const peers = new Set([...others, ...this.#candidates]);
     peers.delete(id);
@@ -287,12 +287,15 @@ export class RunGuard {
    */
   #isEnough({ answers, pending, isOver }: Round): boolean {
     const { clock, electionTimeoutMs, id } = this.#options;
-    if (answers.size === 0 || (pending > 0 && !isOver)) return false;
+    if (pending > 0 && !isOver) return false;
     if (answers.values().some(({ verdict }) => verdict !== "granted")) return false;
-    if (clock.monotonicMs() - this.#sinceMs > patienceTimeouts * electionTimeoutMs) return true;
+    const hasWaited = clock.monotonicMs() - this.#sinceMs > patienceTimeouts * electionTimeoutMs;
     const configuration = this.#replica.configuration();
-    if (configuration === undefined) return true;
-    return voteResult(configuration, (voter) => voter.id === id || answers.has(voter.id) || undefined) === "won";
+    const isQuorum =
+      configuration === undefined ||
+      voteResult(configuration, (voter) => voter.id === id || answers.has(voter.id) || undefined) === "won";
+    // A single voter is a quorum without any answer, but first gives its learners time to object.
+    return answers.size === 0 ? isQuorum && hasWaited : isQuorum || hasWaited;
   }
 
   #admit(leader?: NodeId): void {
