@@ -108,6 +108,40 @@ describe("a peer that has just restarted and accepts a copy", () => {
     expect([...seen].filter((withheld) => withheld !== undefined)).toEqual([]);
     await world.stop();
   });
+
+  test("forgets the copy on disk too, so that it accepts the original after another restart", async () => {
+    const { world, copy, reconnect } = await withForgetfulPeer();
+    await world.until(() => copy.consensus.status().withheld !== "starting");
+    await world.run(copy.consensus.shutdown());
+    world.network.down(copy.id, copyPort);
+    reconnect();
+    await world.clock.advanceAsync(30 * T);
+    const seen = new Set<string | undefined>();
+    world.member(3).consensus.onChange(({ withheld }) => seen.add(withheld));
+    await world.start(2, { disk: world.kill(2).disk });
+    await world.clock.advanceAsync(30 * T);
+    expect([...seen]).not.toContain("outdated");
+    await world.stop();
+  });
+});
+
+test("a copy that one peer has told to wait is not admitted by that peer's consent right after it restarts", async () => {
+  const world = new World();
+  await write(world, await world.form([1, 2, 3, 4, 5]), 0, 5);
+  await levelled(world, 5);
+  await world.clock.advanceAsync(25 * T);
+  const image = copyOf(world.member(3));
+  world.member(3).host.stall(100 * T);
+  for (const n of [1, 4, 5]) world.kill(n);
+  const copy = await world.start(3, { disk: image, port: copyPort });
+  await world.clock.advanceAsync(12 * T);
+  expect(copy.consensus.status().withheld).toBe("starting");
+  await world.start(2, { disk: world.kill(2).disk });
+  await world.clock.advanceAsync(7 * T);
+  expect(copy.consensus.status().withheld).toBe("starting");
+  await world.until(() => copy.consensus.status().withheld === undefined, 10 * T);
+  await world.run(copy.consensus.shutdown());
+  await world.stop();
 });
 
 describe("a voter that cannot record its start", () => {

@@ -74,6 +74,7 @@ export class RunGuard {
   #previousId = "";
   #outdated = false;
   #state: "new" | "asking" | "admitted" | "duplicate" | "stopped" = "new";
+  /** When it began to ask, or was last told to wait. */
   #sinceMs = 0;
   #cancel: (() => void) | undefined;
   #cancelRetry: (() => void) | undefined;
@@ -275,6 +276,8 @@ export class RunGuard {
         this.#askedLeader = answer.leader;
         return this.#noteCandidate(answer.leader);
       case "wait":
+        // The peer hears another process. If it restarts and forgets that, its consent alone must not suffice at once.
+        this.#sinceMs = this.#options.clock.monotonicMs();
         return;
       case "granted":
         if (answer.byLeader) this.#admit(peer);
@@ -347,8 +350,9 @@ export class RunGuard {
     const answer = this.#register.answer(peer, session, claim, witness);
     if (answer.verdict === "duplicate" || answer.verdict === "outdated")
       logger.warn("refused to admit a replica", { peer: shortId(peer), verdict: answer.verdict });
-    // Persisted, so that an old copy is still detected after this replica restarts. Run 1 has no older copy.
-    if (answer.verdict === "granted" && before?.run.id !== claim.run.id && claim.run.number > 1) {
+    // Persisted, so that an old copy is still detected after this replica restarts. Run 1 has no older copy, but may replace a clone's.
+    const isNews = before === undefined ? claim.run.number > 1 : before.run.id !== claim.run.id;
+    if (answer.verdict === "granted" && isNews) {
       await this.#save().catch((error: unknown) =>
         logger.warn("failed to record a peer's start", { peer: shortId(peer), error }),
       );
