@@ -167,7 +167,7 @@ export class Chaos {
     const outcome = random.chance(0.7) ? "random" : "unsynced-lost";
     const { life } = target;
     const strike = (): void => {
-      if (!target.isUp || target.life !== life) return;
+      if (this.#over || !target.isUp || target.life !== life) return;
       totals.powerCuts += 1;
       this.#crash(target, outcome, downMs);
     };
