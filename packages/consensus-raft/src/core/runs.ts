@@ -8,6 +8,8 @@ import type { NodeId, StoreId } from "@revoada/fabric";
  * a replica that remembers a later run can tell a copy from the original, and one that receives messages of two sessions at the
  * same time knows that two processes run with the same key.
  *
+ * A process that cannot record a new run, as on a full disk, continues the last one.
+ *
  * A replica asks the others before it takes part. What they answer decides:
  *
  * - While another session of the replica is heard, the newcomer is not let in: the one that runs remembers every vote that it gave.

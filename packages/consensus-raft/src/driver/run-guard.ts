@@ -84,7 +84,7 @@ export class RunGuard {
   #askedLeader: NodeId | undefined;
   /** Possible leaders, to be asked in the next round. One that joined while this replica was down is not in its configuration. */
   readonly #candidates = new Set<NodeId>();
-  /** The peers that were asked since the round began, and the earliest time to ask each again before the next. */
+  /** For each peer that was asked in this round, the earliest time to retry. Infinite unless its request failed. */
   readonly #askAgainMs = new Map<NodeId, number>();
 
   constructor(options: GuardOptions, replica: GuardedReplica) {
@@ -187,7 +187,7 @@ export class RunGuard {
     return saved;
   }
 
-  /** The record also holds the runs of the peers, and whether this directory is outdated. */
+  /** Retries a failed save, so that the peers' runs and the outdated flag survive a restart. */
   #retrySave(): void {
     if (this.#state === "stopped" || this.#state === "duplicate") return;
     const { clock, electionTimeoutMs } = this.#options;
