@@ -1,20 +1,19 @@
 import type { NodeId, StoreId } from "@revoada/fabric";
 
 /**
- * Which process may vote for a replica.
+ * Rules that decide which process may vote as a replica.
  *
- * A *run* is one start of a process over a log. Its number is one above that of the run before, which its directory remembers, and
- * its id is random. A copy of a directory has the number and the id of the run in which it was made, never those of a later one. So
- * a replica that remembers a later run can tell a copy from the original, and one that receives messages of two sessions at the
- * same time knows that two processes run with the same key.
+ * A *run* is one start of a process on a data directory. It has a random id and the previous run's number plus one. A copy of the
+ * directory lacks the later runs, so a peer that remembers one of them detects the copy. A peer that receives messages from two
+ * sessions at the same time detects a duplicate process.
  *
  * A process that cannot record a new run, as on a full disk, continues the last one.
  *
- * A replica asks the others before it takes part. What they answer decides:
+ * A replica requests admission from its peers before it participates:
  *
- * - While another session of the replica is heard, the newcomer is not let in: the one that runs remembers every vote that it gave.
- * - A directory that is older than what the replica had acknowledged is let in without a vote, until a leader has refilled it.
- * - Where a leader is known, it alone decides, so that two followers cannot let in one copy each.
+ * - It is refused while another session of it is active, because only that process knows all the votes it has cast.
+ * - If its directory lacks entries that it had acknowledged, it may not vote until a leader has refilled it.
+ * - If there is a leader, only the leader decides, so that two followers cannot each admit a different copy.
  * - A follower's grant is provisional until it hears that run participate, because the others may have refused it.
  */
 export interface Run {
