@@ -1,4 +1,6 @@
 import { describe, expect, test } from "vitest";
+import { runsProtocol } from "@revoada/consensus-raft";
+import type { Transport } from "@revoada/fabric";
 import { memoryDisk, type MemoryDisk } from "@revoada/fabric/memory";
 import { ListMachine, nodeId, T, World, type Member } from "./support/replicas.ts";
 
@@ -269,6 +271,44 @@ describe("an old copy of a voter's directory that is put back", () => {
     world.network.shape(undefined);
     await world.until(() => again.consensus.status().withheld === undefined);
     await levelled(world, 20);
+    await world.stop();
+  });
+});
+
+describe("a peer without the runs protocol", () => {
+  test("does not admit an old copy if it is only starting, and has not opened its log yet", async () => {
+    const world = new World();
+    await write(world, await world.form([1, 2, 3]), 0, 5);
+    const old = copyOf(world.member(3));
+    await write(world, world.member(1), 5, 10);
+    await world.clock.advanceAsync(25 * T);
+    for (const n of [1, 2, 3]) world.kill(n);
+    const starting = [1, 2].map((n) => world.network.transport(nodeId(n), { clock: world.clock }));
+    for (const transport of starting) await world.run(transport.start());
+    const { consensus } = await world.start(3, { disk: old });
+    await world.clock.advanceAsync(20 * T);
+    expect(consensus.status().withheld).toBe("starting");
+    for (const transport of starting) await world.run(transport.shutdown());
+    await world.stop();
+  });
+
+  test.each([
+    ["has a leader", 3],
+    ["needs its vote for one", 2],
+  ])("admits a restarted voter if it runs an older release and %s", async (_, size) => {
+    const world = new World();
+    const wrap = (transport: Transport): Transport => {
+      const handle = transport.handle.bind(transport);
+      transport.handle = (protocol, handlers) => (protocol === runsProtocol ? () => {} : handle(protocol, handlers));
+      return transport;
+    };
+    await write(world, await world.form([1, 2, 3].slice(0, size), () => ({ wrap })), 0, 5);
+    const { disk } = world.kill(2);
+    await world.clock.advanceAsync(10 * T);
+    const { consensus } = await world.start(2, { disk });
+    await world.until(() => consensus.status().withheld === undefined, 5 * T);
+    await write(world, await world.newLeader(), 5, 10);
+    await levelled(world, 10);
     await world.stop();
   });
 });

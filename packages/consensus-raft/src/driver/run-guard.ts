@@ -86,6 +86,8 @@ export class RunGuard {
   readonly #candidates = new Set<NodeId>();
   /** For each peer that was asked in this round, the earliest time to retry. Infinite unless its request failed. */
   readonly #askAgainMs = new Map<NodeId, number>();
+  /** Peers that lacked the runs protocol when last asked. One that has sent a Raft message since runs an older release. */
+  readonly #withoutProtocol = new Map<NodeId, "starting" | "older release">();
 
   constructor(options: GuardOptions, replica: GuardedReplica) {
     this.#options = options;
@@ -151,6 +153,7 @@ export class RunGuard {
   /** Returns false for messages from a duplicate process. */
   hears(context: PeerContext, storeId: StoreId): boolean {
     const nowMs = this.#options.clock.monotonicMs();
+    if (this.#withoutProtocol.has(context.peer)) this.#withoutProtocol.set(context.peer, "older release");
     this.#noteCandidate(context.peer);
     this.#announceTo(context.peer, nowMs);
     return this.#register.hear(context.peer, storeId, context.session, nowMs);
@@ -248,11 +251,15 @@ export class RunGuard {
     try {
       const timeoutMs = 4 * electionTimeoutMs;
       const payload = await transport.request(peer, runsProtocol, encodeClaim(groupId, claim), { timeoutMs });
+      this.#withoutProtocol.delete(peer);
       return decodeRunAnswer(payload, groupId);
     } catch (error) {
-      // An older release without the runs protocol.
       if (!isFabricError(error, "TRANSPORT_UNSUPPORTED")) return undefined;
-      return { verdict: "granted", byLeader: peer === this.#askedLeader };
+      if (this.#withoutProtocol.get(peer) === "older release")
+        return { verdict: "granted", byLeader: peer === this.#askedLeader };
+      // A peer that is still opening its log lacks the protocol too, and may object once it has read its run file.
+      this.#withoutProtocol.set(peer, "starting");
+      return undefined;
     }
   }
 
