@@ -213,6 +213,13 @@ test("a history that exceeds the budget is undecided", () => {
   expect(checkLinearizable(history, { budget: 100 }).verdict).toBe("undecided");
 });
 
+test("many appends of unknown outcome are decided without trying every order", () => {
+  const values = Array.from({ length: 20 }, (_, at) => `a${at};`);
+  const appends = values.map((value, at): Line => [at, never, append(value)]);
+  const history = historyOf([...appends, [21, 22, get, values.toReversed().join("")]]);
+  expect(checkLinearizable(history, { budget: 100 }).verdict).toBe("linearizable");
+});
+
 test("a thousand operations of ten clients are decided", () => {
   const operations: Operation[] = [];
   let state = emptyValue;

@@ -39,18 +39,20 @@ export function checkLinearizable(history: readonly Operation[], options: CheckO
   return { verdict: "linearizable" };
 }
 
-/**
- * Drops writes of unknown outcome whose value no operation observed or expected. Every answer except a put's reveals
- * the whole state, so they cannot matter.
- */
+/** The values that operations observed or expected. Every answer except a put's reveals the whole value. */
+function seenValues(operations: readonly Operation[]): readonly string[] {
+  return operations.flatMap(({ call, answer }) => {
+    if (call.kind === "put") return [];
+    if (call.kind !== "compare-and-swap") return answer ?? [];
+    return answer?.startsWith("false:") === true ? [call.expected, answer.slice("false:".length)] : call.expected;
+  });
+}
+
+/** Drops writes of unknown outcome that are part of no seen value, because they cannot matter. */
 function withoutUnseen(operations: readonly Operation[]): readonly Operation[] {
   const unknown = operations.filter((operation) => operation.respondedAt === Infinity);
   if (unknown.length === 0) return operations;
-  const seen: string[] = [];
-  for (const { call, answer } of operations) {
-    if (answer !== undefined) seen.push(answer);
-    if (call.kind === "compare-and-swap") seen.push(call.expected);
-  }
+  const seen = seenValues(operations);
   const dropped = new Set<Operation>();
   for (const operation of unknown) {
     const { call } = operation;
@@ -80,6 +82,7 @@ class KeySearch {
   readonly #response: (Mark | undefined)[] = [];
   readonly #definite: number;
   readonly #budget: number;
+  readonly #seen: readonly string[];
   /** One bit for each operation that was taken, 32 to a word. */
   readonly #bits: Uint32Array;
   readonly #visited = new Set<string>();
@@ -92,6 +95,7 @@ class KeySearch {
   constructor(operations: readonly Operation[], budget: number) {
     this.#operations = operations;
     this.#budget = budget;
+    this.#seen = seenValues(operations);
     this.#definite = operations.filter((operation) => operation.respondedAt !== Infinity).length;
     this.#bits = new Uint32Array(Math.ceil(operations.length / 32));
     this.#head = this.#link();
@@ -162,9 +166,10 @@ class KeySearch {
   /** Linearizes `call` next if its answer matches and the resulting state is unexplored. */
   #take(call: Mark, isForced: boolean): boolean {
     const { operation } = call;
-    const { call: asked, answer } = this.#operations[operation] as Operation;
+    const { call: asked, answer, respondedAt } = this.#operations[operation] as Operation;
     const result = applyCall(this.#state, asked);
     if (answer !== undefined && answer !== result.answer) return false;
+    if (respondedAt === Infinity && !this.#canMatter(result.state)) return false;
     this.#flip(operation);
     const key = `${this.#bits.join()}|${result.state}`;
     if (this.#visited.has(key)) {
@@ -181,6 +186,11 @@ class KeySearch {
     }
     unlink(call);
     return true;
+  }
+
+  /** An operation of unknown outcome can be left out unless it changes the value to the beginning of a seen one. */
+  #canMatter(state: string): boolean {
+    return state !== this.#state && this.#seen.some((value) => value.startsWith(state));
   }
 
   /** Undoes a step. */
