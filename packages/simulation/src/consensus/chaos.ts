@@ -149,11 +149,12 @@ export class Chaos {
 
   /** Starts a clone of a voter and forces elections while both run. */
   #copy(target: SimulatedReplica, forMs: number, random: SeededRandom): void {
-    const { setup, clock } = this.#dependencies;
+    const { setup, clock, operator } = this.#dependencies;
     if (!this.#mayDamage(target)) return;
     this.#claimsDoneMs = clock.monotonicMs() + forMs + claimWithin * setup.electionTimeoutMs;
-    this.#dependencies.operator.cloned(target);
-    this.#last(forMs, target.startCopy());
+    operator.cloned(target);
+    const stop = target.startCopy(() => operator.cloneAdmitted(target));
+    this.#last(forMs, stop);
     this.#last(forMs, this.shortenReigns(0.6, setup.electionTimeoutMs));
     clock.schedule(random.float() * 0.3 * forMs, () => {
       const leader = this.#dependencies.leader();

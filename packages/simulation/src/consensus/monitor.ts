@@ -85,6 +85,8 @@ export class ConsensusMonitor {
   readonly #entries = new Map<number, { readonly digest: number; readonly previousTerm: number | undefined }>();
   /** Terms of committed entries, by index. */
   readonly #committed: number[] = [0];
+  /** The terms in which they were committed. */
+  readonly #committedIn: number[] = [0];
   readonly #configurations: { readonly index: number; readonly configuration: Configuration }[] = [];
   /** The highest committed entry that is a configuration; it may not have been applied yet. */
   #configurationIndex = 0;
@@ -474,7 +476,8 @@ export class ConsensusMonitor {
     this.#totals.elections += 1;
     this.#totals.terms = Math.max(this.#totals.terms, term);
     this.#trace.record(this.#nowMs(), node.slice(0, 4), `leads term ${term}`);
-    const highest = this.committedIndex;
+    // A stalled candidate can count its votes after a later term has committed entries.
+    const highest = this.#committedIn.findLastIndex((committedIn) => committedIn <= term);
     // A leader whose log begins behind it holds a snapshot of it.
     const holds = core.firstIndex > highest || core.termAt(highest) === this.#committed[highest];
     this.check(
@@ -516,6 +519,7 @@ export class ConsensusMonitor {
       );
       this.#checkQuorum(node, core, index, term ?? 0);
       this.#committed[index] = term ?? 0;
+      this.#committedIn[index] = core.term;
       if (core.configurationAt(index) !== core.configurationAt(index - 1)) this.#configurationIndex = index;
       this.#totals.commits += 1;
       this.#trace.hash(this.#nowMs(), node.slice(0, 4), `commits ${index} of term ${term}`);

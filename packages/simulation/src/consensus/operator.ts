@@ -21,7 +21,7 @@ export class Operator {
   readonly #dependencies: OperatorDependencies;
   #generation = 0;
   #changing = false;
-  /** Replicas that were cloned outside the configuration. A leader may take them for old copies some time after they are added. */
+  /** Replicas that a peer may report as outdated much later: their clone ran outside the configuration, or was admitted. */
   readonly #unchecked = new Set<ReplicaId["id"]>();
 
   constructor(dependencies: OperatorDependencies) {
@@ -54,6 +54,10 @@ export class Operator {
   cloned({ id }: SimulatedReplica): void {
     const { voters = [], learners = [] } = this.settled() ?? {};
     if (![...voters, ...learners].some((member) => member.id === id)) this.#unchecked.add(id);
+  }
+
+  cloneAdmitted({ id }: SimulatedReplica): void {
+    this.#unchecked.add(id);
   }
 
   /** Asks the leader for another set of voters and learners. */
