@@ -146,6 +146,25 @@ test("a copy that one peer has told to wait is not admitted by that peer's conse
   await world.stop();
 });
 
+test("a copy is not admitted by a restarted peer while the claims to a peer that had objected are lost", async () => {
+  const world = new World();
+  await write(world, await world.form([1, 2, 3]), 0, 5);
+  await levelled(world, 5);
+  const copy = await world.start(3, { disk: copyOf(world.member(3)), port: copyPort });
+  await world.clock.advanceAsync(T / 4);
+  world.member(3).host.stall(3 * T);
+  world.network.shape(({ from, to, channel }) => ({
+    drop: channel === "gossip" && from === copy.id && to === nodeId(2),
+  }));
+  await world.start(1, { disk: world.kill(1).disk });
+  await world.clock.advanceAsync(3 * T);
+  expect(copy.consensus.status().withheld).toBe("starting");
+  world.network.shape(undefined);
+  await world.until(() => copy.consensus.status().withheld === "duplicate");
+  await world.run(copy.consensus.shutdown());
+  await world.stop();
+});
+
 describe("a voter that cannot record its start", () => {
   async function withFullDisk() {
     const world = new World();

@@ -74,8 +74,10 @@ export class RunGuard {
   #previousId = "";
   #outdated = false;
   #state: "new" | "asking" | "admitted" | "duplicate" | "stopped" = "new";
-  /** When it began to ask, or was last told to wait. */
+  /** When it began to ask, or a peer last objected. */
   #sinceMs = 0;
+  /** Peers whose last answer was to wait or to ask their leader. */
+  readonly #objectors = new Set<NodeId>();
   #cancel: (() => void) | undefined;
   #cancelRetry: (() => void) | undefined;
   #saving: Promise<void> = Promise.resolve();
@@ -281,14 +283,20 @@ export class RunGuard {
         return this.#distrust(peer, answer.newestRun);
       case "ask":
         this.#askedLeader = answer.leader;
-        return this.#noteCandidate(answer.leader);
+        this.#noteCandidate(answer.leader);
+        return this.#noteObjection(peer);
       case "wait":
-        // The peer hears another process. If it restarts and forgets that, its consent alone must not suffice at once.
-        this.#sinceMs = this.#options.clock.monotonicMs();
-        return;
+        return this.#noteObjection(peer);
       case "granted":
+        this.#objectors.delete(peer);
         if (answer.byLeader) this.#admit(peer);
     }
+  }
+
+  /** An objection holds for {@link patienceTimeouts}, even if the next claims to that peer are lost. */
+  #noteObjection(peer: NodeId): void {
+    this.#objectors.add(peer);
+    this.#sinceMs = this.#options.clock.monotonicMs();
   }
 
   /**
@@ -300,6 +308,7 @@ export class RunGuard {
     if (pending > 0 && !isOver) return false;
     if (answers.values().some(({ verdict }) => verdict !== "granted")) return false;
     const hasWaited = clock.monotonicMs() - this.#sinceMs > patienceTimeouts * electionTimeoutMs;
+    if (this.#objectors.size > 0 && !hasWaited) return false;
     const configuration = this.#replica.configuration();
     const isQuorum =
       configuration === undefined ||
