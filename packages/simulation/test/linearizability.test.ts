@@ -220,6 +220,13 @@ test("many appends of unknown outcome are decided without trying every order", (
   expect(checkLinearizable(history, { budget: 100 }).verdict).toBe("linearizable");
 });
 
+test("many concurrent puts that were each read are decided without trying every order", () => {
+  const values = Array.from({ length: 20 }, (_, at) => `p${at};`);
+  const puts = values.map((value): Line => [1, 10, put(value), "true"]);
+  const appends = values.map((value): Line => [2, 10, append("a"), `${value}a`]);
+  expect(checkLinearizable(historyOf([...puts, ...appends]), { budget: 100 }).verdict).toBe("linearizable");
+});
+
 test("a thousand operations of ten clients are decided", () => {
   const operations: Operation[] = [];
   let state = emptyValue;

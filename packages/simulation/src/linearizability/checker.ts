@@ -48,6 +48,14 @@ function seenValues(operations: readonly Operation[]): readonly string[] {
   });
 }
 
+/** The value that an operation must have found, if its answer tells. */
+function valueBefore({ call, answer }: Operation): string | undefined {
+  if (answer === undefined || call.kind === "put") return undefined;
+  if (call.kind === "get") return answer;
+  if (call.kind === "append") return answer.slice(0, answer.length - call.value.length);
+  return answer === "true" ? call.expected : answer.slice("false:".length);
+}
+
 /** Drops writes of unknown outcome that are part of no seen value, because they cannot matter. */
 function withoutUnseen(operations: readonly Operation[]): readonly Operation[] {
   const unknown = operations.filter((operation) => operation.respondedAt === Infinity);
@@ -83,6 +91,7 @@ class KeySearch {
   readonly #definite: number;
   readonly #budget: number;
   readonly #seen: readonly string[];
+  readonly #needed: readonly (string | undefined)[];
   /** One bit for each operation that was taken, 32 to a word. */
   readonly #bits: Uint32Array;
   readonly #visited = new Set<string>();
@@ -96,6 +105,7 @@ class KeySearch {
     this.#operations = operations;
     this.#budget = budget;
     this.#seen = seenValues(operations);
+    this.#needed = operations.map(valueBefore);
     this.#definite = operations.filter((operation) => operation.respondedAt !== Infinity).length;
     this.#bits = new Uint32Array(Math.ceil(operations.length / 32));
     this.#head = this.#link();
@@ -170,6 +180,7 @@ class KeySearch {
     const result = applyCall(this.#state, asked);
     if (answer !== undefined && answer !== result.answer) return false;
     if (respondedAt === Infinity && !this.#canMatter(result.state)) return false;
+    if (result.state !== this.#state && this.#strandsOpenCall(operation, result.state)) return false;
     this.#flip(operation);
     const key = `${this.#bits.join()}|${result.state}`;
     if (this.#visited.has(key)) {
@@ -191,6 +202,25 @@ class KeySearch {
   /** An operation of unknown outcome can be left out unless it changes the value to the beginning of a seen one. */
   #canMatter(state: string): boolean {
     return state !== this.#state && this.#seen.some((value) => value.startsWith(state));
+  }
+
+  /** True if another open call saw a value that can no longer come about once `operation` has left `state`. */
+  #strandsOpenCall(operation: number, state: string): boolean {
+    for (let mark = this.#head.next; mark?.isCall === true; mark = mark.next) {
+      const needed = this.#needed[mark.operation];
+      if (mark.operation === operation || needed === undefined) continue;
+      if (!needed.startsWith(this.#state) || needed.startsWith(state)) continue;
+      const mayRestore = ({ call }: Operation, at: number): boolean =>
+        (call.kind === "put" || call.kind === "compare-and-swap") &&
+        needed.startsWith(call.value) &&
+        !this.#isTaken(at);
+      if (!this.#operations.some(mayRestore)) return true;
+    }
+    return false;
+  }
+
+  #isTaken(operation: number): boolean {
+    return ((this.#bits[operation >>> 5] as number) & (1 << (operation & 31))) !== 0;
   }
 
   /** Undoes a step. */
