@@ -124,6 +124,7 @@ export class Chaos {
         if (!this.#mayDamage(target)) return;
         this.#crash(target, "nothing-lost", fault.forMs + 1);
         target.damage = "flipped";
+        this.#dependencies.operator.suspect(target);
         void this.#flipBits(target, random);
         return;
       default:
@@ -152,9 +153,8 @@ export class Chaos {
     const { setup, clock, operator } = this.#dependencies;
     if (!this.#mayDamage(target)) return;
     this.#claimsDoneMs = clock.monotonicMs() + forMs + claimWithin * setup.electionTimeoutMs;
-    operator.cloned(target);
-    const stop = target.startCopy(() => operator.cloneAdmitted(target));
-    this.#last(forMs, stop);
+    operator.suspect(target);
+    this.#last(forMs, target.startCopy());
     this.#last(forMs, this.shortenReigns(0.6, setup.electionTimeoutMs));
     clock.schedule(random.float() * 0.3 * forMs, () => {
       const leader = this.#dependencies.leader();

@@ -21,7 +21,6 @@ export class Operator {
   readonly #dependencies: OperatorDependencies;
   #generation = 0;
   #changing = false;
-  /** Replicas that a peer may report as outdated much later: their clone ran outside the configuration, or was admitted. */
   readonly #unchecked = new Set<ReplicaId["id"]>();
 
   constructor(dependencies: OperatorDependencies) {
@@ -51,12 +50,8 @@ export class Operator {
     return !isVoter || configuration.voters.length >= 3;
   }
 
-  cloned({ id }: SimulatedReplica): void {
-    const { voters = [], learners = [] } = this.settled() ?? {};
-    if (![...voters, ...learners].some((member) => member.id === id)) this.#unchecked.add(id);
-  }
-
-  cloneAdmitted({ id }: SimulatedReplica): void {
+  /** Notes a replica that was cloned or corrupted. A peer that was down or outside the configuration may report it as outdated much later. */
+  suspect({ id }: SimulatedReplica): void {
     this.#unchecked.add(id);
   }
 

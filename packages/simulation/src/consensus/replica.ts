@@ -524,7 +524,7 @@ export class SimulatedReplica {
    * Starts a clone with this identity on a copy of the disk. It must stand down while the original is reachable; if it
    * is admitted instead, it is stopped at once. Returns a function that stops it.
    */
-  startCopy(onAdmitted: () => void): () => void {
+  startCopy(): () => void {
     const { clock, network, totals, monitor } = this.#world;
     this.#copies += 1;
     const name = `copy-${this.#copies}`;
@@ -555,7 +555,6 @@ export class SimulatedReplica {
       if (withheld !== undefined) return;
       const isAllowed = ended || !this.#isHeardByLeader();
       monitor.check(isAllowed, "one-process-per-voter", () => `a copy of ${this.name} takes part beside it`);
-      onAdmitted();
       end();
     });
     host.nextTurn(() => {
