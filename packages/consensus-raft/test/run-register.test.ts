@@ -45,3 +45,21 @@ describe("a replica that continues its last run", () => {
     expect(verdictOf({ run: { number: 5, id: "e" }, previousId: "", lastIndex: 9 })).toBe("outdated");
   });
 });
+
+describe("a restart whose previous process has fallen silent", () => {
+  test.each([
+    { timeouts: 4, peer: "the leader", isLeader: true, isClosed: false },
+    { timeouts: 4, peer: "a peer without a leader that saw the connection close", isLeader: false, isClosed: true },
+    { timeouts: 30, peer: "a peer without a leader whose connection stayed open", isLeader: false, isClosed: false },
+  ])("is admitted after $timeouts election timeouts by $peer", ({ timeouts, isLeader, isClosed }) => {
+    const register = new RunRegister(150, [{ id, storeId, run: remembered, heldIndex: 10 }]);
+    register.hear(id, storeId, "previous", 0);
+    if (isClosed) register.closed(id);
+    const run = { number: 5, id: "e" };
+    const claim: RunClaim = { storeId, run, previousId: "d", lastIndex: 10, heldIndex: 10, stage: "asking" };
+    const verdictAt = (nowMs: number): string =>
+      register.answer(id, "next", claim, { nowMs, isLeader, leader: undefined, matchIndex: 0 }).verdict;
+    expect(verdictAt(timeouts * 150 - 1)).toBe("wait");
+    expect(verdictAt(timeouts * 150)).toBe("granted");
+  });
+});
