@@ -170,6 +170,19 @@ describe("nodes", () => {
     expect(await clock.run(of(a).request(b, protocol, bytes(0)))).toEqual(bytes(42));
   });
 
+  test("that go down are seen closed by both of two processes with one id", async () => {
+    const { clock, network, of, seen } = await net();
+    const copy = network.transport(a, { port: 7401 });
+    await copy.start();
+    await clock.run(of(a).request(b, protocol, bytes(0)));
+    await clock.run(copy.request(b, protocol, bytes(0)));
+    network.down(b);
+    await clock.advanceAsync(5);
+    expect(seen(a).at(-1)).toMatch(/disconnected b closed$/);
+    for (const transport of [of(a), copy])
+      expect(await clock.run(codeOf(transport.request(b, protocol, bytes(0))))).toBe("TRANSPORT_UNREACHABLE");
+  });
+
   test("that are down behind a cut link are silent, not closed", async () => {
     const { clock, network, of, seen } = await net();
     await clock.run(of(a).request(b, protocol, bytes(0)));

@@ -151,8 +151,9 @@ class InMemoryNetwork implements MemoryNetwork, NetworkFabric, PipeDependencies 
   unregister(transport: Station): void {
     const { address } = transport;
     if (this.#listening.get(address) === transport) this.#listening.delete(address);
-    // The kernel resets the connections that a dead process dialled, including unfinished dials.
-    for (const { dialer } of this.#all) if (dialer.owner === transport && !dialer.attached) dialer.end("local");
+    // The kernel closes all sockets of a dead process, including unfinished dials and those that a peer's second process has replaced.
+    for (const { dialer, acceptor } of this.#all)
+      for (const end of [dialer, acceptor]) if (end.owner === transport) end.end("local");
   }
 
   dial(

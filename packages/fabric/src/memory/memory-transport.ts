@@ -364,7 +364,6 @@ export class MemoryTransport implements Transport, Station {
   #finish(): void {
     const wasListening = this.isListening;
     this.#state = "over";
-    if (wasListening) this.#network.unregister(this);
     const error = closedError("the transport was shut down");
     for (const { lanes } of this.#peers.values()) {
       for (const lane of lanes.values()) {
@@ -373,6 +372,7 @@ export class MemoryTransport implements Transport, Station {
         for (const waiter of takeWaiters(lane)) waiter.failed(error);
       }
     }
+    if (wasListening) this.#network.unregister(this);
     for (const wait of this.#waits) wait.reject(error);
   }
 
