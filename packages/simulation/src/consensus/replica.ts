@@ -505,7 +505,9 @@ export class SimulatedReplica {
   whileUp<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const end = (error: ProcessDiedError): void => reject(error);
-      this.#ends.add(end);
+      // A power cut at the next write can strike between two microtasks of the caller.
+      if (this.isUp) this.#ends.add(end);
+      else end(new ProcessDiedError("the process died"));
       const forget = (): void => void this.#ends.delete(end);
       work.then(
         (value) => {
