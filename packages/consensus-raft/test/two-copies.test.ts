@@ -165,6 +165,38 @@ test("a copy is not admitted by a restarted peer while the claims to a peer that
   await world.stop();
 });
 
+test("a copy is not admitted by a restarted peer while its first claims to the leader are lost", async () => {
+  const world = new World();
+  await write(world, await world.form([1, 2, 3]), 0, 5);
+  await levelled(world, 5);
+  const image = copyOf(world.member(3));
+  const { disk } = world.kill(2);
+  world.member(3).host.stall(2 * T);
+  world.network.shape(({ from, to, channel }) => ({
+    drop: to === nodeId(2) ? from === nodeId(1) : channel === "gossip" && from === nodeId(3) && to === nodeId(1),
+  }));
+  await world.start(2, { disk });
+  const copy = await world.start(3, { disk: image, port: copyPort });
+  await world.clock.advanceAsync(2 * T);
+  expect(copy.consensus.status().withheld).toBe("starting");
+  world.network.shape(undefined);
+  await world.until(() => copy.consensus.status().withheld !== "starting");
+  expect(copy.consensus.status().withheld).toBe("duplicate");
+  await world.run(copy.consensus.shutdown());
+  await world.stop();
+});
+
+test("two restarted voters are admitted within five election timeouts while the third is silent", async () => {
+  const world = new World();
+  await write(world, await world.form([1, 2, 3]), 0, 5);
+  world.member(3).host.stall(10 * T);
+  const disks = [1, 2].map((n) => world.kill(n).disk);
+  const restarted = [await world.start(1, { disk: disks[0]! }), await world.start(2, { disk: disks[1]! })];
+  await world.clock.advanceAsync(5 * T);
+  expect(restarted.map(({ consensus }) => consensus.status().withheld)).toEqual([undefined, undefined]);
+  await world.stop();
+});
+
 describe("a voter that cannot record its start", () => {
   async function withFullDisk() {
     const world = new World();

@@ -54,8 +54,6 @@ interface Round {
   readonly answers: Map<NodeId, RunAnswer>;
   /** Requests in flight. */
   pending: number;
-  /** True once the next round is due. Pending requests then no longer delay a decision. */
-  isOver: boolean;
 }
 
 /** Election timeouts after which one peer's consent is enough, or none for a single voter: the others may be gone, and a configuration old. */
@@ -221,16 +219,12 @@ export class RunGuard {
     peers.delete(id);
     this.#candidates.clear();
     this.#askAgainMs.clear();
-    const round: Round = { answers: new Map(), pending: peers.size, isOver: false };
+    const round: Round = { answers: new Map(), pending: peers.size };
     const claim = this.#claim();
     for (const peer of peers) void this.#askOne(peer, claim, round);
     const pauses = this.#state === "admitted" ? renewTimeouts : 1;
     this.#cancel?.();
-    this.#cancel = clock.schedule(pauses * electionTimeoutMs * (0.5 + random.float() / 2), () => {
-      round.isOver = true;
-      if (this.#isCurrent(claim) && this.#isEnough(round)) this.#admit();
-      this.#ask();
-    });
+    this.#cancel = clock.schedule(pauses * electionTimeoutMs * (0.5 + random.float() / 2), () => this.#ask());
   }
 
   async #askOne(peer: NodeId, claim: RunClaim, round?: Round): Promise<void> {
@@ -300,12 +294,12 @@ export class RunGuard {
   }
 
   /**
-   * Decides without a leader. Waits for the whole round, because a peer that has just restarted grants any copy, and may
-   * answer before the peers that hear the original.
+   * Decides without a leader, once every request of the round has been answered or has failed. A peer that has just restarted grants
+   * any copy. While a request times out, later rounds give the peers that hear the original more chances to object.
    */
-  #isEnough({ answers, pending, isOver }: Round): boolean {
+  #isEnough({ answers, pending }: Round): boolean {
     const { clock, electionTimeoutMs, id } = this.#options;
-    if (pending > 0 && !isOver) return false;
+    if (pending > 0) return false;
     if (answers.values().some(({ verdict }) => verdict !== "granted")) return false;
     const hasWaited = clock.monotonicMs() - this.#sinceMs > patienceTimeouts * electionTimeoutMs;
     if (this.#objectors.size > 0 && !hasWaited) return false;
