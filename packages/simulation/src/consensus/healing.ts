@@ -157,7 +157,7 @@ export class Healing {
     this.#dependencies.trace.record(this.#dependencies.clock.monotonicMs(), "world", what);
   }
 
-  /** A replica, preferably the leader, without which every known configuration keeps a quorum. */
+  /** A replica, preferably the leader, without which every known or requested configuration keeps a quorum. */
   #excludable(needed?: SimulatedReplica): SimulatedReplica | undefined {
     const { replicas, random } = this.#dependencies;
     if (replicas.some(({ damage, life }) => damage !== undefined || life.consensus.status().storage !== "ok"))
@@ -168,13 +168,11 @@ export class Healing {
   }
 
   #canSpare(gone: readonly SimulatedReplica[]): boolean {
-    return this.#dependencies.replicas.every(
-      (replica) =>
-        !replica.isRunning ||
-        canSpare(
-          replica.life.consensus.status().configuration,
-          gone.map(({ id }) => id),
-        ),
+    const { replicas, operator } = this.#dependencies;
+    const ids = gone.map(({ id }) => id);
+    if (operator.requested !== undefined && !canSpare(operator.requested, ids)) return false;
+    return replicas.every(
+      (replica) => !replica.isRunning || canSpare(replica.life.consensus.status().configuration, ids),
     );
   }
 

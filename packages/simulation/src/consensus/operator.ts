@@ -20,18 +20,24 @@ function same(left: ReplicaId, right: ReplicaId): boolean {
 export class Operator {
   readonly #dependencies: OperatorDependencies;
   #generation = 0;
-  #changing = false;
+  #requested: Configuration | undefined;
   readonly #unchecked = new Set<ReplicaId["id"]>();
 
   constructor(dependencies: OperatorDependencies) {
     this.#dependencies = dependencies;
   }
 
+  /** The target of the change in progress. The leader may not have appended it yet. */
+  get requested(): Configuration | undefined {
+    return this.#requested;
+  }
+
   /** The current configuration, if no change is in progress. */
   settled(): Configuration | undefined {
     const { monitor, replicas } = this.#dependencies;
     const configuration = monitor.committedConfiguration;
-    if (configuration === undefined || configuration.outgoing !== undefined || this.#changing) return undefined;
+    if (configuration === undefined || configuration.outgoing !== undefined || this.#requested !== undefined)
+      return undefined;
     if (!monitor.knowsConfiguration) return undefined;
     const isMember = ({ id }: SimulatedReplica): boolean =>
       [...configuration.voters, ...configuration.learners].some((member) => member.id === id);
@@ -60,7 +66,7 @@ export class Operator {
     const leader = this.#dependencies.leader();
     if (
       leader === undefined ||
-      this.#changing ||
+      this.#requested !== undefined ||
       this.#dependencies.replicas.some(({ damage }) => damage !== undefined)
     )
       return;
@@ -154,7 +160,7 @@ export class Operator {
       return;
     }
     const leader = this.#dependencies.leader();
-    if (leader === undefined || this.#changing) return;
+    if (leader === undefined || this.#requested !== undefined) return;
     const { configuration } = leader.life.consensus.status();
     if (configuration.outgoing !== undefined) return;
     const { voters, learners } = configuration;
@@ -176,10 +182,10 @@ export class Operator {
     const generation = this.#generation as Generation;
     const change = { voters: target.voters, learners: target.learners, generation };
     monitor.proposed(change);
-    this.#changing = true;
+    this.#requested = change;
     this.#dependencies.entered(leader);
     const over = (): void => {
-      this.#changing = false;
+      this.#requested = undefined;
     };
     leader.whileUp(leader.life.consensus.changeVoters(change)).then(over, over);
   }

@@ -552,10 +552,11 @@ export class SimulatedReplica {
       this.damage = "flipped";
       this.settleDamage();
     };
-    consensus.onChange(({ withheld }) => {
+    consensus.onChange(({ withheld, configuration }) => {
       if (withheld === "duplicate") totals.copiesStoodDown += 1;
       if (withheld !== undefined) return;
-      const isAllowed = ended || !this.#isHeardByLeader();
+      // Without a configuration a clone has no peer to ask. It is checked once a leader contacts it.
+      const isAllowed = ended || configuration.voters.length === 0 || !this.#isHeardByLeader();
       monitor.check(isAllowed, "one-process-per-voter", () => `a copy of ${this.name} takes part beside it`);
       end();
     });
