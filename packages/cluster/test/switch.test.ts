@@ -8,7 +8,7 @@ import {
   type FabricStrategy,
   type TopologyStrategy,
 } from "@revoada/fabric";
-import { cluster3mnw, quorum, solo, topologyByName } from "@revoada/topology";
+import { cluster3mnw, pair, quorum, solo, topologyByName } from "@revoada/topology";
 import { decode, encode } from "cborg";
 import { describe, expect, test } from "vitest";
 import { formed, rawFace, type ClusterKit, type TestNode } from "./doubles/cluster-kit.ts";
@@ -69,6 +69,22 @@ function neverConfirms(kit: ClusterKit): void {
 const refused = expect.objectContaining({ code: "CLUSTER_SWITCH_REFUSED" });
 
 describe("another declaration", () => {
+  test("is confirmed from three masters to a pair and back, without a fourth node", async () => {
+    const { kit } = await formed("b", "c");
+    const { configuration } = kit.log;
+    for (const [topology, roles] of [
+      [pair({ minNodes: 3 }), ["arbiter", "master", "master"]],
+      [cluster3mnw(), ["master", "master", "master"]],
+    ] as const) {
+      await switchTo(kit.founder, { topology });
+      await kit.clock.runUntil(() => declared(kit).pending === undefined, { withinMs: 60_000 });
+      expect(kit.founder.cluster.declaration.topology.name).toBe(topology.name);
+      const { nodes } = kit.founder.cluster.formation();
+      expect([...nodes.values()].map(({ role }) => role).toSorted()).toEqual(roles);
+    }
+    expect(kit.log.configuration).toEqual(configuration);
+  });
+
   test("is adopted by every node without a restart, and confirmed once three voters have become five", async () => {
     const { kit, nodes } = await formed("b", "c", "d", "e", "f", "g", "h");
     expect(nodes.map(({ cluster }) => cluster.running().consensus.status().role)).toContain("outsider");

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { prescribedDatacenter, prescribedHomelab, prescribedSolo, replicasOf, type NodeId } from "@revoada/fabric";
-import { cluster3mnw, meshAllPeers, pair, phalanx, quorum, quorum3m, solo } from "@revoada/topology";
+import { cluster3mnw, meshAllPeers, pair, phalanx, quorum, quorum3m, shapedTopology, solo } from "@revoada/topology";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { FormationModel, modelNode as nodeId } from "@revoada/topology/testing";
@@ -111,6 +111,68 @@ describe("the loss of a master", () => {
     const before = world.formation;
     world.settle();
     expect(world.formation).toBe(before);
+  });
+});
+
+describe("if all nodes vote", () => {
+  function resizable(nodes: number, masters: number) {
+    const shape = { masters };
+    const topology = shapedTopology({ name: "resizable", minNodes: 1, targetMasters: () => shape.masters });
+    return { shape, world: formed(topology, nodes) };
+  }
+
+  test("a phalanx that has lost its workers turns a master into an arbiter", () => {
+    const world = formed(phalanx(), 6);
+    const voters = replicasOf(world.formation, "voter");
+    expect(world.rolesOf("master")).toHaveLength(3);
+    for (const id of world.rolesOf("worker")) world.kill(id);
+    world.settle();
+    expect(world.rolesOf("master")).toHaveLength(2);
+    expect(world.rolesOf("arbiter")).toHaveLength(1);
+    expect(replicasOf(world.formation, "voter")).toEqual(voters);
+  });
+
+  test.each([
+    [1, 2],
+    [1, 3],
+    [2, 3],
+    [3, 2],
+    [3, 1],
+  ])("%i masters become %i with one decision for each changed role", (from, to) => {
+    const { shape, world } = resizable(3, from);
+    const before = world.decisions.length;
+    shape.masters = to;
+    world.settle();
+    expect(world.rolesOf("master")).toHaveLength(to);
+    expect(world.rolesOf("arbiter")).toHaveLength(3 - to);
+    expect(world.decisions.length - before).toBe(Math.abs(to - from));
+  });
+
+  test("an arbiter does not replace a lost master", () => {
+    const world = formed(pair({ minNodes: 3 }), 3);
+    const arbiters = world.rolesOf("arbiter");
+    world.kill(world.rolesOf("master")[1] as NodeId);
+    world.settle();
+    expect(world.rolesOf("arbiter")).toEqual(arbiters);
+  });
+
+  test("a cordoned arbiter keeps its role", () => {
+    const { shape, world } = resizable(3, 2);
+    const [arbiter] = world.rolesOf("arbiter") as [NodeId];
+    world.order([{ verb: "cordon", node: arbiter }]);
+    shape.masters = 3;
+    world.settle();
+    expect(world.rolesOf("arbiter")).toEqual([arbiter]);
+  });
+
+  test("a single voter keeps its role", () => {
+    const shape = { masters: 1 };
+    const topology = shapedTopology({ name: "resizable", minNodes: 1, targetMasters: () => shape.masters });
+    const world = new FormationModel({ topology, strategy: prescribedSolo() });
+    world.settle();
+    shape.masters = 0;
+    world.settle();
+    expect(world.rolesOf("master")).toEqual([nodeId(1)]);
   });
 });
 

@@ -31,8 +31,8 @@ export class Judge {
       `one region holds ${largest} of ${voters.length} votes`);
   }
 
-  /** Checks the converged formation. `switched` is set if the declaration changed during the run. */
-  settled(observation: Observation, switched: boolean): void {
+  /** Checks the converged formation. */
+  settled(observation: Observation): void {
     const { formation, strategy } = observation;
     for (const [id, { state, flags, replica }] of formation.nodes) {
       // A departing node may keep its vote until an eligible replacement exists.
@@ -51,10 +51,7 @@ export class Judge {
     const isPlain = this.#topology.mayVote === undefined && eligible.length >= quorumSize;
     require(!isPlain || voters.length === quorumSize, "whole-quorum", () => `${voters.length} of ${quorumSize} voters`);
     const holders = new Map(eligible.flatMap(([id, { role }]) => (role === undefined ? [] : [[id, role] as const])));
-    // An arbiter of an earlier shape must hand over its vote to become a master, and there may be no node to take it.
-    const isKept = switched && eligible.length === voters.length && [...holders.values()].includes("arbiter");
-    const isJudged = eligible.length >= this.#topology.minNodes && !isKept;
-    const violations = isJudged ? this.#topology.validate(holders) : [];
+    const violations = eligible.length >= this.#topology.minNodes ? this.#topology.validate(holders) : [];
     require(violations.length === 0, "shape", () => violations[0]?.message ?? "");
     if (this.#topology.mayVote === undefined) this.#checkPlaces(observation, quorumSize);
   }

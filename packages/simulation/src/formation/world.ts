@@ -142,7 +142,7 @@ export class FormationWorld {
       seen = formation;
     }
     const { leader } = this;
-    if (leader !== undefined) this.#judge.settled(this.#loop.observation(leader, this.nowMs), this.totals.switches > 0);
+    if (leader !== undefined) this.#judge.settled(this.#loop.observation(leader, this.nowMs));
   }
 
   /** Verifies the chain offline, with and without the archived segments. */

@@ -16,6 +16,7 @@ import {
 } from "../reactor/seats.ts";
 import { shrink } from "../reactor/shrink.ts";
 import { candidatesOf, unlimited } from "../reactor/situation.ts";
+import { changeVoterRole } from "../reactor/voter-roles.ts";
 import type { Policy, PolicyContext } from "./policy.ts";
 
 /** Most nodes that one command forms or assigns a role to. */
@@ -35,7 +36,10 @@ export const formationPolicy: Policy = {
     if (stands) reseat(context);
     else formFirstShape(context);
     if (!draft.mayMoveReplicas) return;
-    if (stands) fillRoles(context);
+    if (stands) {
+      fillRoles(context);
+      changeVoterRole(context, seatPlan(context));
+    }
     finishLeavers(context);
   },
 };
