@@ -1,5 +1,5 @@
 import { prescribedHomelab, type Formation, type Generation, type ShiftDecision } from "@revoada/fabric";
-import { cluster3mnw, type Observation } from "@revoada/topology";
+import { cluster3mnw, shapedTopology, type Observation } from "@revoada/topology";
 import { FormationModel, modelNode } from "@revoada/topology/testing";
 import { expect, test } from "vitest";
 
@@ -58,4 +58,18 @@ test("a first shape waits alone", () => {
   const observation = world.observation();
   const decisions = world.decide({ ...observation, formation: { ...observation.formation, operators } });
   expect(kinds(decisions)).toEqual(["form"]);
+});
+
+test.each([
+  [3, "assign"],
+  [4, "step-back"],
+])("a surplus master among %i nodes asks for one approval, of %s", (nodes, kind) => {
+  let masters = 3;
+  const topology = shapedTopology({ name: "resizable", minNodes: 3, targetMasters: () => masters });
+  const world = new FormationModel({ topology, strategy: prescribedHomelab() });
+  for (let n = 2; n <= nodes; n += 1) world.admit(n);
+  world.settle();
+  masters = 2;
+  const observation = world.observation();
+  expect(kinds(world.decide({ ...observation, formation: { ...observation.formation, operators } }))).toEqual([kind]);
 });

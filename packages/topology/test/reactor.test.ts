@@ -5,8 +5,8 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { FormationModel, modelNode as nodeId } from "@revoada/topology/testing";
 
-function formed(topology = cluster3mnw(), nodes = 5): FormationModel {
-  const world = new FormationModel({ topology, strategy: prescribedHomelab() });
+function formed(topology = cluster3mnw(), nodes = 5, limits = {}): FormationModel {
+  const world = new FormationModel({ topology, strategy: prescribedHomelab(), limits });
   for (let n = 2; n <= nodes; n += 1) world.admit(n);
   world.settle();
   return world;
@@ -114,11 +114,11 @@ describe("the loss of a master", () => {
   });
 });
 
-describe("if all nodes vote", () => {
-  function resizable(nodes: number, masters: number) {
+describe("if no other node takes over a seat", () => {
+  function resizable(nodes: number, masters: number, limits = {}) {
     const shape = { masters };
     const topology = shapedTopology({ name: "resizable", minNodes: 1, targetMasters: () => shape.masters });
-    return { shape, world: formed(topology, nodes) };
+    return { shape, world: formed(topology, nodes, limits) };
   }
 
   test("a phalanx that has lost its workers turns a master into an arbiter", () => {
@@ -146,6 +146,36 @@ describe("if all nodes vote", () => {
     expect(world.rolesOf("master")).toHaveLength(to);
     expect(world.rolesOf("arbiter")).toHaveLength(3 - to);
     expect(world.decisions.length - before).toBe(Math.abs(to - from));
+  });
+
+  test("a surplus master becomes an arbiter where no standby replicates", () => {
+    const { shape, world } = resizable(5, 3, { warmStandbys: 0 });
+    shape.masters = 2;
+    world.settle();
+    expect(world.rolesOf("master")).toHaveLength(2);
+    expect(world.rolesOf("arbiter")).toHaveLength(1);
+  });
+
+  test("an arbiter that leads becomes the last missing master", () => {
+    const { shape, world } = resizable(4, 2);
+    const [arbiter] = world.rolesOf("arbiter") as [NodeId];
+    shape.masters = 4;
+    for (let tick = 0; tick < 40; tick += 1) {
+      const decisions = world.decide({ ...world.observation(), leader: arbiter });
+      world.commit(decisions);
+      world.wait(1000);
+    }
+    expect(world.rolesOf("master")).toHaveLength(4);
+    expect(world.formation.nodes.get(arbiter)?.replica).toBe("voter");
+  });
+
+  test("a node that has only just joined a phalanx does not make its arbiter a master", () => {
+    const world = formed(phalanx(), 5, { stabilizationMs: 5000 });
+    const arbiters = world.rolesOf("arbiter");
+    world.admit(6);
+    world.tick();
+    expect(arbiters).toHaveLength(1);
+    expect(world.rolesOf("arbiter")).toEqual(arbiters);
   });
 
   test("an arbiter does not replace a lost master", () => {

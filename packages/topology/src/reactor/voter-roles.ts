@@ -1,21 +1,24 @@
-import { shortId, type Candidate, type TopologyStrategy, type Transition } from "@revoada/fabric";
+import { shortId, type Candidate, type NodeId, type Transition } from "@revoada/fabric";
 import type { PolicyContext } from "../policies/policy.ts";
-import { lostVoters, type SeatPlan } from "./seats.ts";
-import { unlimited } from "./situation.ts";
+import { canGiveUpSeat, lostVoters, type SeatPlan } from "./seats.ts";
+import { isSettled, unlimited } from "./situation.ts";
 
 /**
- * Turns a surplus master into an arbiter, or an arbiter into a missing master, if every eligible node votes. Otherwise the role changes by giving
- * the seat to another node. Does nothing while a voter is lost, so a failure gives an arbiter no duties.
+ * Turns a surplus master into an arbiter, or an arbiter into a missing master. This is the last resort, where no other node takes over the seat: all
+ * nodes vote, none replicates, or the arbiter leads. Does nothing while a voter is lost, so a failure gives an arbiter no duties.
  */
 export function changeVoterRole(context: PolicyContext, plan: SeatPlan): void {
-  const { draft } = context;
-  const voters = unlimited(plan.candidates);
+  const { draft, observation, limits } = context;
+  const eligible = unlimited(plan.candidates);
+  const voters = eligible.filter(({ replica }) => replica === "voter");
   // The transition table does not let a single voter give up its seat, even within a command.
-  if (voters.length !== plan.quorumSize || voters.length === 1) return;
-  if (voters.some(({ replica }) => replica !== "voter") || lostVoters(context).length > 0) return;
+  if (voters.length !== plan.quorumSize || voters.length === 1 || lostVoters(context).length > 0) return;
+  const isInPlace = ({ id, role }: Candidate): boolean =>
+    isSettled(id, observation, limits) && role === plan.assignment.get(id);
+  if (!eligible.every((candidate) => candidate.replica === "voter" || isInPlace(candidate))) return;
   for (const voter of voters) {
     const { id: node } = voter;
-    const role = newRoleOf(voter, voters, plan);
+    const role = newRoleOf(voter, plan);
     if (role === undefined || draft.record(node)?.flags.length !== 0) continue;
     // The table leads from one of these roles to the other only through standby. The command is atomic, so the log's voters do not change.
     const transitions: readonly Transition[] = [
@@ -29,15 +32,15 @@ export function changeVoterRole(context: PolicyContext, plan: SeatPlan): void {
   }
 }
 
-function newRoleOf(voter: Candidate, voters: readonly Candidate[], plan: SeatPlan): "master" | "arbiter" | undefined {
-  if (voter.role === "master" && plan.assignment.get(voter.id) !== "master") return "arbiter";
-  if (voter.role === "arbiter" && acceptsAsMaster(plan.topology, voter, voters)) return "master";
-  return undefined;
+function newRoleOf({ id, role }: Candidate, plan: SeatPlan): "master" | "arbiter" | undefined {
+  if (role === "arbiter") return acceptsAsMaster(id, plan) ? "master" : undefined;
+  const isSurplus = role === "master" && plan.assignment.get(id) !== "master";
+  return isSurplus && !canGiveUpSeat(id, plan.candidates) ? "arbiter" : undefined;
 }
 
 /** True if the topology would keep the arbiter as a master, beside all present masters. */
-function acceptsAsMaster(topology: TopologyStrategy, arbiter: Candidate, voters: readonly Candidate[]): boolean {
-  const after = voters.map((voter): Candidate => (voter === arbiter ? { ...voter, role: "master" } : voter));
+function acceptsAsMaster(arbiter: NodeId, { topology, candidates }: SeatPlan): boolean {
+  const after = unlimited(candidates).map((one): Candidate => (one.id === arbiter ? { ...one, role: "master" } : one));
   const assignment = topology.assign(after);
   return after.every(({ id, role }) => role !== "master" || assignment.get(id) === "master");
 }
