@@ -80,7 +80,7 @@ describe("another declaration", () => {
       await kit.clock.runUntil(() => declared(kit).pending === undefined, { withinMs: 60_000 });
       expect(kit.founder.cluster.declaration.topology.name).toBe(topology.name);
       const { nodes } = kit.founder.cluster.formation();
-      expect([...nodes.values()].map(({ role }) => role).toSorted()).toEqual(roles);
+      expect([...nodes.values()].map(({ role }) => String(role)).toSorted()).toEqual(roles);
     }
     expect(kit.log.configuration).toEqual(configuration);
   });
