@@ -1,16 +1,17 @@
-import { isPodReady, type Event, type Pod } from "@revoada/workload";
+import { claimKey, epochKey, isPodReady, sessionKey, type Event, type Pod } from "@revoada/workload";
 import { expect, test } from "vitest";
 import { deployment, statefulSet, TestCluster } from "./support.ts";
 
 const nodes = [{ name: "one" }, { name: "two" }, { name: "three" }];
 const podRef = { kind: "Pod", namespace: "default", name: "db-0" };
 
-async function start(cluster: TestCluster): Promise<void> {
-  await cluster.takeDuty();
+async function start(cluster: TestCluster): Promise<AsyncDisposable> {
+  const duty = await cluster.takeDuty();
   await cluster.clock.advanceAsync(50);
   await cluster.register();
   for (const { name } of nodes) await cluster.openSession(name);
   cluster.runAgents({ keepsClaims: true });
+  return duty;
 }
 
 async function readyNames(cluster: TestCluster): Promise<readonly string[]> {
@@ -110,4 +111,59 @@ test("a planned restart leaves the pods where they are until the node's time is 
   expect((await cluster.list<Pod>("Pod"))[0]?.metadata.uid).toBe(before.metadata.uid);
   await cluster.clock.advanceAsync(25_000);
   expect((await cluster.list<Pod>("Pod"))[0]?.metadata.uid).not.toBe(before.metadata.uid);
+});
+
+/** A running pod, and no holder of the duty. */
+async function runningPod(cluster: TestCluster): Promise<{ readonly uid: string; readonly node: string }> {
+  await using _duty = await start(cluster);
+  await cluster.apply(statefulSet(1));
+  await cluster.until(async () => (await readyNames(cluster)).length === 1);
+  const { metadata, spec } = (await cluster.get<Pod>(podRef)) as Pod;
+  return { uid: metadata.uid ?? "", node: spec.nodeName ?? "" };
+}
+
+/** Gives all private keys one new revision, as a restore does. */
+async function restore({ keys }: TestCluster): Promise<number> {
+  const { entries } = await keys.range({ start: Buffer.from("a"), end: Buffer.from("z") });
+  const then = entries.map(({ key, value }) => ({ type: "put", key, value }) as const);
+  return (await keys.txn({ compare: [], then, else: [] })).revision;
+}
+
+test("the next holder of the duty releases a claim that is all that is left of a removed node", async () => {
+  await using cluster = new TestCluster(nodes);
+  const { uid, node } = await runningPod(cluster);
+  cluster.nodes.remove(node);
+  await cluster.objects.write({
+    writes: [podRef, { kind: "Node", name: node }].map((ref) => ({ type: "delete", ref })),
+  });
+  await cluster.endSession(node);
+  await cluster.takeDuty();
+  await cluster.until(async () => (await readyNames(cluster)).length === 1);
+  expect(await cluster.keys.get(claimKey(uid))).toBeUndefined();
+});
+
+test("restored claims become valid 12 s after a restore if all nodes answer", async () => {
+  await using cluster = new TestCluster(nodes);
+  const { uid } = await runningPod(cluster);
+  const restored = await restore(cluster);
+  await cluster.takeDuty();
+  for (const { name } of nodes) await cluster.openSession(name);
+  const tookMs = await cluster.until(async () => (await cluster.keys.get(claimKey(uid)))?.modRevision !== restored);
+  expect(tookMs).toBeGreaterThanOrEqual(12_000);
+  expect(tookMs).toBeLessThan(12_500);
+});
+
+test("the next holder of the duty finishes a restore that was interrupted after the new epoch", async () => {
+  await using cluster = new TestCluster(nodes);
+  const { uid, node } = await runningPod(cluster);
+  await restore(cluster);
+  const { revision } = await cluster.keys.txn({
+    compare: [],
+    then: [{ type: "put", key: epochKey, value: Buffer.from("2") }],
+    else: [],
+  });
+  await cluster.takeDuty();
+  await cluster.clock.advanceAsync(50);
+  expect((await cluster.keys.get(claimKey(uid)))?.modRevision).toBeGreaterThan(revision);
+  expect(await cluster.keys.get(sessionKey(node))).toBeUndefined();
 });

@@ -25,7 +25,7 @@ import { expiry, scheduling } from "../core/engine/triggers.ts";
 import { nameLetter } from "../helpers/canonical.ts";
 import { uuidOf } from "../helpers/uuid.ts";
 import { activate } from "./activation.ts";
-import { beginEpoch, readEpoch, writeEpoch, type Epoch } from "./epoch.ts";
+import { adoptRestoredKeys, readEpoch, writeEpoch, type Epoch } from "./epoch.ts";
 import { Inbox } from "./inbox.ts";
 import { InitialList } from "./initial-list.ts";
 import { isNewRegistration, Members } from "./members.ts";
@@ -133,6 +133,7 @@ export class WorkloadDriver implements AsyncDisposable {
     const sessions = await this.#keys.range(sessionRange, { consistency: "linearizable" });
     const claims = await this.#keys.range({ ...claimRange, revision: sessions.revision });
     for (const entry of [...sessions.entries, ...claims.entries]) mirror.putKey(entry);
+    await adoptRestoredKeys(this.#keys, this.#epoch, sessions.entries, claims.entries);
     state.areSessionsComplete = !this.#epoch.isRestored;
     const list = new InitialList(this.#objects, mirror, engine, sessions.revision);
     await list.readActiveKinds(clock);
@@ -168,14 +169,15 @@ export class WorkloadDriver implements AsyncDisposable {
     if (revision !== undefined) this.#epoch = { revision, number: this.#epoch.number + 1, isRestored: false };
   }
 
-  /** Starts a new epoch once all sessions from before a restore must have expired. */
-  async #endRestoration({ members, sessions }: ClusterState): Promise<void> {
-    if (this.#restoredAtMs === undefined) return;
+  /** Starts a new epoch once all sessions from before a restore must have expired. Returns the time until then. */
+  async #endRestoration({ members, sessions }: ClusterState): Promise<number> {
+    if (this.#restoredAtMs === undefined) return Number.POSITIVE_INFINITY;
     const isAnswering = ({ name, isAlive }: ClusterMember): boolean =>
       isAlive && (sessions.get(name)?.revision ?? 0) > this.#epoch.revision;
     const waitMs = [...members.values()].every(isAnswering) ? restoredWaitMs : silentWaitMs;
-    if (this.#context.clock.monotonicMs() < this.#restoredAtMs + waitMs) return;
-    await beginEpoch(this.#keys, this.#epoch);
+    const leftMs = this.#restoredAtMs + waitMs - this.#context.clock.monotonicMs();
+    if (leftMs > 0) return leftMs;
+    await writeEpoch(this.#keys, this.#epoch);
     throw new Error("a new epoch began after a restore");
   }
 
@@ -192,12 +194,12 @@ export class WorkloadDriver implements AsyncDisposable {
         void this.#readCertificate(session, certificateAuthority);
         certificateAuthority = undefined;
       }
-      await this.#endRestoration(state);
+      const untilEpochMs = await this.#endRestoration(state);
       state.placement = this.#options.placement();
       const wallMs = clock.wallMs();
       const nextMs = engine.queueDue(wallMs);
       if (engine.isIdle && !engine.hasEvents && !list.isScanning) {
-        await inbox.wait(Math.min(maxWaitMs, Math.max(1, nextMs - wallMs)));
+        await inbox.wait(Math.min(maxWaitMs, Math.max(1, Math.min(untilEpochMs, nextMs - wallMs))));
         continue;
       }
       const startMs = clock.monotonicMs();
@@ -227,6 +229,8 @@ export class WorkloadDriver implements AsyncDisposable {
     state.members = this.#members.read(state.index);
     const names = new Set([...before.keys(), ...state.members.keys(), ...state.sessions.keys()]);
     for (const { object } of state.index.ofKind("Node")) names.add(object.metadata.name);
+    // Only its claims may be left of a removed node.
+    for (const { value } of state.claims.values()) names.add(value.node);
     const wallMs = this.#context.clock.wallMs();
     for (const name of names) {
       if (state.members.get(name)?.isAlive === true) state.silentSinceMs.delete(name);

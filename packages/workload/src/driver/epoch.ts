@@ -1,5 +1,5 @@
 import type { CatalogEntry, PrivateCatalog, Revision } from "@revoada/fabric";
-import { claimRange, epochKey, epochNumber, sessionRange } from "../contract/session.ts";
+import { epochKey, epochNumber } from "../contract/session.ts";
 import { activationKey } from "./activation.ts";
 
 /** The revision of the epoch's key, and whether a backup was restored since it was written. */
@@ -34,10 +34,16 @@ export async function writeEpoch(keys: PrivateCatalog, before: Epoch): Promise<R
   return succeeded ? revision : undefined;
 }
 
-/** Ends the wait after a restore: deletes restored sessions and rewrites all claims, which makes them valid. */
-export async function beginEpoch(keys: PrivateCatalog, before: Epoch): Promise<void> {
-  const epoch = await writeEpoch(keys, before);
-  if (epoch === undefined) return;
+/**
+ * Deletes restored sessions, which have no lease and would never expire, and rewrites restored claims, which makes them valid. Runs after each list,
+ * because the holder that wrote the epoch may have lost the duty before it finished.
+ */
+export async function adoptRestoredKeys(
+  keys: PrivateCatalog,
+  epoch: Epoch,
+  sessions: readonly CatalogEntry[],
+  claims: readonly CatalogEntry[],
+): Promise<void> {
   const change = async (entry: CatalogEntry, isKept: boolean): Promise<unknown> =>
     keys.txn({
       compare: [{ key: entry.key, target: "modRevision", is: "=", value: entry.modRevision }],
@@ -45,7 +51,7 @@ export async function beginEpoch(keys: PrivateCatalog, before: Epoch): Promise<v
       then: [isKept ? { type: "put", key: entry.key, value: entry.value } : { type: "delete", key: entry.key }],
       else: [],
     });
-  const [sessions, claims] = await Promise.all([keys.range(sessionRange), keys.range(claimRange)]);
-  for (const entry of sessions.entries) if (entry.modRevision === before.revision) await change(entry, false);
-  for (const entry of claims.entries) if (entry.modRevision < epoch) await change(entry, true);
+  const isOlder = ({ modRevision }: CatalogEntry): boolean => modRevision < epoch.revision;
+  for (const entry of sessions) if (isOlder(entry) && entry.lease === undefined) await change(entry, false);
+  for (const entry of claims) if (isOlder(entry)) await change(entry, true);
 }
