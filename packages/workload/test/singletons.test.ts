@@ -1,4 +1,14 @@
-import { claimKey, epochKey, isPodReady, sessionKey, type Event, type Pod } from "@revoada/workload";
+import type { Lease } from "@revoada/fabric";
+import {
+  claimKey,
+  epochKey,
+  isPodReady,
+  sessionKey,
+  sessionRestartTtlMs,
+  sessionTtlMs,
+  type Event,
+  type Pod,
+} from "@revoada/workload";
 import { expect, test } from "vitest";
 import { deployment, statefulSet, TestCluster } from "./support.ts";
 
@@ -142,16 +152,26 @@ test("the next holder of the duty releases a claim that is all that is left of a
   expect(await cluster.keys.get(claimKey(uid))).toBeUndefined();
 });
 
-test("restored claims become valid 12 s after a restore if all nodes answer", async () => {
-  await using cluster = new TestCluster(nodes);
-  const { uid } = await runningPod(cluster);
-  const restored = await restore(cluster);
-  await cluster.takeDuty();
-  for (const { name } of nodes) await cluster.openSession(name);
-  const tookMs = await cluster.until(async () => (await cluster.keys.get(claimKey(uid)))?.modRevision !== restored);
-  expect(tookMs).toBeGreaterThanOrEqual(12_000);
-  expect(tookMs).toBeLessThan(12_500);
-});
+test.each([
+  { seconds: 12, ttlMs: sessionTtlMs },
+  { seconds: 122, ttlMs: sessionRestartTtlMs },
+])(
+  "restored claims become valid after $seconds s if all members answer and a lease of $ttlMs ms remains",
+  async ({ seconds, ttlMs }) => {
+    await using cluster = new TestCluster(nodes);
+    cluster.listedLeases.push({ ttlMs, holder: "removed" } as Lease);
+    const { uid } = await runningPod(cluster);
+    const restored = await restore(cluster);
+    await cluster.takeDuty();
+    for (const { name } of nodes) await cluster.openSession(name);
+    const tookMs = await cluster.until(async () => (await cluster.keys.get(claimKey(uid)))?.modRevision !== restored, {
+      withinMs: 130_000,
+      stepMs: 100,
+    });
+    expect(tookMs).toBeGreaterThanOrEqual(seconds * 1000);
+    expect(tookMs).toBeLessThan(seconds * 1000 + 500);
+  },
+);
 
 test("the next holder of the duty finishes a restore that was interrupted after the new epoch", async () => {
   await using cluster = new TestCluster(nodes);

@@ -13,6 +13,7 @@ import {
   type FencingToken,
   type Formation,
   type Generation,
+  type Lease,
   type LogIndex,
   type Logger,
   type NodeId,
@@ -164,6 +165,7 @@ export class TestCluster implements AsyncDisposable {
   readonly keys: PrivateCatalog = privateCatalog(this.memory, workloadKeys);
   readonly nodes: TestNodes;
   readonly errors: string[] = [];
+  readonly listedLeases: Lease[] = [];
   /** How often an old holder was refused. */
   fencedWrites = 0;
   #holder = tokenAt(0);
@@ -206,6 +208,7 @@ export class TestCluster implements AsyncDisposable {
       nodes: () => this.nodes,
       random: this.random,
       placement: () => ({ policy: "spread" }),
+      leases: { list: async () => this.listedLeases },
       ...(certificateAuthority === undefined ? {} : { certificateAuthority: async () => certificateAuthority }),
     });
     const running = await duty.start(context);

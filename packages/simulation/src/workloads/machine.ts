@@ -143,6 +143,7 @@ export class Machine {
         nodes: () => watch,
         random: random.fork(`${this.name}/duty/${this.#lives}`),
         placement: () => ({ policy: "spread" }),
+        leases: catalog.leases,
       });
       const onStart = (): void => void (totals.dutyStarts += 1);
       void new DutyHolder({ id: this.id, clock, catalog, duty, logger, onStart }).live();

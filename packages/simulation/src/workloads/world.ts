@@ -20,8 +20,8 @@ const waitMs = 500;
 const maxWaits = 200;
 /** The partition of removed machines. */
 const outcastSide = 99;
-/** The time allowed for recovery after all faults are healed. */
-const recoveryMs = 120_000;
+/** The time allowed for recovery after all faults are healed. Singletons may wait two minutes after a restore. */
+const recoveryMs = 150_000;
 
 export interface WorldOptions {
   readonly random: SeededRandom;

@@ -9,17 +9,9 @@ import {
   type Revision,
   type TransactionResult,
 } from "@revoada/fabric";
-import {
-  claimRange,
-  epochKey,
-  sessionRange,
-  sessionRestartTtlMs,
-  sessionTtlMs,
-  workloadKeys,
-} from "../contract/session.ts";
+import { claimRange, epochKey, sessionRange, workloadKeys } from "../contract/session.ts";
 import type { Moment } from "../core/controllers/plan.ts";
 import { ClusterState } from "../core/engine/cluster-state.ts";
-import type { ClusterMember } from "../core/engine/cluster-view.ts";
 import { Engine, type Staged } from "../core/engine/engine.ts";
 import { expiry, scheduling } from "../core/engine/triggers.ts";
 import { nameLetter } from "../helpers/canonical.ts";
@@ -31,6 +23,7 @@ import { InitialList } from "./initial-list.ts";
 import { isNewRegistration, Members } from "./members.ts";
 import { nextTime } from "./next-time.ts";
 import { Mirror } from "./mirror.ts";
+import { RestoreWait } from "./restore-wait.ts";
 import { ownKey, toTransaction } from "./transaction.ts";
 import type { WorkloadDutyOptions } from "./workload-duty.ts";
 
@@ -45,12 +38,6 @@ const minRetryMs = 100;
 const maxRetryMs = 10_000;
 /** The longest sleep. Alarms use the wall clock, which may jump. */
 const maxWaitMs = 10_000;
-/**
- * How long a node may rely on a session that a restored backup lacks. An unreachable node may be in a planned restart,
- * which takes longer.
- */
-const restoredWaitMs: number = sessionTtlMs + 2_000;
-const silentWaitMs: number = sessionRestartTtlMs + 2_000;
 
 /** Errors for which a retry of the same transaction is pointless. */
 const permanentErrors = ["CATALOG_TOO_LARGE", "CATALOG_INVALID_TRANSACTION", "FABRIC_INVALID_VALUE"] as const;
@@ -75,7 +62,7 @@ export class WorkloadDriver implements AsyncDisposable {
   readonly #keys: PrivateCatalog;
   readonly #life: Promise<void>;
   #epoch: Epoch = { revision: 0, number: 0, isRestored: false };
-  #restoredAtMs: number | undefined;
+  #restoreWait: RestoreWait | undefined;
   #maxWrites = maxWrites;
 
   constructor(context: DutyContext, options: WorkloadDutyOptions) {
@@ -163,19 +150,17 @@ export class WorkloadDriver implements AsyncDisposable {
 
   async #readEpoch(): Promise<void> {
     this.#epoch = await readEpoch(this.#keys);
-    this.#restoredAtMs = this.#epoch.isRestored ? this.#context.clock.monotonicMs() : undefined;
+    this.#restoreWait = this.#epoch.isRestored
+      ? new RestoreWait(this.#epoch, this.#context.clock, this.#options.leases)
+      : undefined;
     if (this.#epoch.revision !== 0) return;
     const revision = await writeEpoch(this.#keys, this.#epoch);
     if (revision !== undefined) this.#epoch = { revision, number: this.#epoch.number + 1, isRestored: false };
   }
 
   /** Starts a new epoch once all sessions from before a restore must have expired. Returns the time until then. */
-  async #endRestoration({ members, sessions }: ClusterState): Promise<number> {
-    if (this.#restoredAtMs === undefined) return Number.POSITIVE_INFINITY;
-    const isAnswering = ({ name, isAlive }: ClusterMember): boolean =>
-      isAlive && (sessions.get(name)?.revision ?? 0) > this.#epoch.revision;
-    const waitMs = [...members.values()].every(isAnswering) ? restoredWaitMs : silentWaitMs;
-    const leftMs = this.#restoredAtMs + waitMs - this.#context.clock.monotonicMs();
+  async #endRestoration(state: ClusterState): Promise<number> {
+    const leftMs = (await this.#restoreWait?.remainingMs(state)) ?? Number.POSITIVE_INFINITY;
     if (leftMs > 0) return leftMs;
     await writeEpoch(this.#keys, this.#epoch);
     throw new Error("a new epoch began after a restore");

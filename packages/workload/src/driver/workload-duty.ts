@@ -1,4 +1,4 @@
-import type { ClusterNodes, Duty, ObjectCodec, PlacementStrategy, Random } from "@revoada/fabric";
+import type { ClusterNodes, Duty, Leases, ObjectCodec, PlacementStrategy, Random } from "@revoada/fabric";
 import { WorkloadDriver } from "./driver.ts";
 
 /** Options of {@link workloadDuty}. */
@@ -10,6 +10,8 @@ export interface WorkloadDutyOptions {
   readonly random: Random;
   /** The placement policy of the active strategy. */
   readonly placement: () => PlacementStrategy;
+  /** The catalog's leases. Without them, a restore does not wait for the singletons of a node that was removed during a planned restart. */
+  readonly leases?: Pick<Leases, "list">;
   /** The certificate of the cluster's authority, as PEM: each namespace gets a copy in the ConfigMap `kube-root-ca.crt`. */
   readonly certificateAuthority?: () => Promise<string>;
 }
@@ -22,7 +24,7 @@ export interface WorkloadDutyOptions {
  *
  * @example
  * ```ts
- * workloadDuty({ codec, nodes: () => nodes, random: hostRandom(), placement: () => strategy.placement });
+ * workloadDuty({ codec, nodes: () => nodes, random: hostRandom(), placement: () => strategy.placement, leases });
  * ```
  */
 export function workloadDuty(options: WorkloadDutyOptions): Duty {
