@@ -1,6 +1,6 @@
 import { isFabricError, parseNodeId, privateCatalog, type Logger } from "@revoada/fabric";
 import { virtualClock, type SeededRandom, type VirtualClock } from "@revoada/fabric/memory";
-import { foundWorkloads, workloadKeys } from "@revoada/workload";
+import { foundWorkloads, sessionTtlMs, workloadKeys } from "@revoada/workload";
 import { Trace } from "../trace.ts";
 import { InvariantViolation } from "../violation.ts";
 import { Machine } from "./machine.ts";
@@ -186,6 +186,8 @@ export class WorkloadWorld {
     this.isCalm = true;
     this.#switchOn();
     await this.do(() => this.operator.apply());
+    // The last faults may still stop pods, at the end of a grace period or of a session.
+    await this.pass(sessionTtlMs);
     const untilMs = this.time.monotonicMs() + recoveryMs;
     while (!this.#isWhole() && this.time.monotonicMs() < untilMs) {
       await this.pass(500);
