@@ -87,6 +87,17 @@ describe("a program that must not run twice", () => {
     expect(cluster.runs).toEqual([before]);
   });
 
+  test("is covered by a short lease only, once its node is back from a planned restart", async () => {
+    await using cluster = new VirtualMachines(nodes);
+    const before = await start(cluster);
+    await cluster.machine(before.node).stopNode();
+    expect(cluster.leases.longestTtlMs()).toBe(120_000);
+    cluster.machine(before.node).startNode();
+    await cluster.clock.advanceAsync(2_000);
+    expect(cluster.leases.longestTtlMs()).toBe(10_000);
+    expect(before.toMs).toBeUndefined();
+  });
+
   test("moves if a planned restart takes longer", async () => {
     await using cluster = new VirtualMachines(nodes);
     const before = await start(cluster);

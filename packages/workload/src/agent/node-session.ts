@@ -206,7 +206,8 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
     const { keys, leases, node, hrtime } = this.#options;
     const key = sessionKey(node.name);
     const held = await keys.get(key, { consistency: "linearizable" });
-    if (held !== undefined && parseSession(held.value).node !== node.id)
+    const previous = held === undefined ? undefined : parseSession(held.value);
+    if (previous !== undefined && previous.node !== node.id)
       throw new Error(`another node has a session under the name ${node.name}`);
     // The previous session expired, which invalidates its admissions.
     if (held === undefined) this.#sessions += 1;
@@ -228,6 +229,17 @@ export class NodeSession implements SingletonGuard, AsyncDisposable {
     await leases.keepAlive(id, { timeoutMs: sessionStopMs });
     this.#lease = id;
     await this.#extend(beforeNs, ttlMs);
+    if (previous?.backByMs !== undefined && held?.lease !== undefined) await this.#revokeRestartLease(held.lease);
+  }
+
+  /** While this lease exists, a restore assumes that the node may still be restarting and delays singletons by two minutes. */
+  async #revokeRestartLease(lease: LeaseId): Promise<void> {
+    const { leases, logger } = this.#options;
+    try {
+      await leases.revoke(lease, { timeoutMs: renewalTimeoutMs });
+    } catch (error) {
+      logger.debug("failed to revoke the lease of the restart; it will expire", { error });
+    }
   }
 
   /**

@@ -46,6 +46,17 @@ export class MemoryLeases {
     return lease.ttlMs;
   }
 
+  revoke(id: LeaseId): Promise<void> {
+    const lease = this.#held.get(id);
+    if (lease === undefined) throw new FabricError("CATALOG_LEASE_NOT_FOUND", `lease ${id} has ended`);
+    lease.cancel();
+    return this.#end(id, lease);
+  }
+
+  longestTtlMs(): number {
+    return Math.max(...[...this.#held.values()].map(({ ttlMs }) => ttlMs));
+  }
+
   leaseOf(key: Uint8Array): LeaseId | undefined {
     return [...this.#held].find(([, { keys }]) => keys.has(textOf(key)))?.[0];
   }
@@ -140,6 +151,11 @@ export class CatalogLink {
       keepAlive: async (id, options) => {
         await this.#reach(options?.timeoutMs);
         return { ttlMs: this.#leases.renew(id) };
+      },
+      revoke: async (id, options) => {
+        await this.#reach(options?.timeoutMs);
+        await this.#leases.revoke(id);
+        return { revision: this.#memory.revision() };
       },
     };
   }
