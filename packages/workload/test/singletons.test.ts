@@ -173,6 +173,17 @@ test.each([
   },
 );
 
+test("after a restore, a pod of a silent node names the restore as the reason for its wait", async () => {
+  await using cluster = new TestCluster(nodes);
+  const { node } = await runningPod(cluster);
+  cluster.nodes.set(node, { isAlive: false });
+  await restore(cluster);
+  await cluster.takeDuty();
+  await cluster.clock.advanceAsync(30_000);
+  const ready = (await cluster.get<Pod>(podRef))?.status?.conditions?.find(({ type }) => type === "Ready");
+  expect(ready?.message).toMatch(/before the wait after the restore ends, which takes up to two minutes$/);
+});
+
 test("the next holder of the duty finishes a restore that was interrupted after the new epoch", async () => {
   await using cluster = new TestCluster(nodes);
   const { uid, node } = await runningPod(cluster);

@@ -55,7 +55,7 @@ export class SingletonGroups {
   /** Explains which predecessor a pod waits for and until when. Undefined if it may start. */
   obstacle(pod: Pod, plan: Plan): string | undefined {
     if (!this.#view.areSessionsComplete)
-      return "waiting for programs to end that the restored backup does not know of: up to two minutes if a node does not answer or was just restarted";
+      return "waiting for programs to end that the restored backup does not know of: up to two minutes if a node does not answer or is restarting";
     const group = groupOfPod(this.#view, pod);
     const claims = this.#claims.get(group) ?? new Map<string, PodClaim>();
     if (claims.size < (this.#wanted.get(group) ?? 1)) return undefined;

@@ -16,6 +16,7 @@ const unknownNodeWaitMs = 40_000;
 
 /** Describes when an unreachable node's session expires. This is an estimate: a new leader restarts every lease. */
 export function untilSessionEnds(view: ClusterView, node: string, plan: Plan): string {
+  if (!view.areSessionsComplete) return "the wait after the restore ends, which takes up to two minutes";
   const { wallMs } = plan.moment;
   const backByMs = view.sessions.get(node)?.value.backByMs ?? 0;
   const endMs = Math.max(backByMs, (view.silentSinceMs.get(node) ?? wallMs) + sessionTtlMs);
