@@ -3,6 +3,7 @@ import { clusterBugs } from "../cluster/bugs.ts";
 import type { RunOptions, RunResult } from "../cluster/run.ts";
 import { formationBugs } from "../formation/bugs.ts";
 import type { FormationRunOptions, FormationRunResult } from "../formation/run.ts";
+import { zeroCounts } from "../totals.ts";
 import { workloadBugs } from "../workloads/bugs.ts";
 import type { WorkloadRunOptions, WorkloadRunResult } from "../workloads/run.ts";
 import { consensus } from "./consensus.ts";
@@ -16,6 +17,13 @@ function chaosOptions(seed: number, flags: Flags): { seed: number; chaosMs: numb
   return { seed, chaosMs: (flags.integer("chaos-seconds", 1, 3600) ?? 60) * 1000 };
 }
 
+/** Events that cannot occur in smaller clusters. */
+const minNodesByEvent: Readonly<Record<string, number>> = { promotions: 4, removals: 4, limitedNodes: 5 };
+
+function clusterSize(flags: Flags): number {
+  return flags.integer("nodes", 3, 7) ?? 5;
+}
+
 const cluster: Simulator<RunOptions, RunResult> = {
   name: "cluster",
   summary: "whole nodes: cluster, catalog, gossip and consensus",
@@ -23,7 +31,9 @@ const cluster: Simulator<RunOptions, RunResult> = {
   flags: { ...chaosFlag, "nodes N": "cluster size, 3 to 7 (5)" },
   bugs: clusterBugs,
   load: async () => ({ run: (await import("../cluster/run.ts")).runSeed }),
-  options: (seed, flags) => ({ ...chaosOptions(seed, flags), nodes: flags.integer("nodes", 3, 7) ?? 5 }),
+  options: (seed, flags) => ({ ...chaosOptions(seed, flags), nodes: clusterSize(flags) }),
+  coverageGaps: (totals, flags) =>
+    zeroCounts(totals).filter((event) => clusterSize(flags) >= (minNodesByEvent[event] ?? 0)),
   describe: ({ totals, committedEntries }) =>
     `${totals.acknowledged} writes, ${committedEntries} entries, ${totals.elections} elections`,
 };
