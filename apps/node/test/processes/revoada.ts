@@ -81,16 +81,23 @@ export class Daemon {
 
   /** Waits until the daemon's status satisfies `fits`. */
   async until(fits: (status: NodeStatus) => boolean, withinMs = deadlineMs): Promise<NodeStatus> {
+    let last = "none";
     const look = async (): Promise<NodeStatus | undefined> => {
       if (this.#process.exitCode !== null)
         throw new Error(`the daemon ended with ${this.#process.exitCode}:\n${this.#log()}`);
       const status = await this.ask((node) => node.status()).catch((error: unknown) => {
-        if (isFabricError(error)) return undefined;
-        throw error;
+        if (!isFabricError(error)) throw error;
+        last = error.message;
+        return undefined;
       });
-      return status !== undefined && fits(status) ? status : undefined;
+      if (status === undefined || fits(status)) return status;
+      last = JSON.stringify({ mode: status.mode, consensus: status.consensus, members: status.members });
+      return undefined;
     };
-    return until(`${this.directory} to reach the expected status`, look, withinMs);
+    // CI keeps only the end of its output, so the error itself carries the evidence.
+    const what = (): string =>
+      `${this.directory} to reach the expected status\nlast status: ${last}\nlog:\n${this.#log().slice(-4_000)}`;
+    return until(what, look, withinMs);
   }
 
   async ask<T>(work: (node: NodeClient) => Promise<T>): Promise<T> {
@@ -158,7 +165,7 @@ export async function written(node: Daemon): Promise<readonly string[]> {
 
 /** Polls until `ask` returns a value. */
 export async function until<T>(
-  what: string,
+  what: string | (() => string),
   ask: () => Promise<T | undefined>,
   withinMs: number = deadlineMs,
 ): Promise<T> {
@@ -166,7 +173,7 @@ export async function until<T>(
   for (;;) {
     const answer = await ask();
     if (answer !== undefined) return answer;
-    if (performance.now() > deadline) throw new Error(`waited ${withinMs} ms for ${what}`);
+    if (performance.now() > deadline) throw new Error(`waited ${withinMs} ms for ${typeof what === "string" ? what : what()}`);
     await pause(pollMs);
   }
 }
