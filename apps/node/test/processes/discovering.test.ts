@@ -107,6 +107,17 @@ class Site {
     expect(clusters.size).toBe(1);
     return [...clusters].join();
   }
+
+  /**
+   * Waits until every replica has applied what is committed now. A node's status may show members from a chain that it
+   * fetched from a peer, and a restart forgets those.
+   */
+  async replicated(): Promise<void> {
+    const statuses = await Promise.all(this.daemons.map((daemon) => daemon.until(() => true)));
+    const committed = Math.max(...statuses.map(({ consensus }) => consensus.commitIndex));
+    for (const daemon of this.daemons)
+      await daemon.until(({ consensus }) => consensus.appliedIndex >= committed, patienceMs);
+  }
 }
 
 describe.skipIf(why !== undefined)("five nodes that were given no seeds", () => {
@@ -125,6 +136,7 @@ describe.skipIf(why !== undefined)("five nodes that were given no seeds", () => 
     const cluster = await site.whole();
     // Somebody on the network lied all the while.
     expect(await forged).toBeGreaterThan(100);
+    await site.replicated();
     await site.stop();
 
     // Everybody forgets where the others were, and is somewhere else.
@@ -135,13 +147,15 @@ describe.skipIf(why !== undefined)("five nodes that were given no seeds", () => 
     site.lan.cut();
     site.start(() => ["--discover", "mdns"]);
     const sideOf = new Map(site.machines.map(({ id, host }) => [id, host.side]));
-    for (const [at, daemon] of site.daemons.entries()) {
+    // All at once, so that a daemon that exits is reported instead of the peer that waits for it.
+    const sidesMet = site.daemons.map((daemon, at) => {
       const { side } = site.machine(at).host;
-      await daemon.until(({ members }) => {
+      return daemon.until(({ members }) => {
         const alive = members.filter(({ status }) => status === "alive").map(({ id }) => id);
         return alive.length === (side === "left" ? 3 : 2) && alive.every((id) => sideOf.get(id) === side);
       }, patienceMs);
-    }
+    });
+    await Promise.all(sidesMet);
     site.lan.heal();
     expect(await site.whole()).toBe(cluster);
     await site.stop();

@@ -173,7 +173,8 @@ export async function until<T>(
   for (;;) {
     const answer = await ask();
     if (answer !== undefined) return answer;
-    if (performance.now() > deadline) throw new Error(`waited ${withinMs} ms for ${typeof what === "string" ? what : what()}`);
+    if (performance.now() > deadline)
+      throw new Error(`waited ${withinMs} ms for ${typeof what === "string" ? what : what()}`);
     await pause(pollMs);
   }
 }
