@@ -7,6 +7,7 @@ import { access, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { MemberStatusLine, NodeStatus } from "../daemon/status.ts";
 import { DemonstrationError } from "./failure.ts";
+import { stablePort } from "./ports.ts";
 import { Daemon, type DaemonHost } from "./process.ts";
 import { until } from "./waiting.ts";
 
@@ -73,13 +74,13 @@ export class Fleet implements AsyncDisposable {
       topology,
       "--strategy",
       strategy,
-      ...listening(this.founder),
+      ...(await listening(this.founder)),
       ...this.#standing(this.founder),
     ]);
     const token = this.founder.tokenFile();
     await this.#untilUp(this.founder, () => access(token).then(() => true));
     for (const [index, daemon] of this.daemons.entries()) {
-      if (index > 0) daemon.start(["--join", token, ...listening(daemon), ...this.#standing(daemon)]);
+      if (index > 0) daemon.start(["--join", token, ...(await listening(daemon)), ...this.#standing(daemon)]);
     }
     await Promise.all(this.daemons.map((daemon) => this.#identify(daemon)));
   }
@@ -174,8 +175,8 @@ export class Fleet implements AsyncDisposable {
   }
 }
 
-function listening({ host }: Daemon): readonly string[] {
-  return ["--listen", host.listen ?? "127.0.0.1:0"];
+async function listening({ host }: Daemon): Promise<readonly string[]> {
+  return ["--listen", host.listen ?? `127.0.0.1:${await stablePort()}`];
 }
 
 function serves(member: MemberStatusLine): boolean {
