@@ -1,5 +1,4 @@
-import { createServer, type AddressInfo } from "node:net";
-import type { DaemonHost } from "@revoada/node/unstable/fleet";
+import { stablePort, type DaemonHost } from "@revoada/node/unstable/fleet";
 import { noteEnding } from "../leftovers.ts";
 import { attempt, command, missing } from "./host.ts";
 
@@ -141,26 +140,8 @@ class Loopback implements Network {
   }
 }
 
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(0, "127.0.0.1", resolve);
-  });
-  const { port: found } = server.address() as AddressInfo;
-  await new Promise<void>((resolve) => {
-    server.close(() => resolve());
-  });
-  return found;
-}
-
 /** Uses network namespaces if the host allows them, else loopback. */
 export async function makeNetwork(count: number): Promise<Network> {
   if (missing("namespaces") === undefined) return new Namespaces(count);
-  const ports: number[] = [];
-  while (ports.length < count) {
-    const found = await freePort();
-    if (!ports.includes(found)) ports.push(found);
-  }
-  return new Loopback(ports);
+  return new Loopback(await Promise.all(Array.from({ length: count }, stablePort)));
 }

@@ -1,6 +1,6 @@
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
-import { createServer } from "node:net";
 import { join } from "node:path";
+import { stablePort } from "@revoada/node/unstable/fleet";
 import { cpuSecondsOf, pause, residentBytesOf } from "../host.ts";
 import { noteProcess, TemporaryDirectory } from "../leftovers.ts";
 import type { LoadOptions, LoadResult } from "../load.ts";
@@ -19,21 +19,6 @@ export function etcdVersion(): string | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** Ports that were free a moment ago. */
-async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = Array.from({ length: count }, () => createServer());
-  const ports = await Promise.all(
-    servers.map(
-      (server) =>
-        new Promise<number>((resolve) => {
-          server.listen(0, "127.0.0.1", () => resolve((server.address() as { readonly port: number }).port));
-        }),
-    ),
-  );
-  for (const server of servers) server.close();
-  return ports;
 }
 
 /** One member. A restart replaces its process. */
@@ -113,7 +98,7 @@ export class EtcdCluster implements AsyncDisposable {
   }
 
   async #start(): Promise<void> {
-    const ports = await freePorts(6);
+    const ports = await Promise.all(Array.from({ length: 6 }, stablePort));
     const cluster = [0, 1, 2].map((index) => `m${index}=http://127.0.0.1:${ports[3 + index]}`).join(",");
     this.members = [0, 1, 2].map((index) => {
       const client = ports[index] as number;

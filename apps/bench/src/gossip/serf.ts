@@ -1,6 +1,6 @@
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
-import { createServer } from "node:net";
 import { createInterface } from "node:readline";
+import { stablePort } from "@revoada/node/unstable/fleet";
 import { hostMs, pause } from "../host.ts";
 import { noteProcess } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";
@@ -22,15 +22,6 @@ export function serfVersion(): string | undefined {
   } catch {
     return undefined;
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  const port = await new Promise<number>((resolve) => {
-    server.listen(0, "127.0.0.1", () => resolve((server.address() as { readonly port: number }).port));
-  });
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }
 
 /** A Serf agent and its output. */
@@ -101,7 +92,7 @@ class SerfAgent {
 export async function measureSerf(version: string, times: number, say: Scope["say"]): Promise<SerfFigures> {
   const agents: SerfAgent[] = [];
   for (let index = 1; index <= 3; index += 1)
-    agents.push(new SerfAgent(`agent-${index}`, await freePort(), await freePort()));
+    agents.push(new SerfAgent(`agent-${index}`, await stablePort(), await stablePort()));
   const [first, second, third] = agents as [SerfAgent, SerfAgent, SerfAgent];
   const killedMs: number[] = [];
   try {

@@ -25,6 +25,7 @@ export interface FleetOptions {
 }
 
 export type { Daemon, DaemonHost } from "./process.ts";
+export { stablePort } from "./ports.ts";
 export { until } from "./waiting.ts";
 export { isDefiniteRefusal, readEntries, Writers, writtenNamespace } from "./writers.ts";
 

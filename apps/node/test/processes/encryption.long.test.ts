@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Daemon, formedCluster, patientStrategy, revoada, until, workspace } from "./revoada.ts";
+import { Daemon, formedCluster, patientStrategy, revoada, stableListen, until, workspace } from "./revoada.ts";
 
 const password = "correct-horse-battery";
 const ref = { kind: "Secret", namespace: "default", name: "db" };
@@ -33,8 +33,7 @@ async function solo(folder: string, name: string) {
     "solo",
     "--strategy",
     patientStrategy(folder, "solo"),
-    "--listen",
-    "127.0.0.1:0",
+    ...(await stableListen()),
   );
   await node.until(({ mode }) => mode === "read-write");
   return node;

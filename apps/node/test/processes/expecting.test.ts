@@ -1,22 +1,8 @@
 import { rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { stablePort } from "../../src/demo/ports.ts";
 import { Daemon, patientStrategy, revoada, workspace } from "./revoada.ts";
-
-/** A port that was free a moment ago. */
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => {
-    server.listen(0, "127.0.0.1", resolve);
-  });
-  const address = server.address();
-  await new Promise<void>((resolve) => {
-    server.close(() => resolve());
-  });
-  if (address === null || typeof address === "string") throw new Error("no port");
-  return address.port;
-}
 
 test("identically configured nodes found one cluster, and a wiped node does not found another", async () => {
   const folder = workspace();
@@ -26,7 +12,7 @@ test("identically configured nodes found one cluster, and a wiped node does not 
     const directory = join(folder, name);
     const made = await revoada("key", "create", "--data-dir", directory);
     expect(made).toMatchObject({ code: 0, err: "" });
-    hosts.push({ directory, address: `127.0.0.1:${await freePort()}`, id: made.out.trim() });
+    hosts.push({ directory, address: `127.0.0.1:${await stablePort()}`, id: made.out.trim() });
   }
   const peers = join(folder, "peers");
   const secret = join(folder, "secret");
@@ -69,7 +55,7 @@ test("nodes with different secrets form no cluster and log the reason", async ()
   for (const name of ["a", "b"]) {
     const directory = join(folder, name);
     const made = await revoada("key", "create", "--data-dir", directory);
-    hosts.push({ directory, address: `127.0.0.1:${await freePort()}`, id: made.out.trim() });
+    hosts.push({ directory, address: `127.0.0.1:${await stablePort()}`, id: made.out.trim() });
     writeFileSync(join(folder, `${name}.secret`), `the secret of ${name}, which is of its own\n`);
   }
   const peers = join(folder, "peers");

@@ -1,20 +1,18 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Daemon, patientStrategy, revoada, workspace } from "./revoada.ts";
-
-const listen = ["--listen", "127.0.0.1:0"];
+import { Daemon, joinAll, patientStrategy, revoada, stableListen, workspace } from "./revoada.ts";
 
 test("nodes that join with a token get roles and serve all resources, and one can leave", async () => {
   const folder = workspace();
   const directory = (name: string): string => join(folder, name);
   const strategy = patientStrategy(folder, "homelab");
-  const founder = new Daemon(directory("a"), "--bootstrap", "--strategy", strategy, ...listen);
+  const founder = new Daemon(directory("a"), "--bootstrap", "--strategy", strategy, ...(await stableListen()));
   await founder.until(({ consensus }) => consensus.quorum);
   // Until the first shape stands, nothing is written.
   const early = await revoada("apply", "-f", strategy, "--data-dir", directory("a"));
   expect(early.code).not.toBe(0);
   const token = join(directory("a"), "join-token");
-  const others = ["b", "c", "d"].map((name) => new Daemon(directory(name), "--join", token, ...listen));
+  const others = await joinAll(["b", "c", "d"].map(directory), token);
   const nodes = [founder, ...others];
   const isWhole = (members: readonly { readonly state: string; readonly status: string }[]): boolean =>
     members.length === 4 && members.every(({ state, status }) => state === "active" && status === "alive");
@@ -48,7 +46,7 @@ test("nodes that join with a token get roles and serve all resources, and one ca
     "solo",
     "--strategy",
     patientStrategy(folder, "solo"),
-    ...listen,
+    ...(await stableListen()),
   );
   await stranger.until(({ consensus }) => consensus.quorum);
   await stranger.stop();

@@ -3,11 +3,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { stablePort } from "../../src/demo/ports.ts";
 import { processRuntime } from "@revoada/workload/agent";
 import { PodWatch } from "../../src/demo/pod-watch.ts";
 import { Visitors } from "../../src/demo/visitors.ts";
 import { processDirectory } from "../../src/workloads/pod-runner.ts";
-import { Daemon, patientStrategy, revoada, workspace } from "./revoada.ts";
+import { Daemon, patientStrategy, revoada, stableListen, workspace } from "./revoada.ts";
 
 const program = `
 const server = require("node:http").createServer((request, response) => response.end(process.pid + " " + process.env.GREETING));
@@ -46,21 +47,20 @@ async function start() {
   const folder = workspace();
   const directory = join(folder, "data");
   const strategy = patientStrategy(folder, "solo");
-  const settings = ["--name", "n1", "--processes", "own-user", "--face", "kubernetes?listen=127.0.0.1:0"];
-  const founding = ["--bootstrap", "--topology", "solo", "--strategy", strategy, "--listen", "127.0.0.1:0"];
+  const face = `kubernetes?listen=127.0.0.1:${await stablePort()}`;
+  const settings = ["--name", "n1", "--processes", "own-user", "--face", face];
+  const founding = ["--bootstrap", "--topology", "solo", "--strategy", strategy, ...(await stableListen())];
   const daemon = new Daemon(directory, ...founding, ...settings);
   onTestFinished(async () => {
     daemon.signal("SIGKILL");
     await daemon.ended();
     await (await processRuntime({ directory: processDirectory(directory), address: "127.0.0.1" })).kill();
   });
-  const { faces } = await daemon.until(({ faces: [face] }) => face?.state === "serving");
+  await daemon.until(({ faces }) => faces[0]?.state === "serving");
   const kubeconfig = join(folder, "kubeconfig");
   const { out } = await revoada("kubeconfig", "--data-dir", directory);
   writeFileSync(kubeconfig, out);
-  const listen = new URL(faces[0]?.endpoints[0] ?? "").host;
-  const again = (): Daemon =>
-    new Daemon(directory, "--name", "n1", "--processes", "own-user", "--face", `kubernetes?listen=${listen}`);
+  const again = (): Daemon => new Daemon(directory, ...settings);
   const environment = { ...process.env, KUBECONFIG: kubeconfig, HOME: folder };
   const kubectl = async (...words: readonly string[]): Promise<string> =>
     (await promisify(execFile)("kubectl", [...words], { env: environment, timeout: 60_000 })).stdout.trim();

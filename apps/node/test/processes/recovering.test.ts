@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Daemon, formedCluster, revoada, workspace, write, written } from "./revoada.ts";
+import { Daemon, formedCluster, joinAll, revoada, workspace, write, written } from "./revoada.ts";
 
 /** The chain verifies, and says what it rests on. */
 async function expectNamed(node: Daemon, file: string, cluster: string): Promise<void> {
@@ -66,9 +66,7 @@ test("after three of five nodes are lost, one recovers and the other rejoins", a
   expect(stale.code).not.toBe(0);
   rmSync(other.directory, { recursive: true, force: true });
   const token = await alone.ask((node) => node.createToken());
-  const newcomers = ["x", "y"].map(
-    (name) => new Daemon(join(folder, name), "--join", token, "--listen", "127.0.0.1:0"),
-  );
+  const newcomers = await joinAll([join(folder, "x"), join(folder, "y")], token);
   for (const node of [alone, ...newcomers])
     await node.until(({ condition, consensus: { voters } }) => condition === "healthy" && voters.length === 3);
   await write(newcomers[0] as Daemon, "together");

@@ -1,17 +1,15 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Daemon, patientStrategy, revoada, until, workspace } from "./revoada.ts";
-
-const listen = ["--listen", "127.0.0.1:0"];
+import { Daemon, joinAll, patientStrategy, revoada, stableListen, until, workspace } from "./revoada.ts";
 
 test("a removed master is replaced and cannot rejoin", async () => {
   const folder = workspace();
   const directory = (name: string): string => join(folder, name);
   const strategy = patientStrategy(folder, "homelab");
-  const founder = new Daemon(directory("a"), "--bootstrap", "--strategy", strategy, ...listen);
+  const founder = new Daemon(directory("a"), "--bootstrap", "--strategy", strategy, ...(await stableListen()));
   await founder.until(({ consensus }) => consensus.quorum);
   const token = join(directory("a"), "join-token");
-  const others = ["b", "c", "d"].map((name) => new Daemon(directory(name), "--join", token, ...listen));
+  const others = await joinAll(["b", "c", "d"].map(directory), token);
   for (const node of [founder, ...others])
     await node.until(({ members, mode }) => mode === "read-write" && members.every(({ state }) => state === "active"));
   const statuses = await Promise.all(others.map((node) => node.until(({ members }) => members.length === 4)));

@@ -11,6 +11,7 @@ import { commands } from "../../src/cli/commands.ts";
 import { runCli } from "../../src/cli/run.ts";
 import { connectNode, type NodeClient } from "../../src/client.ts";
 import type { NodeStatus } from "../../src/daemon/status.ts";
+import { stablePort } from "../../src/demo/ports.ts";
 import { Daemon as DaemonProcess } from "../../src/demo/process.ts";
 import { captureIo } from "../helpers.ts";
 
@@ -130,16 +131,29 @@ export class Daemon {
   }
 }
 
+/** The `--listen` flag for a daemon that will be restarted. */
+export async function stableListen(): Promise<readonly string[]> {
+  return ["--listen", `127.0.0.1:${await stablePort()}`];
+}
+
+/** Starts one daemon for each directory, joining with `token`. */
+export function joinAll(directories: readonly string[], token: string): Promise<readonly Daemon[]> {
+  return Promise.all(
+    directories.map(async (directory) => new Daemon(directory, "--join", token, ...(await stableListen()))),
+  );
+}
+
 /** Starts a cluster of three masters, with any further nodes as workers. */
 export async function formedCluster(folder: string, count: number): Promise<readonly Daemon[]> {
-  const listen = ["--listen", "127.0.0.1:0"];
+  const listen = await stableListen();
   const directory = (place: number): string => join(folder, `node-${place}`);
   const founder = new Daemon(directory(0), "--bootstrap", "--strategy", patientStrategy(folder, "homelab"), ...listen);
   await founder.until(({ consensus }) => consensus.quorum);
   const token = join(directory(0), "join-token");
-  const others = Array.from({ length: count - 1 }, (_item, place) => {
-    return new Daemon(directory(place + 1), "--join", token, ...listen);
-  });
+  const others = await joinAll(
+    Array.from({ length: count - 1 }, (_item, place) => directory(place + 1)),
+    token,
+  );
   const nodes = [founder, ...others];
   for (const node of nodes)
     await node.until(

@@ -4,7 +4,7 @@ import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { Daemon, patientStrategy, revoada, revoadaInto, workspace } from "./revoada.ts";
+import { Daemon, patientStrategy, revoada, revoadaInto, stableListen, workspace } from "./revoada.ts";
 
 const manifest = `apiVersion: v1
 kind: ConfigMap
@@ -23,15 +23,14 @@ spec:
   replicas: 3
 `;
 
-function solo(folder: string): readonly string[] {
+async function solo(folder: string): Promise<readonly string[]> {
   return [
     "--bootstrap",
     "--topology",
     "solo",
     "--strategy",
     patientStrategy(folder, "solo"),
-    "--listen",
-    "127.0.0.1:0",
+    ...(await stableListen()),
   ];
 }
 
@@ -40,7 +39,7 @@ describe("a node of its own", () => {
     const folder = workspace();
     const directory = join(folder, "data");
     const at = ["--data-dir", directory];
-    const first = new Daemon(directory, ...solo(folder));
+    const first = new Daemon(directory, ...(await solo(folder)));
     const status = await first.until(({ condition, mode }) => condition === "healthy" && mode === "read-write");
     expect(status).toMatchObject({
       role: "master",
@@ -96,7 +95,7 @@ describe("a node of its own", () => {
   test("refuses a locked directory or a port in use with a one-line error", async () => {
     const folder = workspace();
     const directory = join(folder, "data");
-    const first = new Daemon(directory, ...solo(folder));
+    const first = new Daemon(directory, ...(await solo(folder)));
     await first.until(({ consensus }) => consensus.quorum);
     const second = await new Daemon(directory).ended();
     expect(second.code).toBe(1);
@@ -109,7 +108,7 @@ describe("a node of its own", () => {
     onTestFinished(() => void taken.close());
     const port = (taken.address() as AddressInfo).port;
     const other = join(folder, "other");
-    const refused = await new Daemon(other, ...solo(folder), "--listen", `127.0.0.1:${port}`).ended();
+    const refused = await new Daemon(other, ...(await solo(folder)), "--listen", `127.0.0.1:${port}`).ended();
     expect(refused.code).toBe(1);
     expect(refused.err).toBe(`error TRANSPORT_ADDRESS_IN_USE: address 127.0.0.1:${port} is in use by another socket\n`);
     // Nothing half done: there is no cluster in the directory.

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { patientStrategy, revoada, workspace } from "./revoada.ts";
+import { patientStrategy, revoada, stableListen, workspace } from "./revoada.ts";
 import { eventually, hasSupervisor, listenerScript, supervisorctl, supervisorNode } from "./supervised.ts";
 
 const config = `[program:count]
@@ -28,12 +28,11 @@ async function cluster(folder: string) {
     mkdirSync(join(folder, name), { recursive: true });
     return supervisorNode(join(folder, name), ["--name", name, ...flags]);
   };
-  const listen = ["--listen", "127.0.0.1:0"];
-  const n1 = start("n1", ...listen, "--bootstrap", "--strategy", patientStrategy(folder, "homelab"));
+  const n1 = start("n1", ...(await stableListen()), "--bootstrap", "--strategy", patientStrategy(folder, "homelab"));
   await n1.serving();
-  const others = new Map(
-    ["n2", "n3"].map((name) => [name, start(name, ...listen, "--join", join(n1.daemon.directory, "join-token"))]),
-  );
+  const others = new Map<string, typeof n1>();
+  for (const name of ["n2", "n3"])
+    others.set(name, start(name, ...(await stableListen()), "--join", join(n1.daemon.directory, "join-token")));
   for (const node of others.values()) await node.serving();
   await n1.daemon.until(({ members }) => members.filter(({ state }) => state === "active").length === 3);
   return { n1, others, start };
