@@ -125,7 +125,8 @@ export class Chaos {
         this.#crash(target, "nothing-lost", fault.forMs + 1);
         target.damage = "flipped";
         this.#dependencies.operator.suspect(target);
-        void this.#flipBits(target, random);
+        if (random.chance(0.15)) void this.#corruptRunFile(target, fault.forMs, random);
+        else void this.#flipBits(target, random);
         return;
       default:
         if (!this.#mayDamage(target)) return;
@@ -140,8 +141,13 @@ export class Chaos {
     this.#dependencies.clock.schedule(downMs, () => this.#revive(target));
   }
 
-  /** A peer that accepted the last clone may report its original as outdated until this time. */
+  /** Until this time, a peer may report a replica as outdated that was cloned or has lost its run file. */
   #claimsDoneMs = 0;
+
+  #awaitClaims(afterMs: number): void {
+    const { setup, clock } = this.#dependencies;
+    this.#claimsDoneMs = clock.monotonicMs() + afterMs + claimWithin * setup.electionTimeoutMs;
+  }
 
   #mayDamage(target: SimulatedReplica): boolean {
     const { operator, clock } = this.#dependencies;
@@ -152,7 +158,7 @@ export class Chaos {
   #copy(target: SimulatedReplica, forMs: number, random: SeededRandom): void {
     const { setup, clock, operator } = this.#dependencies;
     if (!this.#mayDamage(target)) return;
-    this.#claimsDoneMs = clock.monotonicMs() + forMs + claimWithin * setup.electionTimeoutMs;
+    this.#awaitClaims(forMs);
     operator.suspect(target);
     this.#last(forMs, target.startCopy());
     this.#last(forMs, this.shortenReigns(0.6, setup.electionTimeoutMs));
@@ -183,10 +189,19 @@ export class Chaos {
     if (!target.isUp) target.start();
   }
 
+  /** The replica forgets its own starts and those of its peers. */
+  async #corruptRunFile({ disk }: SimulatedReplica, downMs: number, random: SeededRandom): Promise<void> {
+    this.#awaitClaims(downMs);
+    if (!(await disk.list("wal")).includes("runs")) return;
+    // A flip in the leading checksum has the same effect as one in the record.
+    disk.corrupt("wal/runs", random.below(8), 1 << random.below(8));
+    this.#dependencies.totals.corruptRunFiles += 1;
+  }
+
   /** Flips bits in the stored log. */
   async #flipBits(target: SimulatedReplica, random: SeededRandom): Promise<void> {
     const { disk } = target;
-    const names = (await disk.list("wal")).filter((name) => !name.endsWith(".tmp"));
+    const names = (await disk.list("wal")).filter((name) => name.endsWith(".wal"));
     if (names.length === 0) return;
     const flips = 1 + random.below(3);
     for (let flip = 0; flip < flips; flip += 1) {

@@ -56,11 +56,12 @@ export class Healing {
 
   /**
    * A peer reports a replica as outdated at its next claim if it accepted a clone of it, or if a flipped bit cost the
-   * replica its last batch. Until then the replica looks intact, and excluding another voter could leave no majority.
+   * replica its last batch or its run file. Until then the replica looks intact, and excluding another voter could leave no majority.
    */
   async #awaitClaims(): Promise<void> {
     const { totals, setup, until } = this.#dependencies;
-    if (totals.copies + totals.bitFlips > 0) await until(() => false, claimWithin * setup.electionTimeoutMs);
+    if (totals.copies + totals.bitFlips + totals.corruptRunFiles > 0)
+      await until(() => false, claimWithin * setup.electionTimeoutMs);
   }
 
   async #healFromSilence(halfHeard: boolean): Promise<void> {

@@ -24,6 +24,7 @@ export const consensusEvents = [
   "tornWrites",
   "bitFlips",
   "corruptLogs",
+  "corruptRunFiles",
   "refills",
   "wipes",
   "rejoins",
