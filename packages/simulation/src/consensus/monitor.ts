@@ -487,9 +487,9 @@ export class ConsensusMonitor {
     );
   }
 
-  /** Classifies a step-down within a term: lost quorum, disk failure or committed removal. */
+  /** Classifies a step-down within a term: lost quorum, failed or outdated log, duplicate key, or committed removal. */
   #steppedDown(node: NodeId, core: WatchedCore, event: WatchedEvent): void {
-    if (event.type === "tick" || event.type === "stalled" || event.type === "storage-failed") return;
+    if (["tick", "stalled", "storage-failed", "log-outdated", "retire"].includes(event.type)) return;
     this.#totals.leadersVotedOut += 1;
     this.check(
       core.configurationIndex <= core.commitIndex,
