@@ -29,6 +29,8 @@ function options(seed: number, flags: Flags): ConsensusRunOptions {
 
 /** Prints the smallest set of events found that still violates the same invariant. */
 async function shrink({ seed, plan, violation }: ConsensusRunResult, flags: Flags): Promise<void> {
+  // Only complete runs are checked for enough operations and faults, so no subset can fail that check.
+  if (violation?.invariant === "worth-its-time") return;
   const run = options(seed, flags);
   const all = run.only ?? plan.map((_, event) => event);
   const deadlineMs = performance.now() + shrinkTimeoutMs;
