@@ -144,7 +144,7 @@ export class Chaos {
   /** Until this time, a peer may report a replica as outdated that was cloned or has lost its run file. */
   #claimsDoneMs = 0;
 
-  #awaitClaims(afterMs: number): void {
+  #suspendDamage(afterMs: number): void {
     const { setup, clock } = this.#dependencies;
     this.#claimsDoneMs = clock.monotonicMs() + afterMs + claimWithin * setup.electionTimeoutMs;
   }
@@ -158,7 +158,7 @@ export class Chaos {
   #copy(target: SimulatedReplica, forMs: number, random: SeededRandom): void {
     const { setup, clock, operator } = this.#dependencies;
     if (!this.#mayDamage(target)) return;
-    this.#awaitClaims(forMs);
+    this.#suspendDamage(forMs);
     operator.suspect(target);
     this.#last(forMs, target.startCopy());
     this.#last(forMs, this.shortenReigns(0.6, setup.electionTimeoutMs));
@@ -191,7 +191,7 @@ export class Chaos {
 
   /** The replica forgets its own starts and those of its peers. */
   async #corruptRunFile({ disk }: SimulatedReplica, downMs: number, random: SeededRandom): Promise<void> {
-    this.#awaitClaims(downMs);
+    this.#suspendDamage(downMs);
     if (!(await disk.list("wal")).includes("runs")) return;
     // A flip in the leading checksum has the same effect as one in the record.
     disk.corrupt("wal/runs", random.below(8), 1 << random.below(8));

@@ -89,6 +89,7 @@ const faultEvents: readonly ConsensusEvent[] = [
   "shortReigns",
   "clockJumps",
   "bitFlips",
+  "corruptRunFiles",
   "wipes",
   "syncFailures",
   "writeFailures",
