@@ -197,6 +197,21 @@ test("a compaction that starts at the floor of the previous one keeps every late
   expect(["history", "versions"].map((tree) => [...store.range(`catalog/0/${tree}`)].length)).toEqual([3, 0]);
 });
 
+function countHistoryReads(store: ReturnType<typeof memoryStore>): () => number {
+  const transact = store.transact.bind(store);
+  let reads = 0;
+  store.transact = (body) =>
+    transact((transaction) => {
+      const peek = transaction.peek!.bind(transaction);
+      transaction.peek = (tree, key) => {
+        if (tree.endsWith("history")) reads++;
+        return peek(tree, key);
+      };
+      return body(transaction);
+    });
+  return () => reads;
+}
+
 test("compaction drops scattered versions, indexed or not, without reading them", async () => {
   const store = memoryStore();
   using front = localCatalog({ store, clock: virtualClock() });
@@ -205,17 +220,7 @@ test("compaction drops scattered versions, indexed or not, without reading them"
   for (let key = 0; key < keys; key++) await front.txn(putIf(`${key}`, 0, "old"), key % 3 === 0 ? {} : brief);
   const updated = Array.from({ length: 100 }, (_, turn) => turn + (turn % 2) * (keys / 2));
   for (const key of updated) await front.txn(putIf(`${key}`, key + 1), brief);
-  const transact = store.transact.bind(store);
-  let historyReads = 0;
-  store.transact = (body) =>
-    transact((transaction) => {
-      const peek = transaction.peek!.bind(transaction);
-      transaction.peek = (tree, key) => {
-        if (tree.endsWith("history")) historyReads++;
-        return peek(tree, key);
-      };
-      return body(transaction);
-    });
+  const historyReads = countHistoryReads(store);
   await front.compact((keys + updated.length) as Revision);
   const stillIndexed = Math.ceil(keys / 3) - updated.filter((key) => key % 3 === 0).length;
   expect(["history", "versions"].map((tree) => [...store.range(`catalog/0/${tree}`)].length)).toEqual([
@@ -223,7 +228,19 @@ test("compaction drops scattered versions, indexed or not, without reading them"
     stillIndexed,
   ]);
   for (const key of updated) expect(show((await front.get(text(`${key}`)))!.value)).toBe("new");
-  expect(historyReads).toBeLessThan(5);
+  expect(historyReads()).toBeLessThan(5);
+});
+
+test("compaction drops the versions of one large transaction without reading them", async () => {
+  const store = memoryStore();
+  using front = localCatalog({ store, clock: virtualClock() });
+  const keys = Array.from({ length: 100 }, (_, index) => `${index}`);
+  await front.txn({ compare: [], then: keys.map((key) => put(key, "old")), else: [] });
+  for (const key of keys) await front.txn(putIf(key, 1), brief);
+  const historyReads = countHistoryReads(store);
+  await front.compact(front.revision());
+  expect(["history", "versions"].map((tree) => [...store.range(`catalog/0/${tree}`)].length)).toEqual([100, 0]);
+  expect(historyReads()).toBe(1);
 });
 
 test("a brief result has no replaced value, even if the log returns a full one", async () => {

@@ -70,7 +70,9 @@ export function sweep(transaction: StoreTransaction, state: CatalogState, limit:
     const link = historyLinkOf(value);
     if (link !== undefined) {
       // Reading a scattered predecessor costs more than erasing an index entry that it may not have.
-      if (Math.abs(link.modRevision - lastLinked) <= nearbyRevisions) links.push(link);
+      const isNearby = Math.abs(link.modRevision - lastLinked) <= nearbyRevisions;
+      // Only batched puts can be unindexed, and each is alone in its revision.
+      if (isNearby && link.place === 0) links.push(link);
       else dropVersion(transaction, state, decodeHistory(value).key, link);
       lastLinked = link.modRevision;
       continue;
