@@ -70,7 +70,7 @@ test("a tree matches a map after any changes, forwards, backwards, by key and by
     const isCleared = round % 15 === 14;
     const changes = randomChanges(random, 1 + (random.uint32() % (round % 3 === 0 ? 1_500 : 30)));
     model = changed(isCleared ? new Map() : model, changes);
-    writer.write(Memtable.changesOf(changesOf(changes, isCleared)), Infinity);
+    writer.write(Memtable.changesOf(changesOf(changes, isCleared)), []);
     const trees = opened(file);
     const expected = sorted(model);
     expect(contents(trees)).toEqual(expected);
@@ -99,11 +99,11 @@ test("an emptied tree is removed and its space is freed", () => {
   const file = created();
   const writer = new TreeWriter(file);
   const keys = Array.from({ length: 20_000 }, (_, index) => `key ${index}`);
-  writer.write(Memtable.changesOf(changesOf(new Map(keys.map((key) => [key, "v".repeat(200)])))), Infinity);
+  writer.write(Memtable.changesOf(changesOf(new Map(keys.map((key) => [key, "v".repeat(200)])))), []);
   expect(file.length).toBeGreaterThan(4_000_000);
-  writer.write(Memtable.changesOf(changesOf(new Map(keys.map((key) => [key, null])))), Infinity);
+  writer.write(Memtable.changesOf(changesOf(new Map(keys.map((key) => [key, null])))), []);
   expect(opened(file).trees()).toEqual([]);
-  for (let round = 0; round < 4; round++) writer.write(Memtable.changesOf(changesOf(new Map([["k", "v"]]))), Infinity);
+  for (let round = 0; round < 4; round++) writer.write(Memtable.changesOf(changesOf(new Map([["k", "v"]]))), []);
   expect(file.length).toBeLessThan(100_000);
 });
 
@@ -112,11 +112,62 @@ test("a generation with a reader stays intact while later ones are written", () 
   const file = created();
   const writer = new TreeWriter(file);
   const first = randomChanges(random, 2_000);
-  writer.write(Memtable.changesOf(changesOf(first)), Infinity);
+  writer.write(Memtable.changesOf(changesOf(first)), []);
   const reader = opened(file);
   for (let round = 0; round < 20; round++)
-    writer.write(Memtable.changesOf(changesOf(randomChanges(random, 500))), reader.generation);
+    writer.write(Memtable.changesOf(changesOf(randomChanges(random, 500))), [reader.generation]);
   expect(contents(reader)).toEqual(sorted(changed(new Map(), first)));
+});
+
+test("readers that come and go each keep their generation, and hold no space beyond it", () => {
+  const random = seededRandom(13);
+  const file = created();
+  const writer = new TreeWriter(file);
+  let model: Model = new Map();
+  const readers: { trees: StoredTrees; model: Model }[] = [];
+  for (let round = 0; round < 60; round++) {
+    const changes = randomChanges(random, round % 2 === 0 ? 1_000 : 20);
+    model = changed(model, changes);
+    const generations = readers.map(({ trees }) => trees.generation);
+    writer.write(Memtable.changesOf(changesOf(changes)), generations);
+    for (const reader of readers) expect(contents(reader.trees)).toEqual(sorted(reader.model));
+    // The first reader stays to the end.
+    if (readers.length === 3) readers.splice(1 + (random.uint32() % 2), 1);
+    if (round % 3 === 0) readers.push({ trees: opened(file), model });
+  }
+  const liveBytes = [...writer.verify()].reduce((sum, bytes) => sum + bytes);
+  expect(file.length).toBeLessThan(5 * liveBytes);
+});
+
+describe("a verification between writes", () => {
+  // Long keys make the tree three levels deep.
+  const keyOf = (index: number) => `${10_000 + index}`.padEnd(400, "k");
+  const rows = (indexes: number[], value: string) =>
+    Memtable.changesOf(changesOf(new Map(indexes.map((index) => [keyOf(index), value]))));
+  const filled = created();
+  new TreeWriter(filled).write(rows([...Array(2_000).keys()], "old"), []);
+
+  function verify(file: MemoryFile): number {
+    const writer = new TreeWriter(file);
+    let steps = 0;
+    for (const _ of writer.verify()) writer.write(rows([500, 1_500, 2_000 + steps++], "new"), []);
+    return steps;
+  }
+
+  test("reports no damage when the space of its generation is reused", () => {
+    expect(verify(filled.copy())).toBeGreaterThan(10);
+  });
+
+  test("finds any damaged leaf", () => {
+    for (let index = 0; index < 2_000; index += 9) {
+      const file = filled.copy();
+      let leafAt = 0;
+      file.beforeRead = (at) => void (leafAt = at);
+      opened(file).get("t", Buffer.from(keyOf(index)));
+      file.flip(8 * (leafAt + 100));
+      expect(() => verify(file)).toThrow(DamagedNodeError);
+    }
+  });
 });
 
 describe("damage", () => {
@@ -127,7 +178,7 @@ describe("damage", () => {
   for (let round = 0; round < 4; round++) {
     const changes = randomChanges(random, 1_000);
     model = changed(model, changes);
-    writer.write(Memtable.changesOf(changesOf(changes)), Infinity);
+    writer.write(Memtable.changesOf(changesOf(changes)), []);
   }
   const expected = sorted(model);
 
@@ -202,11 +253,11 @@ describe("a write that fails", () => {
       file.beforeSync = (sync) => {
         if (sync === at) throw new Error("EIO");
       };
-      expect(() => writer.write(Memtable.changesOf(changesOf(changes)), Infinity)).toThrow("EIO");
+      expect(() => writer.write(Memtable.changesOf(changesOf(changes)), [])).toThrow("EIO");
       // Whichever writes reached the disk, one of the two states is intact.
       const left = contents(opened(file.afterPowerCut(() => random.float() < 0.5)));
       expect([sorted(before), sorted(model)]).toContainEqual(left);
-      writer.write(Memtable.changesOf(changesOf(changes)), Infinity);
+      writer.write(Memtable.changesOf(changesOf(changes)), []);
       expect(contents(opened(file))).toEqual(sorted(model));
     }
   });
@@ -226,7 +277,7 @@ test("a power cut at any sync leaves the last state that was written, or the one
         expect([before, after]).toContainEqual(left);
       }
     };
-    writer.write(Memtable.changesOf(changesOf(changes)), Infinity);
+    writer.write(Memtable.changesOf(changesOf(changes)), []);
     model = changed(model, changes);
     expect(contents(opened(file.afterPowerCut(() => false)))).toEqual(after);
   }
@@ -239,7 +290,7 @@ test("a write leaves the state of the other header intact", () => {
   let [newest, fallback]: Model[] = [new Map(), new Map()];
   for (let round = 0; round < 60; round++) {
     const changes = randomChanges(random, 200);
-    writer.write(Memtable.changesOf(changesOf(changes)), Infinity);
+    writer.write(Memtable.changesOf(changesOf(changes)), []);
     [newest, fallback] = [changed(newest!, changes), newest];
     expect(contents(opened(file))).toEqual(sorted(newest));
     const damaged = file.copy();
@@ -251,17 +302,17 @@ test("a write leaves the state of the other header intact", () => {
 test("a replacement is invisible until committed, and its space is freed if it is abandoned", () => {
   const file = created();
   const writer = new TreeWriter(file);
-  writer.write(Memtable.changesOf(changesOf(new Map([["old", "1"]]))), Infinity);
+  writer.write(Memtable.changesOf(changesOf(new Map([["old", "1"]]))), []);
   const rows = (name: string, count: number): Map<string, string> =>
     new Map(Array.from({ length: count }, (_, index) => [`${name} ${index}`, "v".repeat(100)]));
-  writer.fill(Memtable.changesOf(changesOf(rows("a", 3_000))), Infinity);
+  writer.fill(Memtable.changesOf(changesOf(rows("a", 3_000))), []);
   expect(contents(opened(file))).toEqual([["old", "1"]]);
   writer.abandon();
   const { length } = file;
-  writer.fill(Memtable.changesOf(changesOf(rows("b", 1_500))), Infinity);
-  writer.fill(Memtable.changesOf(changesOf(rows("c", 1_500))), Infinity);
-  writer.write(Memtable.changesOf(changesOf(new Map([["late", "1"]]))), Infinity);
-  writer.replace(Infinity);
+  writer.fill(Memtable.changesOf(changesOf(rows("b", 1_500))), []);
+  writer.fill(Memtable.changesOf(changesOf(rows("c", 1_500))), []);
+  writer.write(Memtable.changesOf(changesOf(new Map([["late", "1"]]))), []);
+  writer.replace([]);
   expect(contents(opened(file))).toEqual(sorted(new Map([...rows("b", 1_500), ...rows("c", 1_500)])));
   expect(file.length).toBeLessThan(1.5 * length);
 });
@@ -270,8 +321,8 @@ test("an insertion into a tree of full leaves rewrites only its own path", () =>
   const file = created();
   const writer = new TreeWriter(file);
   const keys = Array.from({ length: 50_000 }, (_, index) => `key ${100_000 + 2 * index}`);
-  writer.write(Memtable.changesOf(changesOf(new Map(keys.map((key) => [key, "v".repeat(40)])))), Infinity);
+  writer.write(Memtable.changesOf(changesOf(new Map(keys.map((key) => [key, "v".repeat(40)])))), []);
   const { length } = file;
-  writer.write(Memtable.changesOf(changesOf(new Map([["key 100001", "v".repeat(40)]]))), Infinity);
+  writer.write(Memtable.changesOf(changesOf(new Map([["key 100001", "v".repeat(40)]]))), []);
   expect(file.length - length).toBeLessThan(32_768);
 });

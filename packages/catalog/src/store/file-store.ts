@@ -243,7 +243,7 @@ class FileStore implements MachineStore {
     const writer = this.#writer();
     return new FileReplacement({
       check: () => this.#check(),
-      fill: async (image) => void (await writer.ask({ type: "fill", image, oldest: this.#oldestRead() })),
+      fill: async (image) => void (await writer.ask({ type: "fill", image, readers: this.#readGenerations() })),
       commit: () => this.#replaceAll(),
       abandon: () => writer.ask({ type: "abandon" }).then(() => undefined),
       ended: () => (this.#isReplacing = false),
@@ -319,7 +319,7 @@ class FileStore implements MachineStore {
     await this.#idle();
     await this.#exclusively(async () => {
       this.#hasDoubtfulHeader = true;
-      const header = (await this.#writer().ask({ type: "replace", oldest: this.#oldestRead() })) as Header;
+      const header = (await this.#writer().ask({ type: "replace", readers: this.#readGenerations() })) as Header;
       this.#stored = this.#stateOf(header);
       this.#hasDoubtfulHeader = false;
       this.#buffer.reset();
@@ -365,7 +365,7 @@ class FileStore implements MachineStore {
     const order = buffer.beginFlush(mayJournal);
     let flushed: Flushed;
     try {
-      flushed = (await this.#writer().ask({ type: "flush", ...order, oldest: this.#oldestRead() })) as Flushed;
+      flushed = (await this.#writer().ask({ type: "flush", ...order, readers: this.#readGenerations() })) as Flushed;
       this.#stored = this.#stateOf(flushed);
     } catch (error) {
       this.#failed(error);
@@ -388,14 +388,11 @@ class FileStore implements MachineStore {
 
   /** Verifies the whole file in the background. */
   async #verify(): Promise<void> {
-    const view = this.view();
     try {
       while (this.#closing === undefined && (await this.#writer().ask({ type: "verify", bytes: checkedBytes })));
     } catch (error) {
       if (isFabricError(error, "CATALOG_STORE_CORRUPT")) this.#foundDamage(error);
       else this.#logger.warn("failed to verify the store", { error });
-    } finally {
-      view.dispose();
     }
   }
 
@@ -423,9 +420,9 @@ class FileStore implements MachineStore {
     return new StoredTrees(this.#nodes, generation, decodeDirectory(this.#nodes.read(directory)), this.#leaves);
   }
 
-  /** The first generation of the file that is still needed. */
-  #oldestRead(): number {
-    return Math.min(this.#stored.generation, ...this.#readers.keys());
+  /** The generations of the file that are still needed. */
+  #readGenerations(): readonly number[] {
+    return [this.#stored.generation, ...this.#readers.keys()];
   }
 
   #snapshot(): LayeredReader {

@@ -20,15 +20,15 @@ export interface FlushOrder {
   readonly journal: MemtableImage | undefined;
 }
 
-/** A request to the writer thread. `oldest` is the oldest generation that is still being read. */
+/** A request to the writer thread. `readers` are the generations that are still being read. */
 export type WriterRequest =
   /** Opens the file, migrating it from LMDB if necessary. */
   | { readonly type: "open" }
-  | (FlushOrder & { readonly type: "flush"; readonly oldest: number })
-  | { readonly type: "fill"; readonly image: MemtableImage; readonly oldest: number }
-  | { readonly type: "replace"; readonly oldest: number }
+  | (FlushOrder & { readonly type: "flush"; readonly readers: readonly number[] })
+  | { readonly type: "fill"; readonly image: MemtableImage; readonly readers: readonly number[] }
+  | { readonly type: "replace"; readonly readers: readonly number[] }
   | { readonly type: "abandon" }
-  /** Verifies the next `bytes` of the current generation. Returns false when done. */
+  /** Verifies the next `bytes` of the file. Returns false when done. */
   | { readonly type: "verify"; readonly bytes: number }
   | { readonly type: "close" };
 
@@ -65,7 +65,7 @@ function migrateLmdb(): void {
   const old = new SystemFile(path, "r");
   try {
     if (!isLmdbFile(old)) return;
-    createStoreFile(path, (writer) => void writer.write(importLmdb(old), 0));
+    createStoreFile(path, (writer) => void writer.write(importLmdb(old), []));
     rmSync(`${path}-lock`, { force: true });
   } finally {
     old.close();
@@ -85,7 +85,7 @@ function verify(bytes: number): boolean {
   return true;
 }
 
-function flush({ image, journaled, journal }: FlushOrder, oldest: number): Flushed {
+function flush({ image, journaled, journal }: FlushOrder, readers: readonly number[]): Flushed {
   const writer = store();
   const changes = [...Memtable.changesOf(image)];
   const merged = changes.filter(({ tree }) => !journaled.includes(tree));
@@ -97,10 +97,10 @@ function flush({ image, journaled, journal }: FlushOrder, oldest: number): Flush
       ...(journal === undefined ? [] : Memtable.changesOf(journal)),
       ...merged,
     ],
-    oldest,
+    readers,
   );
   // Overwrites the other header too, so that releases without a journal can open the file again.
-  const header = journal !== undefined && deferred.length === 0 ? writer.write([], oldest) : written;
+  const header = journal !== undefined && deferred.length === 0 ? writer.write([], readers) : written;
   return { ...header, rewrittenBytes: written.rewrittenBytes, buffer: image.buffer };
 }
 
@@ -111,12 +111,12 @@ function handle(order: WriterRequest): Flushed | Header | boolean | undefined {
       store().verifyJournal();
       return store().header;
     case "flush":
-      return flush(order, order.oldest);
+      return flush(order, order.readers);
     case "fill":
-      store().fill(Memtable.changesOf(order.image), order.oldest);
+      store().fill(Memtable.changesOf(order.image), order.readers);
       return undefined;
     case "replace":
-      return store().replace(order.oldest);
+      return store().replace(order.readers);
     case "abandon":
       store().abandon();
       return undefined;

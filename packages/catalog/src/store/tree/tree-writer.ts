@@ -11,9 +11,10 @@ import { journalTree } from "./journal.ts";
 import type { NodeDraft } from "./node-draft.ts";
 import { NodeFile, type ReadableFile } from "./node-file.ts";
 import { checksumOf, DamagedNodeError, type NodeRef, type TreeNode } from "./node.ts";
-import type { TreeRoot } from "./read-tree.ts";
-import { type Extent, Space } from "./space.ts";
+import { RetiredNodes } from "./retired-nodes.ts";
+import { Space } from "./space.ts";
 import { type NodeSpace, releaseTree, type TreeChanges, updateTree } from "./update-tree.ts";
+import { verifyTree } from "./verify-tree.ts";
 
 /** Write access to a store's file. */
 export interface WritableFile extends ReadableFile {
@@ -31,8 +32,8 @@ export interface Written extends Header {
 /** Trees that will replace all others, and their extents. */
 interface Replacement {
   readonly directory: Directory;
-  /** Lengths by offset. */
-  readonly pieces: Map<number, number>;
+  /** By offset. */
+  readonly pieces: Map<number, NodeRef>;
 }
 
 /** Free space at the end of the file above which it is truncated. */
@@ -56,10 +57,9 @@ export class TreeWriter {
   #directory: Directory;
   /** Built from the trees before the first write. */
   #space: Space | undefined;
-  /** Obsolete extents, by the last generation that used them. */
-  #retired: { readonly generation: number; readonly pieces: readonly Extent[] }[] = [];
+  readonly #retired = new RetiredNodes();
   /** Extents of a generation whose header may or may not be on disk. */
-  readonly #doubtful: Extent[] = [];
+  readonly #doubtful: NodeRef[] = [];
   /** A replacement of all trees that is being filled. */
   #replacement: Replacement | undefined;
   /** How far the file has grown. */
@@ -95,9 +95,9 @@ export class TreeWriter {
     return this.#header;
   }
 
-  /** Writes changes as one generation. `oldest` is the oldest generation that is still being read. */
-  write(changes: Iterable<TreeChanges>, oldest: number): Written {
-    const draft = this.#begin(oldest);
+  /** Writes changes as one generation. `readers` are the generations that are still being read. */
+  write(changes: Iterable<TreeChanges>, readers: readonly number[]): Written {
+    const draft = this.#begin(readers);
     return this.#attempt(draft, () => {
       const rewrittenBytes = new Map<string, number>();
       let directory = this.#directory;
@@ -112,14 +112,14 @@ export class TreeWriter {
   }
 
   /** Adds changes to the pending replacement. */
-  fill(changes: Iterable<TreeChanges>, oldest: number): void {
-    const { directory, pieces } = this.#replacement ?? { directory: new Map(), pieces: new Map<number, number>() };
-    const draft = this.#begin(oldest);
+  fill(changes: Iterable<TreeChanges>, readers: readonly number[]): void {
+    const { directory, pieces } = this.#replacement ?? { directory: new Map(), pieces: new Map<number, NodeRef>() };
+    const draft = this.#begin(readers);
     this.#attempt(draft, () => {
       const filled = applyChanges(draft, directory, changes);
       draft.flush();
       this.#file.sync();
-      for (const { at, length } of draft.taken) pieces.set(at, length);
+      for (const ref of draft.taken) pieces.set(ref.at, ref);
       for (const { at } of draft.released) pieces.delete(at);
       this.#spaceOf().release(draft.released);
       this.#replacement = { directory: filled, pieces };
@@ -127,45 +127,39 @@ export class TreeWriter {
   }
 
   /** Switches to the replacement. It is discarded on failure. */
-  replace(oldest: number): Header {
-    const { directory, pieces } = this.#replacement ?? { directory: new Map(), pieces: new Map<number, number>() };
+  replace(readers: readonly number[]): Header {
+    const { directory, pieces } = this.#replacement ?? { directory: new Map(), pieces: new Map<number, NodeRef>() };
     this.#replacement = undefined;
-    const draft = this.#begin(oldest);
-    for (const [at, length] of pieces) draft.taken.push({ at, length });
+    const draft = this.#begin(readers);
+    for (const ref of pieces.values()) draft.taken.push(ref);
     return this.#attempt(draft, () => {
-      const released: Extent[] = [];
-      this.#visitExtents(({ at, length }) => released.push({ at, length }), true);
+      const released: NodeRef[] = [];
+      this.#visitExtents((ref) => released.push(ref), true);
       return this.#finish(draft, directory, released);
     });
   }
 
   abandon(): void {
-    const pieces = [...(this.#replacement?.pieces ?? [])];
+    const pieces = [...(this.#replacement?.pieces.values() ?? [])];
     this.#replacement = undefined;
-    if (pieces.length > 0) this.#spaceOf().release(pieces.map(([at, length]) => ({ at, length })));
+    if (pieces.length > 0) this.#spaceOf().release(pieces);
   }
 
-  /** Verifies every node of the current generation, yielding the size of each. */
-  *verify(): Generator<number, void, undefined> {
-    for (const root of this.#directory.values()) yield* verifyTree(this.#nodes, root, this.#room);
+  /** Verifies the nodes of the current generation, and yields the bytes read in each step. Writes may follow each step. */
+  *verify(trees: readonly string[] = [...this.#directory.keys()]): Generator<number, void, undefined> {
+    const { generation } = this.#header;
+    for (const tree of trees) yield* verifyTree(this.#nodes, () => this.#directory.get(tree), generation);
   }
 
   verifyJournal(): void {
-    const root = this.#directory.get(journalTree);
-    if (root !== undefined) Array.from(verifyTree(this.#nodes, root, this.#room));
+    Array.from(this.verify([journalTree]));
   }
 
-  #begin(oldest: number): Draft {
+  #begin(readers: readonly number[]): Draft {
     const space = this.#spaceOf();
-    // The other header refers to the previous generation.
-    const usable = Math.min(oldest, this.#header.generation - 1);
     this.#length = Math.max(this.#length, space.end);
-    const [free, held] = [
-      this.#retired.filter((one) => one.generation < usable),
-      this.#retired.filter((one) => one.generation >= usable),
-    ];
-    space.release(free.flatMap(({ pieces }) => pieces));
-    this.#retired = held;
+    // The other header refers to the previous generation.
+    space.release(this.#retired.reclaim([...readers, this.#header.generation - 1]));
     if (this.#length - space.end > spareBytes) {
       this.#file.truncate(space.end);
       this.#length = space.end;
@@ -178,13 +172,13 @@ export class TreeWriter {
     try {
       return work();
     } catch (error) {
-      if (draft.isDoubtful) this.#doubtful.push(...draft.taken);
+      if (draft.isDoubtful) for (const ref of draft.taken) this.#doubtful.push(ref);
       else this.#spaceOf().release(draft.taken);
       throw error;
     }
   }
 
-  #finish(draft: Draft, directory: Directory, released: readonly Extent[]): Header {
+  #finish(draft: Draft, directory: Directory, released: readonly NodeRef[]): Header {
     const before = this.#header;
     const header: Header = { generation: draft.generation, directory: draft.write(draftDirectory(directory), 0) };
     draft.flush();
@@ -196,7 +190,7 @@ export class TreeWriter {
     const pieces = [...released, before.directory, ...this.#doubtful.splice(0)];
     this.#header = header;
     this.#directory = directory;
-    this.#retired.push({ generation: before.generation, pieces });
+    this.#retired.add(before.generation, pieces);
     return header;
   }
 
@@ -210,7 +204,7 @@ export class TreeWriter {
   }
 
   /** Visits the extents of all trees. With `skipDamage`, corrupt subtrees are skipped; their space is reclaimed at the next open. */
-  #visitExtents(visit: (extent: Extent) => void, skipDamage = false): void {
+  #visitExtents(visit: (extent: NodeRef) => void, skipDamage = false): void {
     const visitor = { read: (ref: NodeRef) => this.#nodes.readUncached(ref), release: visit };
     for (const root of this.#directory.values()) {
       try {
@@ -220,14 +214,6 @@ export class TreeWriter {
       }
     }
   }
-}
-
-function* verifyTree(nodes: NodeFile, { level, ref }: TreeRoot, room: Uint8Array): Generator<number, void, undefined> {
-  const node = nodes.readUncached(ref, level === 0 ? room : undefined);
-  yield ref.length;
-  if (level === 0) return;
-  for (let index = 0; index < node.count; index++)
-    yield* verifyTree(nodes, { level: level - 1, ref: node.refAt(index) }, room);
 }
 
 interface DraftParts {
@@ -241,8 +227,8 @@ interface DraftParts {
 
 /** The extents that one write allocates and releases. */
 class Draft implements NodeSpace {
-  readonly taken: Extent[] = [];
-  readonly released: Extent[] = [];
+  readonly taken: NodeRef[] = [];
+  readonly released: NodeRef[] = [];
   releasedBytes = 0;
   /** True once a header may refer to the allocated extents. */
   isDoubtful = false;
@@ -266,17 +252,19 @@ class Draft implements NodeSpace {
   write(node: NodeDraft, level: number): NodeRef {
     const { length, count } = node;
     const at = this.#parts.space.take(length);
-    this.taken.push({ at, length });
+    const ref = { at, length, check: 0, count, born: this.generation };
+    // Before any write, so that a failure releases the extent.
+    this.taken.push(ref);
     const bytes = this.#place(at, length);
     node.writeTo(bytes, level);
-    const check = checksumOf(bytes);
+    ref.check = checksumOf(bytes);
     if (bytes.length > this.#parts.run.length) this.#parts.file.write(bytes, at);
-    return { at, length, check, count, born: this.generation };
+    return ref;
   }
 
-  release({ at, length }: NodeRef): void {
-    this.released.push({ at, length });
-    this.releasedBytes += length;
+  release(ref: NodeRef): void {
+    this.released.push(ref);
+    this.releasedBytes += ref.length;
   }
 
   flush(): void {
