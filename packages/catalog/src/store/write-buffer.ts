@@ -82,7 +82,9 @@ export class WriteBuffer {
     if (this.#frozen === undefined) {
       this.#frozen = this.#active;
       this.#workMs = 0;
-      this.#active = new Memtable(this.#buffers, Math.min(this.#flushBytes, maxFlushBytes));
+      // Slow transactions are flushed long before `flushBytes`, and `malloc` may touch all of an oversized buffer.
+      const expectedBytes = clamp(this.#frozen.usedBytes, minFlushBytes, maxFlushBytes);
+      this.#active = new Memtable(this.#buffers, Math.min(this.#flushBytes, expectedBytes));
     }
     const sizes = this.#frozen.sizes();
     if (sizes[0] !== undefined && sizes[0].valueBytes >= minLargestBytes) this.#largest = sizes[0].tree;
