@@ -211,7 +211,7 @@ describe("a store in a file", () => {
         bytes.writeUInt32BE(crc32(bytes.subarray(at, at + 42)), at + 42);
       }
     });
-    await expect(fileStore({ directory })).rejects.toMatchObject({ code: "CATALOG_NEWER_FORMAT", found: 9, known: 2 });
+    await expect(fileStore({ directory })).rejects.toMatchObject({ code: "CATALOG_NEWER_FORMAT", found: 9, known: 3 });
     // The lock was given back.
     await expect(fileStore({ directory })).rejects.toMatchObject({ code: "CATALOG_NEWER_FORMAT" });
   });

@@ -10,8 +10,8 @@ import type { TreeRoot } from "./read-tree.ts";
  */
 
 const magic = Buffer.from("RVDTREE1");
-/** The newest format that this release reads. Format 2 adds the journal, and is written only while there is one. */
-export const formatVersion = 2;
+/** The newest format that this release reads. Format 2 adds the journal, and is written only while there is one. Format 3 adds masks. */
+export const formatVersion = 3;
 const checkAt = 16 + refBytes;
 const headerBytes = checkAt + 4;
 const blockBytes = 4_096;
@@ -29,6 +29,8 @@ export interface Header {
   /** Increases with each flush. Its parity selects the header. */
   readonly generation: number;
   readonly directory: NodeRef;
+  /** True if references may carry deletion masks. It is never reset. */
+  readonly allowsMasks: boolean;
 }
 
 /** A file that a newer release has written. */
@@ -44,7 +46,7 @@ export class NewerFileError extends Error {
 
 /** Returns the bytes of a header and the offsets of its copies. */
 export function encodeHeader(
-  { generation, directory }: Header,
+  { generation, directory, allowsMasks }: Header,
   hasJournal = false,
 ): {
   readonly places: readonly number[];
@@ -52,7 +54,7 @@ export function encodeHeader(
 } {
   const bytes = Buffer.alloc(blockBytes);
   bytes.set(magic);
-  bytes.writeUInt16BE(hasJournal ? formatVersion : 1, 8);
+  bytes.writeUInt16BE(allowsMasks ? 3 : hasJournal ? 2 : 1, 8);
   bytes.writeUIntBE(generation, 10, 6);
   bytes.set(encodeRef(directory), 16);
   bytes.writeUInt32BE(checksumOf(bytes.subarray(0, checkAt)), checkAt);
@@ -64,7 +66,11 @@ function decodeHeader(bytes: Buffer): Header | undefined {
   if (bytes.readUInt32BE(checkAt) !== checksumOf(bytes.subarray(0, checkAt))) return undefined;
   const format = bytes.readUInt16BE(8);
   if (format > formatVersion) throw new NewerFileError(format);
-  return { generation: bytes.readUIntBE(10, 6), directory: decodeRef(bytes.subarray(16, checkAt)) };
+  return {
+    generation: bytes.readUIntBE(10, 6),
+    directory: decodeRef(bytes.subarray(16, checkAt)),
+    allowsMasks: format >= 3,
+  };
 }
 
 /** The header of the newest state. Throws a {@link DamagedNodeError} where there is none. */

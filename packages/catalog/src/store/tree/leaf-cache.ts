@@ -10,8 +10,8 @@ export class LeafCache {
   #ring: Uint8Array | undefined;
   /** Bytes written to the ring so far. */
   #written = 0;
-  /** A direct-mapped index with three numbers per slot: file offset, generation, and the value of `#written` when the leaf was read. */
-  readonly #slots = new Float64Array(3 << slotBits);
+  /** A direct-mapped index with four numbers per slot: file offset, generation, mask, and the value of `#written` when the leaf was read. */
+  readonly #slots = new Float64Array(4 << slotBits);
   /** Nothing has overwritten the leaf that was read last. */
   #last: { readonly ref: NodeRef; readonly leaf: TreeNode } | undefined;
 
@@ -34,10 +34,10 @@ export class LeafCache {
     const capacity = this.#capacity;
     if (ref.length > capacity) return this.#nodes.readUncached(ref);
     const slots = this.#slots;
-    const slot = 3 * (Math.imul(ref.at / 512, 0x9e37_79b1) >>> (32 - slotBits));
-    const position = slots[slot + 2] as number;
-    if (slots[slot] === ref.at && slots[slot + 1] === ref.born && this.#written - position <= capacity)
-      return new TreeNode(this.#bytesAt(position, ref.length));
+    const slot = 4 * (Math.imul(ref.at / 512, 0x9e37_79b1) >>> (32 - slotBits));
+    const position = slots[slot + 3] as number;
+    const isSame = slots[slot] === ref.at && slots[slot + 1] === ref.born && slots[slot + 2] === ref.mask;
+    if (isSame && this.#written - position <= capacity) return new TreeNode(this.#bytesAt(position, ref.length));
     const room = capacity - (this.#written % capacity);
     const start = this.#written + (ref.length > room ? room : 0);
     // Advances first, because a read that fails has overwritten older leaves too.
@@ -45,7 +45,8 @@ export class LeafCache {
     const leaf = this.#nodes.readUncached(ref, this.#bytesAt(start, ref.length));
     slots[slot] = ref.at;
     slots[slot + 1] = ref.born;
-    slots[slot + 2] = start;
+    slots[slot + 2] = ref.mask;
+    slots[slot + 3] = start;
     return leaf;
   }
 

@@ -1,3 +1,4 @@
+import { applyMask } from "./deletion-mask.ts";
 import { checksumOf, DamagedNodeError, type NodeRef, TreeNode } from "./node.ts";
 
 /** Read access to a store's file. */
@@ -9,6 +10,7 @@ export interface ReadableFile {
 interface Cached {
   readonly node: TreeNode;
   readonly born: number;
+  readonly mask: number;
   used: boolean;
 }
 
@@ -32,7 +34,7 @@ export class NodeFile {
   /** Throws if the node is unreadable or fails its checksum. */
   read(ref: NodeRef): TreeNode {
     const found = this.#cached.get(ref.at);
-    if (found !== undefined && found.born === ref.born) {
+    if (found !== undefined && found.born === ref.born && found.mask === ref.mask) {
       found.used = true;
       return found.node;
     }
@@ -42,16 +44,16 @@ export class NodeFile {
   }
 
   /** Caches a node, replacing any other at its offset. */
-  #keep({ at, born }: NodeRef, node: TreeNode): void {
+  #keep({ at, born, mask }: NodeRef, node: TreeNode): void {
     const replaced = this.#cached.get(at);
     if (replaced !== undefined) this.#drop(at, replaced);
-    this.#cached.set(at, { node, born, used: false });
+    this.#cached.set(at, { node, born, mask, used: false });
     this.#bytes += node.heldBytes;
     if (this.#bytes > this.cacheBytes) this.#evict();
   }
 
   /** Reads a node into `room`, where it fits. */
-  readUncached({ at, length, check }: NodeRef, room?: Uint8Array): TreeNode {
+  readUncached({ at, length, check, mask, count }: NodeRef, room?: Uint8Array): TreeNode {
     const bytes = room === undefined || room.length < length ? new Uint8Array(length) : room.subarray(0, length);
     let read: number;
     try {
@@ -62,6 +64,7 @@ export class NodeFile {
     }
     if (read !== length || checksumOf(bytes) !== check)
       throw this.#onDamage(new DamagedNodeError(`checksum mismatch in ${length} bytes at offset ${at}`));
+    if (mask !== 0) applyMask(bytes, mask, count);
     return new TreeNode(bytes);
   }
 

@@ -19,8 +19,10 @@ export interface NodeRef {
   readonly born: number;
   /** CRC-32 of its bytes. */
   readonly check: number;
-  /** Number of leaf records in this subtree. */
+  /** Number of leaf records in this subtree, without masked ones. */
   readonly count: number;
+  /** The deleted records of a leaf: see `deletion-mask.ts`. Stored only if it is not 0. */
+  readonly mask: number;
 }
 
 export interface NodeRecord {
@@ -31,15 +33,17 @@ export interface NodeRecord {
 export const headBytes = 4;
 export const keyHeadBytes = 2;
 export const refBytes = 26;
+const maskedRefBytes = refBytes + 4;
 const refCountAt = 14;
 
-export function encodeRef({ at, length, check, count, born }: NodeRef): Uint8Array {
-  const bytes = new Uint8Array(refBytes);
+export function encodeRef({ at, length, check, count, born, mask }: NodeRef): Uint8Array {
+  const bytes = new Uint8Array(mask === 0 ? refBytes : maskedRefBytes);
   writeUint48(bytes, 0, at);
   writeUint32(bytes, 6, length);
   writeUint32(bytes, 10, check);
   writeUint48(bytes, refCountAt, count);
   writeUint48(bytes, 20, born);
+  if (mask !== 0) writeUint32(bytes, refBytes, mask);
   return bytes;
 }
 
@@ -50,17 +54,19 @@ function writeUint48(bytes: Uint8Array, offset: number, value: number): void {
 }
 
 export function decodeRef(value: Uint8Array): NodeRef {
-  if (value.length !== refBytes) throw new DamagedNodeError("a node reference has the wrong length");
-  return readRef(value, 0);
+  if (value.length !== refBytes && value.length !== maskedRefBytes)
+    throw new DamagedNodeError("a node reference has the wrong length");
+  return readRef(value, 0, value.length);
 }
 
-function readRef(bytes: Uint8Array, offset: number): NodeRef {
+function readRef(bytes: Uint8Array, offset: number, end: number): NodeRef {
   return {
     at: readUint48(bytes, offset),
     length: readUint32(bytes, offset + 6),
     check: readUint32(bytes, offset + 10),
     count: readUint48(bytes, offset + refCountAt),
     born: readUint48(bytes, offset + 20),
+    mask: end - offset === refBytes ? 0 : readUint32(bytes, offset + refBytes),
   };
 }
 
@@ -120,17 +126,16 @@ export class TreeNode {
   }
 
   valueAt(index: number): Uint8Array {
-    const start = this.startAt(index);
-    return this.#bytes.subarray(start + keyHeadBytes + this.#keyLength(start), this.startAt(index + 1));
+    return this.#bytes.subarray(this.#valueStart(index), this.startAt(index + 1));
   }
 
   refAt(index: number): NodeRef {
-    return readRef(this.#bytes, this.startAt(index + 1) - refBytes);
+    return readRef(this.#bytes, this.#valueStart(index), this.startAt(index + 1));
   }
 
   /** Number of leaf records under a record. */
   countAt(index: number): number {
-    return this.level === 0 ? 1 : readUint48(this.#bytes, this.startAt(index + 1) - refBytes + refCountAt);
+    return this.level === 0 ? 1 : readUint48(this.#bytes, this.#valueStart(index) + refCountAt);
   }
 
   /** Copies the stored bytes of the records `[from, to)`. */
@@ -173,7 +178,7 @@ export class TreeNode {
     const abbreviations: number[] = [];
     for (let index = 0; index < this.count; index++) {
       const start = this.startAt(index) + keyHeadBytes;
-      abbreviations.push(abbreviate(this.#bytes, start + this.#prefixBytes, this.startAt(index + 1) - refBytes));
+      abbreviations.push(abbreviate(this.#bytes, start + this.#prefixBytes, this.#valueStart(index)));
     }
     this.#abbreviations = abbreviations;
   }
@@ -220,6 +225,11 @@ export class TreeNode {
       ((bytes[at + 2] as number) << 8) |
       (bytes[at + 3] as number)
     );
+  }
+
+  #valueStart(index: number): number {
+    const start = this.startAt(index);
+    return start + keyHeadBytes + this.#keyLength(start);
   }
 
   #keyLength(start: number): number {

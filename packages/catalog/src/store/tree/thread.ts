@@ -100,7 +100,8 @@ function flush({ image, journaled, journal }: FlushOrder, readers: readonly numb
     readers,
   );
   // Overwrites the other header too, so that releases without a journal can open the file again.
-  const header = journal !== undefined && deferred.length === 0 ? writer.write([], readers) : written;
+  const header =
+    journal !== undefined && deferred.length === 0 && !written.allowsMasks ? writer.write([], readers) : written;
   return { ...header, rewrittenBytes: written.rewrittenBytes, buffer: image.buffer };
 }
 

@@ -42,6 +42,8 @@ const spareBytes = 1_048_576;
 const runBytes = 262_144;
 /** Leaves up to this size are read into a reused buffer. */
 const scratchBytes = 16_384;
+/** A tree of this size enables deletion masks. Smaller stores gain little from them, and stay readable for earlier releases. */
+const largeTreeRecords = 65_536;
 
 /**
  * Writes the generations of a store, copy-on-write.
@@ -84,8 +86,8 @@ export class TreeWriter {
     file.write(bytes, firstNodeAt);
     file.sync();
     for (const generation of [0, 1]) {
-      const directory = { at: firstNodeAt, length: bytes.length, check: checksumOf(bytes), count: 0, born: 0 };
-      const { places, bytes: header } = encodeHeader({ generation, directory });
+      const directory = { at: firstNodeAt, length: bytes.length, check: checksumOf(bytes), count: 0, born: 0, mask: 0 };
+      const { places, bytes: header } = encodeHeader({ generation, directory, allowsMasks: false });
       for (const at of places) file.write(header, at);
     }
     file.sync();
@@ -164,8 +166,14 @@ export class TreeWriter {
       this.#file.truncate(space.end);
       this.#length = space.end;
     }
-    const generation = this.#header.generation + 1;
-    return new Draft({ file: this.#file, nodes: this.#nodes, space, generation, run: this.#run, room: this.#room });
+    return new Draft({
+      file: this.#file,
+      nodes: this.#nodes,
+      space,
+      base: this.#header,
+      run: this.#run,
+      room: this.#room,
+    });
   }
 
   #attempt<T>(draft: Draft, work: () => T): T {
@@ -180,7 +188,11 @@ export class TreeWriter {
 
   #finish(draft: Draft, directory: Directory, released: readonly NodeRef[]): Header {
     const before = this.#header;
-    const header: Header = { generation: draft.generation, directory: draft.write(draftDirectory(directory), 0) };
+    const header: Header = {
+      generation: draft.generation,
+      directory: draft.write(draftDirectory(directory), 0),
+      allowsMasks: before.allowsMasks || directory.values().some(({ ref }) => ref.count >= largeTreeRecords),
+    };
     draft.flush();
     this.#file.sync();
     const { places, bytes } = encodeHeader(header, directory.has(journalTree));
@@ -220,7 +232,7 @@ interface DraftParts {
   readonly file: WritableFile;
   readonly nodes: NodeFile;
   readonly space: Space;
-  readonly generation: number;
+  readonly base: Header;
   readonly run: Uint8Array;
   readonly room: Uint8Array;
 }
@@ -233,6 +245,7 @@ class Draft implements NodeSpace {
   /** True once a header may refer to the allocated extents. */
   isDoubtful = false;
   readonly generation: number;
+  readonly allowsMasks: boolean;
   readonly #parts: DraftParts;
   /** File offset of the buffered run of adjacent nodes. */
   #runAt = 0;
@@ -240,7 +253,8 @@ class Draft implements NodeSpace {
 
   constructor(parts: DraftParts) {
     this.#parts = parts;
-    this.generation = parts.generation;
+    this.generation = parts.base.generation + 1;
+    this.allowsMasks = parts.base.allowsMasks;
   }
 
   read(ref: NodeRef, level: number): TreeNode {
@@ -252,7 +266,7 @@ class Draft implements NodeSpace {
   write(node: NodeDraft, level: number): NodeRef {
     const { length, count } = node;
     const at = this.#parts.space.take(length);
-    const ref = { at, length, check: 0, count, born: this.generation };
+    const ref = { at, length, check: 0, count, born: this.generation, mask: 0 };
     // Before any write, so that a failure releases the extent.
     this.taken.push(ref);
     const bytes = this.#place(at, length);

@@ -1,10 +1,13 @@
 import { compareBytes } from "../../core/bytes.ts";
+import { extendMask, isMaskable, isMasked } from "./deletion-mask.ts";
 import { NodeDraft } from "./node-draft.ts";
 import { decodeRef, encodeRef, type NodeRef, type TreeNode } from "./node.ts";
 import type { TreeRoot } from "./read-tree.ts";
 
 /** Node storage for an update. Existing nodes are never modified. */
 export interface NodeSpace {
+  /** True if deleted records may be masked in the reference to their leaf. */
+  readonly allowsMasks: boolean;
   /** A leaf is valid only until the next read. */
   read(ref: NodeRef, level: number): TreeNode;
   /** Writes a node to free space. */
@@ -74,6 +77,18 @@ class TreeBuilder {
     let index = from;
     while (index < to && this.#isOpen(level)) this.#addSubtree(level, branch, index++);
     this.addRecords(level + 1, branch, index, to);
+  }
+
+  /** Reuses a leaf whose keys are not below `key`. */
+  addLeaf(key: Uint8Array, ref: NodeRef): void {
+    this.#close(0);
+    this.add(1, key, encodeRef(ref), ref.count);
+  }
+
+  /** True if the open leaf is too small to be written without the records of the next one. */
+  get needsRecords(): boolean {
+    const open = this.#level(0);
+    return open.size > 0 && open.length < smallestBytes;
   }
 
   /** Writes the open nodes and returns the root, or undefined for an empty tree. */
@@ -161,11 +176,10 @@ class TreeUpdate {
   #visit(level: number, ref: NodeRef, end: Uint8Array | undefined): void {
     const node = this.#space.read(ref, level);
     this.lastNode = node;
+    if (level === 0 && this.#space.allowsMasks && isMaskable(ref.mask, ref.count))
+      return this.#maskOrMerge(node, ref, end);
     this.#space.release(ref);
-    if (level === 0) {
-      this.#merge(node, end);
-      return;
-    }
+    if (level === 0) return this.#merge(node, 0, end);
     for (let index = 0; index < node.count;) {
       const touched = this.#isBelow(end) ? node.childIndex((this.#next as TreeChange).key) : node.count;
       this.#builder.addSubtrees(level - 1, node, index, touched);
@@ -177,8 +191,30 @@ class TreeUpdate {
     }
   }
 
-  #merge(node: TreeNode, end: Uint8Array | undefined): void {
+  /** Keeps a leaf that only loses records, as long as half of its bytes are in use. */
+  #maskOrMerge(leaf: TreeNode, ref: NodeRef, end: Uint8Array | undefined): void {
+    let { count } = leaf;
+    let usedBytes = leaf.startAt(count);
+    let deleted = 0;
     let index = 0;
+    for (; this.#next?.value === null && this.#isBelow(end); this.#advance()) {
+      const { key } = this.#next;
+      if (index < leaf.count && leaf.compareKey(index, key) < 0) index = leaf.lowerBound(key, index + 1);
+      if (index === leaf.count || leaf.compareKey(index, key) !== 0) continue;
+      usedBytes -= leaf.startAt(index + 1) - leaf.startAt(index);
+      deleted |= 1 << index++;
+      count -= 1;
+    }
+    if (count > 0 && 2 * usedBytes >= ref.length && !this.#isBelow(end) && !this.#builder.needsRecords)
+      return this.#builder.addLeaf(leaf.keyAt(0), { ...ref, count, mask: extendMask(ref.mask, deleted) });
+    this.#space.release(ref);
+    for (let at = 0; at < index; at++) if (!isMasked(deleted, at)) this.#builder.addRecords(0, leaf, at, at + 1);
+    this.#merge(leaf, index, end);
+  }
+
+  /** Merges the changes below `end` with the records of a leaf from `from` on. */
+  #merge(node: TreeNode, from: number, end: Uint8Array | undefined): void {
+    let index = from;
     while (this.#isBelow(end)) {
       const change = this.#next as TreeChange;
       // New versions of a key are adjacent, and so are the records that a compaction deletes.
