@@ -28,8 +28,13 @@ export interface WayStep {
 
 const idBits = 256;
 const leafHasher = hasherFor("revoada/state-leaf/1");
+/** Created on first use, because the ids of a cluster differ in their first few bits. */
+const branchHashers: Hasher[] = [];
+
 /** The bit of a branch is part of its hash, as a key, so the hashed bytes fit into 64. */
-const branchHashers = Array.from({ length: idBits }, (_, bit) => hasherFor(`revoada/state-branch/1/${bit}`));
+function branchHasher(bit: number): Hasher {
+  return (branchHashers[bit] ??= hasherFor(`revoada/state-branch/1/${bit}`));
+}
 
 function isBranch(node: Leaf | Branch): node is Branch {
   return "bit" in node;
@@ -88,7 +93,7 @@ export function treeRoot(tree: IdTree): Uint8Array | undefined {
 
 function hashOfNode(node: Leaf | Branch): Uint8Array {
   node.hash ??= isBranch(node)
-    ? hashPair(branchHashers[node.bit] as Hasher, hashOfNode(node.left), hashOfNode(node.right))
+    ? hashPair(branchHasher(node.bit), hashOfNode(node.left), hashOfNode(node.right))
     : leafHash(node.id, node.value);
   return node.hash;
 }
@@ -134,8 +139,8 @@ export function rootFromWay(
   return steps.reduceRight(
     (below, { bit, beside }) =>
       bitOf(id, bit) === 0
-        ? hashPair(branchHashers[bit] as Hasher, below, beside)
-        : hashPair(branchHashers[bit] as Hasher, beside, below),
+        ? hashPair(branchHasher(bit), below, beside)
+        : hashPair(branchHasher(bit), beside, below),
     leafHash(leaf.id, leaf.value),
   );
 }
