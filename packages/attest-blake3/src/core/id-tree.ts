@@ -138,9 +138,7 @@ export function rootFromWay(
   }
   return steps.reduceRight(
     (below, { bit, beside }) =>
-      bitOf(id, bit) === 0
-        ? hashPair(branchHasher(bit), below, beside)
-        : hashPair(branchHasher(bit), beside, below),
+      bitOf(id, bit) === 0 ? hashPair(branchHasher(bit), below, beside) : hashPair(branchHasher(bit), beside, below),
     leafHash(leaf.id, leaf.value),
   );
 }
