@@ -157,7 +157,8 @@ async function sustainedUpdates(daemons: Daemons, baseline: Daemons, objects: nu
     expected += await turn(baseline);
     measured += await turn(daemons);
   }
-  return `${figure(measured / sustainedTurns)} (${ratio(measured / expected)})`;
+  const storeBytes = Math.max(...daemons.fleet.daemons.map((daemon) => statSync(storeFileOf(daemon)).size));
+  return `${figure(measured / sustainedTurns)} (${ratio(measured / expected)}), which leave a store of ${mebibytes(storeBytes)}`;
 }
 
 /** Waits until the daemons together use less than a third of a core. */
