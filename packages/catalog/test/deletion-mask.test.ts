@@ -39,31 +39,18 @@ function open(file: MemoryFile) {
   };
 }
 
-/** An empty file that once had `records`. */
-function emptied(records: number): MemoryFile {
-  const file = new MemoryFile();
-  TreeWriter.create(file);
-  const { writer, write } = open(file);
-  write(indexes(records).map((index) => [index, ""]));
-  for (let round = 0; round < 5; round++) writer.write([{ tree: "t", cleared: true, changes: [] }], []);
-  return file;
-}
+const plain = new MemoryFile();
+TreeWriter.create(plain);
+const upgraded = plain.copy();
+const upgrading = new TreeWriter(upgraded);
+upgrading.allowMasks();
+upgrading.write([], []);
 
-const [small, large] = [emptied(65_535), emptied(65_536)];
 const rows = indexes(1_000).map((index) => [index, `${index}`.padEnd(390)] as const);
 const everyTenth = (offset: number) => indexes(100).map((index) => [10 * index + offset, null] as const);
 
-test("a file has format 3 from its first large tree on", () => {
-  const formats = [small, large].map((file) => {
-    const format = Buffer.alloc(2);
-    file.read(format, 8);
-    return format.readUInt16BE();
-  });
-  expect(formats).toEqual([1, 3]);
-});
-
 test("a mask follows the bytes of a reference without one", () => {
-  const unmasked = "000000004000" + "00000fa0" + "01020304" + "000000000007" + "000000000009";
+  const unmasked = ["000000004000", "00000fa0", "01020304", "000000000007", "000000000009"].join("");
   for (const [mask, hex] of [
     [0, unmasked],
     [5, `${unmasked}00000005`],
@@ -75,7 +62,7 @@ test("a mask follows the bytes of a reference without one", () => {
 });
 
 test("scattered deletions rewrite every leaf in format 1, and only their parent in format 3", () => {
-  const [unmasked, masked] = [small, large].map((file) => {
+  const [unmasked, masked] = [plain, upgraded].map((file) => {
     const { write } = open(file.copy());
     write(rows);
     return write(everyTenth(3));
@@ -85,7 +72,7 @@ test("scattered deletions rewrite every leaf in format 1, and only their parent 
 });
 
 test("masked records take at most as much space as live ones", () => {
-  const { write, read, usedBytes } = open(large.copy());
+  const { write, read, usedBytes } = open(upgraded.copy());
   write(rows);
   const fullBytes = usedBytes();
   for (let left = 9; left >= 0; left--) {
@@ -98,7 +85,7 @@ test("masked records take at most as much space as live ones", () => {
 test.each([29, 30, 31, 32, 33])(
   "the last and first of %i records in a root leaf are deleted and put again",
   (count) => {
-    const { write, read } = open(large.copy());
+    const { write, read } = open(upgraded.copy());
     const all = indexes(count).map((index) => [index, "value"] as const);
     write(all);
     write([[count - 1, null]]);
@@ -112,7 +99,7 @@ test.each([29, 30, 31, 32, 33])(
 test.each([1, 2, 3])("random changes match a map, also for older readers and after a power cut (seed %i)", (seed) => {
   const random = seededRandom(seed);
   const below = (limit: number) => random.uint32() % limit;
-  const file = large.copy();
+  const file = upgraded.copy();
   const { write, read } = open(file);
   const model = new Map<number, string>();
   let older = { trees: read(), expected: sorted(model) };

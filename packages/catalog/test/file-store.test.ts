@@ -300,6 +300,20 @@ describe("a store in a file", () => {
     expect(synced).toEqual([directory, parent, root, directory].map((path) => fs.statSync(path).ino));
   });
 
+  test("reuses the space of later writes while a view is open", async () => {
+    const directory = fresh();
+    await using store = await fileStore({ directory });
+    set(store, "a", "first");
+    await store.flush();
+    const view = store.view();
+    for (let round = 0; round < 20; round++) {
+      set(store, "a", "x".repeat(100_000));
+      await store.flush();
+    }
+    expect(view.get("t", text("a"))).toEqual(text("first"));
+    expect(readFileSync(join(directory, "data.mdb")).length).toBeLessThan(500_000);
+  });
+
   test("stops its idle writer thread unless a view is open, and flushes with a new one", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     onTestFinished(() => void vi.useRealTimers());

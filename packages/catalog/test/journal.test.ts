@@ -133,6 +133,21 @@ test("an explicit flush merges the journal, unless the last merge rewrote severa
   expect(formats()).toEqual([1, 1]);
 });
 
+test("a store with a journal changes to format 3 once that is allowed, and keeps it", async () => {
+  const { store, append, afterCrash, formats } = await setUp();
+  let isAllowed = false;
+  store.upgrade!.allowWhen(() => isAllowed);
+  await append();
+  await append();
+  expect(formats()).toEqual([2, 2]);
+  isAllowed = true;
+  await append();
+  isAllowed = false;
+  await store.close();
+  expect(formats()).toEqual([3, 3]);
+  expect(await afterCrash()).toEqual({ rows: 3, index: ["rows=3"], other: [] });
+});
+
 test("a closed store has the format of releases without a journal", async () => {
   const { store, append, afterCrash, formats } = await setUp();
   await append();

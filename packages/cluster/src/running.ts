@@ -21,7 +21,7 @@ import { FormationView } from "./chain/formation-view.ts";
 import { RemovalNotice } from "./chain/removal.ts";
 import { Sealer } from "./chain/sealer.ts";
 import type { ClusterDeclaration } from "./declaration.ts";
-import { commandSupport, commandsKey, knownCommands } from "./command-support.ts";
+import { commandSupport, commandsKey, knownCommands, storeFormatKey, versionSupport } from "./command-support.ts";
 import { DiskSpace } from "./disk-space.ts";
 import { Duties } from "./duties/duties.ts";
 import { LogLeadership } from "./duties/leadership.ts";
@@ -115,6 +115,7 @@ export class RunningCluster {
     stack.push(() => transport.shutdown());
     const running = new RunningCluster({ declaration, layers, factory, origin, store, transport }, stack);
     await running.#startLayers(stack);
+    running.#allowStoreUpgrade();
     return running;
   }
 
@@ -283,8 +284,16 @@ export class RunningCluster {
     return freeBytes === undefined ? undefined : new DiskSpace({ freeBytes, clock, logger: this.#logger });
   }
 
+  /** A node must be able to return to the previous release until the last node is upgraded. */
+  #allowStoreUpgrade(): void {
+    const { upgrade } = this.store;
+    if (upgrade === undefined) return;
+    const check = versionSupport(storeFormatKey, upgrade.format);
+    upgrade.allowWhen(() => check(this.formationView.formation(), this.membership.view()));
+  }
+
   #createMembership(): Membership {
-    const { origin, transport } = this;
+    const { origin, transport, store } = this;
     return this.#layers.membership({
       declaration: this.#started,
       genesis: origin.genesis,
@@ -295,6 +304,7 @@ export class RunningCluster {
         ...(origin.rack === undefined ? [] : [[memberKeys.rack, origin.rack] as const]),
         [memberKeys.version, origin.version],
         [commandsKey, knownCommands],
+        ...(store.upgrade === undefined ? [] : [[storeFormatKey, String(store.upgrade.format)] as const]),
         [declaredKey, this.activeDeclaration.mark()],
         ...(origin.upgradeVersion === undefined ? [] : [[memberKeys.upgradeVersion, origin.upgradeVersion] as const]),
       ]),

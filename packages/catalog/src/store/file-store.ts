@@ -25,7 +25,7 @@ import { FileSpool } from "./file-spool.ts";
 import { LayeredReader } from "./layer.ts";
 import { checkedAtOnceBytes, checkedBytes, damageMarkerOf, fileName, openFile } from "./open-file.ts";
 import { CheckedTransaction } from "./transaction.ts";
-import { decodeDirectory, type Header, readHeader } from "./tree/header.ts";
+import { decodeDirectory, formatVersion, type Header, readHeader } from "./tree/header.ts";
 import { LeafCache } from "./tree/leaf-cache.ts";
 import { NodeFile } from "./tree/node-file.ts";
 import { StoredTrees } from "./tree/stored-trees.ts";
@@ -114,6 +114,13 @@ function syncDirectories(from: string, to: string): void {
 
 class FileStore implements MachineStore {
   readonly durable = true;
+  readonly upgrade = {
+    format: formatVersion,
+    allowWhen: (isAllowed: () => boolean): void => {
+      this.#mayUpgrade = isAllowed;
+    },
+  };
+  #mayUpgrade = (): boolean => false;
   readonly #path: string;
   readonly #lock: DirectoryLock;
   readonly #file: SystemFile;
@@ -365,7 +372,8 @@ class FileStore implements MachineStore {
     const order = buffer.beginFlush(mayJournal);
     let flushed: Flushed;
     try {
-      flushed = (await this.#writer().ask({ type: "flush", ...order, readers: this.#readGenerations() })) as Flushed;
+      const [readers, mayUpgrade] = [this.#readGenerations(), this.#mayUpgrade()];
+      flushed = (await this.#writer().ask({ type: "flush", ...order, readers, mayUpgrade })) as Flushed;
       this.#stored = this.#stateOf(flushed);
     } catch (error) {
       this.#failed(error);

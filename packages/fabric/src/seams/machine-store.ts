@@ -68,6 +68,12 @@ export interface Spool extends AsyncDisposable {
 export interface MachineStore extends StoreReader, AsyncDisposable {
   /** True if flushed transactions survive the process. */
   readonly durable: boolean;
+  /** The store's newest file format, if earlier releases cannot open it. A cluster allows it once all nodes know it. */
+  readonly upgrade?: {
+    readonly format: number;
+    /** The store changes to `format` for good at the first flush at which `isAllowed` returns true. */
+    allowWhen(isAllowed: () => boolean): void;
+  };
   /** Runs `body` as one atomic transaction; a throw leaves nothing behind and is passed on. Never nested. */
   transact<T>(body: (transaction: StoreTransaction) => T): T;
   view(): StoreView;

@@ -24,7 +24,7 @@ export interface FlushOrder {
 export type WriterRequest =
   /** Opens the file, migrating it from LMDB if necessary. */
   | { readonly type: "open" }
-  | (FlushOrder & { readonly type: "flush"; readonly readers: readonly number[] })
+  | (FlushOrder & { readonly type: "flush"; readonly mayUpgrade: boolean; readonly readers: readonly number[] })
   | { readonly type: "fill"; readonly image: MemtableImage; readonly readers: readonly number[] }
   | { readonly type: "replace"; readonly readers: readonly number[] }
   | { readonly type: "abandon" }
@@ -112,6 +112,7 @@ function handle(order: WriterRequest): Flushed | Header | boolean | undefined {
       store().verifyJournal();
       return store().header;
     case "flush":
+      if (order.mayUpgrade) store().allowMasks();
       return flush(order, order.readers);
     case "fill":
       store().fill(Memtable.changesOf(order.image), order.readers);

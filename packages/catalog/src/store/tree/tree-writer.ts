@@ -42,8 +42,6 @@ const spareBytes = 1_048_576;
 const runBytes = 262_144;
 /** Leaves up to this size are read into a reused buffer. */
 const scratchBytes = 16_384;
-/** A tree of this size enables deletion masks. Smaller stores gain little from them, and stay readable for earlier releases. */
-const largeTreeRecords = 65_536;
 
 /**
  * Writes the generations of a store, copy-on-write.
@@ -56,6 +54,7 @@ export class TreeWriter {
   readonly #file: WritableFile;
   readonly #nodes: NodeFile;
   #header: Header;
+  #allowsMasks: boolean;
   #directory: Directory;
   /** Built from the trees before the first write. */
   #space: Space | undefined;
@@ -75,6 +74,7 @@ export class TreeWriter {
     this.#file = file;
     this.#nodes = new NodeFile(file, 0);
     this.#header = readHeader(file);
+    this.#allowsMasks = this.#header.allowsMasks;
     this.#directory = decodeDirectory(this.#nodes.readUncached(this.#header.directory));
   }
 
@@ -95,6 +95,11 @@ export class TreeWriter {
 
   get header(): Header {
     return this.#header;
+  }
+
+  /** Changes the file to format 3 with the next generation. */
+  allowMasks(): void {
+    this.#allowsMasks = true;
   }
 
   /** Writes changes as one generation. `readers` are the generations that are still being read. */
@@ -170,7 +175,8 @@ export class TreeWriter {
       file: this.#file,
       nodes: this.#nodes,
       space,
-      base: this.#header,
+      generation: this.#header.generation + 1,
+      allowsMasks: this.#allowsMasks,
       run: this.#run,
       room: this.#room,
     });
@@ -191,7 +197,7 @@ export class TreeWriter {
     const header: Header = {
       generation: draft.generation,
       directory: draft.write(draftDirectory(directory), 0),
-      allowsMasks: before.allowsMasks || directory.values().some(({ ref }) => ref.count >= largeTreeRecords),
+      allowsMasks: this.#allowsMasks,
     };
     draft.flush();
     this.#file.sync();
@@ -232,7 +238,8 @@ interface DraftParts {
   readonly file: WritableFile;
   readonly nodes: NodeFile;
   readonly space: Space;
-  readonly base: Header;
+  readonly generation: number;
+  readonly allowsMasks: boolean;
   readonly run: Uint8Array;
   readonly room: Uint8Array;
 }
@@ -253,8 +260,8 @@ class Draft implements NodeSpace {
 
   constructor(parts: DraftParts) {
     this.#parts = parts;
-    this.generation = parts.base.generation + 1;
-    this.allowsMasks = parts.base.allowsMasks;
+    this.generation = parts.generation;
+    this.allowsMasks = parts.allowsMasks;
   }
 
   read(ref: NodeRef, level: number): TreeNode {
