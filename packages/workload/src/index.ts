@@ -6,16 +6,16 @@
  *
  * @packageDocumentation
  */
-export * from "./types/meta.ts";
-export * from "./types/container.ts";
-export * from "./types/volume.ts";
-export * from "./types/pod.ts";
-export * from "./types/apps.ts";
-export * from "./types/batch.ts";
-export * from "./types/core.ts";
-export * from "./types/autoscaling.ts";
-export * from "./types/policy.ts";
-export * from "./types/service.ts";
+export type * from "./types/meta.ts";
+export type * from "./types/container.ts";
+export type * from "./types/volume.ts";
+export type * from "./types/pod.ts";
+export type * from "./types/apps.ts";
+export type * from "./types/batch.ts";
+export type * from "./types/core.ts";
+export type * from "./types/autoscaling.ts";
+export type * from "./types/policy.ts";
+export type * from "./types/service.ts";
 export {
   autoscale,
   type AutoscalerDecision,
@@ -35,7 +35,7 @@ export * from "./helpers/selectors.ts";
 export { timeOf, timestamp } from "./helpers/time.ts";
 export * from "./events/event-record.ts";
 export * from "./contract/pod-marks.ts";
-export * from "./contract/pod-usage.ts";
+export type * from "./contract/pod-usage.ts";
 export * from "./contract/registered-node.ts";
 export * from "./contract/session.ts";
 export * from "./contract/dormant.ts";
@@ -45,7 +45,7 @@ export { afterDeletion } from "./core/controllers/lifecycle.ts";
 export { pendingPod } from "./core/controllers/new-pod.ts";
 export { keepWatching, retry, sleep, type TaskContext } from "./helpers/retry.ts";
 export { uuidOf } from "./helpers/uuid.ts";
-export * from "./faces/controller.ts";
+export type * from "./faces/controller.ts";
 export * from "./faces/informer.ts";
 export * from "./faces/work-queue.ts";
 export * from "./faces/worker.ts";
