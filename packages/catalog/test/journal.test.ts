@@ -178,6 +178,27 @@ test("slow transactions are flushed although they write little", async () => {
   expect(await afterCrash()).toMatchObject({ rows: 2 });
 });
 
+test.each([
+  { trigger: "two seconds have passed", waitMs: 2_000, rows: 3 },
+  { trigger: "it holds 16 MiB", waitMs: 0, rows: 4 },
+])("a reopened store defers its background flush until $trigger", async ({ waitMs, rows }) => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { append, crash } = await setUp();
+  await append();
+  const flushed = Promise.withResolvers<number | undefined>();
+  const metrics = { ...silentMetrics, count: (_: string, bytes?: number) => flushed.resolve(bytes) };
+  await using store = await fileStore({ directory: crash(), metrics });
+  const row = new Uint8Array(4 * 2 ** 20);
+  for (let at = 0; at < rows; at++) {
+    store.transact((transaction) => transaction.put("log", text(`replayed ${at}`), row));
+    // A flush that is due starts in the next turn.
+    await new Promise(setImmediate);
+  }
+  vi.advanceTimersByTime(waitMs);
+  expect(await flushed.promise).toBeGreaterThan(rows * row.length);
+});
+
 test("a damaged journal is found at the start, also in a file that is verified in the background", async () => {
   const { append, crash } = await setUp();
   await append((transaction) => transaction.put("other", text("key"), text("journaled value")), 17_000_000);

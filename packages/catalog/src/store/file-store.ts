@@ -66,6 +66,9 @@ const maxBranchBytes = 32 * mebibyte;
 const idleThreadMs = 15_000;
 /** Verifying a large file at once would compete with the replay of the log for the disk and a core. */
 const verifyDelayMs = 5_000;
+/** So would the start of the writer thread. A reopened store defers its first background flush for this long, or until it holds this much. */
+const replayMs = 2_000;
+const replayBytes = 16 * mebibyte;
 
 /**
  * Opens a durable store and locks its directory until it is closed.
@@ -138,6 +141,8 @@ class FileStore implements MachineStore {
   #thread: WriterThread | undefined;
   readonly #idleTimer = setTimeout(() => this.#stopIdleThread(), idleThreadMs).unref();
   readonly #verifyTimer: NodeJS.Timeout | undefined;
+  /** Set while background flushes are deferred. */
+  #replayTimer: NodeJS.Timeout | undefined;
   #stored: StoredTrees;
   readonly #buffer: WriteBuffer;
   /** Reads what has been committed. */
@@ -177,6 +182,11 @@ class FileStore implements MachineStore {
     this.#committed = this.#snapshot();
     if (this.#file.length > checkedAtOnceBytes)
       this.#verifyTimer = setTimeout(() => void this.#verify(), verifyDelayMs).unref();
+    if (options.flushBytes === undefined && this.#stored.trees().length > 0)
+      this.#replayTimer = setTimeout(() => {
+        this.#replayTimer = undefined;
+        this.#flushIfDue();
+      }, replayMs).unref();
   }
 
   get(tree: string, key: Uint8Array): Uint8Array | undefined {
@@ -221,7 +231,7 @@ class FileStore implements MachineStore {
       const result = active.atomically(() => body(transaction));
       this.#committed = this.#snapshot();
       this.#buffer.addWork(performance.now() - startMs);
-      if (this.#buffer.isDue) this.#flushInBackground();
+      this.#flushIfDue();
       return result;
     } finally {
       transaction.dispose();
@@ -279,6 +289,7 @@ class FileStore implements MachineStore {
 
   async #close(): Promise<void> {
     clearTimeout(this.#verifyTimer);
+    clearTimeout(this.#replayTimer);
     try {
       if (this.#damage === undefined) await this.#flush();
     } finally {
@@ -357,8 +368,10 @@ class FileStore implements MachineStore {
     this.#buffer.freeSpareBuffers();
   }
 
-  #flushInBackground(): void {
-    if (this.#nextFlush !== undefined) return;
+  #flushIfDue(): void {
+    if (!this.#buffer.isDue || this.#nextFlush !== undefined) return;
+    const deferredBytes = this.#replayTimer === undefined ? 0 : Math.min(replayBytes, this.#waitingBytes / 8);
+    if (this.#buffer.unflushedBytes < deferredBytes) return;
     // The failure is logged and the next flush retries. The Raft log still has the entries.
     this.#flush(true).catch(() => undefined);
   }
