@@ -2,10 +2,7 @@ import { expect, test } from "vitest";
 import { commands } from "../src/cli/commands.ts";
 import { loadCommands, singleCommands } from "../src/cli/load-commands.ts";
 
-// Loading `up` would change the V8 flags of the test process.
-const clientWords = [...singleCommands.keys()].filter((word) => word !== "up");
-
-test.each(clientWords)("%s loads exactly the commands that start with that word", async (word) => {
+test.each([...singleCommands.keys()])("%s loads exactly the commands that start with that word", async (word) => {
   expect(await loadCommands(word)).toEqual(commands.filter(({ path }) => path[0] === word));
 });
 

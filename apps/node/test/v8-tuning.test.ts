@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { V8Policy } from "../src/daemon/v8-tuning.ts";
 
@@ -52,12 +53,48 @@ test("a single slow sample leaves an idle daemon idle", () => {
   expect(flags(policy, 0.35)).toContain("--optimize-for-size");
 });
 
+const after = (policy: V8Policy, utilization: number, samples: number) =>
+  Array.from({ length: samples }, () => flags(policy, utilization)).at(-1);
+
+test("a busy start or a short burst does not enable TurboFan, and a second of load does", () => {
+  const policy = new V8Policy();
+  expect(after(policy, 1, 16)).toEqual(expect.arrayContaining(["--battery-saver-mode", "--heap-growing-percent=300"]));
+  expect(after(policy, 0, 5)).toContain("--battery-saver-mode");
+  expect(after(policy, 1, 4)).toContain("--battery-saver-mode");
+  expect(after(policy, 1, 1)).toContain("--no-battery-saver-mode");
+});
+
+test("bytecode and TurboFan are kept for a minute after a load", () => {
+  const policy = new V8Policy();
+  const kept = ["--bytecode-old-age=6", "--no-battery-saver-mode"];
+  after(policy, 1, 20);
+  expect(after(policy, 0, 239)).toEqual(expect.arrayContaining([...kept, "--heap-growing-percent=30"]));
+  expect(after(policy, 0, 1)).toEqual(expect.arrayContaining(["--bytecode-old-age=1", "--battery-saver-mode"]));
+  expect(after(policy, 1, 5)).toEqual(expect.arrayContaining(kept));
+});
+
+test("V8 accepts the flags, stops at Maglev during the start, and optimizes the same function under load", () => {
+  const policy = new V8Policy();
+  const phases = [after(policy, 1, 1), after(policy, 1, 20)];
+  const script = `
+    const hot = (value) => (3 * value + 1) & 255;
+    function run(flags) {
+      v8.setFlagsFromString(flags.join(" "));
+      Array(200_000).fill(1).map(hot);
+      console.log(%ActiveTierIsTurbofan(hot) ? "TurboFan" : %ActiveTierIsMaglev(hot) ? "Maglev" : "neither");
+    }
+    ${JSON.stringify(phases)}.forEach(run);`;
+  const options = ["--allow-natives-syntax", "--no-concurrent-recompilation"];
+  const { stdout, stderr } = spawnSync(process.execPath, [...options, "--eval", script], { encoding: "utf8" });
+  expect({ stdout, stderr }).toEqual({ stdout: "Maglev\nTurboFan\n", stderr: "" });
+});
+
 test.each([
   { heap: "small and steady", utilization: 1, oldMiB: () => 30, percent: 110 },
   { heap: "large", utilization: 1, oldMiB: () => 500, percent: 40 },
   { heap: "filling", utilization: 1, oldMiB: (sample: number) => 30 + (sample % 8), percent: 40 },
   { heap: "growing in rare bursts", utilization: 1, oldMiB: (sample: number) => 30 + (sample >> 4), percent: 100 },
-  { heap: "idle", utilization: 0.05, oldMiB: () => 30, percent: 30 },
+  { heap: "dormant", utilization: 0.05, oldMiB: () => 30, percent: 5 },
 ])("a heap that is $heap may grow by $percent percent", ({ utilization, oldMiB, percent }) => {
   const policy = new V8Policy();
   const all = Array.from({ length: 60 }, (_, sample) => flags(policy, utilization, 8, oldMiB(sample)));

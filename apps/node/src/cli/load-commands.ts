@@ -17,7 +17,6 @@ export const singleCommands: ReadonlyMap<string, () => Promise<CommandSpec>> = n
 ]);
 
 async function loadUp(): Promise<CommandSpec> {
-  (await import("../daemon/v8-tuning.ts")).tuneV8();
   const [{ upCommand }] = await Promise.all([import("./commands/up.ts"), import("../daemon/daemon.ts")]);
   return upCommand;
 }

@@ -1,12 +1,17 @@
 import { performance } from "node:perf_hooks";
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
+import { loadBuiltinModules } from "./builtin-modules.ts";
 
 const sampleMs = 250;
 /** Event loop utilization above which the daemon is busy. A follower reaches it when one caller writes without a pause. */
 const busyUtilization = 0.2;
 const quietSamplesUntilIdle = 40;
+/** Dropping bytecode in shorter pauses would discard the type feedback of the write path. */
+const quietSamplesUntilDormant = 240;
 /** Code that is busy only while the daemon starts is not worth optimizing. */
 const startupSamples = 16;
+/** Nor is that of a shorter burst, such as the join of a node. */
+const busySamplesUntilLoad = 4;
 /** After this many busy samples the write path is optimized. Early optimization would then only reach periodic code, such as gossip. */
 const warmUpSamples = 80;
 /** The young generation doubles only while it is smaller than this. V8's own limit is 128 MiB on large hosts. */
@@ -19,8 +24,16 @@ const promotingBytes = 384 * 1024;
 const growthSamples = 8;
 /** V8 flags are not a stable interface. In these versions (Node 22 to 24) the ones below are read at each use, so they can change at run time. */
 const knownV8 = /^1[23]\./;
-/** `--memory-reducer-favors-memory` was checked only in V8 13 (Node 24). */
-const hasReducerFlag = process.versions.v8.startsWith("13.");
+/** Some flags were checked only in V8 13 (Node 24). */
+const isV8Version13 = process.versions.v8.startsWith("13.");
+/** Without Maglev, V8's middle tier, the daemon needs both other compilers all the time. */
+const hasMaglev = isV8Version13 && Reflect.get(process.config.variables, "v8_enable_maglev") === 1;
+
+/** `idle` is a pause in the load. `dormant` follows a long pause, or a start without load. */
+type Phase = "starting" | "active" | "idle" | "dormant";
+
+/** How much the heap may grow between full collections. Most of what a start allocates is code, which a collection cannot free. */
+const growthPercent = { starting: 300, idle: 30, dormant: 5 };
 
 interface Sample {
   readonly utilization: number;
@@ -35,6 +48,8 @@ export class V8Policy {
   #lastBusySample = 0;
   /** Busy samples since the start or the last idle period. */
   #busySamples = 0;
+  /** Whether there was load since the start or the last dormant period. */
+  #hadLoad = false;
   #lastPromotingSample = 0;
   #growthBytes = 0;
   #last: Sample | undefined;
@@ -47,10 +62,11 @@ export class V8Policy {
     if (Math.min(sample.utilization, last.utilization) > busyUtilization) this.#lastBusySample = this.#samples;
     this.#growthBytes += (Math.max(sample.oldBytes - last.oldBytes, 0) - this.#growthBytes) / growthSamples;
     if (this.#growthBytes > promotingBytes) this.#lastPromotingSample = this.#samples;
-    const isIdle = this.#samples - this.#lastBusySample >= quietSamplesUntilIdle;
-    if (isIdle || this.#samples <= startupSamples) this.#busySamples = 0;
+    const phase = this.#phase();
+    if (phase !== "active") this.#busySamples = 0;
     else if (this.#lastBusySample === this.#samples) this.#busySamples += 1;
-    const isWarmingUp = this.#busySamples > 0 && this.#busySamples <= warmUpSamples;
+    this.#hadLoad = phase !== "dormant" && (this.#hadLoad || this.#busySamples >= busySamplesUntilLoad);
+    const isIdle = phase === "idle" || phase === "dormant";
     return [
       // Requests in flight survive a collection, so V8 would allocate later ones in the old generation.
       "--no-allocation-site-pretenuring",
@@ -58,14 +74,38 @@ export class V8Policy {
       "--no-parallel-scavenge",
       // The shapes of request objects would be collected in a short pause, and the code that was optimized for them discarded.
       "--retain-maps-for-n-gc=100",
-      // Raft and the transport run only once per batch, so they reach V8's default threshold late.
-      `--invocation-count-for-turbofan=${isWarmingUp ? 400 : 3000}`,
+      ...this.#compilerFlags(phase),
       isIdle ? "--optimize-for-size" : "--no-optimize-for-size",
       // 100 s after a full collection V8 shrinks even a busy heap, which discards optimized code.
-      ...(hasReducerFlag ? [`--${isIdle ? "" : "no-"}memory-reducer-favors-memory`] : []),
+      ...(isV8Version13 ? [`--${isIdle ? "" : "no-"}memory-reducer-favors-memory`] : []),
       `--semi-space-growth-factor=${isIdle || sample.youngBytes >= youngGrowthBytes ? 1 : 2}`,
-      `--heap-growing-percent=${isIdle ? 30 : 40 + this.#bufferPercent(sample.oldBytes)}`,
+      `--heap-growing-percent=${phase === "active" ? 40 + this.#bufferPercent(sample.oldBytes) : growthPercent[phase]}`,
     ].join(" ");
+  }
+
+  #phase(): Phase {
+    if (this.#samples <= startupSamples) return "starting";
+    const quietSamples = this.#samples - this.#lastBusySample;
+    if (quietSamples < quietSamplesUntilIdle) return "active";
+    return this.#hadLoad && quietSamples < quietSamplesUntilDormant ? "idle" : "dormant";
+  }
+
+  #compilerFlags(phase: Phase): readonly string[] {
+    const isWarmingUp = this.#busySamples > 0 && this.#busySamples <= warmUpSamples;
+    const flags = [
+      // Raft and the transport run only once per batch, so they reach V8's default threshold late.
+      `--invocation-count-for-turbofan=${isWarmingUp ? 400 : 3000}`,
+      // The number of full collections after which unused bytecode is dropped.
+      `--bytecode-old-age=${phase === "dormant" ? 1 : 6}`,
+    ];
+    if (!hasMaglev) return flags;
+    return [
+      ...flags,
+      // V8 never frees baseline code, nor the bytecode that it was compiled from.
+      "--no-sparkplug",
+      // Suspends TurboFan. Code that Maglev compiles meanwhile can still be optimized later.
+      `--${this.#hadLoad ? "no-" : ""}battery-saver-mode`,
+    ];
   }
 
   /** Rounded, so that the flags rarely change. */
@@ -79,15 +119,16 @@ export class V8Policy {
  * Applies {@link V8Policy} to this process. By default V8 sizes its heap by the host's memory, which belongs to the workloads. Does nothing if the
  * operator has set `--max-semi-space-size`.
  */
-export function tuneV8(): void {
+export async function tuneV8(): Promise<void> {
   const options = `${process.execArgv.join(" ")} ${process.env["NODE_OPTIONS"] ?? ""}`;
   if (!knownV8.test(process.versions.v8) || /semi.space.size/.test(options)) return;
   // The first detached buffer discards all optimized code that uses typed arrays. Otherwise that happens at the first flush, under load.
   new ArrayBuffer(1).transfer();
+  await loadBuiltinModules();
   const policy = new V8Policy();
   let previous = performance.eventLoopUtilization();
   let applied = "";
-  setInterval(() => {
+  const adjust = (): void => {
     const current = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(current, previous);
     previous = current;
@@ -99,5 +140,7 @@ export function tuneV8(): void {
     const flags = policy.flagsFor({ utilization, youngBytes, oldBytes });
     if (flags !== applied) setFlagsFromString(flags);
     applied = flags;
-  }, sampleMs).unref();
+  };
+  adjust();
+  setInterval(adjust, sampleMs).unref();
 }
