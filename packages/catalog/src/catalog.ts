@@ -36,6 +36,7 @@ import { conditionalPutOf } from "./core/conditional-put.ts";
 import { evaluate } from "./core/evaluate.ts";
 import { fingerprintOf } from "./core/fingerprint.ts";
 import { catalogLimits, keyFault, rangeFault } from "./core/limits.ts";
+import { readHints } from "./core/put-hints.ts";
 import { effectiveRevision, peekValue, rangeSteps, readCurrent, readEntry } from "./core/read.ts";
 import { decodeOutcome, type CommandOutcome } from "./core/result.ts";
 import { CatalogCompactedError, CatalogFutureRevisionError, CatalogInvalidResultError } from "./errors.ts";
@@ -66,6 +67,8 @@ export interface CatalogOptions {
       readonly isBatch?: boolean;
       /** True for a command that stores fingerprints, which older releases cannot apply. */
       readonly isFingerprinted?: boolean;
+      /** True for a batch with hints, which older releases cannot apply. It must be applied with `trustsHints`. */
+      readonly isHinted?: boolean;
     },
   ) => Promise<Uint8Array>;
   /**
@@ -78,6 +81,11 @@ export interface CatalogOptions {
    * replica may run an older release. Default: no fingerprints.
    */
   readonly mayFingerprint?: () => boolean;
+  /**
+   * Lets a batch carry the records that its puts replace, so that replicas need not read them. Like `mayBatch`, this must return false while any
+   * replica may run an older release. Default: no hints.
+   */
+  readonly mayHint?: () => boolean;
   /** Resolves once the store has every write that was acknowledged before the call. */
   readonly readBarrier: (options: { readonly signal?: AbortSignal }) => Promise<unknown>;
   readonly clock: Clock;
@@ -187,10 +195,12 @@ class LocalFront implements CatalogFront {
   }
 
   #createBatcher(): PutBatcher | undefined {
-    const { mayBatch, clock } = this.#options;
+    const { mayBatch, mayHint, clock } = this.#options;
     if (mayBatch === undefined) return undefined;
     return new PutBatcher(clock, mayBatch, async (puts, options) => {
-      const answer = await this.#submit({ type: "puts", puts }, options);
+      const answer = await (mayHint?.() === true
+        ? this.#submit({ type: "puts", puts, hints: readHints(this.#store, puts) }, { ...options, isHinted: true })
+        : this.#submit({ type: "puts", puts }, options));
       const outcome = this.#outcomeOf("txn", answer, puts.length);
       if (outcome.type !== "puts" || outcome.succeeded.length !== puts.length) throw unexpected(outcome);
       return outcome;
@@ -387,7 +397,7 @@ class LocalFront implements CatalogFront {
   }
 
   /** Encodes a command, and tells the log what a replica must support to apply it. */
-  #submit(command: CatalogCommand, options: ProposeOptions): Promise<Uint8Array> {
+  #submit(command: CatalogCommand, options: Parameters<CatalogOptions["propose"]>[1]): Promise<Uint8Array> {
     const log = this.#options;
     if (usesLeases(command)) return log.propose(encodeCommand(command), { ...options, needs: "leases" });
     if (log.mayFingerprint?.() !== true) return log.propose(encodeCommand(command), options);

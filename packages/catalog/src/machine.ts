@@ -9,14 +9,15 @@ import {
   type StoreTransaction,
   type SubMachine,
 } from "@revoada/fabric";
+import { ChangeFilter } from "./core/change-filter.ts";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { decodeCommand, type CatalogCommand } from "./core/command.ts";
 import { sweep } from "./core/compaction.ts";
-import type { ConditionalPut } from "./core/conditional-put.ts";
 import { evaluate, evaluatePut, type Change } from "./core/evaluate.ts";
 import { detachAllKeys, fenceRefusal } from "./core/lease-records.ts";
 import { expireLeases, grantLease, revokeLease, type LeaseEnd } from "./core/leasing.ts";
 import { catalogLimits } from "./core/limits.ts";
+import { hintedRecord } from "./core/put-hints.ts";
 import { entryOf, readState } from "./core/read.ts";
 import { encodeState, type CatalogState } from "./core/records.ts";
 import { beginStage, commitStage, stageChunk } from "./core/restoring.ts";
@@ -73,6 +74,12 @@ class BatchEffects {
   readonly granted: Lease[] = [];
   readonly ended: Lease[] = [];
   readonly revisions: RevisionEvents[] = [];
+  /** Shared with the earlier batches on the same store. */
+  readonly changedKeys: ChangeFilter;
+
+  constructor(changedKeys = new ChangeFilter()) {
+    this.changedKeys = changedKeys;
+  }
 
   /** Writes the changes of one transaction as one revision. */
   readonly write = (
@@ -82,6 +89,7 @@ class BatchEffects {
     isFingerprinted = false,
   ): CatalogState => {
     const after = writeChanges(transaction, state, changes, isFingerprinted);
+    for (const { key } of changes) this.changedKeys.add(key, after.revision);
     const events = changes.map((one) => eventOf(after, one));
     const replaced = changes.map((one) => one.replaced);
     this.revisions.push({ revision: after.revision as Revision, events, replaced });
@@ -108,13 +116,21 @@ function applyTransaction(run: Run, command: CatalogTransaction, isFingerprinted
   return { type: "txn", result: { succeeded, revision: run.state.revision as Revision, results } };
 }
 
-function applyPuts(run: Run, puts: readonly ConditionalPut[], isFingerprinted: boolean): CommandOutcome {
+function applyPuts(
+  run: Run,
+  command: Extract<CatalogCommand, { type: "puts" }>,
+  context: ApplyContext,
+): CommandOutcome {
+  const { puts, hints, isFingerprinted = false } = command;
+  if (hints !== undefined && context.trustsHints !== true) return malformed;
   const { transaction, effects } = run;
   const { revision } = run.state;
-  const succeeded = puts.map((put) => {
-    const change = evaluatePut(transaction, run.state, put);
+  const succeeded = puts.map((put, index) => {
+    const isKnown = hints !== undefined && effects.changedKeys.isUnchanged(put.key, hints.revision, run.state.revision);
+    const change = evaluatePut(transaction, run.state, put, isKnown ? hintedRecord(hints, index, put) : undefined);
     if (change === undefined) return false;
     run.state = writeLinkedPut(transaction, run.state, change, isFingerprinted);
+    effects.changedKeys.add(put.key, run.state.revision);
     const events = [eventOf(run.state, change)];
     effects.revisions.push({ revision: run.state.revision as Revision, events, replaced: [change.replaced] });
     return true;
@@ -170,7 +186,7 @@ function applyCommand(run: Run, command: CatalogCommand, context: ApplyContext):
     case "txn":
       return applyTransaction(run, command.transaction, command.isFingerprinted === true);
     case "puts":
-      return applyPuts(run, command.puts, command.isFingerprinted === true);
+      return applyPuts(run, command, context);
     case "compact":
       return applyCompaction(run, command);
     case "restore-begin":
@@ -216,7 +232,7 @@ export function catalogMachine(): CatalogMachine {
       if (!changed) return;
       changed = false;
       const batch = effects;
-      effects = new BatchEffects();
+      effects = new BatchEffects(batch.changedKeys);
       if (batch.granted.length > 0 || batch.ended.length > 0) {
         for (const listener of listeners) listener.leasesChanged?.(batch);
       }

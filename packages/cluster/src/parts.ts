@@ -65,12 +65,15 @@ export interface CatalogParts {
       readonly needs?: "leases";
       readonly isBatch?: boolean;
       readonly isFingerprinted?: boolean;
+      readonly isHinted?: boolean;
     },
   ) => Promise<Uint8Array>;
   /** True while every node of the formation announces that it can apply batches of puts. */
   readonly mayBatch?: () => boolean;
   /** The same for commands that store fingerprints. */
   readonly mayFingerprint?: () => boolean;
+  /** The same for batches with hints. False on a node with a role limit. */
+  readonly mayHint?: () => boolean;
   /** Determines which node expires leases. */
   readonly leadership: Leadership;
   readonly readBarrier: (options: { readonly signal?: AbortSignal }) => Promise<void>;

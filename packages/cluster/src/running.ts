@@ -56,7 +56,10 @@ function requireOperators({ strategy }: ClusterDeclaration, { operators }: Genes
   throw new OperatorKeysError(strategy.name, operators.length);
 }
 
-/** Commands that a node with a role limit may propose: no formation changes, no seals, and no tokens, which could admit nodes without the limit. */
+/**
+ * Commands that a node with a role limit may propose. Formation changes, seals and tokens could admit nodes without the limit, and false hints could
+ * make replicas diverge.
+ */
 const openCommands: ReadonlySet<CommandKind> = new Set(["catalog", "leases", "puts", "fingerprints", "cosignature"]);
 
 /** The lease of a singleton lasts for this many election timeouts, so that an election does not end it. */
@@ -515,15 +518,17 @@ export class RunningCluster {
       const check = commandSupport(kind);
       return () => check(this.formationView.formation(), this.membership.view());
     };
+    const knowsHints = isSupported("hints");
     const catalog = layer.create({
       store: this.store,
       propose: (command, options) => {
-        const { isFingerprinted = false, isBatch = false, needs = "catalog" } = options;
-        const kind = isFingerprinted ? "fingerprints" : isBatch ? "puts" : needs;
+        const { isHinted = false, isFingerprinted = false, isBatch = false, needs = "catalog" } = options;
+        const kind = isHinted ? "hints" : isFingerprinted ? "fingerprints" : isBatch ? "puts" : needs;
         return consensus.propose(sealEnvelope(kind, command), options).then(({ result }) => result);
       },
       mayBatch: isSupported("puts"),
       mayFingerprint: isSupported("fingerprints"),
+      mayHint: () => knowsHints() && !this.#isLimited(transport.localId),
       leadership: new LogLeadership({ consensus, transport, leader: () => this.#leader() }),
       readBarrier: (options) => consensus.readBarrier(options).then(() => undefined),
       ageMs: () => this.#ageMs(),

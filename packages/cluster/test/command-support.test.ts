@@ -21,10 +21,13 @@ test.each([
   expect(commandSupport("puts")(formationOf("a", "b"), viewOf({ a: knownCommands, ...other }))).toBe(expected);
 });
 
-test("a node that knows batches but not fingerprints disables only fingerprints", () => {
-  const view = viewOf({ a: knownCommands, b: "11" });
-  const kinds = ["puts", "fingerprints"] as const;
-  expect(kinds.map((kind) => commandSupport(kind)(formationOf("a", "b"), view))).toEqual([true, false]);
+test.each([
+  ["11", ["puts"]],
+  ["12", ["puts", "fingerprints"]],
+])("a node that knows the kinds up to %s leaves only %j enabled", (highest, enabled) => {
+  const view = viewOf({ a: knownCommands, b: highest });
+  const kinds = ["puts", "fingerprints", "hints"] as const;
+  expect(kinds.filter((kind) => commandSupport(kind)(formationOf("a", "b"), view))).toEqual(enabled);
 });
 
 test("support follows the upgrade of the last node and the admission of an older one", () => {

@@ -92,7 +92,7 @@ describe("a newcomer with a token", () => {
     await expect(ask(kit, "c", token)).rejects.toThrow(final);
   });
 
-  test("by a token for workers cannot lead, nor propose formation changes, seals or tokens", async () => {
+  test("by a token for workers cannot lead, nor propose formation changes, seals, tokens or hints", async () => {
     const kit = new ClusterKit();
     const { founder } = kit;
     const { consensus } = founder.layers;
@@ -106,12 +106,12 @@ describe("a newcomer with a token", () => {
     await kit.run(new TestNode(kit, "b").ask(token));
     const may = (name: string): unknown => [
       log?.mayLead(nodeId(name)),
-      ...(["formation", "seal", "token", "catalog", "cosignature"] as const).map((kind) =>
+      ...(["formation", "seal", "token", "hints", "catalog", "cosignature"] as const).map((kind) =>
         log?.mayPropose(nodeId(name), sealEnvelope(kind, Uint8Array.of(1))),
       ),
     ];
-    expect(may("b")).toEqual([false, false, false, false, true, true]);
-    expect(may("c")).toEqual([true, true, true, true, true, true]);
+    expect(may("b")).toEqual([false, false, false, false, false, true, true]);
+    expect(may("c")).toEqual([true, true, true, true, true, true, true]);
   });
 
   test("is admitted by a token created after a leader's clock was an hour ahead", async () => {

@@ -3,6 +3,7 @@ import { decodeCborInPlace } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
 import { type ConditionalPut, validPut } from "./conditional-put.ts";
 import { catalogLimits } from "./limits.ts";
+import { type PutHints, validHints } from "./put-hints.ts";
 
 /** A catalog command in the replicated log. */
 export type CatalogCommand = CommandBody & {
@@ -28,7 +29,7 @@ type CommandBody =
   /** Proposed by the leader of `term` for leases that expired by its clock. */
   | { readonly type: "expire"; readonly term: number; readonly leases: readonly LeaseId[] }
   /** Independent transactions of different callers. Each that succeeds gets its own revision. */
-  | { readonly type: "puts"; readonly puts: readonly ConditionalPut[] };
+  | { readonly type: "puts"; readonly puts: readonly ConditionalPut[]; readonly hints?: PutHints };
 
 /** The numbers are the wire format and never change their meaning. */
 const commandVersion = 1;
@@ -106,7 +107,9 @@ function commandFields(command: CatalogCommand): readonly unknown[] {
     case "expire":
       return [command.term, command.leases];
     case "puts":
-      return [putFields(command.puts)];
+      return command.hints === undefined
+        ? [putFields(command.puts)]
+        : [putFields(command.puts), command.hints.revision, command.hints.fields];
   }
 }
 
@@ -196,7 +199,7 @@ function decodeTransaction(fields: readonly unknown[]): CatalogCommand | undefin
   return { type: "txn", transaction: fence === undefined ? transaction : { ...transaction, fence } };
 }
 
-function decodePuts(fields: unknown): CatalogCommand | undefined {
+function decodePuts([fields, revision, hinted]: readonly unknown[], count: number): CatalogCommand | undefined {
   if (!Array.isArray(fields) || fields.length > 3 * catalogLimits.operations) return undefined;
   const puts: ConditionalPut[] = [];
   for (let at = 0; at < fields.length; at += 3) {
@@ -204,7 +207,9 @@ function decodePuts(fields: unknown): CatalogCommand | undefined {
     if (put === undefined) return undefined;
     puts.push(put);
   }
-  return { type: "puts", puts };
+  if (count === 1) return { type: "puts", puts };
+  const hints = count === 3 ? validHints(revision, hinted, puts.length) : undefined;
+  return hints === undefined ? undefined : { type: "puts", puts, hints };
 }
 
 function decodeCompaction([revision, sweep, fenced]: readonly unknown[], count: number): CatalogCommand | undefined {
@@ -253,7 +258,7 @@ function decodeBody(kind: unknown, fields: readonly unknown[]): CommandBody | un
     case kinds.txn:
       return decodeTransaction(fields);
     case kinds.puts:
-      return count === 1 ? decodePuts(first) : undefined;
+      return decodePuts(fields, count);
     case kinds.compact:
       return decodeCompaction([first, second, third], count);
     case kinds["restore-begin"]:

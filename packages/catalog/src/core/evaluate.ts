@@ -70,9 +70,14 @@ function putChange(
   return { type: "put", key, value, createRevision, version, lease, leaseBefore: replaced?.lease, replaced, previous };
 }
 
-/** The change that {@link evaluate} would compute without `readsPrevious`, or undefined if the condition fails. */
-export function evaluatePut(reader: StoreReader, state: CatalogState, put: ConditionalPut): PutChange | undefined {
-  const record = readCurrent(reader, state, put.key);
+/** The change that {@link evaluate} would compute without `readsPrevious`, or undefined if the condition fails. `known` saves reading the key's record. */
+export function evaluatePut(
+  reader: StoreReader,
+  state: CatalogState,
+  put: ConditionalPut,
+  known?: CurrentRecord,
+): PutChange | undefined {
+  const record = known ?? readCurrent(reader, state, put.key);
   const modRevision = record === undefined ? 0 : effectiveRevision(state, record.modRevision);
   return modRevision === put.modRevision ? putChange(state, put, record, undefined) : undefined;
 }

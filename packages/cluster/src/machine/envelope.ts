@@ -20,14 +20,16 @@ export const commandKinds = {
   puts: 11,
   /** A catalog command that stores fingerprints of values. Versions without fingerprints stop at it. */
   fingerprints: 12,
+  /** A batch of puts whose hints replicas trust. Versions without hints stop at it. */
+  hints: 13,
 } as const;
 export type CommandKind = keyof typeof commandKinds;
 
-/** The kinds that the catalog applies. They differ only in which releases know them. */
-export type CatalogKind = "catalog" | "leases" | "puts" | "fingerprints";
+/** The kinds that the catalog applies. They differ in which releases know them, and in who may propose them. */
+export type CatalogKind = "catalog" | "leases" | "puts" | "fingerprints" | "hints";
 
 export function isCatalogKind(kind: CommandKind): kind is CatalogKind {
-  return kind === "catalog" || kind === "leases" || kind === "puts" || kind === "fingerprints";
+  return kind === "catalog" || kind === "leases" || kind === "puts" || kind === "fingerprints" || kind === "hints";
 }
 
 const envelopeVersion = 1;

@@ -196,7 +196,7 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
         continue;
       }
       const { kind, body } = openEnvelope(entry.command);
-      const context = this.#contextOf(entry);
+      const context = this.#contextOf(entry, kind);
       if (isCatalogKind(kind)) run.push({ command: body, context });
       else {
         endRun();
@@ -207,9 +207,16 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
     return results;
   }
 
-  #contextOf({ index, term }: AppliedEntry<Uint8Array>): ApplyContext {
+  #contextOf({ index, term }: AppliedEntry<Uint8Array>, kind: CommandKind): ApplyContext {
     const state = this.formation.state;
-    return { clusterId: this.#clusterId, index, term, timeMs: state?.timeMs ?? 0, writable: state?.formed ?? false };
+    return {
+      clusterId: this.#clusterId,
+      index,
+      term,
+      timeMs: state?.timeMs ?? 0,
+      writable: state?.formed ?? false,
+      trustsHints: kind === "hints",
+    };
   }
 
   #route(

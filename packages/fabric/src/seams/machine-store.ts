@@ -98,6 +98,8 @@ export interface ApplyContext {
   readonly timeMs: number;
   /** False while the mode is read-only: catalog writes are then refused. */
   readonly writable: boolean;
+  /** True if the command may state what its proposer read, and be applied on that basis. Must be the same on all replicas. Default: false. */
+  readonly trustsHints?: boolean;
 }
 
 /** A command for a {@link SubMachine}. */
