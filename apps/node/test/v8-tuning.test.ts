@@ -58,7 +58,7 @@ const after = (policy: V8Policy, utilization: number, samples: number) =>
 
 test("a busy start or a short burst does not enable TurboFan, and a second of load does", () => {
   const policy = new V8Policy();
-  expect(after(policy, 1, 16)).toEqual(expect.arrayContaining(["--battery-saver-mode", "--heap-growing-percent=300"]));
+  expect(after(policy, 1, 16)).toEqual(expect.arrayContaining(["--battery-saver-mode", "--heap-growing-percent=100"]));
   expect(after(policy, 0, 5)).toContain("--battery-saver-mode");
   expect(after(policy, 1, 4)).toContain("--battery-saver-mode");
   expect(after(policy, 1, 1)).toContain("--no-battery-saver-mode");

@@ -33,7 +33,7 @@ const hasMaglev = isV8Version13 && Reflect.get(process.config.variables, "v8_ena
 type Phase = "starting" | "active" | "idle" | "dormant";
 
 /** How much the heap may grow between full collections. Most of what a start allocates is code, which a collection cannot free. */
-const growthPercent = { starting: 300, idle: 30, dormant: 5 };
+const growthPercent = { starting: 100, idle: 30, dormant: 5 };
 
 interface Sample {
   readonly utilization: number;
