@@ -110,7 +110,7 @@ test.each([1, 2, 3, 4])(
     const below = (limit: number) => Math.floor(limit * random.float());
     const name = () => `key ${below(12)}`;
     const delayed: CatalogCommand[] = [];
-    const others = [
+    const others: (() => unknown)[] = [
       () => write(put(name(), "txn"), put("second", "txn")),
       () => write(put("first", "txn"), put(name(), "txn")),
       () => write({ type: "delete", key: text(name()) }),
