@@ -52,6 +52,26 @@ test("ascending runs with small and large gaps keep the list in order", () => {
   expect(keys(true)).toEqual(sorted.toReversed());
 });
 
+test("an image and a copy hold keys and values of every length, and nothing that was rolled back", () => {
+  const random = seededRandom(3);
+  const [table, copy] = [new Memtable(), new Memtable()];
+  const written = Array.from({ length: 200 }, (_, length) => ({
+    key: Uint8Array.of(length + 1, ...random.bytes(length)),
+    value: length % 7 === 3 ? null : random.bytes(length),
+  }));
+  for (const { key, value } of written) table.put("t", key, value);
+  const fail = () => {
+    for (const key of [0, 1, 50, 254, 255]) table.put("t", Uint8Array.of(key), Uint8Array.of(9));
+    throw new Error("rolled back");
+  };
+  expect(() => table.atomically(fail)).toThrow("rolled back");
+  table.copyTo(copy, "t");
+  const shown = (changes: Iterable<{ key: Uint8Array; value: Uint8Array | null }>) =>
+    Array.from(changes, ({ key, value }) => [hex(key), value && hex(value)]);
+  expect([...Memtable.changesOf(table.image())].map(({ changes }) => shown(changes))).toEqual([shown(written)]);
+  expect(shown(copy.latest.tree("t")!.entries({}))).toEqual(shown(written));
+});
+
 test("snapshots of a memtable match a sorted map after random writes, rollbacks and growth", () => {
   const random = seededRandom(1);
   const below = (bound: number) => Math.floor(random.float() * bound);

@@ -10,7 +10,8 @@ import type { SortedEntry, SortedRange } from "../core/sorted-map.ts";
 import type { BufferPool } from "./buffer-pool.ts";
 import type { Layer, LayerTree } from "./layer.ts";
 import { NodeIndex } from "./node-index.ts";
-import type { TreeChanges } from "./tree/update-tree.ts";
+import type { TreeChange, TreeChanges } from "./tree/update-tree.ts";
+import { WordReader } from "./word-reader.ts";
 
 const keyLengthAt = 1;
 const nextAt = 2;
@@ -75,19 +76,17 @@ export class Memtable {
   #matched = 0;
   #random = 1;
 
-  constructor(pool?: BufferPool, expectedBytes: number = 3_145_728, buffer: ArrayBuffer = new ArrayBuffer(minBytes)) {
+  constructor(pool?: BufferPool, expectedBytes: number = 3_145_728) {
     this.#pool = pool;
     this.#expectedBytes = expectedBytes;
     this.#index = new NodeIndex(expectedBytes / typicalRecordBytes);
-    this.#bytes = new Uint8Array(buffer);
-    this.#words = new Int32Array(buffer);
+    this.#bytes = new Uint8Array(minBytes);
+    this.#words = new Int32Array(this.#bytes.buffer);
   }
 
   /** The changes in an image, by tree and in key order. */
   static *changesOf({ buffer, lists }: MemtableImage): Generator<TreeChanges, void, undefined> {
-    const table = new Memtable(undefined, 0, buffer);
-    for (const [tree, { head, cleared }] of lists)
-      yield { tree, cleared, changes: table.#entries(head, {}, Number.POSITIVE_INFINITY) };
+    for (const [tree, { head, cleared }] of lists) yield { tree, cleared, changes: new ChangeCursor(buffer, head) };
   }
 
   get usedBytes(): number {
@@ -157,7 +156,7 @@ export class Memtable {
     const list = this.#lists.get(tree);
     if (list === undefined) return;
     if (list.cleared) target.clear(tree);
-    for (const { key, value } of this.#entries(list.head, {}, Number.POSITIVE_INFINITY)) target.put(tree, key, value);
+    for (const { key, value } of new ChangeCursor(this.#bytes.buffer, list.head)) target.put(tree, key, value);
   }
 
   image(): MemtableImage {
@@ -376,6 +375,40 @@ export class Memtable {
       this.#words = new Int32Array(larger.buffer);
     }
     return address;
+  }
+}
+
+/** Iterates over the newest changes of a list that is no longer written. Each is valid only until the next is read. */
+class ChangeCursor implements IterableIterator<TreeChange> {
+  readonly #words: Int32Array;
+  readonly #keys: WordReader;
+  readonly #values: WordReader;
+  #node: number;
+
+  constructor(buffer: ArrayBuffer, head: number) {
+    this.#words = new Int32Array(buffer);
+    this.#keys = new WordReader(buffer);
+    this.#values = new WordReader(buffer);
+    this.#node = this.#words[head + nextAt] as number;
+  }
+
+  [Symbol.iterator](): this {
+    return this;
+  }
+
+  next(): IteratorResult<TreeChange, undefined> {
+    const words = this.#words;
+    let node = this.#node;
+    // A rollback leaves nodes without a version.
+    while (node !== 0 && words[node] === 0) node = words[node + nextAt] as number;
+    if (node === 0) return { done: true, value: undefined };
+    this.#node = words[node + nextAt] as number;
+    const version = words[node] as number;
+    const keyLength = words[node + keyLengthAt] as number;
+    const valueLength = words[version + valueLengthAt] as number;
+    const key = this.#keys.read(node - wordsFor(keyLength), keyLength);
+    const value = valueLength === deleted ? null : this.#values.read(version + valueAt, valueLength);
+    return { done: false, value: { key, value } };
   }
 }
 

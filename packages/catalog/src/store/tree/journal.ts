@@ -16,13 +16,32 @@ const nameAt = generationBytes + 1;
 const nothing = new Uint8Array(0);
 const present = Uint8Array.of(1);
 
-/** The journal's records for the changes of one generation, in key order. */
+/** Longer byte strings are rare in the journal. */
+const reusedBytes = 256;
+
+/** Concatenates byte strings. A result is valid only until the next call. */
+class Joiner {
+  readonly #byLength: (Uint8Array | undefined)[] = [];
+
+  join(head: Uint8Array, rest: Uint8Array): Uint8Array {
+    const length = head.length + rest.length;
+    const bytes =
+      length > reusedBytes ? Buffer.allocUnsafe(length) : (this.#byLength[length] ??= new Uint8Array(length));
+    bytes.set(head);
+    bytes.set(rest, head.length);
+    return bytes;
+  }
+}
+
+const [keys, values] = [new Joiner(), new Joiner()];
+
+/** The journal's records for the changes of one generation, in key order. Each is valid only until the next is read. */
 export function* journalRecords(generation: number, trees: readonly TreeChanges[]): Generator<TreeChange> {
   const prefixed = trees.map((changes) => ({ ...changes, prefix: prefixOf(generation, changes.tree) }));
   for (const { prefix, cleared, changes } of prefixed.toSorted((one, other) => one.prefix.compare(other.prefix))) {
     if (cleared) yield { key: prefix, value: nothing };
     for (const { key, value } of changes)
-      yield { key: joined(prefix, key), value: value === null ? nothing : joined(present, value) };
+      yield { key: keys.join(prefix, key), value: value === null ? nothing : values.join(present, value) };
   }
 }
 
@@ -46,13 +65,6 @@ function prefixOf(generation: number, tree: string): Buffer {
   prefix[generationBytes] = tree.length;
   prefix.write(tree, nameAt, "latin1");
   return prefix;
-}
-
-function joined(head: Uint8Array, rest: Uint8Array): Uint8Array {
-  const bytes = Buffer.allocUnsafe(head.length + rest.length);
-  bytes.set(head);
-  bytes.set(rest, head.length);
-  return bytes;
 }
 
 function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {

@@ -22,7 +22,7 @@ export interface TreeChange {
   readonly value: Uint8Array | null;
 }
 
-/** The changes of one tree, in key order. */
+/** The changes of one tree, in key order. Each is valid only until the next is read. */
 export interface TreeChanges {
   readonly tree: string;
   /** True if the tree is emptied first. */
