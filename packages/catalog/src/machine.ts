@@ -23,6 +23,7 @@ import { encodeState, type CatalogState } from "./core/records.ts";
 import { beginStage, commitStage, stageChunk } from "./core/restoring.ts";
 import { encodeOutcome, type CommandOutcome, type Refusal } from "./core/result.ts";
 import { allTrees, metaTree, stateKey } from "./core/store-keys.ts";
+import { UnindexedRevisions } from "./core/unindexed-revisions.ts";
 import { writeChanges, writeLinkedPut } from "./core/write.ts";
 import type { RevisionEvents } from "./recent-revisions.ts";
 import { nextDigest } from "./restore-digest.ts";
@@ -101,6 +102,7 @@ class BatchEffects {
 interface Run {
   readonly transaction: StoreTransaction;
   readonly effects: BatchEffects;
+  readonly unindexed: UnindexedRevisions;
   readonly detail: ResultDetail;
   state: CatalogState;
 }
@@ -148,7 +150,7 @@ function applyCompaction(run: Run, command: Extract<CatalogCommand, { type: "com
     return refused({ code: "CATALOG_FUTURE_REVISION", message, numbers: [command.revision, state.revision] });
   }
   const raised = { ...state, floor: Math.max(state.floor, command.revision) };
-  const swept = sweep(transaction, raised, Math.min(command.sweep, catalogLimits.sweep));
+  const swept = sweep(transaction, raised, Math.min(command.sweep, catalogLimits.sweep), run.unindexed);
   run.state = swept;
   return { type: "compacted", floor: swept.floor, done: swept.swept >= swept.floor };
 }
@@ -213,9 +215,10 @@ export function catalogMachine(): CatalogMachine {
   const listeners = new Set<CatalogMachineListener>();
   let changed = false;
   let effects = new BatchEffects();
+  let unindexed = new UnindexedRevisions();
   const applyAll: NonNullable<SubMachine["applyAll"]> = (transaction, commands, detail) => {
     const state = readState(transaction);
-    const run: Run = { transaction, effects, detail, state };
+    const run: Run = { transaction, effects, unindexed, detail, state };
     const outcomes = commands.map(({ command: bytes, context }) => {
       const command = decodeCommand(bytes);
       return command === undefined ? malformed : applyCommand(run, command, context);
@@ -241,6 +244,7 @@ export function catalogMachine(): CatalogMachine {
     restored(_store: StoreReader) {
       changed = false;
       effects = new BatchEffects();
+      unindexed = new UnindexedRevisions();
       for (const listener of listeners) listener.restored();
     },
     subscribe(listener) {

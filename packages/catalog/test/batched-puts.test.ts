@@ -243,6 +243,23 @@ test("compaction drops the versions of one large transaction without reading the
   expect(historyReads()).toBe(1);
 });
 
+test("compaction does not read the versions that an earlier compaction has passed", async () => {
+  const store = memoryStore();
+  using front = localCatalog({ store, clock: virtualClock() });
+  const update = async (rounds: number) => {
+    for (let turn = 0; turn < 50 * rounds; turn++)
+      await front.txn(putIf(`${turn % 50}`, Math.max(front.revision() - 49, 0)), brief);
+  };
+  await update(3);
+  await front.compact(front.revision());
+  await update(20);
+  const historyReads = countHistoryReads(store);
+  await front.compact(front.revision());
+  expect(front.revision()).toBe(50 * 23);
+  expect(["history", "versions"].map((tree) => [...store.range(`catalog/0/${tree}`)].length)).toEqual([50, 0]);
+  expect(historyReads()).toBe(0);
+});
+
 test("a brief result has no replaced value, even if the log returns a full one", async () => {
   const { front, log } = replica({ isEnabled: false });
   const results = [front.txn(putIf("a", 0), brief), front.txn(putIf("a", 1), brief), front.txn(putIf("a", 2))];

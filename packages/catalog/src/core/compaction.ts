@@ -2,6 +2,7 @@ import { InvariantError, type StoreTransaction } from "@revoada/fabric";
 import { peek } from "./read.ts";
 import { type CatalogState, decodeHistory, historyLinkOf, type HistoryPosition, historyVersionOf } from "./records.ts";
 import { historyKey, parseHistoryKey, slotTrees, transientHistoryKey, versionKey } from "./store-keys.ts";
+import type { UnindexedRevisions } from "./unindexed-revisions.ts";
 import { indexedBefore, indexedVersionInterval } from "./versions.ts";
 
 /** Consecutive links within this distance probably lead to the same few leaves of history. */
@@ -23,21 +24,26 @@ function dropVersion(
   erase(transaction, history, historyKey(modRevision, place));
 }
 
-/**
- * Drops neighboring versions that batched puts have superseded, in the order of history, which the store handles fastest. Most were never indexed,
- * as their records show.
- */
-function dropLinked(transaction: StoreTransaction, state: CatalogState, links: readonly HistoryPosition[]): void {
+/** True if a history record that a batched put has superseded has no entry in the versions tree. */
+function isUnindexed(record: Uint8Array): boolean {
+  return historyLinkOf(record) !== undefined && historyVersionOf(record) % indexedVersionInterval !== 0;
+}
+
+/** Drops the first version of each revision, which a batched put has superseded. The store is fastest in the order of history. */
+function dropLinked(
+  transaction: StoreTransaction,
+  state: CatalogState,
+  revisions: readonly number[],
+  unindexed: UnindexedRevisions,
+): void {
   const { history } = slotTrees[state.slot];
   const keyAt = transaction.copiesInput === true ? transientHistoryKey : historyKey;
-  for (const link of links.toSorted((one, other) => one.modRevision - other.modRevision)) {
-    const position = keyAt(link.modRevision, link.place);
-    const bytes = peek(transaction, history, position);
-    // The revision at which the last compaction ended is visited twice.
-    if (bytes === undefined) continue;
-    const isUnindexed = historyLinkOf(bytes) !== undefined && historyVersionOf(bytes) % indexedVersionInterval !== 0;
-    if (isUnindexed) erase(transaction, history, position);
-    else dropVersion(transaction, state, decodeHistory(bytes).key, link);
+  for (const modRevision of revisions.toSorted((one, other) => one - other)) {
+    const position = keyAt(modRevision, 0);
+    const bytes = unindexed.has(modRevision) ? undefined : peek(transaction, history, position);
+    // It may be gone, because the revision at which the last compaction ended is visited twice.
+    if (bytes === undefined || isUnindexed(bytes)) erase(transaction, history, position);
+    else dropVersion(transaction, state, decodeHistory(bytes).key, { modRevision, place: 0 });
   }
 }
 
@@ -48,11 +54,16 @@ function dropLinked(transaction: StoreTransaction, state: CatalogState, links: r
  * change, so it is enough to visit the changes between the old and the new floor: each drops its predecessor, and a
  * deletion below the floor also drops itself.
  */
-export function sweep(transaction: StoreTransaction, state: CatalogState, limit: number): CatalogState {
+export function sweep(
+  transaction: StoreTransaction,
+  state: CatalogState,
+  limit: number,
+  unindexed: UnindexedRevisions,
+): CatalogState {
   if (state.swept >= state.floor) return state;
   const { history } = slotTrees[state.slot];
   const range = { start: historyKey(state.swept, 0), end: historyKey(state.floor + 1, 0) };
-  const links: HistoryPosition[] = [];
+  const links: number[] = [];
   let swept = state.floor;
   let done = 0;
   // A revision is swept whole, so that progress is one number; a transaction's changes are bounded.
@@ -67,12 +78,14 @@ export function sweep(transaction: StoreTransaction, state: CatalogState, limit:
     }
     last = at.revision;
     done++;
+    unindexed.add(at.revision, isUnindexed(value));
     const link = historyLinkOf(value);
     if (link !== undefined) {
       // Reading a scattered predecessor costs more than erasing an index entry that it may not have.
       const isNearby = Math.abs(link.modRevision - lastLinked) <= nearbyRevisions;
       // Only batched puts can be unindexed, and each is alone in its revision.
-      if (isNearby && link.place === 0) links.push(link);
+      const mayBeUnindexed = link.place === 0 && (historyVersionOf(value) - 1) % indexedVersionInterval !== 0;
+      if (mayBeUnindexed && (isNearby || unindexed.has(link.modRevision))) links.push(link.modRevision);
       else dropVersion(transaction, state, decodeHistory(value).key, link);
       lastLinked = link.modRevision;
       continue;
@@ -85,6 +98,6 @@ export function sweep(transaction: StoreTransaction, state: CatalogState, limit:
     if (record.type === "delete" && at.revision < state.floor)
       dropVersion(transaction, state, record.key, { modRevision: at.revision, place: at.place });
   }
-  dropLinked(transaction, state, links);
+  dropLinked(transaction, state, links, unindexed);
   return { ...state, swept };
 }
