@@ -24,6 +24,7 @@ function open(file: MemoryFile) {
   const leaves = new LeafCache(nodes, 10_000_000);
   return {
     writer,
+    leaves,
     write(rows: Rows, readers: number[] = []) {
       const changes = sorted(rows).map(([index, value]) => ({
         key: keyOf(index),
@@ -135,4 +136,17 @@ test.each([1, 2, 3])("random changes match a map, also for older readers and aft
     }
     if (round % 5 === 0) older = { trees, expected };
   }
+});
+
+test("a cleared leaf cache reads its leaves again", () => {
+  const file = new MemoryFile();
+  TreeWriter.create(file);
+  const tree = open(file);
+  const values = indexes(100).map((index) => `${index}`.padEnd(200));
+  tree.write(values.entries());
+  const stored = tree.read();
+  const lookUp = () => indexes(100).map((index) => show(stored.get("t", keyOf(index))!));
+  expect(lookUp()).toEqual(values);
+  tree.leaves.clear();
+  expect(lookUp()).toEqual(values);
 });

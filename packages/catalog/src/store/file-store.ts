@@ -365,6 +365,7 @@ class FileStore implements MachineStore {
     }
     void this.#thread?.close();
     this.#thread = undefined;
+    this.#leaves.clear();
     this.#buffer.freeSpareBuffers();
   }
 

@@ -55,6 +55,14 @@ export class LeafCache {
     this.#written = Math.ceil(this.#written / this.#capacity) * this.#capacity;
   }
 
+  /** Drops all leaves and the ring. */
+  clear(): void {
+    this.rewind();
+    this.#written += this.#capacity;
+    this.#ring = undefined;
+    this.#last = undefined;
+  }
+
   #bytesAt(position: number, length: number): Uint8Array {
     const start = position % this.#capacity;
     return (this.#ring ??= new Uint8Array(this.#capacity)).subarray(start, start + length);
