@@ -2,8 +2,8 @@ import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { V8Policy } from "../src/daemon/v8-tuning.ts";
 
-const flags = (policy: V8Policy, utilization: number, youngMiB = 8, oldMiB = 30) =>
-  policy.flagsFor({ utilization, youngBytes: youngMiB * 2 ** 20, oldBytes: oldMiB * 2 ** 20 }).split(" ");
+const flags = (policy: V8Policy, utilization: number, youngMiB = 8, oldMiB = 30, collections = 0) =>
+  policy.flagsFor({ utilization, youngBytes: youngMiB * 2 ** 20, oldBytes: oldMiB * 2 ** 20, collections }).split(" ");
 
 test("the heap shrinks after a quiet period and may grow at the second busy sample", () => {
   const policy = new V8Policy();
@@ -87,6 +87,39 @@ test("V8 accepts the flags, stops at Maglev during the start, and optimizes the 
   const options = ["--allow-natives-syntax", "--no-concurrent-recompilation"];
   const { stdout, stderr } = spawnSync(process.execPath, [...options, "--eval", script], { encoding: "utf8" });
   expect({ stdout, stderr }).toEqual({ stdout: "Maglev\nTurboFan\n", stderr: "" });
+});
+
+const collecting = "--incremental-marking-hard-trigger=1";
+
+test("a minute after a load three full collections are requested, and none without a load", () => {
+  const policy = new V8Policy();
+  expect(after(policy, 0, 300)).not.toContain(collecting);
+  after(policy, 1, 20);
+  expect(after(policy, 0, 239)).not.toContain(collecting);
+  const requested = [0, 1, 2, 3].map((count) => flags(policy, 0, 8, 30, count).includes(collecting));
+  expect(requested).toEqual([true, true, true, false]);
+});
+
+test("a new load ends the requested collections", () => {
+  const policy = new V8Policy();
+  after(policy, 1, 20);
+  expect(after(policy, 0, 240)).toContain(collecting);
+  expect(after(policy, 1, 2)).not.toContain(collecting);
+});
+
+test("the counter sees each full collection and no scavenge", () => {
+  const script = `
+    import { setTimeout } from "node:timers/promises";
+    import { CollectionCounter } from "${new URL("../src/daemon/v8-tuning.ts", import.meta.url).href}";
+    const counter = new CollectionCounter();
+    for (const [type, expected] of [["minor", 0], ["major", 1], ["minor", 1], ["major", 2]]) {
+      await gc({ type, execution: "async" });
+      do await setTimeout(10);
+      while (counter.count < expected);
+      console.log(String(counter.count));
+    }`;
+  const options = ["--expose-gc", "--no-incremental-marking", "--input-type=module", "--eval", script];
+  expect(spawnSync(process.execPath, options, { encoding: "utf8", timeout: 10_000 }).stdout).toBe("0\n1\n1\n2\n");
 });
 
 test.each([

@@ -8,6 +8,8 @@ const busyUtilization = 0.2;
 const quietSamplesUntilIdle = 40;
 /** Dropping bytecode in shorter pauses would discard the type feedback of the write path. */
 const quietSamplesUntilDormant = 240;
+/** One is not enough, because unused bytecode has to age before it is dropped. */
+const collectionsAfterLoad = 3;
 /** Code that is busy only while the daemon starts is not worth optimizing. */
 const startupSamples = 16;
 /** Nor is that of a shorter burst, such as the join of a node. */
@@ -40,6 +42,8 @@ interface Sample {
   readonly youngBytes: number;
   /** The rest of the heap. */
   readonly oldBytes: number;
+  /** Full collections so far. */
+  readonly collections: number;
 }
 
 /** Chooses V8's flags from samples of the load: a small heap while idle; a bounded heap and early optimization under load. */
@@ -50,6 +54,8 @@ export class V8Policy {
   #busySamples = 0;
   /** Whether there was load since the start or the last dormant period. */
   #hadLoad = false;
+  /** A dormant daemon runs full collections until their total reaches this. */
+  #collectionsDue = 0;
   #lastPromotingSample = 0;
   #growthBytes = 0;
   #last: Sample | undefined;
@@ -66,6 +72,8 @@ export class V8Policy {
     if (phase !== "active") this.#busySamples = 0;
     else if (this.#lastBusySample === this.#samples) this.#busySamples += 1;
     this.#hadLoad = phase !== "dormant" && (this.#hadLoad || this.#busySamples >= busySamplesUntilLoad);
+    if (this.#hadLoad) this.#collectionsDue = sample.collections + collectionsAfterLoad;
+    const isCollecting = phase === "dormant" && sample.collections < this.#collectionsDue;
     const isIdle = phase === "idle" || phase === "dormant";
     return [
       // Requests in flight survive a collection, so V8 would allocate later ones in the old generation.
@@ -78,6 +86,8 @@ export class V8Policy {
       isIdle ? "--optimize-for-size" : "--no-optimize-for-size",
       // 100 s after a full collection V8 shrinks even a busy heap, which discards optimized code.
       ...(isV8Version13 ? [`--${isIdle ? "" : "no-"}memory-reducer-favors-memory`] : []),
+      // An idle daemon takes many minutes to reach the limit that the load has left. This starts an incremental collection at 1 % of the way.
+      `--incremental-marking-hard-trigger=${isCollecting ? 1 : 0}`,
       `--semi-space-growth-factor=${isIdle || sample.youngBytes >= youngGrowthBytes ? 1 : 2}`,
       `--heap-growing-percent=${phase === "active" ? 40 + this.#bufferPercent(sample.oldBytes) : growthPercent[phase]}`,
     ].join(" ");
@@ -115,6 +125,19 @@ export class V8Policy {
   }
 }
 
+/** Counts full collections. V8 finalizes objects only in those, so unlike an observer this adds nothing to a scavenge. */
+export class CollectionCounter {
+  count = 0;
+  readonly #registry: FinalizationRegistry<undefined> = new FinalizationRegistry(() => {
+    this.count += 1;
+    this.#registry.register({}, undefined);
+  });
+
+  constructor() {
+    this.#registry.register({}, undefined);
+  }
+}
+
 /**
  * Applies {@link V8Policy} to this process. By default V8 sizes its heap by the host's memory, which belongs to the workloads. Does nothing if the
  * operator has set `--max-semi-space-size`.
@@ -126,6 +149,7 @@ export async function tuneV8(): Promise<void> {
   new ArrayBuffer(1).transfer();
   await loadBuiltinModules();
   const policy = new V8Policy();
+  const collections = new CollectionCounter();
   let previous = performance.eventLoopUtilization();
   let applied = "";
   const adjust = (): void => {
@@ -137,7 +161,7 @@ export async function tuneV8(): Promise<void> {
       if (space.space_name === "new_space") youngBytes = space.space_size;
       else oldBytes += space.space_used_size;
     }
-    const flags = policy.flagsFor({ utilization, youngBytes, oldBytes });
+    const flags = policy.flagsFor({ utilization, youngBytes, oldBytes, collections: collections.count });
     if (flags !== applied) setFlagsFromString(flags);
     applied = flags;
   };
