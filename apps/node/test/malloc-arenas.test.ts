@@ -10,7 +10,7 @@ import { restartWithOneArena } from "${new URL("../src/daemon/malloc-arenas.ts",
 restartWithOneArena();
 const { pid, argv, execArgv, env } = process;
 const input = readFileSync(Number(argv[2]), "utf8");
-console.log(JSON.stringify({ pid, args: [...execArgv, ...argv.slice(2)], arenas: env.MALLOC_ARENA_MAX, input }));
+console.log(JSON.stringify({ pid, args: [...execArgv, ...argv.slice(2)], arenas: env.MALLOC_ARENA_MAX, mmap: env.MALLOC_MMAP_THRESHOLD_, input }));
 `;
 
 /** Runs the program, which reads `descriptor`. */
@@ -27,11 +27,12 @@ describe.runIf(process.platform === "linux")("restartWithOneArena", () => {
   test("keeps the pid, the arguments and the standard streams", () => {
     const { spawnedPid, ...result } = run(0, { input: "hello" });
     const args = ["--stack-trace-limit=7", "0", "two words"];
-    expect(result).toEqual({ pid: spawnedPid, args, arenas: "1", input: "hello" });
+    expect(result).toEqual({ pid: spawnedPid, args, arenas: "1", mmap: "3145728", input: "hello" });
   });
 
   test("keeps the operator's setting", () => {
     expect(run(0, { input: "", env: { MALLOC_ARENA_MAX: "8" } }).arenas).toBe("8");
+    expect(run(0, { input: "", env: { MALLOC_MMAP_THRESHOLD_: "9000" } })).toMatchObject({ arenas: "1", mmap: "9000" });
   });
 
   test("does not restart a process that inherited a file descriptor", () => {

@@ -4,6 +4,12 @@ import { readdirSync, readlinkSync } from "node:fs";
 const lastMarkedDescriptor = 16;
 
 /**
+ * Once a memtable is freed, glibc would serve later ones from its heap, which rarely shrinks. Setting either threshold turns off the adjustment of both,
+ * so the second is set to what it would become.
+ */
+const thresholds = { MALLOC_MMAP_THRESHOLD_: String(3 * 1024 * 1024), MALLOC_TRIM_THRESHOLD_: String(8 * 1024 * 1024) };
+
+/**
  * Restarts this process in place with `MALLOC_ARENA_MAX=1`, which glibc reads only at startup. By default each of V8's compiler threads keeps its
  * peak memory in an arena of its own, about 20 MiB in total.
  *
@@ -16,7 +22,7 @@ export function restartWithOneArena(): void {
   try {
     if (hasInheritedDescriptors()) return;
     const args = [process.argv0, ...execArgv, ...process.argv.slice(1)];
-    process.execve?.(process.execPath, args, { ...env, MALLOC_ARENA_MAX: "1" });
+    process.execve?.(process.execPath, args, { ...thresholds, ...env, MALLOC_ARENA_MAX: "1" });
   } catch {
     // Without /proc or the permission to execute, the daemon only uses more memory.
   }
