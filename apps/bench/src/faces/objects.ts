@@ -20,6 +20,8 @@ const shrinkMs = 30_000;
 /** They then grow again for minutes, while V8 compiles periodic code. */
 const idleSamples = 60;
 const idleSampleMs = 5_000;
+/** After a load, they wait this much longer before they collect its garbage. */
+const dormantMs = 60_000;
 
 const baselineObjects = 10_000;
 /** Longer than the daemons wait to merge their journals, so that one cluster's work does not fall into the other's turn. */
@@ -56,6 +58,9 @@ export async function measure({ quick, say }: Scope): Promise<string> {
   const idle = await idleMemory(daemons, quick ? 1 : idleSamples);
   await fill((await baseline.fleet.leader()).daemon, 0, baselineObjects);
   const turnMs = quick ? 200 : 2_500;
+  await updatesPerSecond(baseline, baselineObjects, turns * turnMs);
+  if (!quick) await pause(dormantMs);
+  const rested = await idleMemory(baseline, quick ? 1 : idleSamples / 10);
   // Unmeasured turns warm up the JIT compiler.
   await updatesPerSecond(baseline, baselineObjects, turns * turnMs);
   const rows: string[][] = [];
@@ -83,6 +88,7 @@ export async function measure({ quick, say }: Scope): Promise<string> {
     if (!quick) await pause(settleMs);
     const { fleet } = daemons;
     for (const open of [nativePages, kubernetesPages]) {
+      for (const one of [daemons, baseline]) await untilIdle(one);
       for (const one of [daemons, baseline]) await cacheStores(one);
       const [expected, measured] = await comparePages(open, baseline.fleet, fleet);
       row.push(`${milliseconds(measured)} (${ratio(measured / expected)})`);
@@ -104,6 +110,7 @@ export async function measure({ quick, say }: Scope): Promise<string> {
   const sustained = await sustainedUpdates(daemons, baseline, stored, quick ? turnMs : sustainedTurnMs);
   const notes = [
     `Ratios are to a cluster with 10,000 objects. RSS of the idle, empty daemons over five minutes, the leader first: ${idle}.`,
+    `With 10,000 objects, from 90 seconds after a load: ${rested}.`,
     `Updates/s of random objects among ${figure(stored)} while history is compacted, files cached: ${sustained}.`,
   ];
   return `${markdownTable(columns, rows)}\n\n${notes.join(" ")}`;

@@ -7,7 +7,8 @@ import { followerOf } from "./recovery.ts";
 
 /** The size of the smallest catalog. A face caches what it has encoded, so a pass reads no page twice. */
 const pagesPerPass = 10;
-const passes = 3;
+/** Enough for the median to fall after the warm-up of the JIT compiler. */
+const passes = 7;
 
 /** Lists the ConfigMaps of one cluster. */
 interface Pages extends AsyncDisposable {
