@@ -1,5 +1,7 @@
-/** Character codes that the YAML scanner compares with; the end of a text is NaN, which equals none of them. */
+/** Character codes that the YAML scanner compares with. */
 export const code = {
+  /** Past the end of the text. */
+  end: -1,
   tab: 0x09,
   lineFeed: 0x0a,
   carriageReturn: 0x0d,
@@ -52,7 +54,7 @@ export function isBreak(char: number): boolean {
 
 /** White space, a line break or the end of the text: what has to follow an indicator such as `-` or `:`. */
 export function isBlankOrEnd(char: number): boolean {
-  return isBlank(char) || isBreak(char) || Number.isNaN(char);
+  return isBlank(char) || isBreak(char) || char === code.end;
 }
 
 /** One of `,[]{}`, which end a plain scalar within brackets. */

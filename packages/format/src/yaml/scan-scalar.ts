@@ -2,6 +2,11 @@ import { code, isBlank, isBlankOrEnd, isBreak, isFlowIndicator } from "./charact
 import { YamlFault } from "./fault.ts";
 import type { YamlSource } from "./source.ts";
 
+/** Characters that have no special meaning within a scalar. */
+const plainRun = /[^ \t\n\r\x85\u2028\u2029:,[\]{}]*/y;
+const singleQuotedRun = /[^ \t\n\r\x85\u2028\u2029']*/y;
+const doubleQuotedRun = /[^ \t\n\r\x85\u2028\u2029"\\]*/y;
+
 /** What separates two parts of a scalar that spans lines (YAML 1.1, section 5.4): a space for one line break, else the empty lines. */
 function fold(first: string, further: string): string {
   if (first !== "\n") return first + further;
@@ -53,7 +58,10 @@ export function scanPlain(
 }
 
 function skipPlainCharacters(source: YamlSource, inFlow: boolean): void {
-  while (!isBlankOrEnd(source.peek()) && !endsPlain(source, inFlow)) source.offset += 1;
+  for (; ; source.offset += 1) {
+    source.skip(plainRun);
+    if (isBlankOrEnd(source.peek()) || endsPlain(source, inFlow)) return;
+  }
 }
 
 function endsPlain(source: YamlSource, inFlow: boolean): boolean {
@@ -76,10 +84,7 @@ export function scanQuoted(source: YamlSource): string {
   const parts: string[] = [];
   for (;;) {
     const from = source.offset;
-    while (!isBlankOrEnd(source.peek()) && source.peek() !== quote && source.peek() !== code.backslash)
-      source.offset += 1;
-    // In single quotes a backslash is a character.
-    if (quote === code.singleQuote && source.peek() === code.backslash) source.offset += 1;
+    source.skip(quote === code.singleQuote ? singleQuotedRun : doubleQuotedRun);
     parts.push(source.text.slice(from, source.offset));
     if (source.isAtEnd()) throw new YamlFault("the quoted text does not end", start);
     if (source.peek() === quote) {
@@ -87,9 +92,9 @@ export function scanQuoted(source: YamlSource): string {
       if (quote !== code.singleQuote || source.peek() !== quote) return parts.join("");
       parts.push("'");
       source.offset += 1;
-    } else if (source.peek() === code.backslash && quote === code.doubleQuote) {
+    } else if (source.peek() === code.backslash) {
       parts.push(readEscape(source));
-    } else if (isBlankOrEnd(source.peek())) {
+    } else {
       parts.push(readGap(source).text);
       if (source.isAtDocumentMark())
         throw new YamlFault("the quoted text does not end before the next document", start);

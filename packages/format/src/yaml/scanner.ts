@@ -20,6 +20,8 @@ export class YamlScanner {
   readonly #source: YamlSource;
   readonly #queue: YamlToken[] = [];
   #next = 0;
+  /** The used part of the queue. Setting its `length` to 0 would free the storage after each token. */
+  #end = 0;
   /** The columns of the open block collections, outermost first; the current one apart, -1 for none. */
   readonly #outerIndents: number[] = [];
   #indent = -1;
@@ -35,9 +37,9 @@ export class YamlScanner {
   /** Returns the next token without consuming it. */
   peek(): YamlToken {
     for (;;) {
-      const token = this.#queue[this.#next];
+      const token = this.#next < this.#end ? this.#queue[this.#next] : undefined;
       if (token === undefined) {
-        this.#queue.length = 0;
+        this.#end = 0;
         this.#next = 0;
       } else if (token.type === "none") {
         this.#next += 1;
@@ -62,7 +64,7 @@ export class YamlScanner {
 
   #push(type: YamlTokenType, offset = this.#source.offset, text = "", plain = false): YamlToken {
     const token = { type, offset, text, plain };
-    this.#queue.push(token);
+    this.#queue[this.#end++] = token;
     return token;
   }
 

@@ -1,4 +1,6 @@
-import { code, isBlank, isBlankOrEnd, isBreak } from "./characters.ts";
+import { code, isBlank, isBlankOrEnd } from "./characters.ts";
+
+const restOfLine = /[^\n\r\x85\u2028\u2029]*/y;
 
 /** A text and how far it has been read. Columns count from 0. */
 export class YamlSource {
@@ -16,13 +18,21 @@ export class YamlSource {
     return this.offset - this.lineStart;
   }
 
-  /** The character `ahead` of the current one; NaN behind the end. */
+  /** The character `ahead` of the current one; `code.end` past the end. */
   peek(ahead = 0): number {
-    return this.text.charCodeAt(this.offset + ahead);
+    const at = this.offset + ahead;
+    // After one read out of bounds, V8 no longer inlines `charCodeAt`.
+    return at < this.text.length ? String.prototype.charCodeAt.call(this.text, at) : code.end;
   }
 
   isAtEnd(): boolean {
     return this.offset >= this.text.length;
+  }
+
+  /** Skips what a sticky pattern matches, which must not include a line break. */
+  skip(pattern: RegExp): void {
+    pattern.lastIndex = this.offset;
+    if (pattern.test(this.text)) this.offset = pattern.lastIndex;
   }
 
   skipBlanks(): void {
@@ -30,7 +40,7 @@ export class YamlSource {
   }
 
   skipToLineEnd(): void {
-    while (!this.isAtEnd() && !isBreak(this.peek())) this.offset += 1;
+    this.skip(restOfLine);
   }
 
   /** Reads one line break. Those that separate lines or paragraphs are content; the others are a line feed. */
