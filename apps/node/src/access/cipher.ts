@@ -1,4 +1,4 @@
-import { createCipheriv, createDecipheriv, createHash } from "node:crypto";
+import { createCipheriv, createDecipheriv, createHash, createSecretKey, type KeyObject } from "node:crypto";
 import type { Random } from "@revoada/fabric";
 
 export const keyLength = 32;
@@ -11,16 +11,33 @@ const headerLength = magic.length + keyIdLength;
 
 type Context = string | Uint8Array;
 
+interface PreparedKey {
+  readonly id: string;
+  readonly secret: KeyObject;
+}
+
+const preparedKeys = new WeakMap<Uint8Array, PreparedKey>();
+
+/** Given raw bytes, Node takes longer to check the type of a key than to run the cipher. The bytes of a key must not change. */
+function prepare(key: Uint8Array): PreparedKey {
+  let prepared = preparedKeys.get(key);
+  if (prepared === undefined) {
+    const id = createHash("sha256").update(key).digest().toString("hex", 0, keyIdLength);
+    preparedKeys.set(key, (prepared = { id, secret: createSecretKey(key) }));
+  }
+  return prepared;
+}
+
 /** Encrypts with AES-256-GCM: 12 bytes of nonce, the ciphertext, 16 bytes of tag. `context` is authenticated with it. */
 export function encrypt(key: Uint8Array, plain: Uint8Array, context: Context, random: Random): Uint8Array {
   const nonce = random.bytes(nonceLength);
-  const cipher = createCipheriv("aes-256-gcm", key, nonce).setAAD(Buffer.from(context));
+  const cipher = createCipheriv("aes-256-gcm", prepare(key).secret, nonce).setAAD(Buffer.from(context));
   return new Uint8Array(Buffer.concat([nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()]));
 }
 
 /** Decrypts the output of {@link encrypt}. Throws if authentication fails. */
 export function decrypt(key: Uint8Array, sealed: Uint8Array, context: Context): Uint8Array {
-  const decipher = createDecipheriv("aes-256-gcm", key, sealed.subarray(0, nonceLength))
+  const decipher = createDecipheriv("aes-256-gcm", prepare(key).secret, sealed.subarray(0, nonceLength))
     .setAAD(Buffer.from(context))
     .setAuthTag(sealed.subarray(sealed.length - tagLength));
   const body = sealed.subarray(nonceLength, sealed.length - tagLength);
@@ -29,7 +46,7 @@ export function decrypt(key: Uint8Array, sealed: Uint8Array, context: Context): 
 
 /** The public identifier of a key: a truncated SHA-256, in hex. */
 export function keyId(key: Uint8Array): string {
-  return createHash("sha256").update(key).digest().toString("hex", 0, keyIdLength);
+  return prepare(key).id;
 }
 
 /** The id of the key that a value is encrypted with; undefined for plaintext. */
