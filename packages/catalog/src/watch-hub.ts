@@ -7,9 +7,9 @@ import type { CatalogState } from "./core/records.ts";
 import { inTurns } from "./in-turns.ts";
 import type { KeySpan } from "./key-span.ts";
 import { keyOf, RecentRevisions, type RevisionEvents, sizeOf } from "./recent-revisions.ts";
-import { isWatched, type WatchedRange, Watcher, type WatchSource } from "./watcher.ts";
+import { isWatched, type Scan, type WatchedRange, Watcher, type WatchSource } from "./watcher.ts";
 
-/** Limits of watches. Slow watchers read from the store, so they hold no memory. */
+/** Limits of watches. Slow watchers read from the store, so they hold little memory. */
 export interface WatchLimits {
   /** Revisions cached for all watchers together. Default: 1,024. */
   readonly recentRevisions?: number;
@@ -31,6 +31,8 @@ export interface WatchHubOptions {
 /** Records and bytes scanned before yielding to the event loop. */
 const scanRecords = 4_096;
 const scanBytes = 1_048_576;
+/** Opening a cursor costs more than a write. So that a watcher can catch up, a scan reads this far beyond its first match. */
+const aheadBytes = 32_768;
 
 /** Serves watchers: recent revisions from memory, older ones from the store. */
 export class WatchHub implements WatchSource {
@@ -121,10 +123,8 @@ export class WatchHub implements WatchSource {
     }
   }
 
-  /**
-   * Finds the next batch of a range from a revision on, with bounded work. `next` is the revision at which to continue.
-   */
-  scan(range: WatchedRange, from: number): { readonly batch?: WatchBatch; readonly next: number } {
+  /** Finds the next batch of a range from a revision on, with bounded work. */
+  scan(range: WatchedRange, from: number): Scan {
     const { revision } = this.#state;
     let at = from;
     for (let looked = 0; at <= revision && looked < scanRecords; at++) {
@@ -138,25 +138,44 @@ export class WatchHub implements WatchSource {
     return { next: at };
   }
 
-  #scanHistory(range: WatchedRange, from: number): { readonly batch?: WatchBatch; readonly next: number } {
+  #scanHistory(range: WatchedRange, from: number): Scan {
     let looked = 0;
-    let bytes = 0;
+    let leftBytes = scanBytes;
+    let revision = from;
+    let next = this.#state.revision + 1;
     const found: HistoryItem[] = [];
+    const ahead: WatchBatch[] = [];
     for (const item of readHistory(this.#store, this.#state, from)) {
-      const first = found[0];
-      if (first !== undefined && item.revision !== first.revision) break;
-      if (first === undefined && item.revision > from && (looked >= scanRecords || bytes >= scanBytes))
-        return { next: item.revision };
+      if (item.revision !== revision) {
+        if (found.length > 0) {
+          const batch = this.#batchOf(found.splice(0));
+          ahead.push(batch);
+          leftBytes = batch.events.reduce((left, event) => left - sizeOf(event), Math.min(leftBytes, aheadBytes));
+        }
+        ({ revision } = item);
+        if (looked >= scanRecords || leftBytes <= 0) {
+          next = revision;
+          break;
+        }
+      }
       looked++;
-      bytes += sizeOf(item.event);
       if (isWatched(keyOf(item.event), range)) found.push(item);
+      else leftBytes -= sizeOf(item.event);
     }
-    const first = found[0];
-    if (first === undefined) return { next: this.#state.revision + 1 };
-    const revision = first.revision as Revision;
-    const replaced = found.map(({ link }) => link);
-    const events = this.#complete({ revision, events: found.map(({ event }) => event), replaced });
-    return { batch: { type: "events", revision, events }, next: revision + 1 };
+    if (found.length > 0) ahead.push(this.#batchOf(found));
+    const batch = ahead.shift();
+    return batch === undefined ? { next } : { batch, next: batch.revision + 1, ahead };
+  }
+
+  /** `items` belong to one revision. */
+  #batchOf(items: readonly HistoryItem[]): Extract<WatchBatch, { type: "events" }> {
+    const revision = items[0]?.revision as Revision;
+    const replaced = items.map(({ link }) => link);
+    return {
+      type: "events",
+      revision,
+      events: this.#complete({ revision, events: items.map(({ event }) => event), replaced }),
+    };
   }
 
   /** Copies the events, so that they do not keep a log buffer alive, and adds previous values up to `previousBytes`. */

@@ -4,11 +4,20 @@ import type { CatalogState } from "./core/records.ts";
 import type { KeySpan } from "./key-span.ts";
 import { keyOf, type RevisionEvents } from "./recent-revisions.ts";
 
+/** The result of a search for the next batch. */
+export interface Scan {
+  readonly batch?: WatchBatch | undefined;
+  /** The revision at which to continue after `batch`. */
+  readonly next: number;
+  /** The batches that follow it, as far as they were read too. */
+  readonly ahead?: WatchBatch[];
+}
+
 export interface WatchSource {
   readonly clock: Clock;
   readonly state: CatalogState;
   readonly lagRevisions: number;
-  scan(range: WatchedRange, from: number): { readonly batch?: WatchBatch; readonly next: number };
+  scan(range: WatchedRange, from: number): Scan;
   entries(range: KeyRange): Promise<readonly CatalogEntry[]>;
 }
 
@@ -31,7 +40,7 @@ type Step = IteratorResult<WatchBatch, undefined>;
 const ended: Step = { done: true, value: undefined };
 
 /**
- * A watch: a cursor in history, without a queue.
+ * A watch: a cursor in history, with a small read-ahead.
  *
  * Batches are built on demand. A synced watcher that falls too far behind gets a reset.
  */
@@ -43,6 +52,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   readonly #onEnd: () => void;
   /** The next revision to look at. */
   #next: number;
+  #ahead: WatchBatch[] | undefined;
   /** The last revision that the consumer was informed of. */
   #delivered: number;
   /** True once it has caught up. The lag limit applies from then on. */
@@ -119,6 +129,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
 
   /** The state was replaced by one that is older than what this consumer has seen. */
   replaced(): void {
+    this.#ahead = undefined;
     if (this.#next > this.#source.state.revision + 1) this.#replaced = true;
   }
 
@@ -163,8 +174,16 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     }
   }
 
+  #scan(): Scan {
+    const batch = this.#ahead?.shift();
+    if (batch !== undefined) return { batch, next: batch.revision + 1 };
+    const scan = this.#source.scan(this.#range, this.#next);
+    this.#ahead = scan.ahead;
+    return scan;
+  }
+
   #take(): WatchBatch | undefined {
-    const { batch, next } = this.#source.scan(this.#range, this.#next);
+    const { batch, next } = this.#scan();
     // A start in the future is waited for.
     this.#next = Math.max(this.#next, next);
     if (next > this.#source.state.revision) this.#live = true;
@@ -190,6 +209,7 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
 
   async #reset(reason: Extract<WatchBatch, { type: "reset" }>["reason"]): Promise<WatchBatch | undefined> {
     const revision = this.#source.state.revision as Revision;
+    this.#ahead = undefined;
     this.#replaced = false;
     this.#progressDue = false;
     this.#next = revision + 1;

@@ -2,7 +2,7 @@ import { localCatalog, memoryStore, catalog as makeCatalog, catalogMachine, type
 import type { ApplyContext, CatalogOperation, Revision, WatchBatch } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import fc from "fast-check";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { encodeCommand } from "../src/core/command.ts";
 import { everything, put, remove, show, text } from "./support.ts";
 
@@ -193,6 +193,8 @@ describe("a watch", () => {
     });
     const watching = watch(catalog);
     const waiting = nextOf(watching);
+    const replaying = watch(catalog, { from: 1 });
+    expect(tell(await nextOf(replaying))).toBe("1 a=1");
     store.transact((transaction) => {
       for (const operation of [put("a", "1"), put("a", "2"), remove("a")]) {
         const command = encodeCommand({ type: "txn", transaction: { compare: [], then: [operation], else: [] } });
@@ -225,6 +227,19 @@ describe("a watch", () => {
     expect(tell(await nextOf(watching))).toBe("reset overflow 7 a=7");
     await write(catalog, put("a", "8"));
     expect(tell(await nextOf(watching))).toBe("8 a=8");
+  });
+
+  test.each([
+    { bytes: 10, cursors: 1 },
+    { bytes: 40_000, cursors: 20 },
+  ])("that replays 20 values of $bytes bytes opens $cursors cursors", async ({ bytes, cursors }) => {
+    const store = memoryStore();
+    using catalog = localCatalog({ store });
+    for (let key = 0; key < 20; key++) await write(catalog, put(String(key), "x".repeat(bytes)));
+    const range = vi.spyOn(store, "range");
+    const watching = watch(catalog, { from: 1 });
+    for (let revision = 1; revision <= 20; revision++) expect(await nextOf(watching)).toMatchObject({ revision });
+    expect(range).toHaveBeenCalledTimes(cursors);
   });
 
   test("reports progress every few seconds, only if the revision advanced without events", async () => {
@@ -308,6 +323,8 @@ describe("a watch", () => {
     await write(catalog, put("a", "3"));
     const watching = watch(catalog);
     const waiting = nextOf(watching);
+    const replaying = watch(catalog, { from: 1 });
+    expect(tell(await nextOf(replaying))).toBe("1 a=1");
     store.transact((transaction) => {
       for (const tree of machine.trees) {
         transaction.clear(tree);
@@ -318,6 +335,7 @@ describe("a watch", () => {
     expect(tell(await waiting)).toBe("reset restored 1 a=1");
     await write(catalog, put("a", "2'"));
     expect(tell(await nextOf(watching))).toBe("2 a=2'");
+    expect(tell(await nextOf(replaying))).toBe("2 a=2'");
   });
 
   test("delivers every event once and in order under any interleaving of writes, compactions and reads", async () => {
