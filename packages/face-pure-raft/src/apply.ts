@@ -24,6 +24,11 @@ import type { EncodedResource } from "./read-body.ts";
 
 /** Attempts of an apply under concurrent changes. */
 const maxAttempts = 8;
+/**
+ * Attempts that require the revision that was read. Only one writer of a resource can pass that condition at a time, so later attempts of an update only
+ * require that the resource still exists. They may store a value that a concurrent apply has just stored too.
+ */
+const exactAttempts = 2;
 const readBatch = 256;
 
 type Entries = readonly (CatalogEntry | undefined)[];
@@ -119,7 +124,8 @@ async function applyResources(
     // Only a linearizable read proves a conflict or that nothing changes, and only the log that a fence holds.
     if (isStale && (conflict !== undefined || !hasChanges)) continue;
     if (!hasChanges && conditions.fence === undefined) return resultsOf(plan, 0 as Revision);
-    const { succeeded, revision } = await catalog.txn(transactionOf(plan, conditions), writeOptions(signal));
+    const isExact = attempt < exactAttempts || conditions.ifRevision !== undefined;
+    const { succeeded, revision } = await catalog.txn(transactionOf(plan, conditions, isExact), writeOptions(signal));
     if (succeeded) return resultsOf(plan, revision);
   }
   throw new FaceConflictError(first.ref, `the resource was modified concurrently; ${maxAttempts} attempts failed`, {
@@ -165,6 +171,10 @@ function isAt(key: Uint8Array, revision: Revision): Compare {
   return { key, target: "modRevision", is: "=", value: revision };
 }
 
+function exists(key: Uint8Array): Compare {
+  return { key, target: "modRevision", is: ">", value: 0 };
+}
+
 function isChanged(step: Step): boolean {
   return step.outcome !== "unchanged";
 }
@@ -176,9 +186,11 @@ function findConflict(plan: readonly Step[], ifRevision: Revision | undefined): 
   return new FaceConflictError(step.resource.ref, `expected revision ${ifRevision}, it is at ${found}`);
 }
 
-/** Puts the changed resources if all still have the revisions that were read. */
-function transactionOf(plan: readonly Step[], { lease, fence }: Conditions): CatalogTransaction {
-  const compare = plan.map(({ resource, revision }) => isAt(resource.key, revision));
+/** Puts the changed resources if all still have the revisions that were read. Without `isExact`, updated ones only have to exist. */
+function transactionOf(plan: readonly Step[], { lease, fence }: Conditions, isExact: boolean): CatalogTransaction {
+  const compare = plan.map(({ resource: { key }, revision, outcome }) =>
+    isExact || outcome !== "updated" ? isAt(key, revision) : exists(key),
+  );
   const then = plan
     .filter(isChanged)
     .map(({ resource: { key, value } }): CatalogOperation =>

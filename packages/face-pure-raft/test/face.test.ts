@@ -63,10 +63,51 @@ describe("apply", () => {
     expect(applied).toMatchObject({ outcome: "updated", revision: 5 });
   });
 
-  test("fails with a retryable conflict under constant contention", async () => {
+  test("succeeds for each of 50 concurrent writers of a resource, and the highest revision wins", async () => {
+    const { face } = await startedFace();
+    const applied = (await Promise.all(Array.from({ length: 50 }, (_, rack) => face.apply(machine("a", rack))))).flat();
+    expect(applied.map(({ outcome }) => outcome).toSorted()).toEqual(["created", ...Array(49).fill("updated")]);
+    const last = applied.findIndex((one) => one.revision === 50);
+    expect(textOf((await face.get(a)).body)).toContain(`rack: ${last}\n`);
+  });
+
+  test("writes once for 50 concurrent writers of the same value", async () => {
     const { face, catalog } = await startedFace();
+    await face.apply(machine("a", 1));
+    await Promise.all(Array.from({ length: 50 }, () => face.apply(machine("a", 2))));
+    expect(catalog.revision()).toBe(2);
+  });
+
+  test("with ifRevision succeeds for one of 50 concurrent writers", async () => {
+    const { face } = await startedFace();
+    await face.apply(machine("a", -1));
+    const settled = await Promise.allSettled(
+      Array.from({ length: 50 }, (_, rack) => face.apply({ ...machine("a", rack), ifRevision: revision(1) })),
+    );
+    expect(settled.filter(({ status }) => status === "fulfilled")).toHaveLength(1);
+  });
+
+  test("under contention also writes a document that was unchanged when it was read", async () => {
+    const { face, catalog } = await startedFace();
+    await face.apply(machines("b"));
+    const b = { ...a, name: "b" };
     let rack = 0;
-    catalog.beforeTxn = () => catalog.put(resourceKey(a), encodeStored("yaml", { ref: a, value: { rack: ++rack } }));
+    catalog.beforeTxn = () => {
+      const ref = ++rack === 3 ? b : a;
+      catalog.put(resourceKey(ref), encodeStored("yaml", { ref, value: { rack } }));
+    };
+    expect(await face.apply(machines("a", "b"))).toMatchObject([{ outcome: "updated" }, { outcome: "updated" }]);
+  });
+
+  test("fails with a retryable conflict if the resource is created or deleted before every attempt", async () => {
+    const { face, catalog } = await startedFace();
+    const txn = catalog.txn.bind(catalog);
+    const key = resourceKey(a);
+    catalog.txn = async (transaction) => {
+      if ((await catalog.get(key)) === undefined) catalog.put(key, encodeStored("yaml", { ref: a, value: {} }));
+      else await txn({ compare: [], then: [{ type: "delete", key }], else: [] });
+      return txn(transaction);
+    };
     await expect(face.apply(machine("a", -1))).rejects.toMatchObject({ code: "FACE_CONFLICT", retryable: true });
   });
 
