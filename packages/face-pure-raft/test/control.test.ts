@@ -3,7 +3,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { queryObjects } from "node:v8";
-import { FabricError, type Logger, silentLogger } from "@revoada/fabric";
+import { FabricError, type Logger, type Revision, silentLogger } from "@revoada/fabric";
 import { faceContract, realTime } from "@revoada/fabric/contract/face";
 import { virtualClock } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
@@ -351,6 +351,26 @@ describe("a connection that ends", () => {
 });
 
 describe("a client", () => {
+  test("that watches is sent 2,048 events ahead, and gets all in order", async () => {
+    const filled = Promise.withResolvers<void>();
+    let made = 0;
+    vi.spyOn(local.face, "watch").mockImplementation(async function* () {
+      for (;;) {
+        if (++made === 2_048) filled.resolve();
+        yield { type: "deleted", ref: { kind: "Machine", name: "a" }, revision: made as Revision };
+      }
+    });
+    await using client = await controlClient(path);
+    let count = 0;
+    for await (const { revision } of client.watch({}, { signal: new AbortController().signal })) {
+      await filled.promise;
+      expect(revision).toBe(++count);
+      expect(made - count).toBeLessThanOrEqual(2_048);
+      if (count === 5_000) break;
+    }
+    expect(count).toBe(5_000);
+  });
+
   test("that violates the protocol is disconnected while others are served", async () => {
     await using client = await controlClient(path);
     const hostile: readonly (readonly Uint8Array[])[] = [

@@ -12,6 +12,7 @@ import {
 } from "../wire/verbs.ts";
 import { type CallOptions, connectControl, type ControlConnection } from "./connection.ts";
 import { verbPrefix } from "./registry.ts";
+import { watchWindow } from "./send-window.ts";
 
 export interface ControlClientOptions {
   /** Aborts the connection attempt. */
@@ -78,7 +79,8 @@ function verbsOver(connection: ControlConnection, timeoutMs: number): FaceVerbs 
     ),
     async *watch(selector, { signal, ...options }) {
       try {
-        for await (const item of connection.stream(`${verbPrefix}watch`, watchParameters(selector, options), signal)) {
+        const items = connection.stream(`${verbPrefix}watch`, watchParameters(selector, options), signal, watchWindow);
+        for await (const item of items) {
           yield parseAnswer("watch", () => parseWatchEvent(item));
         }
       } catch (error) {

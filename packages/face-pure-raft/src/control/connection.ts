@@ -15,6 +15,8 @@ interface Handlers {
   /** Called once if the call fails, times out or is aborted. */
   readonly onError: (error: unknown) => void;
   readonly onAnswer?: (value: unknown) => void;
+  /** Set for a stream: the number of items that `onItem` can queue. */
+  readonly window?: number;
   readonly onItem?: (value: unknown) => boolean;
   readonly onEnd?: () => void;
   readonly onCredit?: (count: number) => void;
@@ -76,7 +78,7 @@ export class ControlConnection {
   /** A unary call. */
   call(method: string, parameters: unknown, options: CallOptions): Promise<unknown> {
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
-    this.#begin("call", method, parameters, options, { onAnswer: resolve, onError: reject });
+    this.#begin(method, parameters, options, { onAnswer: resolve, onError: reject });
     return promise;
   }
 
@@ -85,16 +87,21 @@ export class ControlConnection {
     method: string,
     parameters: unknown,
     signal: AbortSignal | undefined,
+    window: number = streamWindow,
   ): AsyncGenerator<unknown, void, undefined> {
-    const inbox = new Inbox<unknown>(streamWindow);
-    const call = this.#begin("open", method, parameters, signal === undefined ? {} : { signal }, {
+    const inbox = new Inbox<unknown>(window);
+    // An older server ignores the offer, so credit must return before `streamWindow` items are taken.
+    const creditBatch = window === streamWindow ? 1 : streamWindow / 2;
+    let taken = 0;
+    const call = this.#begin(method, parameters, signal === undefined ? {} : { signal }, {
+      window,
       onError: (error) => inbox.fail(error, { drop: signal?.aborted === true }),
       onItem: (value) => inbox.push(value),
       onEnd: () => inbox.end(),
     });
     try {
       yield* inbox.take(() => {
-        if (this.#isPending(call)) this.#socket.send(["credit", call.id, 1]);
+        if (++taken % creditBatch === 0 && this.#isPending(call)) this.#socket.send(["credit", call.id, creditBatch]);
       });
     } finally {
       this.#cancel(call);
@@ -122,7 +129,7 @@ export class ControlConnection {
       },
       onCredit: (count) => credit.grant(count, streamWindow),
     };
-    const call = this.#begin("call", method, {}, signal === undefined ? {} : { signal }, handlers);
+    const call = this.#begin(method, {}, signal === undefined ? {} : { signal }, handlers);
     const sending = async (): Promise<void> => {
       for await (const chunk of chunks) {
         await credit.take();
@@ -147,7 +154,7 @@ export class ControlConnection {
   }
 
   /** Sends a request. If that is not possible, the call fails at once. */
-  #begin(type: "call" | "open", method: string, parameters: unknown, options: CallOptions, handlers: Handlers): Call {
+  #begin(method: string, parameters: unknown, options: CallOptions, handlers: Handlers): Call {
     const { signal, timeoutMs = Number.POSITIVE_INFINITY } = options;
     const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
     const call: Call = { id: this.#nextId++, method, handlers, timeoutMs, deadlineMs, release: undefined };
@@ -155,7 +162,10 @@ export class ControlConnection {
       signal?.throwIfAborted();
       if (Number.isNaN(timeoutMs)) throw new InvalidValueError("timeoutMs", timeoutMs, "a number");
       if (this.#isOver) throw closedError("the connection to the node is closed", this.#ended, true);
-      this.#socket.send([type, call.id, method, parameters]);
+      const { window } = handlers;
+      this.#socket.send(
+        window === undefined ? ["call", call.id, method, parameters] : ["open", call.id, method, parameters, window],
+      );
     } catch (error) {
       handlers.onError(error);
       return call;

@@ -31,7 +31,7 @@ export class Credit {
   }
 }
 
-/** Unacknowledged items per stream. */
+/** Unacknowledged items that every stream may have. */
 export const streamWindow = 16;
 
 /** Validates an untrusted credit count. */

@@ -76,9 +76,9 @@ export class FramedSocket {
     return this.#isBlocked ? new Promise((resolve) => this.#drains.push(resolve)) : Promise.resolve();
   }
 
-  /** Queues a message, or drops it if the connection is closed. Throws `CONTROL_TOO_LARGE` with nothing sent. */
-  send(message: readonly [type: string, id: number, ...rest: unknown[]]): void {
-    if (this.#closed) return;
+  /** Queues a message and returns its size, or drops it if the connection is closed. Throws `CONTROL_TOO_LARGE` with nothing sent. */
+  send(message: readonly [type: string, id: number, ...rest: unknown[]]): number {
+    if (this.#closed) return 0;
     const unsent = this.#unsent;
     const start = unsent.length;
     if (start === 0) process.nextTick(this.#flush);
@@ -89,7 +89,9 @@ export class FramedSocket {
       unsent.length = start;
       throw error;
     }
+    const bytes = unsent.length - start;
     if (unsent.length >= batchBytes) this.#flush();
+    return bytes;
   }
 
   /** Writes the frames of this tick with one system call. */

@@ -52,6 +52,8 @@ class SocketServer implements ControlServer {
   readonly #clock: Clock;
   readonly #server: Server;
   readonly #slices: WorkSlices;
+  /** Separate from those of requests, so that writes cannot starve the watches that report them. */
+  readonly #streamSlices: WorkSlices;
   readonly #writes: WriteGate<Call>;
   readonly #open = new Map<FramedSocket, Session>();
   #shutdown: Promise<void> | undefined;
@@ -60,6 +62,7 @@ class SocketServer implements ControlServer {
     this.path = options.path;
     this.#options = options;
     this.#clock = options.clock ?? systemClock();
+    this.#streamSlices = new WorkSlices(this.#clock);
     this.#slices = new WorkSlices(this.#clock);
     this.#writes = new WriteGate(this.#clock, this.#slices);
     this.#server = createServer((socket) => this.#accept(socket));
@@ -106,7 +109,7 @@ class SocketServer implements ControlServer {
       },
     };
     const framed = new FramedSocket(socket, events, this.#slices);
-    const session = new Session(this.#options, framed, this.#writes);
+    const session = new Session(this.#options, framed, this.#writes, this.#streamSlices);
     const cancelTimeout = this.#clock.schedule(greetingTimeoutMs, () => framed.destroy());
     this.#open.set(framed, session);
   }

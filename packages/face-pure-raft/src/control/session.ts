@@ -3,7 +3,7 @@ import { reusableAbortController, SerialMap } from "@revoada/fabric";
 import { writeVerbs } from "../wire/answer.ts";
 import { failureOf } from "../wire/failure.ts";
 import { inPieces, runUnary, runWatch, type UnaryVerb, unaryVerbNames } from "../wire/verbs.ts";
-import { Credit, isGrant, streamWindow } from "./credit.ts";
+import { isGrant, streamWindow } from "./credit.ts";
 import {
   ControlBusyError,
   ControlClosedError,
@@ -15,6 +15,8 @@ import {
 import type { Frame, FramedSocket } from "./framed-socket.ts";
 import { Inbox } from "./inbox.ts";
 import { type ControlRegistry, verbPrefix } from "./registry.ts";
+import { SendWindow } from "./send-window.ts";
+import type { WorkSlices } from "./work-slices.ts";
 import type { WriteGate, Writer } from "./write-gate.ts";
 
 /** Concurrent calls and streams per connection. */
@@ -38,7 +40,7 @@ export interface Call {
   /** True if a later call may reuse the controller. */
   readonly isPooled: boolean;
   /** Set for streams. */
-  readonly credit: Credit | undefined;
+  readonly window: SendWindow | undefined;
   /** The chunks of a restore. */
   readonly upload: Inbox<Uint8Array> | undefined;
   /** The size of the request. */
@@ -58,6 +60,7 @@ export class Session {
   readonly #host: SessionHost;
   readonly #socket: FramedSocket;
   readonly #writes: WriteGate<Call>;
+  readonly #streamSlices: WorkSlices;
   readonly #writer: Writer<Call> = {
     start: (call) => {
       call.isAdmitted = true;
@@ -71,10 +74,11 @@ export class Session {
   #idle: (() => void) | undefined;
   #closing = false;
 
-  constructor(host: SessionHost, socket: FramedSocket, writes: WriteGate<Call>) {
+  constructor(host: SessionHost, socket: FramedSocket, writes: WriteGate<Call>, streamSlices: WorkSlices) {
     this.#host = host;
     this.#socket = socket;
     this.#writes = writes;
+    this.#streamSlices = streamSlices;
   }
 
   /** Takes a frame. Throws `CONTROL_PROTOCOL`. */
@@ -86,7 +90,7 @@ export class Session {
       case "credit": {
         const [count] = rest;
         if (!isGrant(count)) throw new ControlProtocolError("invalid credit count");
-        this.#calls.get(id)?.credit?.grant(count, streamWindow);
+        this.#calls.get(id)?.window?.acknowledge(count);
         return;
       }
       case "chunk": {
@@ -146,7 +150,7 @@ export class Session {
       isPooled,
       streams,
       controller: isPooled ? (this.#spareControllers.pop() ?? reusableAbortController()) : new AbortController(),
-      credit: streams ? new Credit(streamWindow) : undefined,
+      window: streams ? new SendWindow(rest[2]) : undefined,
       upload: verb === "restore" ? new Inbox(streamWindow) : undefined,
       bytes,
       parameters: (parameters ?? null) as PlainValue,
@@ -174,7 +178,7 @@ export class Session {
     const call = this.#calls.get(id);
     if (call === undefined) return;
     call.controller.abort(reason);
-    call.credit?.end(reason);
+    call.window?.end(reason);
     call.upload?.fail(reason, { drop: true });
   }
 
@@ -267,21 +271,23 @@ export class Session {
   /** Pulls an item only once the caller has room for it. */
   async #stream(call: Call, items: AsyncIterable<unknown>): Promise<void> {
     const { signal } = call.controller;
+    const window = call.window as SendWindow;
     const iterator = items[Symbol.asyncIterator]();
     // A race against one long-lived promise would keep every item until the stream ends.
     let interrupt: ((reason: unknown) => void) | undefined;
     signal.addEventListener("abort", () => interrupt?.(signal.reason), { once: true });
     try {
-      for (;;) {
-        await call.credit?.take();
+      for (let count = 1; ; count++) {
+        if (window.isFull) await window.room();
+        if (count % streamWindow === 0) await this.#streamSlices.admit();
         signal.throwIfAborted();
         const step = await new Promise<IteratorResult<unknown>>((resolve, reject) => {
           interrupt = reject;
           iterator.next().then(resolve, reject);
         });
         if (step.done === true) return;
-        this.#socket.send(["item", call.id, step.value]);
-        await this.#socket.drained();
+        window.sent(this.#socket.send(["item", call.id, step.value]));
+        if (this.#socket.isBlocked) await this.#socket.drained();
       }
     } finally {
       // Not awaited: an iterator that ignores the signal must not block the call.

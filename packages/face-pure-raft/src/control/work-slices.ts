@@ -31,6 +31,16 @@ export class WorkSlices {
     if (!this.#running) void this.#run();
   }
 
+  /** Resolves when the caller may run one step. */
+  admit(): Promise<void> {
+    return new Promise((resolve) =>
+      this.add(() => {
+        resolve();
+        return false;
+      }),
+    );
+  }
+
   async #run(): Promise<void> {
     this.#running = true;
     for (let step = this.#steps.shift(); step !== undefined; step = this.#steps.shift()) {
