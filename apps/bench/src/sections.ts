@@ -33,6 +33,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     "catch-up": async (scope) => ({ catchUp: await measureCatchUp(scope) }),
   },
   faces: { faces: async (scope) => ({ faces: await measureFaces(scope) }) },
+  applies: table("applies", () => import("./faces/applies.ts")),
   objects: table("objects", () => import("./faces/objects.ts")),
   containers: table("containers", () => import("./containers/containers.ts")),
   content: {
