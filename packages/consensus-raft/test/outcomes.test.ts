@@ -473,6 +473,7 @@ test("an appended command superseded by other entries or a snapshot has an unkno
     leaderWaitMs: 4 * T,
     dispatch: (event) => void (event.type === "propose" && offers.push(event.id)),
     watch() {},
+    unfinishedBytes: () => 0,
     inFlight: () => "nothing",
     isLeader: () => true,
     leader: () => undefined,

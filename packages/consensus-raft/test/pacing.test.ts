@@ -124,6 +124,48 @@ test("coalesced proposals wait for the previous append to commit, but no longer 
   await world.stop();
 });
 
+async function windowedLeader(slowIds: readonly number[]) {
+  const world = new World();
+  const blocked = Promise.withResolvers<void>();
+  let isBlocked = false;
+  const { consensus } = await world.form([1, 2, 3], (id) => ({
+    limits: { appendWindowBytes: 2_500 },
+    leaderWaitMs: 100,
+    disk: memoryDisk({ onOperation: () => (isBlocked && slowIds.includes(id) ? blocked.promise : undefined) }),
+  }));
+  await world.clock.advanceAsync(1_000);
+  isBlocked = true;
+  const before = consensus.status().lastIndex;
+  return { world, consensus, before, unblock: blocked.resolve };
+}
+
+test.each([
+  { disks: "leader's disk", slowIds: [1] },
+  { disks: "followers' disks", slowIds: [2, 3] },
+])("proposals beyond appendWindowBytes wait for the $disks, and then commit in order", async ({ slowIds }) => {
+  const { world, consensus, before, unblock } = await windowedLeader(slowIds);
+  const proposals = Array.from({ length: 20 }, () => consensus.propose("w".repeat(1_000)));
+  await world.clock.advanceAsync(500);
+  expect(consensus.status().lastIndex).toBe(before + 3);
+  unblock();
+  const committed = await world.run(Promise.all(proposals), 100);
+  expect(committed.map(({ index }) => index)).toEqual(proposals.map((_, at) => before + at + 1));
+  await world.stop();
+});
+
+test("a proposal whose deadline passes behind a full window is RAFT_BACKPRESSURE and is never appended", async () => {
+  const { world, consensus, before, unblock } = await windowedLeader([2, 3]);
+  const large = consensus.propose("w".repeat(5_000));
+  await expect(world.run(consensus.propose("late", { timeoutMs: 300 }))).rejects.toMatchObject({
+    code: "RAFT_BACKPRESSURE",
+  });
+  unblock();
+  await world.run(large);
+  await world.clock.advanceAsync(100);
+  expect(consensus.status().lastIndex).toBe(before + 1);
+  await world.stop();
+});
+
 test("a machine is told how much of its results the local callers need", async () => {
   const world = new World();
   const leader = await world.form([1, 2, 3]);

@@ -59,6 +59,7 @@ export interface LayerOptions {
 const raftLimits = {
   // A snapshot flushes the store, which rewrites every leaf that was touched since the last one.
   minSnapshotIntervalMs: 10_000,
+  appendWindowBytes: 2 * 1024 * 1024,
   commitNoticeDelayMs: 10,
   followerApplyIntervalMs: 10,
   // Entries that stay cached for long are promoted by the garbage collector. Followers that lag further are served from the log's files.

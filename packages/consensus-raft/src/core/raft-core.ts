@@ -120,6 +120,12 @@ export class RaftCore {
   get limits(): CoreLimits {
     return this.#state.limits;
   }
+  /** The uncommitted or the unsynced bytes of a leader, whichever are more. */
+  get unfinishedBytes(): number {
+    const { log, commitIndex, uncommittedBytes } = this.#state;
+    // Entries that leave the cache before they commit are never subtracted from `uncommittedBytes`.
+    return Math.max(log.lastIndex > commitIndex ? uncommittedBytes : 0, log.writingBytes);
+  }
   get uncommittedBytes(): number {
     return this.#state.uncommittedBytes;
   }

@@ -62,6 +62,11 @@ export interface RaftLimits extends CoreLimits {
    * transaction of the machine cover several entries, and the follower's `appliedIndex` lags by that time. Local proposals and reads end the wait.
    */
   readonly followerApplyIntervalMs?: number;
+  /**
+   * A leader appends proposals only while fewer bytes than this are uncommitted or unsynced; default: no limit. Others wait until their deadline. Without
+   * it, a burst of large commands becomes one write, which may outlast `storageStallMs` and make the leader step down.
+   */
+  readonly appendWindowBytes?: number;
   readonly snapshotChunkBytes: number;
   readonly maxSnapshotBytes: number;
   readonly snapshotRequestTimeoutMs: number;

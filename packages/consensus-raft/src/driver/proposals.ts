@@ -51,6 +51,8 @@ export interface ProposalDependencies<Result> {
   isLeader(): boolean;
   /** What new proposals should wait for. */
   inFlight(): InFlight;
+  /** Bytes that the leader has appended, and not yet committed and synced. */
+  unfinishedBytes(): number;
   /** The leader to forward to, where one is known. */
   leader(): NodeId | undefined;
   notLeader(): Error;
@@ -109,6 +111,8 @@ export class Proposals<Result> {
   #pendingBrief = 0;
   #flushScheduled = false;
   #isHolding = false;
+  /** The last append left proposals in the queue. */
+  #isWindowFull = false;
   /** Cancels the timer that ends a wait for replication. */
   #cancelHold: (() => void) | undefined;
   /** False if no queued proposal has to be refused when this replica does not lead. */
@@ -256,7 +260,10 @@ export class Proposals<Result> {
   }
 
   #offer(): void {
-    const batch = this.#waiting.take(Infinity, Infinity, 0);
+    const roomBytes = (this.#dependencies.limits.appendWindowBytes ?? Infinity) - this.#dependencies.unfinishedBytes();
+    const batch = roomBytes > 0 ? this.#waiting.take(Infinity, roomBytes, 0) : [];
+    this.#isWindowFull = this.#isHolding = this.#waiting.size > 0;
+    if (batch.length === 0) return;
     const id = this.#nextOffer;
     this.#nextOffer += 1;
     const nowMs = this.#dependencies.clock.monotonicMs();
@@ -438,12 +445,15 @@ export class Proposals<Result> {
   /** Without a leader a proposal waits for `leaderWaitMs`; where the leader is known and busy, until its deadline. */
   #sweepWaiting(nowMs: number): void {
     const dependencies = this.#dependencies;
-    const crowded = this.#forwardsAreFull && !dependencies.isLeader() && dependencies.leader() !== undefined;
+    const leads = dependencies.isLeader();
+    const crowded = leads ? this.#isWindowFull : this.#forwardsAreFull && dependencies.leader() !== undefined;
     const patienceMs = crowded ? Infinity : dependencies.leaderWaitMs;
     for (const proposal of this.#waiting.list()) {
       if (nowMs < Math.min(proposal.deadlineMs, proposal.sinceMs + patienceMs)) continue;
       const error = crowded
-        ? new RaftBackpressureError(`${this.#forwards.size} forwarded requests`)
+        ? new RaftBackpressureError(
+            leads ? "bytes that have not committed" : `${this.#forwards.size} forwarded requests`,
+          )
         : new RaftNoQuorumError("proposal", nowMs - proposal.sinceMs);
       this.#fail(proposal, error);
     }

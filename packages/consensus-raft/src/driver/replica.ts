@@ -105,6 +105,7 @@ export class Replica<Command, Result> {
       ...shared,
       forward: (to, commands, timeoutMs) => forwardCommands(this.#options, to, commands, timeoutMs),
       inFlight: () => (options.coalesceProposals === true ? this.#inFlight() : "nothing"),
+      unfinishedBytes: () => this.#core.unfinishedBytes,
       decodeResult: (bytes) => codec.decodeResult(bytes),
     });
     this.reads = new Reads({
