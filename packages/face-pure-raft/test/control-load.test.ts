@@ -103,6 +103,15 @@ test("writes beyond the concurrency limit are queued fairly across connections",
   expect(started.map(({ name }) => name)).toEqual(["g1", "g2", "m1", "g3"]);
 });
 
+test("writes wait while the running ones fill the size limit, and a larger one still runs", async () => {
+  const { started, clock, enter } = gateOf({ runningBytes: 10 });
+  for (const bytes of [50, 6, 6, 6]) enter({}, "write", bytes);
+  expect(started).toHaveLength(1);
+  started[0]?.finish();
+  await clock.advanceAsync(1);
+  expect(started).toHaveLength(3);
+});
+
 test("a write is refused as busy before it starts if the queue exceeds its count, size or time limit", async () => {
   const { started, refused, clock, enter } = gateOf({ running: 1, waiting: 2, bytes: 11, waitMs: 1000 });
   enter({}, "runs");

@@ -17,6 +17,8 @@ interface QueuedWrite<Write> {
 export interface WriteGateLimits {
   /** Writes that run at once. */
   readonly running: number;
+  /** No write starts while those that run have this size. */
+  readonly runningBytes: number;
   /** Maximum number of queued writes, and their maximum wait. */
   readonly waiting: number;
   readonly waitMs: number;
@@ -27,6 +29,7 @@ export interface WriteGateLimits {
 const defaultLimits: WriteGateLimits = {
   // More writes make larger appends, but each scavenge copies the state of all of them.
   running: 1024,
+  runningBytes: 4 * 1024 * 1024,
   waiting: 10_000,
   waitMs: 30_000,
   bytes: 64 * 1024 * 1024,
@@ -42,6 +45,7 @@ export class WriteGate<Write extends { readonly bytes: number }> {
   readonly #limits: WriteGateLimits;
   readonly #queues = new Map<Writer<Write>, QueuedWrite<Write>[]>();
   #running = 0;
+  #runningBytes = 0;
   #waiting = 0;
   #bytes = 0;
   #isDraining = false;
@@ -54,9 +58,9 @@ export class WriteGate<Write extends { readonly bytes: number }> {
 
   /** Starts the write now or later, or refuses it. */
   enter(writer: Writer<Write>, write: Write): void {
-    const { running, waiting, bytes } = this.#limits;
+    const { waiting, bytes } = this.#limits;
     if (this.#bytes + write.bytes > bytes) return writer.refuse(write, new ControlBusyError("bytes of writes", bytes));
-    if (this.#running < running && this.#waiting === 0) {
+    if (this.#hasRoom && this.#waiting === 0) {
       this.#bytes += write.bytes;
       return this.#start(writer, write);
     }
@@ -71,6 +75,7 @@ export class WriteGate<Write extends { readonly bytes: number }> {
   /** Makes room after a write that was started has been answered. */
   leave(write: Write): void {
     this.#running -= 1;
+    this.#runningBytes -= write.bytes;
     this.#bytes -= write.bytes;
     if (this.#waiting === 0 || this.#isDraining) return;
     this.#isDraining = true;
@@ -78,29 +83,34 @@ export class WriteGate<Write extends { readonly bytes: number }> {
     queueMicrotask(() => this.#slices.add(() => this.#drain()));
   }
 
+  get #hasRoom(): boolean {
+    return this.#running < this.#limits.running && this.#runningBytes < this.#limits.runningBytes;
+  }
+
   #start(writer: Writer<Write>, write: Write): void {
     this.#running += 1;
+    this.#runningBytes += write.bytes;
     writer.start(write);
   }
 
   /** Starts a few writes of the next connection, or refuses those that have waited for too long. True if more may be ready. */
   #drain(): boolean {
-    const { running, waitMs } = this.#limits;
+    const { waitMs } = this.#limits;
     const [writer, queue] = this.#queues.entries().next().value as [Writer<Write>, QueuedWrite<Write>[]];
     const nowMs = this.#clock.monotonicMs();
-    for (let bytes = 0; bytes < stepBytes && queue.length > 0 && this.#running < running;) {
+    for (let bytes = 0; bytes < stepBytes && queue.length > 0 && this.#hasRoom;) {
       const { write, sinceMs } = queue.shift() as QueuedWrite<Write>;
       bytes += Math.max(write.bytes, minItemBytes);
       this.#waiting -= 1;
       if (nowMs - sinceMs <= waitMs) this.#start(writer, write);
       else {
         this.#bytes -= write.bytes;
-        writer.refuse(write, new ControlBusyError("running writes", running));
+        writer.refuse(write, new ControlBusyError("running writes", this.#limits.running));
       }
     }
     this.#queues.delete(writer);
     if (queue.length > 0) this.#queues.set(writer, queue);
-    this.#isDraining = this.#waiting > 0 && this.#running < running;
+    this.#isDraining = this.#waiting > 0 && this.#hasRoom;
     return this.#isDraining;
   }
 }
