@@ -13,15 +13,22 @@ function placeOf(levels: readonly Level[]): string {
   return parts.join("").replace(/^\./, "");
 }
 
+function closingQuote(text: string, opening: number): number {
+  for (let at = text.indexOf('"', opening + 1); at !== -1; at = text.indexOf('"', at + 1)) {
+    let backslashes = 0;
+    while (text.charCodeAt(at - backslashes - 1) === 0x5c) backslashes += 1;
+    if (backslashes % 2 === 0) return at;
+  }
+  return text.length;
+}
+
 /** Counts fields by their colons outside of strings. */
 function countFields(text: string): number {
   let count = 0;
   for (let index = 0; index < text.length; index += 1) {
     const character = text.charCodeAt(index);
     if (character === 0x3a) count += 1;
-    if (character !== 0x22) continue;
-    for (index += 1; index < text.length && text.charCodeAt(index) !== 0x22; index += 1)
-      if (text.charCodeAt(index) === 0x5c) index += 1;
+    else if (character === 0x22) index = closingQuote(text, index);
   }
   return count;
 }
