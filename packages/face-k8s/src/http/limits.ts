@@ -25,16 +25,24 @@ export const defaultLimits: ServerLimits = {
   requestMs: 60_000,
 };
 
-const maxWaitMs = 2_000;
+/** A hundred large bodies at once would block the event loop for longer than leases and elections allow. The others wait unread. */
+export const largeWrites: { readonly minBytes: number; readonly running: number; readonly waitMs: number } = {
+  minBytes: 128 * 1024,
+  running: 8,
+  waitMs: 30_000,
+};
+
 const maxWaiting = 1_000;
 
 /** Bounds the requests in flight. A burst waits briefly in a queue; sustained overload gets 429. */
 export class ConcurrencyLimit {
   readonly #clock: Clock;
   readonly #waiting = new Set<() => void>();
+  readonly #maxWaitMs: number;
   #free: number;
 
-  constructor(limit: number, clock: Clock) {
+  constructor(limit: number, clock: Clock, maxWaitMs: number = 2_000) {
+    this.#maxWaitMs = maxWaitMs;
     this.#free = limit;
     this.#clock = clock;
   }
@@ -59,7 +67,7 @@ export class ConcurrencyLimit {
         this.#waiting.delete(settle);
         resolve(isAdmitted);
       };
-      const cancel = this.#clock.schedule(maxWaitMs, () => settle(false));
+      const cancel = this.#clock.schedule(this.#maxWaitMs, () => settle(false));
       this.#waiting.add(settle);
     });
   }

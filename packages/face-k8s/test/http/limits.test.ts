@@ -38,6 +38,21 @@ test("when stalled uploads fill all write slots, a write gets 429 and reads stil
   await created(ask, configMaps, { metadata: { name: "after" } });
 });
 
+test("large uploads that wait for their turn take no write slot, and free their turn when they end", async () => {
+  const agent = new Agent({ ca: await face.access.certificateAuthority() });
+  const authorization = `Bearer ${await face.access.token({ name: "a", groups: ["system:masters"] })}`;
+  const headers = { authorization, expect: "100-continue", "content-length": 200_000 };
+  const uploads = Array.from({ length: 30 }, () =>
+    request(`${face.url}${configMaps}`, { method: "POST", agent, headers }).on("error", () => {}),
+  );
+  await Promise.all(uploads.map((upload) => once(upload, "continue")));
+  await created(ask, configMaps, { metadata: { name: "beside" } });
+  agent.destroy();
+  const data = { value: "x".repeat(200_000) };
+  await created(ask, configMaps, { metadata: { name: "large" }, data });
+  expect((await ask(`${configMaps}/large`)).json["data"]).toEqual(data);
+});
+
 test("oversized headers get 431", async () => {
   expect((await ask("/api", { headers: { padding: "x".repeat(defaultLimits.headerBytes) } })).status).toBe(431);
 });
