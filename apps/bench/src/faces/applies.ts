@@ -31,6 +31,7 @@ const bodies: Readonly<Record<string, (caller: number, value: string) => Body>> 
   YAML: yaml,
   Secrets: (caller, value) => json("Secret", caller, value),
   "values of 8 KiB": (caller, value) => json("ConfigMap", caller, value.padStart(8_192, "x")),
+  "values of 256 KiB": (caller, value) => json("ConfigMap", caller, value.padStart(262_144, "x")),
   "one resource for all callers": (_, value) => json("ConfigMap", 0, value),
   [watched]: (caller, value) => json("ConfigMap", caller, value),
 };
