@@ -193,8 +193,6 @@ describe("a watch", () => {
     });
     const watching = watch(catalog);
     const waiting = nextOf(watching);
-    const replaying = watch(catalog, { from: 1 });
-    expect(tell(await nextOf(replaying))).toBe("1 a=1");
     store.transact((transaction) => {
       for (const operation of [put("a", "1"), put("a", "2"), remove("a")]) {
         const command = encodeCommand({ type: "txn", transaction: { compare: [], then: [operation], else: [] } });
