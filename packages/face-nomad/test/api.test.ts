@@ -170,12 +170,3 @@ test("without access control, a write from another origin is refused", async () 
     ).status,
   ).toBe(403);
 });
-
-test("a response larger than the socket's buffer is chunked, and arrives whole", async () => {
-  const nomad = await new Cluster().start();
-  const Meta = { text: "é".repeat(50_000) };
-  await nomad.run(job({ ID: "large", Meta }));
-  const response = await nomad.fetch("job/large", { headers: { "accept-encoding": "identity" } });
-  expect(response.headers.get("transfer-encoding")).toBe("chunked");
-  expect(await response.json()).toMatchObject({ Meta });
-});

@@ -5,6 +5,7 @@ import type { AddressInfo } from "node:net";
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterContent, RegistryAccess } from "@revoada/content-p2p/cluster";
+import { acceptRequestBeforeDrain } from "@revoada/fabric/node";
 import { advertisedAddresses } from "../daemon/addresses.ts";
 import type { ContentServiceOptions } from "./options.ts";
 
@@ -99,6 +100,7 @@ export class Registries {
       return { cert: certificate, key: privateKey };
     };
     const server = createSecureServer(await issue());
+    acceptRequestBeforeDrain(server);
     const renew = (): void => {
       issue()
         .then((context) => server.setSecureContext(context))

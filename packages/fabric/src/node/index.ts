@@ -5,6 +5,7 @@
  */
 export { type DirectoryLock, DirectoryLockedError, lockDirectory } from "./lock-directory.ts";
 export { freeBytesAt } from "./free-bytes.ts";
+export { acceptRequestBeforeDrain } from "./https-keep-alive.ts";
 export { makeDirectories } from "./make-directories.ts";
 export { nodeDisk } from "./node-disk.ts";
 export { systemClock } from "./system-clock.ts";

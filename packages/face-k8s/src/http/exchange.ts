@@ -182,21 +182,9 @@ export class Exchange {
   }
 
   #end(status: number, body: string | Uint8Array, type: string): void {
-    const length = Buffer.byteLength(body);
-    if (status !== 304) this.response.setHeader("content-length", length);
+    if (status !== 304) this.response.setHeader("content-length", Buffer.byteLength(body));
     this.#writeHead(status, type);
-    // Half of the buffer is left for the headers.
-    if (2 * length >= this.response.writableHighWaterMark)
-      return this.#endOnceDrained(typeof body === "string" ? Buffer.from(body) : body);
     // With a string body, Node would encode the headers as UTF-8 a second time.
     this.response.end(this.#warnings.size === 0 ? body : Buffer.from(body));
-  }
-
-  /**
-   * Holds back the last byte, so that the client's next request cannot arrive before the socket has drained. Node would then pause its parser, and over
-   * TLS reject the rest of that request with `HPE_PAUSED`.
-   */
-  #endOnceDrained(body: Uint8Array): void {
-    this.response.write(body.subarray(0, -1), () => this.response.end(body.subarray(-1)));
   }
 }

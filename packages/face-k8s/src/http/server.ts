@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
 import type { Duplex } from "node:stream";
 import type { Clock, ClusterAccess, Logger } from "@revoada/fabric";
+import { acceptRequestBeforeDrain } from "@revoada/fabric/node";
 import type { ServerLimits } from "./limits.ts";
 
 export interface ServerOptions {
@@ -86,6 +87,7 @@ export class ApiServer implements AsyncDisposable {
       requestTimeout: limits.requestMs,
       keepAliveTimeout: 120_000,
     });
+    acceptRequestBeforeDrain(server);
     server.maxConnections = limits.connections;
     const self = new ApiServer(options, server);
     server.on("request", handlers.onRequest);

@@ -94,10 +94,7 @@ async function respond({ message, response }: Request, contentType: string, body
   const isCompressed = body !== "" && /\bgzip\b(?!;q=0(\.0*)?(,|$))/.test(message.headers["accept-encoding"] ?? "");
   if (body !== "") response.setHeader("Content-Type", contentType);
   if (isCompressed) response.setHeader("Content-Encoding", "gzip");
-  const content = isCompressed ? await promisify(gzip)(body) : body;
-  if (2 * Buffer.byteLength(content) < response.writableHighWaterMark) response.end(content);
-  // Over TLS, Node rejects a request with `HPE_PAUSED` if it arrives before the previous response has drained.
-  else response.write(content, () => response.end());
+  response.end(isCompressed ? await promisify(gzip)(body) : body);
 }
 
 function statusOf(error: unknown): number {

@@ -5,6 +5,7 @@ import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import { join } from "node:path";
 import type { ServedFaceContext, StartedFace } from "@revoada/fabric";
+import { acceptRequestBeforeDrain } from "@revoada/fabric/node";
 import { retry, sleep } from "@revoada/workload";
 import { prepareBootstrap } from "../api/acl.ts";
 import { hostAndPort, splitAddress } from "../names.ts";
@@ -37,6 +38,7 @@ async function tlsServer({ context, settings }: Api): Promise<Server> {
     ...settings.names,
   ]);
   const server = createTlsServer();
+  acceptRequestBeforeDrain(server);
   let lifetimeMs = 0;
   const renew = async (): Promise<void> => {
     const { certificate, privateKey, expiresMs } = await access.serverCertificate([...names]);
