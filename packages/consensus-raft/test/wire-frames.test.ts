@@ -97,3 +97,12 @@ test.each([
     expect.objectContaining({ code: "RAFT_BAD_FRAME", ...details }),
   );
 });
+
+test("the same entries give the same frame again, also after the transport has transferred the first", () => {
+  const [messages, encoder] = [[append(300, 300)], new EntriesEncoder()];
+  const encode = () => encodeMessages(group, fromStore, toStore, messages, encoder);
+  const first = encode();
+  expect(Buffer.compare(encode(), plainFrame(messages))).toBe(0);
+  (first.buffer as ArrayBuffer).transfer();
+  expect(Buffer.compare(encode(), plainFrame(messages))).toBe(0);
+});

@@ -63,30 +63,22 @@ export function decodeEntries(bytes: Uint8Array, prevIndex: number): LogEntry[] 
   return entries;
 }
 
-/** A larger buffer is reused only for blocks of at least a quarter of its size. */
-const maxKeptBytes = 262_144;
-
 /** Remembers the last block: the same entries go to every follower, and are encoded once. */
 export class EntriesEncoder {
   #first: LogEntry | undefined;
   #last: LogEntry | undefined;
-  #count = 0;
-  #block: Buffer = encodeEntries([]);
-  #buffer: Buffer = this.#block;
+  /** A view into the last frame. Empty if the transport has transferred that. */
+  #block: Buffer | undefined;
 
-  /** The block is valid only until the next call. */
-  encode(entries: readonly LogEntry[]): Buffer {
+  /** Fills `block`, which must have the exact size of the entries and must not be modified afterwards. */
+  encode(entries: readonly LogEntry[], block: Buffer): void {
     const first = entries[0];
     const last = entries.at(-1);
-    // Entries are never changed once made, so the same objects at both ends are the same run.
-    if (first === this.#first && last === this.#last && entries.length === this.#count) return this.#block;
+    // Entries are immutable, so the same objects at both ends are the same run.
+    if (first === this.#first && last === this.#last && block.length === this.#block?.length)
+      return block.set(this.#block);
     this.#first = first;
     this.#last = last;
-    this.#count = entries.length;
-    const bytes = entriesBytes(entries);
-    const fits = bytes <= this.#buffer.length && this.#buffer.length <= Math.max(maxKeptBytes, 4 * bytes);
-    if (!fits) this.#buffer = Buffer.allocUnsafeSlow(bytes);
-    this.#block = encodeEntries(entries, this.#buffer.subarray(0, bytes));
-    return this.#block;
+    this.#block = encodeEntries(entries, block);
   }
 }

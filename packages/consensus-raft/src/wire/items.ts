@@ -52,6 +52,13 @@ export class ItemWriter {
     return this;
   }
 
+  /** Appends bytes that the caller must fill. */
+  reserveBytes(length: number): Buffer {
+    this.#head(major.bytes, length);
+    this.#length += length;
+    return this.#buffer.subarray(this.#length - length, this.#length);
+  }
+
   finish(): Uint8Array {
     return this.#buffer.subarray(0, this.#length);
   }

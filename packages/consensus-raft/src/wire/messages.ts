@@ -38,7 +38,8 @@ function writeMessage(out: ItemWriter, message: Message, encoder: EntriesEncoder
       return out.boolean(message.pre).boolean(message.granted);
     case "append":
       out.counter(message.prevIndex).counter(message.prevTerm).counter(message.commit);
-      return out.bytes(encoder.encode(message.entries));
+      encoder.encode(message.entries, out.reserveBytes(entriesBytes(message.entries)));
+      return out;
     case "append-response":
       out.boolean(message.success).counter(message.index).counter(message.hintIndex).counter(message.hintTerm);
       return out.counter(repairStates.indexOf(message.repair));
