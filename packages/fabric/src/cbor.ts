@@ -11,6 +11,8 @@ const simple = { false: 0xf4, true: 0xf5, null: 0xf6, float16: 0xf9, float32: 0x
 const maxDepth = 1_000;
 const maxHeadBytes = 9;
 const scratchBytes = 65_536;
+/** Room for the fields that follow a long string. */
+const tailBytes = 4_096;
 /** Up to this length a loop is faster than a call to `TextEncoder`. */
 const shortText = 128;
 
@@ -124,7 +126,7 @@ class Writer {
 
   #reserve(count: number): void {
     if (this.length + count <= this.bytes.length) return;
-    const larger = new Uint8Array(2 * (this.length + count));
+    const larger = new Uint8Array(Math.max(2 * this.bytes.length, this.length + count + tailBytes));
     larger.set(this.bytes.subarray(0, this.length));
     this.bytes = larger;
   }
@@ -172,10 +174,14 @@ let idleWriter: Writer | undefined;
 export function encodeCbor(value: unknown): Uint8Array {
   const writer = idleWriter ?? new Writer();
   idleWriter = undefined;
+  const scratch = writer.bytes;
   writer.length = 0;
   writer.value(value, 0);
-  if (writer.bytes.length === scratchBytes) idleWriter = writer;
-  return copyBytes(writer.bytes, 0, writer.length);
+  const { bytes, length } = writer;
+  writer.bytes = scratch;
+  idleWriter = writer;
+  const isNearlyFull = bytes.length - length <= 2 * tailBytes;
+  return bytes !== scratch && isNearlyFull ? bytes.subarray(0, length) : copyBytes(bytes, 0, length);
 }
 
 class Reader {

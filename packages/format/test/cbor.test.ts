@@ -94,3 +94,8 @@ test("pooled arrays do not overlap", () => {
   const arrays = Array.from({ length: 200 }, (_, index) => allocateBytes(30 * index).fill(index));
   expect(arrays.filter((bytes, index) => bytes.some((byte) => byte !== index))).toEqual([]);
 });
+
+test("a long encoding is not overwritten by later ones", () => {
+  const values = [65_000, 200_000, 200_000, 65_000, 10].map((length, at) => [String(at).repeat(length), at]);
+  expect(values.map(encodeCbor).map(decodeCbor)).toEqual(values);
+});
