@@ -1,11 +1,4 @@
-import {
-  type Clock,
-  copyBytes,
-  onAbort,
-  type ProposeOptions,
-  type Revision,
-  type TransactionResult,
-} from "@revoada/fabric";
+import { type Clock, onAbort, type ProposeOptions, type Revision, type TransactionResult } from "@revoada/fabric";
 import type { ConditionalPut } from "./core/conditional-put.ts";
 import type { CommandOutcome } from "./core/result.ts";
 import { CatalogOutcomeUnknownError } from "./errors.ts";
@@ -63,19 +56,24 @@ export class PutBatcher {
   add(put: ConditionalPut, { signal, timeoutMs }: ProposeOptions): Promise<TransactionResult> {
     const bytes = put.key.length + put.value.length;
     if (this.#puts.length >= maxPuts || this.#bytes + bytes > maxBytes || timeoutMs !== this.#timeoutMs) this.flush();
-    // The caller may reuse its buffers before the batch is encoded.
-    const copy = { key: this.#stage(put.key), value: this.#stage(put.value), modRevision: put.modRevision };
-    if (this.#puts.push(copy) === 1) void Promise.resolve().then(this.flush);
     this.#timeoutMs = timeoutMs;
-    return new Promise((resolve, reject) => {
+    const result = new Promise<TransactionResult>((resolve, reject) => {
       this.#callers.push({ resolve, reject, signal, release: undefined });
     });
+    // The caller may reuse its buffers, so a put is either encoded now or copied.
+    if (bytes > maxBytes) {
+      this.#puts.push(put);
+      this.flush();
+    } else {
+      const copy = { key: this.#stage(put.key), value: this.#stage(put.value), modRevision: put.modRevision };
+      if (this.#puts.push(copy) === 1) void Promise.resolve().then(this.flush);
+    }
+    return result;
   }
 
   #stage(bytes: Uint8Array): Uint8Array {
     const start = this.#bytes;
     this.#bytes += bytes.length;
-    if (this.#bytes > maxBytes) return copyBytes(bytes);
     const copy = new Uint8Array((this.#staging ??= new ArrayBuffer(maxBytes)), start, bytes.length);
     copy.set(bytes);
     return copy;

@@ -68,6 +68,19 @@ test("a caller may reuse its buffers as soon as txn has returned", async () => {
   expect((await all(front)).flat()).toEqual(["a", "a", "b", "b"]);
 });
 
+test("a put that is too large for a batch keeps its place in the order, and its caller may reuse the value", async () => {
+  using front = localCatalog({ clock: virtualClock() });
+  const value = text("x".repeat(100_000));
+  const writes = [
+    putIf("a", 0),
+    { ...putIf("b", 0), then: [{ type: "put", key: text("b"), value } as const] },
+    putIf("c", 0),
+  ].map((one) => front.txn(one, brief));
+  value.fill(0);
+  expect((await Promise.all(writes)).map(({ revision }) => revision)).toEqual([1, 2, 3]);
+  expect((await all(front))[1]).toEqual(["b", "x".repeat(100_000)]);
+});
+
 test("while batches are disabled, each put is a command that older releases know", async () => {
   const { front, proposed } = replica({ isEnabled: false });
   for (const key of ["a", "b"]) void front.txn(putIf(key, 0), brief);

@@ -368,7 +368,9 @@ export class Memtable {
     this.#end += words;
     if (this.#end > this.#words.length) {
       // Leaves room for a whole flush. Pages that are never written cost no memory.
-      const bytes = 8 * Math.max(this.#end, Math.ceil(this.#expectedBytes / 6));
+      let bytes = Math.max(2 * this.#bytes.length, 8 * Math.ceil(this.#expectedBytes / 6));
+      // Exact doubling gives sizes that the pool can reuse.
+      while (bytes < this.usedBytes) bytes *= 2;
       const larger = new Uint8Array(this.#pool?.take(bytes) ?? new ArrayBuffer(bytes));
       larger.set(this.#bytes);
       this.#bytes = larger;
