@@ -86,6 +86,8 @@ export class V8Policy {
       isIdle ? "--optimize-for-size" : "--no-optimize-for-size",
       // 100 s after a full collection V8 shrinks even a busy heap, which discards optimized code.
       ...(isV8Version13 ? [`--${isIdle ? "" : "no-"}memory-reducer-favors-memory`] : []),
+      // V8 scavenges once young buffers reach four times this, which fits `bufferBytes`. By default they cause full collections first.
+      ...(isV8Version13 ? ["--scavenger-max-new-space-capacity-mb=4"] : []),
       // An idle daemon takes many minutes to reach the limit that the load has left. This starts an incremental collection at 1 % of the way.
       `--incremental-marking-hard-trigger=${isCollecting ? 1 : 0}`,
       `--semi-space-growth-factor=${isIdle || sample.youngBytes >= youngGrowthBytes ? 1 : 2}`,
