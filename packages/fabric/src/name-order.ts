@@ -23,7 +23,8 @@ interface NamedEntry {
 /** A run reads this many entries first, and then twice as many each time. A namespace with no more is read at once. */
 const firstBatch = 32;
 const maxBatch = 512;
-const maxBytes = 1_048_576;
+/** Bounds a read per requested entry, so that a page of large resources does not read far ahead in every run. */
+const bytesPerEntry = 4_096;
 /** Above every length and every character of a key. */
 const highestByte = 255;
 
@@ -41,7 +42,7 @@ export async function* inNameOrder(
   for await (const namespace of namespaces) {
     const range = resourceRange({ ...selector, namespace });
     const from = after !== undefined && namespace === firstNamespace ? `${after.name}\0` : "";
-    const { entries, more } = await read({ ...range, limit: firstBatch, maxBytes });
+    const { entries, more } = await read({ ...range, limit: firstBatch, maxBytes: firstBatch * bytesPerEntry });
     if (more) {
       const runs = (await runsFrom(read, range.start, from)).map((run) => entriesOf(read, run));
       yield* merge(runs, ({ ref }) => ref.name);
@@ -91,7 +92,7 @@ async function* namespacesOf(
 
 async function* entriesOf(read: ReadRange, range: KeyRange): AsyncGenerator<NamedEntry, void, undefined> {
   for (let { start } = range, limit = firstBatch; ; limit = Math.min(2 * limit, maxBatch)) {
-    const { entries, more } = await read({ start, end: range.end, limit, maxBytes });
+    const { entries, more } = await read({ start, end: range.end, limit, maxBytes: limit * bytesPerEntry });
     for (const resource of resourcesOf(entries)) yield resource;
     if (!more) return;
     start = join((entries.at(-1) as CatalogEntry).key, [0]);

@@ -102,13 +102,14 @@ class KeyedObjects implements ObjectCatalog {
   async list(selector: ResourceSelector, options: ObjectListOptions = {}): Promise<ObjectPage> {
     const { order, ...others } = options;
     if (order === "name") return this.#listByName(selector, others);
-    const { limit, after: last, revision, count = true, ...read } = others;
+    const { limit, maxBytes, after: last, revision, count = true, ...read } = others;
     const range = resourceRange(selector);
     const isExact = selectsWholeRange(selector);
     const isCounted = count && isExact && limit !== undefined;
     const items: CatalogObject[] = [];
     let start = last === undefined ? range.start : after(resourceKey(last));
     let at = revision;
+    let bytes = 0;
     for (;;) {
       const wanted = limit === undefined ? undefined : limit - items.length;
       const page: RangeResult = await this.#catalog.range(
@@ -119,6 +120,7 @@ class KeyedObjects implements ObjectCatalog {
           ...(at === undefined ? {} : { revision: at }),
           ...(isExact ? {} : { limit: scanLimit, maxBytes: scanBytes }),
           ...(isExact && wanted !== undefined ? { limit: wanted } : {}),
+          ...(maxBytes === undefined ? {} : { maxBytes }),
         },
         // Later pages show the revision of the first one, which this replica has.
         at === undefined || at === revision ? read : { ...read, consistency: "stale" },
@@ -126,14 +128,16 @@ class KeyedObjects implements ObjectCatalog {
       at = page.revision;
       const { next, rest } = this.#select(selector, page.entries, items, limit ?? Infinity);
       const more = next !== undefined && (page.more || rest > 0) && compareBytes(next, range.end) < 0;
-      if (!more || items.length >= (limit ?? Infinity))
+      for (const { value } of page.entries) bytes += value.length;
+      const isFull = maxBytes !== undefined && items.length > 0 && (isExact || bytes >= maxBytes);
+      if (!more || isFull || items.length >= (limit ?? Infinity))
         return pageOf(page, items, more, isCounted ? page.count - page.entries.length : undefined);
       start = next;
     }
   }
 
   async #listByName(selector: ResourceSelector, options: ObjectListOptions): Promise<ObjectPage> {
-    const { limit = Infinity, after: last, revision, count = true, ...read } = options;
+    const { limit = Infinity, maxBytes = Infinity, after: last, revision, count = true, ...read } = options;
     if (selector.group === undefined || selector.kind === undefined)
       throw new InvalidValueError("selector", selector, "a group and a kind, to list by name");
     const isCounted = count && limit !== Infinity && last === undefined;
@@ -144,8 +148,10 @@ class KeyedObjects implements ObjectCatalog {
       this.#catalog.range({ ...request, revision: first.revision, count: false }, { ...read, consistency: "stale" });
     const items: CatalogObject[] = [];
     let more = false;
+    let bytes = 0;
     for await (const { ref, entry } of first.entries.length === 0 ? [] : inNameOrder(readRange, selector, last)) {
-      more = items.length >= limit;
+      bytes += entry.value.length;
+      more = items.length >= limit || (bytes > maxBytes && items.length > 0);
       if (more) break;
       items.push(new DecodedObject(ref, entry, this.#codec));
     }

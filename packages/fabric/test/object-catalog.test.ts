@@ -118,3 +118,23 @@ test("private keys are unseen by lists of objects and by other owners", async ()
   expect((await other.range(everything)).entries).toEqual([]);
   expect((await objects.list({})).items).toEqual([]);
 });
+
+test.each([
+  { selector: { group: "", kind: "Pod" }, order: "key" },
+  { selector: { group: "", kind: "Pod" }, order: "name" },
+  { selector: { namespace: "default" }, order: "key" },
+] as const)(
+  "maxBytes ends the pages of $selector by $order early, and loses no object",
+  async ({ selector, order }) => {
+    const { objects, put } = fixture();
+    for (const name of "abcdef") await put(pod(name), { text: "x".repeat(name === "a" ? 5_000 : 1_000) });
+    const pages = [];
+    for (let position = {}; ;) {
+      const { items, next } = await objects.list(selector, { order, maxBytes: 2_500, ...position });
+      pages.push(items.map(({ ref }) => ref.name).join(""));
+      if (next === undefined) break;
+      position = { after: next };
+    }
+    expect(pages).toEqual("kind" in selector ? ["a", "bc", "de", "f"] : ["a", "bcde", "f"]);
+  },
+);

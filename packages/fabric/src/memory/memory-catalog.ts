@@ -51,12 +51,17 @@ class KeptInMemory implements MemoryCatalog {
     return this.#at(nameOf(key), this.#revision);
   }
 
-  async range({ start, end, revision = this.revision(), limit = Infinity }: RangeRequest): Promise<RangeResult> {
+  async range(request: RangeRequest): Promise<RangeResult> {
+    const { start, end, revision = this.revision(), limit = Infinity, maxBytes = Infinity } = request;
     if (revision < this.#floor) throw compacted(revision);
     if (revision > this.#revision)
       throw new FabricError("CATALOG_FUTURE_REVISION", `revision ${revision} is not there yet`);
     const all = this.#entries(start, end, revision);
-    const entries = all.slice(0, limit);
+    let bytes = 0;
+    const entries = all.slice(0, limit).filter(({ key, value }, index) => {
+      bytes += key.length + value.length;
+      return index === 0 || bytes <= maxBytes;
+    });
     return { revision, entries, more: entries.length < all.length, count: all.length, ageMs: 0 };
   }
 

@@ -175,6 +175,8 @@ export interface Catalog {
     readonly within?: readonly { readonly start: Uint8Array; readonly end: Uint8Array }[];
     /** False if the consumer does not need the entries of a reset. They may then be left out, which saves reading the whole range. */
     readonly resetEntries?: boolean;
+    /** False if the consumer does not need `previous`. It may then be left out, which saves a read for each change. */
+    readonly previous?: boolean;
   }): AsyncIterable<WatchBatch>;
   /** Drops history below `revision`; the newest value of each key stays. */
   compact(revision: Revision, options?: { readonly signal?: AbortSignal; readonly fence?: Fence }): Promise<void>;

@@ -43,6 +43,8 @@ export interface ObjectPage {
 /** How to read a list. */
 export interface ObjectListOptions extends ReadOptions {
   readonly limit?: number;
+  /** Ends the page early, with `next`, at about this many stored bytes. The first object is always returned. */
+  readonly maxBytes?: number;
   /** False omits `remaining`, which makes a page cheaper. */
   readonly count?: boolean;
   /**
