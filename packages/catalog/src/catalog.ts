@@ -47,6 +47,8 @@ import { Lessor } from "./lessor.ts";
 import { LocalLeases } from "./local-leases.ts";
 import type { CatalogMachine } from "./machine.ts";
 import { PutBatcher } from "./put-batcher.ts";
+import { ReadPacer } from "./read-pacer.ts";
+import { entryBytes } from "./recent-revisions.ts";
 import { errorOf } from "./refusal.ts";
 import { restoreSnapshot } from "./restore.ts";
 import { writeSnapshot } from "./snapshot.ts";
@@ -160,6 +162,7 @@ class LocalFront implements CatalogFront {
   readonly #unsubscribe: () => void;
   readonly #lastChanges: LastChanges;
   readonly #batcher: PutBatcher | undefined;
+  readonly #readPacer: ReadPacer;
   readonly #pacer: CompactionPacer;
 
   constructor(options: CatalogOptions) {
@@ -167,7 +170,9 @@ class LocalFront implements CatalogFront {
     this.#store = options.store;
     this.#logger = options.logger ?? silentLogger;
     this.#metrics = options.metrics ?? silentMetrics;
+    this.#readPacer = new ReadPacer(options.clock);
     this.#hub = new WatchHub({
+      pacer: this.#readPacer,
       store: options.store,
       clock: options.clock,
       metrics: this.#metrics,
@@ -266,6 +271,16 @@ class LocalFront implements CatalogFront {
     checkCounter("maxBytes", request.maxBytes);
     checkCounter("revision", request.revision);
     await this.#barrier(options);
+    const result = await this.#readRange(request, options);
+    // Lookups do not wait behind lists.
+    if (request.end === undefined || request.limit === 1) return result;
+    await this.#readPacer.admit(
+      result.entries.reduce((sum, { key, value }) => sum + key.length + value.length + entryBytes, 0),
+    );
+    return result;
+  }
+
+  async #readRange(request: RangeRequest, options: ReadOptions): Promise<RangeResult> {
     const view = this.#store.view();
     try {
       const state = this.#hub.state;
@@ -315,6 +330,7 @@ class LocalFront implements CatalogFront {
       within: request.within,
       ignores: request.ignores,
       resetEntries: request.resetEntries,
+      previous: request.previous,
     };
     // The start revision is fixed at the call, not at the first iteration.
     const from = request.fromRevision ?? this.#hub.state.revision + 1;

@@ -4,14 +4,19 @@ import type { CatalogEvent, Revision } from "@revoada/fabric";
 export interface RevisionEvents {
   readonly revision: Revision;
   readonly events: readonly CatalogEvent[];
+  /** True if it was cached only for watchers that need no previous values. */
+  readonly omitsPrevious?: boolean;
   /** For each event, the position in history of the value that it replaced, if known. */
   readonly replaced?: readonly ({ readonly modRevision: number; readonly place: number } | undefined)[];
 }
 
+/** What an entry costs besides its key and value. */
+export const entryBytes = 128;
+
 /** Approximate memory that an event holds. */
 export function sizeOf(event: CatalogEvent): number {
   const own = event.type === "put" ? event.entry.key.length + event.entry.value.length : event.key.length;
-  return own + (event.previous?.value.length ?? 0) + 128;
+  return own + (event.previous?.value.length ?? 0) + entryBytes;
 }
 
 export function keyOf(event: CatalogEvent): Uint8Array {

@@ -6,6 +6,7 @@ import { rangeSteps, readHistory, readPrevious, readState, type HistoryItem } fr
 import type { CatalogState } from "./core/records.ts";
 import { inTurns } from "./in-turns.ts";
 import type { KeySpan } from "./key-span.ts";
+import type { ReadPacer } from "./read-pacer.ts";
 import { keyOf, RecentRevisions, type RevisionEvents, sizeOf } from "./recent-revisions.ts";
 import { isWatched, type Scan, type WatchedRange, Watcher, type WatchSource } from "./watcher.ts";
 
@@ -24,19 +25,23 @@ export interface WatchLimits {
 export interface WatchHubOptions {
   readonly store: MachineStore;
   readonly clock: Clock;
+  readonly pacer: ReadPacer;
   readonly metrics: Metrics;
   readonly limits?: WatchLimits | undefined;
 }
 
-/** Records and bytes scanned before yielding to the event loop. */
+type EventBatch = Extract<WatchBatch, { type: "events" }>;
+
+/** Records and bytes of one scan. */
 const scanRecords = 4_096;
-const scanBytes = 1_048_576;
+const scanBytes = 262_144;
 /** Opening a cursor costs more than a write. So that a watcher can catch up, a scan reads this far beyond its first match. */
 const aheadBytes = 32_768;
 
 /** Serves watchers: recent revisions from memory, older ones from the store. */
 export class WatchHub implements WatchSource {
   readonly clock: Clock;
+  readonly pacer: ReadPacer;
   readonly lagRevisions: number;
   readonly #store: MachineStore;
   readonly #metrics: Metrics;
@@ -55,6 +60,7 @@ export class WatchHub implements WatchSource {
     } = options.limits ?? {};
     this.#store = options.store;
     this.clock = options.clock;
+    this.pacer = options.pacer;
     this.#metrics = options.metrics;
     this.lagRevisions = lagRevisions;
     this.#progressIntervalMs = progressIntervalMs;
@@ -133,7 +139,9 @@ export class WatchHub implements WatchSource {
       looked += held.events.length;
       const isWanted = (event: CatalogEvent): boolean => isWatched(keyOf(event), range);
       const events = held.events.every(isWanted) ? held.events : held.events.filter(isWanted);
-      if (events.length > 0) return { batch: { type: "events", revision: held.revision, events }, next: at + 1 };
+      if (events.length === 0) continue;
+      if (held.omitsPrevious === true && range.previous !== false) return this.#scanHistory(range, at);
+      return { batch: { type: "events", revision: held.revision, events }, next: at + 1 };
     }
     return { next: at };
   }
@@ -141,16 +149,17 @@ export class WatchHub implements WatchSource {
   #scanHistory(range: WatchedRange, from: number): Scan {
     let looked = 0;
     let leftBytes = scanBytes;
+    let skippedBytes = 0;
     let revision = from;
     let next = this.#state.revision + 1;
     const found: HistoryItem[] = [];
-    const ahead: WatchBatch[] = [];
+    const ahead: EventBatch[] = [];
     for (const item of readHistory(this.#store, this.#state, from)) {
       if (item.revision !== revision) {
         if (found.length > 0) {
-          const batch = this.#batchOf(found.splice(0));
+          const batch = this.#batchOf(found.splice(0), range);
           ahead.push(batch);
-          leftBytes = batch.events.reduce((left, event) => left - sizeOf(event), Math.min(leftBytes, aheadBytes));
+          leftBytes = Math.min(leftBytes, aheadBytes) - bytesOf(batch);
         }
         ({ revision } = item);
         if (looked >= scanRecords || leftBytes <= 0) {
@@ -160,31 +169,35 @@ export class WatchHub implements WatchSource {
       }
       looked++;
       if (isWatched(keyOf(item.event), range)) found.push(item);
-      else leftBytes -= sizeOf(item.event);
+      else {
+        leftBytes -= sizeOf(item.event);
+        skippedBytes += sizeOf(item.event);
+      }
     }
-    if (found.length > 0) ahead.push(this.#batchOf(found));
+    if (found.length > 0) ahead.push(this.#batchOf(found, range));
+    const readBytes = ahead.reduce((sum, one) => sum + bytesOf(one), skippedBytes);
     const batch = ahead.shift();
-    return batch === undefined ? { next } : { batch, next: batch.revision + 1, ahead };
+    return batch === undefined ? { next, readBytes } : { batch, next: batch.revision + 1, ahead, readBytes };
   }
 
   /** `items` belong to one revision. */
-  #batchOf(items: readonly HistoryItem[]): Extract<WatchBatch, { type: "events" }> {
+  #batchOf(items: readonly HistoryItem[], range: WatchedRange): EventBatch {
     const revision = items[0]?.revision as Revision;
     const replaced = items.map(({ link }) => link);
     return {
       type: "events",
       revision,
-      events: this.#complete({ revision, events: items.map(({ event }) => event), replaced }),
+      events: this.#complete({ revision, events: items.map(({ event }) => event), replaced }, range.previous === false),
     };
   }
 
   /** Copies the events, so that they do not keep a log buffer alive, and adds previous values up to `previousBytes`. */
-  #complete({ revision, events, replaced }: RevisionEvents): readonly CatalogEvent[] {
+  #complete({ revision, events, replaced }: RevisionEvents, omitsPrevious: boolean): readonly CatalogEvent[] {
     let bytes = 0;
     return events.map((event, index) => {
       const key = copyBytes(keyOf(event));
       let previous = event.previous && { ...event.previous, key };
-      if (bytes <= catalogLimits.previousBytes && lacksPrevious(event))
+      if (!omitsPrevious && bytes <= catalogLimits.previousBytes && lacksPrevious(event))
         previous = readPrevious(this.#store, this.#state, key, revision, replaced?.[index]);
       bytes += previous?.value.length ?? 0;
       if (bytes > catalogLimits.previousBytes) previous = undefined;
@@ -197,10 +210,18 @@ export class WatchHub implements WatchSource {
   /** Keeps the revisions that some watcher has yet to read. A watcher whose range is untouched skips the batch. */
   #retain(revisions: readonly RevisionEvents[], span: KeySpan): void {
     let oldest = Number.POSITIVE_INFINITY;
-    for (const watcher of this.#watchers) oldest = Math.min(oldest, watcher.skipUnrelated(revisions, span));
+    let oldestWithPrevious = oldest;
+    for (const watcher of this.#watchers) {
+      const next = watcher.skipUnrelated(revisions, span);
+      oldest = Math.min(oldest, next);
+      if (watcher.needsPrevious) oldestWithPrevious = Math.min(oldestWithPrevious, next);
+    }
     this.#recent.dropBefore(oldest);
-    for (const item of revisions)
-      if (item.revision >= oldest) this.#recent.push({ revision: item.revision, events: this.#complete(item) });
+    for (const item of revisions) {
+      if (item.revision < oldest) continue;
+      const omitsPrevious = item.revision < oldestWithPrevious;
+      this.#recent.push({ revision: item.revision, events: this.#complete(item, omitsPrevious), omitsPrevious });
+    }
   }
 
   #scheduleProgress(): void {
@@ -214,6 +235,10 @@ export class WatchHub implements WatchSource {
     this.#cancelProgress?.();
     this.#cancelProgress = undefined;
   }
+}
+
+function bytesOf({ events }: EventBatch): number {
+  return events.reduce((sum, event) => sum + sizeOf(event), 0);
 }
 
 function lacksPrevious(event: CatalogEvent): boolean {

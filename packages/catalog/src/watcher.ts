@@ -2,6 +2,7 @@ import type { CatalogEntry, CatalogEvent, Clock, Revision, WatchBatch } from "@r
 import { boundsOf, compareBytes, inRange, type KeyRange } from "./core/bytes.ts";
 import type { CatalogState } from "./core/records.ts";
 import type { KeySpan } from "./key-span.ts";
+import type { ReadPacer } from "./read-pacer.ts";
 import { keyOf, type RevisionEvents } from "./recent-revisions.ts";
 
 /** The result of a search for the next batch. */
@@ -11,10 +12,13 @@ export interface Scan {
   readonly next: number;
   /** The batches that follow it, as far as they were read too. */
   readonly ahead?: WatchBatch[];
+  /** How much history was read to find them. */
+  readonly readBytes?: number;
 }
 
 export interface WatchSource {
   readonly clock: Clock;
+  readonly pacer: ReadPacer;
   readonly state: CatalogState;
   readonly lagRevisions: number;
   scan(range: WatchedRange, from: number): Scan;
@@ -27,6 +31,7 @@ export interface WatchedRange extends KeyRange {
   readonly within?: readonly Bounds[] | undefined;
   readonly ignores?: ((entry: CatalogEntry) => boolean) | undefined;
   readonly resetEntries?: boolean | undefined;
+  readonly previous?: boolean | undefined;
 }
 
 export function isWatched(key: Uint8Array, range: WatchedRange): boolean {
@@ -53,6 +58,8 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   /** The next revision to look at. */
   #next: number;
   #ahead: WatchBatch[] | undefined;
+  /** History that was read and not yet reported to the pacer. */
+  #readBytes = 0;
   /** The last revision that the consumer was informed of. */
   #delivered: number;
   /** True once it has caught up. The lag limit applies from then on. */
@@ -78,6 +85,10 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     this.#onEnd = onEnd;
     if (signal.aborted) this.#ended = true;
     else signal.addEventListener("abort", this.#onAbort, { once: true });
+  }
+
+  get needsPrevious(): boolean {
+    return this.#range.previous !== false;
   }
 
   async next(): Promise<Step> {
@@ -155,7 +166,10 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
         const reason = this.#resetReason();
         const batch = reason === undefined ? this.#take() : await this.#reset(reason);
         if (batch !== undefined) return { done: false, value: batch };
-        if (this.#next <= this.#source.state.revision) await this.#turn();
+        if (this.#readBytes > 0) {
+          await this.#source.pacer.admit(this.#readBytes);
+          this.#readBytes = 0;
+        } else if (this.#next <= this.#source.state.revision) await this.#turn();
         else await this.#wait();
       }
       return ended;
@@ -177,8 +191,10 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   #scan(): Scan {
     const batch = this.#ahead?.shift();
     if (batch !== undefined) return { batch, next: batch.revision + 1 };
+    if (this.#readBytes > 0) return { next: this.#next };
     const scan = this.#source.scan(this.#range, this.#next);
     this.#ahead = scan.ahead;
+    this.#readBytes = scan.readBytes ?? 0;
     return scan;
   }
 

@@ -451,3 +451,16 @@ class WatchCheck {
     }
   }
 }
+
+test("a watch that needs no previous values gets none, and a later watch of the same revision gets them", async () => {
+  using catalog = localCatalog({ clock: virtualClock() });
+  await write(catalog, put("a", "old"));
+  const { signal } = new AbortController();
+  const brief = nextOf(catalog.watch({ ...everything, signal, previous: false })[Symbol.asyncIterator]());
+  const compare = [{ key: text("a"), target: "modRevision", is: "=", value: 1 }] as const;
+  await catalog.txn({ compare, then: [put("a", "new")], else: [] }, { brief: true });
+  const previousOf = (batch: WatchBatch) => batch.type === "events" && batch.events[0]?.previous?.value;
+  await brief;
+  expect(previousOf(await nextOf(watch(catalog, { from: 2 })))).toEqual(text("old"));
+  expect(previousOf(await brief)).toBeUndefined();
+});

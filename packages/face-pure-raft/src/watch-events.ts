@@ -58,7 +58,7 @@ export async function* changeEvents(
   const { catalog, formats } = parts;
   const { selector, fromRevision, format, signal } = request;
   const { start, end } = resourceRange(selector);
-  for await (const batch of catalog.watch({ start, end, fromRevision, signal, resetEntries: false })) {
+  for await (const batch of catalog.watch({ start, end, fromRevision, signal, resetEntries: false, previous: false })) {
     if (batch.type === "progress") continue;
     if (batch.type === "reset") return { type: "reset", revision: batch.revision, reason: batch.reason };
     for (const event of batch.events) {
