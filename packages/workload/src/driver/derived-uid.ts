@@ -1,12 +1,9 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { type CatalogObject, formatResourceRef } from "@revoada/fabric";
 
 /** The stable uid (a version 8 UUID) under which faces and events show an object that was stored without one. */
 export function derivedUid({ ref, createRevision }: CatalogObject): string {
-  const bytes = createHash("sha256")
-    .update(`${formatResourceRef(ref)} ${createRevision}`)
-    .digest();
-  bytes[6] = (bytes.readUInt8(6) & 0x0f) | 0x80;
-  bytes[8] = (bytes.readUInt8(8) & 0x3f) | 0x80;
-  return bytes.toString("hex", 0, 16).replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  const hex = hash("sha256", `${formatResourceRef(ref)} ${createRevision}`);
+  const variant = "89ab".charAt(Number.parseInt(hex.charAt(16), 16) & 3);
+  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-8${hex.slice(13, 16)}-${variant}${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
 }

@@ -4,7 +4,7 @@ import { activeSelectors, isActiveKind } from "../core/engine/passive.ts";
 import type { Mirror } from "./mirror.ts";
 
 /** Counting the remaining objects would read all later changes for every page. */
-const pageOptions = { limit: 500, count: false } as const;
+const pageOptions = { limit: 500, maxBytes: 2_097_152, count: false } as const;
 
 /** These act on objects of any kind. With an incomplete index they would delete too much or too little. */
 const controllersOfAllKinds = ["garbage", "namespace"];

@@ -94,7 +94,7 @@ export class Mirror {
     const undeleted = (): number =>
       [...index.inNamespace(name)].filter(({ object }) => object.metadata.deletionTimestamp === undefined).length;
     while (this.#cursors.has(name) && undeleted() < maxNamespaceDeletions) {
-      const options = { ...this.#cursors.get(name), limit: maxNamespaceDeletions, count: false };
+      const options = { ...this.#cursors.get(name), limit: maxNamespaceDeletions, maxBytes: 2_097_152, count: false };
       const { items, next } = await objects.list({ namespace: name }, options);
       for (const item of items) if (isPassive(item)) this.#index(item);
       this.#engine.add({ controller: "namespace", ref: { kind: "Namespace", name } });
