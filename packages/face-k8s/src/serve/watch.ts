@@ -23,7 +23,8 @@ interface ChangeEvents {
   readonly kind: Kind;
   readonly added: WatchEvent | undefined;
   readonly modified: WatchEvent | undefined;
-  readonly deleted: WatchEvent | undefined;
+  /** Set at its first use, because most watches never need the previous object. */
+  deleted: WatchEvent | undefined;
 }
 
 const bookmarkMs = 60_000;
@@ -137,7 +138,13 @@ export class Watcher {
       const ref = change.type === "put" ? change.object.ref : change.ref;
       if (ref.namespace !== selection.namespace) return undefined;
     }
-    const { added, modified, deleted } = this.#eventsOf(kind, change);
+    const events = this.#eventsOf(kind, change);
+    const { added, modified } = events;
+    const { previous } = change;
+    if (selection.isPlain && added !== undefined && selection.matches(added.object))
+      return previous === undefined ? added : modified;
+    events.deleted ??= previous && { type: "DELETED", object: this.#store.present(kind, previous, revisionOf(change)) };
+    const { deleted } = events;
     const wasSelected = deleted !== undefined && selection.matches(deleted.object);
     if (added !== undefined && selection.matches(added.object)) return wasSelected ? modified : added;
     return wasSelected ? deleted : undefined;
@@ -147,7 +154,7 @@ export class Watcher {
     const cached = this.#events.get(change);
     if (cached?.kind === kind) return cached;
     const next = change.type === "put" ? change.object : undefined;
-    const revision = change.type === "put" ? change.object.revision : change.revision;
+    const revision = revisionOf(change);
     // The catalog omits previous values in very large transactions. Without one, the event would be wrong or lost.
     if (change.previous === undefined && next?.createRevision !== revision) throw new FeedBehindError(revision);
     const object = next && this.#store.present(kind, next);
@@ -155,11 +162,15 @@ export class Watcher {
       kind,
       added: object && { type: "ADDED", object },
       modified: object && { type: "MODIFIED", object },
-      deleted: change.previous && { type: "DELETED", object: this.#store.present(kind, change.previous, revision) },
+      deleted: undefined,
     };
     this.#events.set(change, events);
     return events;
   }
+}
+
+function revisionOf(change: ObjectChange): Revision {
+  return change.type === "put" ? change.object.revision : change.revision;
 }
 
 function versionOf(text: string): Revision {

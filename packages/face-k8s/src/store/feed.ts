@@ -30,7 +30,7 @@ class Reader {
 /**
  * Shares one catalog watch among all watchers of a kind, so that each change is decoded and encoded once.
  *
- * A reader that starts in the past or falls behind reads from the catalog's history, and joins the shared watch when it has caught up.
+ * The shared watch runs at the pace of its fastest reader. A reader that starts in the past or falls behind reads from the catalog's history, and joins the shared watch when it has caught up.
  */
 export class KindFeed {
   readonly #objects: ObjectCatalog;
@@ -39,6 +39,8 @@ export class KindFeed {
   /** The shared watch and the revision of its last change. It runs while it has readers. */
   #shared: { readonly stop: AbortController; revision: Revision } | undefined;
   #isWaking = false;
+  /** Resumes the shared watch if it waits for its readers. */
+  #resume: (() => void) | undefined;
 
   constructor(objects: ObjectCatalog, selector: ResourceSelector) {
     this.#objects = objects;
@@ -70,12 +72,16 @@ export class KindFeed {
   async *#readShared(after: Revision, signal: AbortSignal): AsyncGenerator<FeedBatch, Revision> {
     const reader = new Reader();
     const leave = (): void => this.#remove(reader);
+    // A reader far ahead must not wait for the backlog of stalled ones.
+    if (this.#shared !== undefined && after > this.#shared.revision + maxPending && this.#areAllBusy())
+      for (const stalled of this.#readers) this.#remove(stalled);
     this.#readers.add(reader);
     if (this.#shared === undefined) void this.#share(Math.min(after, this.#objects.revision()) as Revision);
     signal.addEventListener("abort", leave);
     let seen = after;
     try {
       while (this.#readers.has(reader)) {
+        this.#resume?.();
         if (reader.pending.length === 0) await new Promise<void>((resolve) => (reader.wake = resolve));
         const batches = reader.pending.splice(0).filter(({ revision }) => revision > after);
         const last = batches.at(-1);
@@ -107,11 +113,17 @@ export class KindFeed {
           else if (reader.pending.length === maxPending / 2) reader.wake?.();
         }
         this.#wakeReaders();
+        if (!signal.aborted && this.#areAllBusy()) await new Promise<void>((resolve) => (this.#resume = resolve));
       }
     } catch {
       // Each reader continues from history, which reports the error to those that it affects.
     }
     if (!signal.aborted) for (const reader of this.#readers) this.#remove(reader);
+  }
+
+  #areAllBusy(): boolean {
+    for (const { pending } of this.#readers) if (pending.length < maxPending / 2) return false;
+    return true;
   }
 
   /** Wakes readers after the commits of this turn, so that each writes them to its socket at once. */
@@ -130,5 +142,6 @@ export class KindFeed {
     if (!this.#readers.delete(reader) || this.#readers.size > 0) return;
     this.#shared?.stop.abort();
     this.#shared = undefined;
+    this.#resume?.();
   }
 }

@@ -1,7 +1,7 @@
 import { objectCatalog } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
 import { changedRef } from "@revoada/workload";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { KindFeed } from "../../src/store/feed.ts";
 
 test("fast, stalled and late readers each get every change once and in order", async () => {
@@ -27,4 +27,42 @@ test("fast, stalled and late readers each get every change once and in order", a
     if (index === 600) resume.resolve();
   }
   expect(await Promise.all(readers)).toEqual([names, names, names]);
+});
+
+/** A feed whose only reader has stopped reading, 900 changes behind. */
+async function withStalledReader() {
+  const objects = objectCatalog(memoryCatalog(), jsonObjectCodec());
+  const watch = vi.spyOn(objects, "watch");
+  const feed = new KindFeed(objects, { group: "", kind: "Lamp" });
+  const stop = new AbortController();
+  onTestFinished(() => stop.abort());
+  const write = () => objects.write({ writes: [{ type: "put", ref: { kind: "Lamp", name: "a" }, value: {} }] });
+  const follow = () => feed.follow(objects.revision(), stop.signal);
+  const stalled = follow();
+  await Promise.all([stalled.next(), write()]);
+  for (let count = 0; count < 900; count++) await write();
+  await new Promise(setImmediate);
+  const countRest = async () => {
+    let count = 0;
+    for await (const { changes, revision } of stalled) {
+      count += changes.length;
+      if (revision === objects.revision()) break;
+    }
+    return count;
+  };
+  return { watch, write, follow, countRest };
+}
+
+test("the shared watch waits for its only reader instead of starting again", async () => {
+  const { watch, countRest } = await withStalledReader();
+  expect(await countRest()).toBe(900);
+  expect(watch).toHaveBeenCalledTimes(1);
+});
+
+test("a new reader does not wait for the backlog of a stalled one, which still gets every change", async () => {
+  const { watch, write, follow, countRest } = await withStalledReader();
+  const [{ value }, { revision }] = await Promise.all([follow().next(), write()]);
+  expect(value).toMatchObject({ revision, changes: { length: 1 } });
+  expect(watch.mock.lastCall?.[1].fromRevision).toBe(revision);
+  expect(await countRest()).toBe(901);
 });
