@@ -1,3 +1,4 @@
+import type { IncomingMessage } from "node:http";
 import type { Clock } from "@revoada/fabric";
 import { tooManyRequests } from "../api/status.ts";
 
@@ -23,13 +24,6 @@ export const defaultLimits: ServerLimits = {
   longRunning: 8_000,
   connections: 10_000,
   requestMs: 60_000,
-};
-
-/** A hundred large bodies at once would block the event loop for longer than leases and elections allow. The others wait unread. */
-export const largeWrites: { readonly minBytes: number; readonly running: number; readonly waitMs: number } = {
-  minBytes: 128 * 1024,
-  running: 8,
-  waitMs: 30_000,
 };
 
 const maxWaiting = 1_000;
@@ -70,5 +64,36 @@ export class ConcurrencyLimit {
       const cancel = this.#clock.schedule(this.#maxWaitMs, () => settle(false));
       this.#waiting.add(settle);
     });
+  }
+}
+
+const largeWrites = { minBytes: 128 * 1024, running: 8, waitMs: 30_000, uploadMs: 1_000 };
+
+/** Bounds large writes. A hundred at once would block the event loop for longer than leases and elections allow. The others wait unread. */
+export class LargeWriteLimit {
+  readonly #clock: Clock;
+  readonly #limit: ConcurrencyLimit;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#limit = new ConcurrencyLimit(largeWrites.running, clock, largeWrites.waitMs);
+  }
+
+  run(request: Pick<IncomingMessage, "headers" | "complete">, write: () => Promise<void>): Promise<void> {
+    return Number(request.headers["content-length"]) >= largeWrites.minBytes ? this.#runLarge(request, write) : write();
+  }
+
+  /** A slow upload uses little CPU, so it continues without its slot. */
+  async #runLarge(request: Pick<IncomingMessage, "complete">, write: () => Promise<void>): Promise<void> {
+    let written: Promise<void> | undefined;
+    await this.#limit.run(() => {
+      const slow = Promise.withResolvers<void>();
+      const cancel = this.#clock.schedule(largeWrites.uploadMs, () => {
+        if (!request.complete) slow.resolve();
+      });
+      written = write().finally(cancel);
+      return Promise.race([written, slow.promise]);
+    });
+    await written;
   }
 }

@@ -10,7 +10,7 @@ import type { RequestInfo } from "../api/request-info.ts";
 import { noSuchResource, StatusError, statusOf } from "../api/status.ts";
 import type { AuditLog } from "../http/audit.ts";
 import { Exchange, type ProtobufEncoder, type UpgradeRequest } from "../http/exchange.ts";
-import { ConcurrencyLimit, largeWrites, type ServerLimits } from "../http/limits.ts";
+import { ConcurrencyLimit, LargeWriteLimit, type ServerLimits } from "../http/limits.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
 import { randomUid } from "../write/random-names.ts";
 import { checkPath, type ResourceCall } from "./resources.ts";
@@ -50,7 +50,7 @@ const healthPath = /^\/(healthz|livez|readyz)$/;
 export class Api {
   readonly #dependencies: ApiDependencies;
   readonly #writes: ConcurrencyLimit;
-  readonly #largeWrites: ConcurrencyLimit;
+  readonly #largeWrites: LargeWriteLimit;
   readonly #reads: ConcurrencyLimit;
   readonly #longRunning: ConcurrencyLimit;
   readonly #inFlight = new Set<AbortController>();
@@ -60,7 +60,7 @@ export class Api {
     const { limits, clock } = parts;
     this.#dependencies = parts;
     this.#writes = new ConcurrencyLimit(limits.writes, clock);
-    this.#largeWrites = new ConcurrencyLimit(largeWrites.running, clock, largeWrites.waitMs);
+    this.#largeWrites = new LargeWriteLimit(clock);
     this.#reads = new ConcurrencyLimit(limits.reads, clock);
     this.#longRunning = new ConcurrencyLimit(limits.longRunning, clock);
   }
@@ -138,8 +138,7 @@ export class Api {
     const isRead = exchange.method === "GET" || exchange.method === "HEAD";
     const limit = isLong(exchange) ? this.#longRunning : isRead ? this.#reads : this.#writes;
     const run = (): Promise<void> => limit.run(() => this.#route(exchange));
-    const isLarge = limit === this.#writes && Number(exchange.header("content-length")) >= largeWrites.minBytes;
-    return isLarge ? this.#largeWrites.run(run) : run();
+    return limit === this.#writes ? this.#largeWrites.run(exchange.request, run) : run();
   }
 
   async #route(exchange: Exchange): Promise<void> {

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { Agent, request } from "node:https";
 import { virtualClock } from "@revoada/fabric/memory";
-import { afterAll, expect, test } from "vitest";
-import { ConcurrencyLimit, defaultLimits } from "../../src/http/limits.ts";
+import { afterAll, expect, test, vi } from "vitest";
+import { ConcurrencyLimit, defaultLimits, LargeWriteLimit } from "../../src/http/limits.ts";
 import { adminClient, created, mergePatch } from "../support/client.ts";
 import { startTestFace } from "../support/test-face.ts";
 
@@ -52,6 +52,27 @@ test("large uploads that wait for their turn take no write slot, and free their 
   await created(ask, configMaps, { metadata: { name: "large" }, data });
   expect((await ask(`${configMaps}/large`)).json["data"]).toEqual(data);
 });
+
+test.each([
+  { complete: false, started: 9 },
+  { complete: true, started: 8 },
+])(
+  "after a second, $started large writes run if their bodies are complete: $complete",
+  async ({ complete, started }) => {
+    const clock = virtualClock();
+    const limit = new LargeWriteLimit(clock);
+    const end = Promise.withResolvers<void>();
+    const write = vi.fn(() => end.promise);
+    const writes = Array.from({ length: 9 }, () =>
+      limit.run({ headers: { "content-length": "200000" }, complete }, write),
+    );
+    expect(write).toHaveBeenCalledTimes(8);
+    await clock.advanceAsync(1_000);
+    expect(write).toHaveBeenCalledTimes(started);
+    end.reject(new Error("refused"));
+    await Promise.all(writes.map((one) => expect(one).rejects.toThrow("refused")));
+  },
+);
 
 test("oversized headers get 431", async () => {
   expect((await ask("/api", { headers: { padding: "x".repeat(defaultLimits.headerBytes) } })).status).toBe(431);
