@@ -130,6 +130,10 @@ export class Exchange {
     this.#warnings.add(header);
   }
 
+  get isPretty(): boolean {
+    return this.query.get("pretty") === "true" || this.query.get("pretty") === "1";
+  }
+
   /** Sends an object in the negotiated encoding. */
   send(status: number, object: Readonly<Record<string, unknown>>, format: ResponseFormat = { encoding: "json" }): void {
     if (format.encoding === "yaml")
@@ -138,8 +142,7 @@ export class Exchange {
       const bytes = this.#encodeProtobuf(object);
       if (bytes !== undefined) return this.#end(status, bytes, "application/vnd.kubernetes.protobuf");
     }
-    const isPretty = this.query.get("pretty") === "true" || this.query.get("pretty") === "1";
-    const text = isPretty ? JSON.stringify(object, undefined, 2) : JSON.stringify(object);
+    const text = this.isPretty ? JSON.stringify(object, undefined, 2) : JSON.stringify(object);
     this.sendText(status, `${text}\n`, "application/json");
   }
 

@@ -8,12 +8,9 @@ import type { Exchange } from "../http/exchange.ts";
 import { type Kind, refOf } from "../kinds/kind.ts";
 import { type Freshness, isCompacted, type Page, type PageOptions, type Store } from "../store/store.ts";
 import { type EncodedItem, type EncodedList, ItemCache } from "./item-cache.ts";
+import { ListWriter } from "./list-writer.ts";
 import type { Presentation } from "./presentation.ts";
 import type { Selection } from "./selection.ts";
-
-/** A list is sent in chunks of about this size. */
-const chunkBytes = 256 * 1024;
-const comma = Buffer.from(",");
 
 const expiredText = "The resourceVersion for the provided list is too old.";
 const expiredTokenText =
@@ -78,7 +75,7 @@ export class Lister {
     // Like the watch cache of kube-apiserver, `resourceVersion=0` ignores the limit.
     const limit = start.freshness === "any" || options.limit === 0 ? Infinity : options.limit;
     const rows = new ListWriter(exchange, presentation);
-    const labels = rows.isStreamed && presentation.format.as === undefined ? selection.onlyLabels : undefined;
+    const labels = rows.isCompactJson && presentation.format.as === undefined ? selection.onlyLabels : undefined;
     const isWhole =
       limit === Infinity && start.after === undefined && start.revision === undefined && selection.name === "";
     const unchanged =
@@ -117,7 +114,7 @@ export class Lister {
       }
       if (next !== undefined) continue;
       if (cached !== undefined) this.#cache.keepList(kind, selection.namespace, { revision, items: cached });
-      rows.end(revision);
+      await rows.end(revision);
     }
   }
 
@@ -148,59 +145,5 @@ export class Lister {
         throw tooLargeVersion(String(read.revision), this.#store.revision());
       throw error;
     }
-  }
-}
-
-/** Writes a list response: buffered if it is short, chunked otherwise. */
-class ListWriter {
-  readonly #exchange: Exchange;
-  readonly #presentation: Presentation;
-  readonly isStreamed: boolean;
-  readonly #items: unknown[] = [];
-  readonly #chunks: Buffer[];
-  #bytes = 0;
-  #count = 0;
-
-  constructor(exchange: Exchange, presentation: Presentation) {
-    const { head, items } = presentation.list();
-    this.#exchange = exchange;
-    this.#presentation = presentation;
-    this.#chunks = [Buffer.from(`${JSON.stringify(head).slice(0, -1)},"${items}":[`)];
-    this.isStreamed = presentation.format.encoding === "json" && !exchange.query.has("pretty");
-  }
-
-  /** Adds an item, which may be encoded already if the list is streamed. Returns true when a chunk is ready for {@link flush}. */
-  add(item: Json | Buffer): boolean {
-    if (!this.isStreamed) {
-      this.#items.push(item);
-      return false;
-    }
-    const json = Buffer.isBuffer(item) ? item : Buffer.from(JSON.stringify(item));
-    if (this.#count++ > 0) this.#chunks.push(comma);
-    this.#chunks.push(json);
-    this.#bytes += json.length;
-    return this.#bytes >= chunkBytes;
-  }
-
-  async flush(): Promise<void> {
-    if (!this.#exchange.response.headersSent) this.#exchange.begin(200, "application/json");
-    this.#bytes = 0;
-    await this.#exchange.write(Buffer.concat(this.#chunks.splice(0)));
-  }
-
-  end(revision: Revision, token?: string, remaining?: number): void {
-    const metadata = {
-      resourceVersion: String(revision),
-      ...(token === undefined ? {} : { continue: token }),
-      ...(remaining === undefined ? {} : { remainingItemCount: remaining }),
-    };
-    if (this.isStreamed) {
-      const rest = Buffer.concat([...this.#chunks, Buffer.from(`],"metadata":${JSON.stringify(metadata)}}\n`)]);
-      if (this.#exchange.response.headersSent) this.#exchange.response.end(rest);
-      else this.#exchange.sendText(200, rest, "application/json");
-      return;
-    }
-    const { head, items } = this.#presentation.list();
-    this.#exchange.send(200, { ...head, metadata, [items]: this.#items }, this.#presentation.format);
   }
 }

@@ -1,3 +1,4 @@
+import type { ResourceRef } from "@revoada/fabric";
 import { timestamp } from "@revoada/workload";
 import type { Admission } from "../admission/admission.ts";
 import { negotiate } from "../api/accept.ts";
@@ -25,6 +26,7 @@ import type { KindSchemas } from "../write/kind-schemas.ts";
 import type { ObjectReader } from "../write/read-object.ts";
 import type { Writer, WriteTarget, Written } from "../write/writer.ts";
 import { type Lister, parseVersion } from "./list.ts";
+import { ListWriter } from "./list-writer.ts";
 import { Presentation } from "./presentation.ts";
 import { Selection } from "./selection.ts";
 import type { Watcher } from "./watch.ts";
@@ -242,14 +244,14 @@ export class Resources {
     const presentation = this.#presentation(call);
     const selection = new Selection(kind, { namespace: info.namespace, name: "" }, listOptions(exchange.query, false));
     const options = deleteOptions(exchange.query, await reader.deleteOptions(exchange));
-    const selected: KubeObject[] = [];
+    const rows = new ListWriter(exchange, presentation);
+    const selected: ResourceRef[] = [];
     let revision = 0;
     for await (const page of store.pages(kind, selection, { signal: exchange.signal })) {
       ({ revision } = page);
-      selected.push(...page.items.map((item) => store.present(kind, item)).filter((one) => selection.matches(one)));
+      for (const item of page.items) if (selection.matches(store.present(kind, item))) selected.push(item.ref);
     }
-    const remove = async (object: KubeObject): Promise<readonly Json[]> => {
-      const { name = "", namespace = "" } = object.metadata;
+    const remove = async ({ name, namespace = "" }: ResourceRef): Promise<readonly Json[]> => {
       try {
         const deleted = await writer.delete({ ...targetOf(call), namespace, name }, options);
         return [presentation.item(deleted.object)];
@@ -259,15 +261,12 @@ export class Resources {
         throw error;
       }
     };
-    const items: Json[] = [];
-    for (let first = 0; first < selected.length; first += deletionsAtOnce)
-      items.push(...(await Promise.all(selected.slice(first, first + deletionsAtOnce).map(remove))).flat());
-    const { head, items: field } = presentation.list();
-    exchange.send(
-      200,
-      { ...head, metadata: { resourceVersion: String(revision) }, [field]: items },
-      presentation.format,
-    );
+    // Nothing is sent before the last deletion, so that a failure can still set the status.
+    for (let first = 0; first < selected.length; first += deletionsAtOnce) {
+      const deleted = await Promise.all(selected.slice(first, first + deletionsAtOnce).map(remove));
+      for (const item of deleted.flat()) rows.add(item);
+    }
+    await rows.end(revision);
   }
 }
 

@@ -53,6 +53,8 @@ export interface PageOptions {
 
 /** The number of objects per catalog read. */
 const pageSize = 1000;
+/** A page is decoded without yielding to the event loop. */
+const pageBytes = 2 * 1024 * 1024;
 const conversionBatch = 50;
 
 /** Reads and writes catalog objects in their API representation. */
@@ -177,7 +179,7 @@ export class Store {
     if (typeof freshness !== "string") await this.#reach(freshness.notBefore, signal);
     if (revision !== undefined) await this.#reach(revision, signal);
     const selector = this.#selector(kind, namespace);
-    const read = { order: "name", limit: Math.min(wanted ?? pageSize, pageSize), signal } as const;
+    const read = { order: "name", limit: Math.min(wanted ?? pageSize, pageSize), maxBytes: pageBytes, signal } as const;
     let page = await this.#objects.list(selector, {
       ...read,
       count: wanted !== undefined,
@@ -238,8 +240,13 @@ export class Store {
     signal: AbortSignal,
     namespace = "",
   ): Promise<{ readonly revision: Revision; readonly objects: readonly { ref: ResourceRef; object: KubeObject }[] }> {
-    const { revision, items } = await this.snapshot(kind, namespace, { signal });
-    return { revision, objects: items.map((item) => ({ ref: item.ref, object: this.present(kind, item) })) };
+    const objects = [];
+    let revision = 0 as Revision;
+    for await (const page of this.pages(kind, { namespace }, { signal })) {
+      for (const item of page.items) objects.push({ ref: item.ref, object: this.present(kind, item) });
+      ({ revision } = page);
+    }
+    return { revision, objects };
   }
 
   /** Watches a kind; see {@link KindFeed}. */
