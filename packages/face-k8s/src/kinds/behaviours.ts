@@ -1,16 +1,5 @@
 import { qosClassOf, withJobSelector } from "@revoada/workload";
-import {
-  at,
-  copy,
-  isMap,
-  type Json,
-  type KubeObject,
-  listAt,
-  mapAt,
-  textAt,
-  scalarText,
-  typed,
-} from "../api/object.ts";
+import { at, isMap, type Json, type KubeObject, listAt, mapAt, textAt, scalarText, typed } from "../api/object.ts";
 import type { FieldReader } from "../api/field-selector.ts";
 import { cleanupFinalizer } from "./custom-kinds.ts";
 import type { Behaviour } from "./behaviour.ts";
@@ -76,6 +65,14 @@ function keepNameLabel(namespace: KubeObject): void {
   namespace.metadata.labels = { ...namespace.metadata.labels, [nameLabel]: namespace.metadata.name ?? "" };
 }
 
+/** A namespace's `spec.finalizers`. One that another face wrote lacks this API's defaults, and gets the default finalizer. */
+export function namespaceFinalizers(object: KubeObject): readonly unknown[] {
+  const { labels, deletionTimestamp } = object.metadata;
+  const finalizers = listAt(object, "spec", "finalizers");
+  const hasDefaults = labels?.[nameLabel] !== undefined && object["spec"] !== undefined;
+  return hasDefaults || finalizers.length > 0 || deletionTimestamp !== undefined ? [...finalizers] : ["kubernetes"];
+}
+
 const namespace: Behaviour = {
   fields: { "status.phase": field("status", "phase"), name: field("metadata", "name") },
   prepare: (object) => {
@@ -86,7 +83,8 @@ const namespace: Behaviour = {
   },
   prepareUpdate: (next, previous) => {
     // Only the finalize subresource changes these.
-    next["spec"] = copy(previous["spec"]);
+    const finalizers = namespaceFinalizers(previous);
+    next["spec"] = finalizers.length > 0 ? { finalizers } : {};
     keepNameLabel(next);
   },
 };

@@ -1,7 +1,7 @@
 import { timestamp } from "@revoada/workload";
 import { copy, type KubeObject, listAt, numberAt, textAt } from "../api/object.ts";
 import type { DeleteOptions } from "../api/options.ts";
-import { behaviourOf } from "../kinds/behaviours.ts";
+import { behaviourOf, namespaceFinalizers } from "../kinds/behaviours.ts";
 import type { Kind } from "../kinds/kind.ts";
 
 const orphan = "orphan";
@@ -43,7 +43,8 @@ export function startDeletion(
   let grace = graceSeconds(kind, object, options);
   // A repeated deletion can only shorten the grace period.
   if (deletionTimestamp !== undefined) grace = Math.min(grace, deletionGracePeriodSeconds ?? 0);
-  const holdsContent = isNamespace(kind) && listAt(object, "spec", "finalizers").length > 0;
+  const contentFinalizers = isNamespace(kind) ? namespaceFinalizers(object) : [];
+  const holdsContent = contentFinalizers.length > 0;
   if (finalizers.length === 0 && grace === 0 && !holdsContent) return "gone";
   const hasSameFinalizers = finalizers.length === (object.metadata.finalizers ?? []).length;
   if (deletionTimestamp !== undefined && (deletionGracePeriodSeconds ?? 0) === grace && hasSameFinalizers)
@@ -58,6 +59,7 @@ export function startDeletion(
   else delete next.metadata.finalizers;
   if (next.metadata.generation !== undefined && deletionTimestamp === undefined) next.metadata.generation += 1;
   if (holdsContent) {
+    next["spec"] = { finalizers: contentFinalizers };
     next["status"] = { ...(next["status"] as object | undefined), phase: "Terminating" };
     delete next.metadata.deletionGracePeriodSeconds;
   }

@@ -1,0 +1,33 @@
+import { afterAll, expect, test } from "vitest";
+import { adminClient, created, eventually, mergePatch } from "../support/client.ts";
+import { startTestFace } from "../support/test-face.ts";
+
+const face = await startTestFace({ hasControllers: true });
+const ask = await adminClient(face);
+afterAll(() => face[Symbol.asyncDispose]());
+
+test.each([
+  { name: "no-spec", fields: {} },
+  { name: "empty-spec", fields: { spec: {}, status: {} } },
+  { name: "reapplied", fields: { spec: {}, status: { phase: "Active" } } },
+  { name: "patched", fields: { spec: {} }, patch: { metadata: { labels: { a: "b" } } } },
+])("deleting a namespace from another face deletes its content: $name", async ({ name, fields, patch }) => {
+  const value = { apiVersion: "v1", kind: "Namespace", metadata: { name }, ...fields };
+  await face.context.objects.write({ writes: [{ type: "put", ref: { kind: "Namespace", name }, value }] });
+  const path = `/api/v1/namespaces/${name}`;
+  if (patch !== undefined) await ask(path, mergePatch(patch));
+  await created(ask, `${path}/configmaps`, { metadata: { name: "a" } });
+  expect((await ask(path, { method: "DELETE" })).json).toMatchObject({ status: { phase: "Terminating" } });
+  await eventually(ask, path).toMatchObject({ code: 404 });
+  expect((await ask(`${path}/configmaps/a`)).status).toBe(404);
+});
+
+test("deleting a namespace whose finalizer was removed keeps its content", async () => {
+  const path = "/api/v1/namespaces/finalized";
+  const namespace = await created(ask, "/api/v1/namespaces", { metadata: { name: "finalized" } });
+  await created(ask, `${path}/configmaps`, { metadata: { name: "a" } });
+  await ask(`${path}/finalize`, { method: "PUT", body: { ...namespace, spec: {} } });
+  await ask(path, { method: "DELETE" });
+  expect((await ask(path)).status).toBe(404);
+  expect((await ask(`${path}/configmaps/a`)).status).toBe(200);
+});
