@@ -9,7 +9,7 @@ afterAll(() => face[Symbol.asyncDispose]());
 test.each([
   { name: "no-spec", fields: {} },
   { name: "empty-spec", fields: { spec: {}, status: {} } },
-  { name: "reapplied", fields: { spec: {}, status: { phase: "Active" } } },
+  { name: "active", fields: { spec: {}, status: { phase: "Active" } } },
   { name: "patched", fields: { spec: {} }, patch: { metadata: { labels: { a: "b" } } } },
 ])("deleting a namespace from another face deletes its content: $name", async ({ name, fields, patch }) => {
   const value = { apiVersion: "v1", kind: "Namespace", metadata: { name }, ...fields };
@@ -30,4 +30,16 @@ test("deleting a namespace whose finalizer was removed keeps its content", async
   await ask(path, { method: "DELETE" });
   expect((await ask(path)).status).toBe(404);
   expect((await ask(`${path}/configmaps/a`)).status).toBe(200);
+});
+
+test.each([
+  { name: "overwritten", outcome: "gets its finalizer back", spec: {}, finalizers: ["kubernetes"] },
+  { name: "malformed", outcome: "keeps malformed finalizers", spec: { finalizers: "abc" }, finalizers: "abc" },
+])("a namespace that another face overwrites $outcome", async ({ name, spec, finalizers }) => {
+  const path = `/api/v1/namespaces/${name}`;
+  const { uid } = (await created(ask, "/api/v1/namespaces", { metadata: { name } })).metadata;
+  await eventually(ask, `${path}/serviceaccounts/default`).toMatchObject({ kind: "ServiceAccount" });
+  const value = { apiVersion: "v1", kind: "Namespace", metadata: { name }, spec };
+  await face.context.objects.write({ writes: [{ type: "put", ref: { kind: "Namespace", name }, value }] });
+  await eventually(ask, path).toMatchObject({ metadata: { uid }, spec: { finalizers } });
 });

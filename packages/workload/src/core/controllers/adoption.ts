@@ -3,6 +3,7 @@ import { isSame } from "../../helpers/canonical.ts";
 import { timestamp } from "../../helpers/time.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
+import { withContentFinalizer } from "./namespace.ts";
 import { pendingPod } from "./new-pod.ts";
 import type { Moment } from "./plan.ts";
 
@@ -15,6 +16,12 @@ interface WithSpecAndStatus extends KubernetesObject {
 function stillBound(pod: Pod, before: Pod | undefined): Pod {
   const nodeName = pod.spec.nodeName ?? before?.spec.nodeName;
   return nodeName === undefined ? pod : { ...pod, spec: { ...pod.spec, nodeName } };
+}
+
+function withServerFields(object: KubernetesObject, before: KubernetesObject | undefined): WithSpecAndStatus {
+  if (object.apiVersion !== "v1") return object;
+  if (object.kind === "Pod") return stillBound(pendingPod(object as Pod), before as Pod | undefined);
+  return object.kind === "Namespace" ? withContentFinalizer(object) : object;
 }
 
 /**
@@ -30,9 +37,7 @@ export function adopted(
   moment: Moment,
 ): KubernetesObject {
   const former: WithSpecAndStatus | undefined = before;
-  const plain = withDefaults(object) as WithSpecAndStatus;
-  const isPod = object.kind === "Pod" && object.apiVersion === "v1";
-  const completed: WithSpecAndStatus = isPod ? stillBound(pendingPod(plain as Pod), before as Pod | undefined) : plain;
+  const completed = withServerFields(withDefaults(object), before);
   const isChanged = former !== undefined && !isSame(former.spec, completed.spec);
   const status = former?.status ?? completed.status;
   return {

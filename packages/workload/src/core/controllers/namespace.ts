@@ -100,6 +100,17 @@ function terminate({ namespace, content, isContentComplete }: NamespaceView, pla
   if (!isSame(next, namespace)) plan.put(next);
 }
 
+/** Adds the finalizer that an API server gives every new namespace. */
+export function withContentFinalizer(namespace: Namespace): Namespace {
+  const finalizers = namespace.spec?.finalizers ?? [];
+  // No schema has checked this field.
+  if (!Array.isArray(finalizers)) return namespace;
+  return {
+    ...namespace,
+    spec: { ...namespace.spec, finalizers: [...new Set<string>(finalizers).add(contentFinalizer)] },
+  };
+}
+
 export interface NamespaceView {
   readonly namespace: Namespace;
   readonly content: readonly KubernetesObject[];
