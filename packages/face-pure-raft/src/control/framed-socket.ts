@@ -42,28 +42,17 @@ export class FramedSocket {
     this.#events = events;
     socket.on("data", (bytes: Uint8Array) => {
       const frames = this.#reader.push(bytes);
-      if (slices === undefined) {
-        while (this.#takeNext(frames));
-        return;
-      }
-      let hasMore = true;
-      slices.add(() => {
-        hasMore = this.#takeNext(frames);
-        if (!hasMore) socket.resume();
-        return hasMore;
-      });
-      if (hasMore) socket.pause();
+      if (slices === undefined) while (this.#takeNext(frames));
+      else this.#takeInSlices(frames, slices);
     });
     socket.on("drain", () => this.#wake());
+    // Node emits no `drain` after `end()`.
+    socket.on("finish", () => this.#wake());
     socket.on("error", (error) => {
       this.#fault ??= error;
     });
     socket.on("close", () => this.#close());
     socket.write(preface);
-  }
-
-  get isClosed(): boolean {
-    return this.#closed;
   }
 
   /** True while the socket's buffer is full. */
@@ -110,6 +99,26 @@ export class FramedSocket {
   destroy(error?: Error): void {
     this.#fault ??= error;
     this.#socket.destroy();
+  }
+
+  /**
+   * Stops reading while the output is blocked, so that a client that does not read cannot queue responses without bound. Each drain is followed by one
+   * step, so that a stream which refills the output cannot starve calls.
+   */
+  #takeInSlices(frames: Iterator<Uint8Array, void>, slices: WorkSlices): void {
+    let isDone = false;
+    const step = (): boolean => {
+      const hasMore = this.#takeNext(frames);
+      if (this.#isBlocked) {
+        this.#drains.push(() => (hasMore ? slices.add(step) : this.#socket.resume()));
+        return false;
+      }
+      isDone = !hasMore;
+      if (isDone) this.#socket.resume();
+      return hasMore;
+    };
+    slices.add(step);
+    if (!isDone) this.#socket.pause();
   }
 
   /** Handles the next few frames; false if there are no more. Passing each stage together keeps its code in the CPU's caches. */

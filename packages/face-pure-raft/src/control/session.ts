@@ -208,18 +208,12 @@ export class Session {
     } catch (error) {
       return this.#fail(call, error);
     }
-    this.#endOnceDrained(call);
+    this.#end(call);
   }
 
   #fail(call: Call, error: unknown): void {
     this.#socket.send(["error", call.id, ...this.#failure(call, error)]);
-    this.#endOnceDrained(call);
-  }
-
-  /** A call counts against the limits until the socket has room again, so a client that does not read cannot queue responses without bound. */
-  #endOnceDrained(call: Call): void {
-    if (this.#socket.isBlocked) void this.#socket.drained().then(this.#end.bind(this, call));
-    else this.#end(call);
+    this.#end(call);
   }
 
   #failure(call: Call, error: unknown): readonly unknown[] {
