@@ -7,7 +7,7 @@ const maxPrefixes = 16_384;
 
 /** The revision of the last change under each group, kind and namespace. Prefixes that are not tracked have not changed since `#floor`. */
 export class LastChanges {
-  /** By key prefix, least recently changed first. */
+  /** By key prefix. Not kept in order of change, because deleting and re-adding one key slows a large `Map`. */
   readonly #revisions = new Map<string, number>();
   readonly #maxPrefixes: number;
   #floor: number;
@@ -58,17 +58,15 @@ export class LastChanges {
 
   #endRun(): void {
     if (this.#run === undefined) return;
-    for (const name of this.#run.prefixes.map(nameOf)) {
-      this.#revisions.delete(name);
-      this.#revisions.set(name, this.#run.revision);
-    }
+    for (const prefix of this.#run.prefixes) this.#revisions.set(nameOf(prefix), this.#run.revision);
     this.#run = undefined;
-    if (this.#revisions.size <= this.#maxPrefixes) return;
-    for (const [name, dropped] of this.#revisions) {
-      this.#revisions.delete(name);
-      this.#floor = Math.max(this.#floor, dropped);
-      if (this.#revisions.size <= this.#maxPrefixes) return;
-    }
+    if (this.#revisions.size > this.#maxPrefixes) this.#dropOldestQuarter();
+  }
+
+  #dropOldestQuarter(): void {
+    const sorted = Float64Array.from(this.#revisions.values()).sort();
+    this.#floor = Math.max(this.#floor, sorted[sorted.length >> 2] as number);
+    for (const [name, revision] of this.#revisions) if (revision <= this.#floor) this.#revisions.delete(name);
   }
 }
 

@@ -34,3 +34,16 @@ test("batches within one namespace and across several record the last change of 
   const ranges = [..."abc"].map((namespace) => resourceRange({ group: "", kind: "Pod", namespace }));
   expect(ranges.map(({ start, end }) => changes.within(start, end))).toEqual([4, 7, 0]);
 });
+
+test("with more namespaces than are tracked, no last change is too early, and recent ones are exact", () => {
+  const changes = new LastChanges(0, 20);
+  for (let revision = 1; revision <= 100; revision++)
+    changes.add(resourceKey({ kind: "Pod", namespace: `n${revision}`, name: "web" }), revision);
+  const errors = Array.from({ length: 100 }, (_, index) => {
+    const { start, end } = resourceRange({ group: "", kind: "Pod", namespace: `n${index + 1}` });
+    return changes.within(start, end) - (index + 1);
+  });
+  expect(Math.min(...errors)).toBe(0);
+  expect(errors[0]).toBeGreaterThan(75);
+  expect(new Set(errors.slice(90))).toEqual(new Set([0]));
+});
