@@ -53,7 +53,7 @@ export class Cluster {
 
   private constructor(context: ServedFaceContext) {
     this.#context = context;
-    this.store = new Store(context.objects, webhookConverter(this.dial, context.signal));
+    this.store = new Store(context.objects, webhookConverter(this.dial, context.signal), context.clock);
     this.streams = new PodStreams(this.store, context.agents, context.nodes);
     this.endpoints = new Endpoints(this.store, this.kind("", "Pod"), this.streams);
     const rbac = "rbac.authorization.k8s.io";

@@ -108,7 +108,7 @@ export class Watcher {
     options: { readonly after: Revision; readonly bookmarks: boolean; readonly signal: AbortSignal },
   ): Promise<void> {
     let markedMs = this.#clock.monotonicMs();
-    for await (const { revision, changes } of this.#store.follow(kind, options.after, options.signal)) {
+    for await (const { revision, changes } of this.#store.follow(kind, options.after, options.signal, selection)) {
       const lines: Buffer[] = [];
       let length = 0;
       for (const change of changes) {

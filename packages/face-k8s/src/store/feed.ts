@@ -1,12 +1,14 @@
 import {
+  type Clock,
   FabricError,
   type ObjectCatalog,
   type ObjectChange,
   type ResourceSelector,
   type Revision,
 } from "@revoada/fabric";
+import { anyObject, type Scope, ScopeIndex } from "./scope-index.ts";
 
-/** All changes since the previous batch, up to `revision`. Empty for a progress notification. */
+/** All changes in the reader's scope since the previous batch, up to `revision`, and possibly others. Empty for a progress notification. */
 export interface FeedBatch {
   readonly revision: Revision;
   readonly changes: readonly ObjectChange[];
@@ -21,9 +23,12 @@ export class FeedBehindError extends FabricError {
 
 /** The batches that may wait for one reader. */
 const maxPending = 256;
+/** One batch in this interval goes to all readers, so that those without changes still advance and can send bookmarks. */
+const broadcastMs = 1_000;
 
-class Reader {
-  readonly pending: FeedBatch[] = [];
+interface Reader {
+  readonly scope: Scope;
+  readonly pending: FeedBatch[];
   wake: (() => void) | undefined;
 }
 
@@ -35,22 +40,31 @@ class Reader {
 export class KindFeed {
   readonly #objects: ObjectCatalog;
   readonly #selector: ResourceSelector;
+  readonly #clock: Clock;
   readonly #readers = new Set<Reader>();
+  readonly #byScope = new ScopeIndex<Reader>();
+  /** The readers that got a batch in this turn. */
+  readonly #toWake = new Set<Reader>();
   /** The shared watch and the revision of its last change. It runs while it has readers. */
   #shared: { readonly stop: AbortController; revision: Revision } | undefined;
-  #isWaking = false;
+  #broadcastDueMs = 0;
   /** Resumes the shared watch if it waits for its readers. */
   #resume: (() => void) | undefined;
 
-  constructor(objects: ObjectCatalog, selector: ResourceSelector) {
+  constructor(objects: ObjectCatalog, selector: ResourceSelector, clock: Clock) {
+    this.#clock = clock;
     this.#objects = objects;
     this.#selector = selector;
   }
 
   /** Yields the changes after a revision, in order, until `signal` aborts. Throws as `ObjectCatalog.watch` does. */
-  async *follow(after: Revision, signal: AbortSignal): AsyncGenerator<FeedBatch, void, undefined> {
+  async *follow(
+    after: Revision,
+    signal: AbortSignal,
+    scope: Scope = anyObject,
+  ): AsyncGenerator<FeedBatch, void, undefined> {
     for (let seen = after; !signal.aborted;) {
-      if (this.#isCaughtUp(seen)) seen = yield* this.#readShared(seen, signal);
+      if (this.#isCaughtUp(seen)) seen = yield* this.#readShared(seen, signal, scope);
       if (!signal.aborted) seen = yield* this.#readHistory(seen, signal);
     }
   }
@@ -69,13 +83,14 @@ export class KindFeed {
     throw new FeedBehindError(after);
   }
 
-  async *#readShared(after: Revision, signal: AbortSignal): AsyncGenerator<FeedBatch, Revision> {
-    const reader = new Reader();
+  async *#readShared(after: Revision, signal: AbortSignal, scope: Scope): AsyncGenerator<FeedBatch, Revision> {
+    const reader: Reader = { scope, pending: [], wake: undefined };
     const leave = (): void => this.#remove(reader);
     // A reader far ahead must not wait for the backlog of stalled ones.
     if (this.#shared !== undefined && after > this.#shared.revision + maxPending && this.#areAllBusy())
       for (const stalled of this.#readers) this.#remove(stalled);
     this.#readers.add(reader);
+    this.#byScope.add(reader);
     if (this.#shared === undefined) void this.#share(Math.min(after, this.#objects.revision()) as Revision);
     signal.addEventListener("abort", leave);
     let seen = after;
@@ -107,12 +122,7 @@ export class KindFeed {
       })) {
         if (signal.aborted) break;
         if (batch.type === "changes") shared.revision = batch.revision;
-        const published = batch.type === "changes" ? batch : { revision: batch.revision, changes: [] };
-        for (const reader of this.#readers) {
-          if (reader.pending.push(published) > maxPending) this.#remove(reader);
-          else if (reader.pending.length === maxPending / 2) reader.wake?.();
-        }
-        this.#wakeReaders();
+        this.#publish(batch.type === "changes" ? batch : { revision: batch.revision, changes: [] });
         if (!signal.aborted && this.#areAllBusy()) await new Promise<void>((resolve) => (this.#resume = resolve));
       }
     } catch {
@@ -121,24 +131,44 @@ export class KindFeed {
     if (!signal.aborted) for (const reader of this.#readers) this.#remove(reader);
   }
 
+  #publish(batch: FeedBatch): void {
+    const deliver = (reader: Reader): void => {
+      const { pending } = reader;
+      if (pending.at(-1) === batch) return;
+      if (pending.push(batch) > maxPending) this.#remove(reader);
+      else if (pending.length === maxPending / 2) reader.wake?.();
+      else if (pending.length === 1) this.#wakeSoon(reader);
+    };
+    const nowMs = this.#clock.monotonicMs();
+    if (batch.changes.length === 0 || nowMs >= this.#broadcastDueMs) {
+      this.#broadcastDueMs = nowMs + broadcastMs;
+      this.#readers.forEach(deliver);
+    } else {
+      for (const change of batch.changes)
+        this.#byScope.forEachMatch(change.type === "put" ? change.object.ref : change.ref, deliver);
+    }
+  }
+
   #areAllBusy(): boolean {
     for (const { pending } of this.#readers) if (pending.length < maxPending / 2) return false;
     return true;
   }
 
-  /** Wakes readers after the commits of this turn, so that each writes them to its socket at once. */
-  #wakeReaders(): void {
-    if (this.#isWaking) return;
-    this.#isWaking = true;
-    setImmediate(() => {
-      this.#isWaking = false;
-      for (const reader of this.#readers) reader.wake?.();
-    });
+  /** Wakes a reader after the commits of this turn, so that it writes them to its socket at once. */
+  #wakeSoon(reader: Reader): void {
+    if (this.#toWake.size === 0) {
+      setImmediate(() => {
+        for (const { wake } of this.#toWake) wake?.();
+        this.#toWake.clear();
+      });
+    }
+    this.#toWake.add(reader);
   }
 
   #remove(reader: Reader): void {
     reader.pending.length = 0;
     reader.wake?.();
+    this.#byScope.delete(reader);
     if (!this.#readers.delete(reader) || this.#readers.size > 0) return;
     this.#shared?.stop.abort();
     this.#shared = undefined;

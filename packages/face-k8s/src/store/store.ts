@@ -2,6 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import {
   isFabricError,
   type CatalogObject,
+  type Clock,
   type ObjectCatalog,
   type ObjectPage,
   type ObjectValue,
@@ -16,6 +17,7 @@ import { tooLargeVersion } from "../api/status.ts";
 import { inStoredVersion, inVersion } from "../kinds/conversion.ts";
 import { apiVersionOf, refOf, type Kind } from "../kinds/kind.ts";
 import { KindFeed, type FeedBatch } from "./feed.ts";
+import type { Scope } from "./scope-index.ts";
 import type { Converter } from "../kinds/conversion-webhook.ts";
 import { completeCustomValue } from "../schema/index.ts";
 
@@ -61,11 +63,13 @@ const conversionBatch = 50;
 export class Store {
   readonly #objects: ObjectCatalog;
   readonly #converter: Converter;
+  readonly #clock: Clock;
   readonly #feeds = new Map<string, KindFeed>();
   /** Results of conversion webhooks, by API version. */
   readonly #converted = new WeakMap<CatalogObject, Map<string, KubeObject>>();
 
-  constructor(objects: ObjectCatalog, converter: Converter) {
+  constructor(objects: ObjectCatalog, converter: Converter, clock: Clock) {
+    this.#clock = clock;
     this.#objects = objects;
     this.#converter = converter;
   }
@@ -250,14 +254,14 @@ export class Store {
   }
 
   /** Watches a kind; see {@link KindFeed}. */
-  follow(kind: Kind, after: Revision, signal: AbortSignal): AsyncIterable<FeedBatch> {
+  follow(kind: Kind, after: Revision, signal: AbortSignal, scope?: Scope): AsyncIterable<FeedBatch> {
     const key = `${kind.storageGroup}/${kind.kind}`;
     let feed = this.#feeds.get(key);
     if (feed === undefined) {
-      feed = new KindFeed(this.#objects, this.#selector(kind, ""));
+      feed = new KindFeed(this.#objects, this.#selector(kind, ""), this.#clock);
       this.#feeds.set(key, feed);
     }
-    const batches = feed.follow(after, signal);
+    const batches = feed.follow(after, signal, scope);
     return kind.custom?.conversionWebhook === undefined ? batches : this.#preconverted(kind, batches);
   }
 

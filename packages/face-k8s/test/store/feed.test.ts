@@ -1,12 +1,12 @@
 import { objectCatalog } from "@revoada/fabric";
-import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
+import { jsonObjectCodec, memoryCatalog, virtualClock } from "@revoada/fabric/memory";
 import { changedRef } from "@revoada/workload";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { KindFeed } from "../../src/store/feed.ts";
 
 test("fast, stalled and late readers each get every change once and in order", async () => {
   const objects = objectCatalog(memoryCatalog(), jsonObjectCodec());
-  const feed = new KindFeed(objects, { group: "", kind: "Lamp" });
+  const feed = new KindFeed(objects, { group: "", kind: "Lamp" }, virtualClock());
   const names = Array.from({ length: 900 }, (_, index) => `lamp-${index}`);
   const start = objects.revision();
   const read = async (stall?: Promise<void>) => {
@@ -33,7 +33,7 @@ test("fast, stalled and late readers each get every change once and in order", a
 async function withStalledReader() {
   const objects = objectCatalog(memoryCatalog(), jsonObjectCodec());
   const watch = vi.spyOn(objects, "watch");
-  const feed = new KindFeed(objects, { group: "", kind: "Lamp" });
+  const feed = new KindFeed(objects, { group: "", kind: "Lamp" }, virtualClock());
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
   const write = () => objects.write({ writes: [{ type: "put", ref: { kind: "Lamp", name: "a" }, value: {} }] });
@@ -65,4 +65,52 @@ test("a new reader does not wait for the backlog of a stalled one, which still g
   expect(value).toMatchObject({ revision, changes: { length: 1 } });
   expect(watch.mock.lastCall?.[1].fromRevision).toBe(revision);
   expect(await countRest()).toBe(901);
+});
+
+/** A feed with one reader for each `namespace/name` scope. `write` returns the scopes that got the write, with their number of changes. */
+async function withScopedReaders(...scopes: string[]) {
+  const objects = objectCatalog(memoryCatalog(), jsonObjectCodec());
+  const clock = virtualClock();
+  const feed = new KindFeed(objects, { group: "", kind: "Lamp" }, clock);
+  const parse = (path: string) => ({ namespace: path.split("/")[0]!, name: path.split("/")[1]! });
+  const received: string[] = [];
+  const stops = scopes.map((scope) => {
+    const stop = new AbortController();
+    onTestFinished(() => stop.abort());
+    void (async () => {
+      for await (const { changes } of feed.follow(objects.revision(), stop.signal, parse(scope)))
+        received.push(`${scope} ${changes.length}`);
+    })();
+    return stop;
+  });
+  const write = async (type: "put" | "delete", ...paths: string[]) => {
+    await objects.write({ writes: paths.map((path) => ({ type, ref: { kind: "Lamp", ...parse(path) }, value: {} })) });
+    for (let turn = 0; turn < 3; turn++) await new Promise(setImmediate);
+    return received.splice(0).toSorted();
+  };
+  // The first batch goes to all readers.
+  await write("put", "other/other");
+  return { clock, write, stops };
+}
+
+test("a batch reaches only the readers whose scope it changes, each once", async () => {
+  const { write } = await withScopedReaders("/", "/x", "a/", "a/x", "a/y", "b/");
+  expect(await write("put", "a/x")).toEqual(["/ 1", "/x 1", "a/ 1", "a/x 1"]);
+  expect(await write("put", "/x")).toEqual(["/ 1", "/x 1"]);
+  expect(await write("put", "a/y", "b/y", "b/z")).toEqual(["/ 3", "a/ 3", "a/y 3", "b/ 3"]);
+  expect(await write("delete", "b/z")).toEqual(["/ 1", "b/ 1"]);
+});
+
+test("a reader without changes advances once a second", async () => {
+  const { clock, write } = await withScopedReaders("quiet/");
+  expect(await write("put", "a/x")).toEqual([]);
+  await clock.advanceAsync(1_000);
+  expect(await write("put", "a/x")).toEqual(["quiet/ 1"]);
+  expect(await write("put", "a/x")).toEqual([]);
+});
+
+test("a reader that leaves does not affect others of its scope or namespace", async () => {
+  const { write, stops } = await withScopedReaders("a/x", "a/", "a/x");
+  for (const stop of stops.slice(0, 2)) stop.abort();
+  expect(await write("put", "a/x")).toEqual(["a/x 1"]);
 });
