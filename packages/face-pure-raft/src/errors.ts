@@ -49,7 +49,8 @@ export class FaceNoReplicaError extends FabricError {
   constructor(tried: number, options: { readonly cause?: unknown } = {}) {
     const what =
       tried === 0 ? "no node with a replica is known" : `none of ${tried} nodes with a replica could be reached`;
-    super("FACE_NO_REPLICA", what, { ...options, retryable: true });
+    const why = options.cause instanceof FabricError ? `: ${options.cause.message}` : "";
+    super("FACE_NO_REPLICA", what + why, { ...options, retryable: true });
   }
 }
 
