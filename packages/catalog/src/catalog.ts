@@ -328,6 +328,7 @@ class LocalFront implements CatalogFront {
       start: request.start,
       end: request.end,
       within: request.within,
+      matchesKey: request.matchesKey,
       ignores: request.ignores,
       resetEntries: request.resetEntries,
       previous: request.previous,

@@ -1,4 +1,4 @@
-import type { CatalogEntry, CatalogEvent, Clock, Revision, WatchBatch } from "@revoada/fabric";
+import type { CatalogEntry, Clock, Revision, WatchBatch } from "@revoada/fabric";
 import { boundsOf, compareBytes, inRange, type KeyRange } from "./core/bytes.ts";
 import type { CatalogState } from "./core/records.ts";
 import type { KeySpan } from "./key-span.ts";
@@ -29,13 +29,27 @@ type Bounds = ReturnType<typeof boundsOf>;
 
 export interface WatchedRange extends KeyRange {
   readonly within?: readonly Bounds[] | undefined;
+  readonly matchesKey?: ((key: Uint8Array) => boolean) | undefined;
   readonly ignores?: ((entry: CatalogEntry) => boolean) | undefined;
   readonly resetEntries?: boolean | undefined;
   readonly previous?: boolean | undefined;
 }
 
 export function isWatched(key: Uint8Array, range: WatchedRange): boolean {
+  // Asked first, because it can reject a key without comparing a long common prefix.
+  if (range.matchesKey?.(key) === false) return false;
   return inRange(key, range) && range.within?.some((part) => inRange(key, part)) !== false;
+}
+
+/** The first revision with a change that is watched and not ignored. */
+function firstWanted(revisions: readonly RevisionEvents[], range: WatchedRange): number | undefined {
+  for (const { revision, events } of revisions) {
+    for (const event of events) {
+      if (!isWatched(keyOf(event), range)) continue;
+      if (event.type === "delete" || range.ignores?.(event.entry) !== true) return revision;
+    }
+  }
+  return undefined;
 }
 
 /** The least time between two notifications of changes outside `within`. */
@@ -112,13 +126,9 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     const afterAll = this.#source.state.revision + 1;
     if (this.#parts.every(({ start, end }) => compareBytes(last, start) < 0 || compareBytes(first, end) >= 0))
       this.#next = afterAll;
-    else if (this.#wake !== undefined)
-      this.#next = revisions.find(({ events }) => events.some(this.#isWanted))?.revision ?? afterAll;
+    else if (this.#wake !== undefined) this.#next = firstWanted(revisions, this.#range) ?? afterAll;
     return this.#next;
   }
-
-  readonly #isWanted = (event: CatalogEvent): boolean =>
-    isWatched(keyOf(event), this.#range) && (event.type === "delete" || this.#range.ignores?.(event.entry) !== true);
 
   async return(): Promise<Step> {
     this.#end();

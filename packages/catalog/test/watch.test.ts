@@ -1,5 +1,11 @@
 import { localCatalog, memoryStore, catalog as makeCatalog, catalogMachine, type CatalogFront } from "@revoada/catalog";
-import type { ApplyContext, CatalogOperation, Revision, WatchBatch } from "@revoada/fabric";
+import {
+  type ApplyContext,
+  type CatalogOperation,
+  privateCatalog,
+  type Revision,
+  type WatchBatch,
+} from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -38,6 +44,30 @@ function tell(batch: WatchBatch): string {
   );
   return `${batch.revision} ${events.join(",")}`;
 }
+
+test.each(["whole", "private"])(
+  "a watch of a %s catalog skips keys that do not match, in history and live",
+  async (part) => {
+    const clock = virtualClock();
+    using whole = localCatalog({ clock });
+    const catalog = part === "whole" ? whole : privateCatalog(whole, "lamps");
+    const writeAll = async () => {
+      for (const then of [[put("a", "1")], [put("a", "2"), put("b", "2")], [remove("a")], [remove("b")]]) {
+        await catalog.txn({ compare: [], then, else: [] });
+        await clock.advanceAsync(0);
+      }
+    };
+    await writeAll();
+    const seen: string[] = [];
+    const request = { ...everything, fromRevision: 1 as Revision, signal: new AbortController().signal };
+    void (async () => {
+      for await (const batch of catalog.watch({ ...request, matchesKey: (key) => show(key) === "b" }))
+        seen.push(tell(batch));
+    })();
+    await writeAll();
+    expect(seen).toEqual(["2 b=2", "4 -b", "6 b=2", "8 -b"]);
+  },
+);
 
 describe("a watch within parts of its range", () => {
   async function follow() {

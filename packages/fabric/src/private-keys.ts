@@ -74,10 +74,11 @@ export function privateCatalog(catalog: PrivateCatalog, owner: string): PrivateC
       return { ...result, results };
     },
     async *watch(request) {
-      const { ignores, within } = request;
+      const { ignores, within, matchesKey } = request;
       const hint = ignores && { ignores: (entry: CatalogEntry) => ignores(inner(entry)) };
       const parts = within && { within: within.map(outerRange) };
-      for await (const batch of catalog.watch({ ...outerRange(request), ...hint, ...parts })) {
+      const filter = matchesKey && { matchesKey: (key: Uint8Array) => matchesKey(key.subarray(prefix.length)) };
+      for await (const batch of catalog.watch({ ...outerRange(request), ...hint, ...parts, ...filter })) {
         if (batch.type === "progress") yield batch;
         else if (batch.type === "reset") yield { ...batch, entries: batch.entries.map(inner) };
         else {

@@ -127,6 +127,24 @@ export function matchesSelector(selector: ResourceSelector, ref: ResourceRef): b
   );
 }
 
+/** Like {@link matchesSelector}, but on catalog keys, which it does not decode. It may also accept keys that name no resource. */
+export function resourceKeyMatcher(selector: ResourceSelector): (key: Uint8Array) => boolean {
+  const { group, kind, namespace } = selector;
+  return (key) => {
+    const kindAt = 1 + (key[0] ?? 0);
+    const namespaceAt = kindAt + 1 + (key[kindAt] ?? 0);
+    return hasPart(key, namespaceAt, namespace) && hasPart(key, kindAt, kind) && hasPart(key, 0, group);
+  };
+}
+
+/** Valid parts are ASCII. They are compared from the end, where generated names differ. */
+function hasPart(key: Uint8Array, at: number, part: string | undefined): boolean {
+  if (part === undefined) return true;
+  if (key[at] !== part.length) return false;
+  for (let index = part.length; index > 0; index--) if (key[at + index] !== part.charCodeAt(index - 1)) return false;
+  return true;
+}
+
 /** The ends of the length-prefixed parts of a key, at most three: group, kind and namespace. */
 function partEnds(key: Uint8Array): readonly number[] {
   const ends: number[] = [];

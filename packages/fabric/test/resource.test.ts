@@ -4,6 +4,7 @@ import {
   nextMatchingKey,
   parseResourceRef,
   resourceKey,
+  resourceKeyMatcher,
   resourceRange,
   resourceRefOfKey,
   type ResourceRef,
@@ -137,4 +138,18 @@ test("a scan for a kind jumps over the other kinds of a group and over the group
   expect(
     nextMatchingKey({ group: "apps", kind: "Job" }, resourceKey({ group: "apps", kind: "Jobs", name: "a" })),
   ).toBeUndefined();
+});
+
+test("a key matcher agrees with matchesSelector, and rejects truncated keys", () => {
+  const part = fc.constantFrom("a", "ab", "bb");
+  const optional = fc.oneof(fc.constant(""), part);
+  const parts = { group: optional, kind: part, namespace: optional };
+  fc.assert(
+    fc.property(fc.record({ ...parts, name: part }), fc.record(parts, { requiredKeys: [] }), (ref, selector) => {
+      expect(resourceKeyMatcher(selector)(resourceKey(ref))).toBe(matchesSelector(selector, ref));
+    }),
+    { seed: 1, numRuns: 2_000 },
+  );
+  const key = resourceKey({ kind: "Pod", name: "web" });
+  for (const length of [0, 1, 4]) expect(resourceKeyMatcher({ kind: "Pod" })(key.subarray(0, length))).toBe(false);
 });

@@ -5,6 +5,7 @@ import {
   type FormatRegistry,
   isFabricError,
   matchesSelector,
+  resourceKeyMatcher,
   resourceRange,
   type ResourceFormat,
   type ResourceList,
@@ -57,8 +58,9 @@ export async function* changeEvents(
 ): AsyncGenerator<ResourceWatchEvent, ResetEvent | undefined, undefined> {
   const { catalog, formats } = parts;
   const { selector, fromRevision, format, signal } = request;
-  const { start, end } = resourceRange(selector);
-  for await (const batch of catalog.watch({ start, end, fromRevision, signal, resetEntries: false, previous: false })) {
+  // Without a group, the range is the whole catalog.
+  const hints = { matchesKey: resourceKeyMatcher(selector), resetEntries: false, previous: false };
+  for await (const batch of catalog.watch({ ...resourceRange(selector), fromRevision, signal, ...hints })) {
     if (batch.type === "progress") continue;
     if (batch.type === "reset") return { type: "reset", revision: batch.revision, reason: batch.reason };
     for (const event of batch.events) {

@@ -173,6 +173,11 @@ export interface Catalog {
      * skips them sends `progress` within 50 ms instead.
      */
     readonly within?: readonly { readonly start: Uint8Array; readonly end: Uint8Array }[];
+    /**
+     * False for keys whose changes the consumer does not need. It is a hint: a catalog may still deliver them. It may be called with any bytes, also
+     * from outside the range. It must depend only on them, and must not throw or keep them.
+     */
+    readonly matchesKey?: (key: Uint8Array) => boolean;
     /** False if the consumer does not need the entries of a reset. They may then be left out, which saves reading the whole range. */
     readonly resetEntries?: boolean;
     /** False if the consumer does not need `previous`. It may then be left out, which saves a read for each change. */
