@@ -43,11 +43,15 @@ export function gossipedLeadership({
   return likely;
 }
 
-/** The other nodes that hold a replica: the likely leader first, then masters whose API answers, then the rest. */
+/** The other nodes that hold a replica: the likely leader first, then masters whose API answers, then the rest, with suspected and dead nodes last. */
 export function replicasByPreference(formation: Formation, view: MembershipView): readonly NodeId[] {
   const leader = gossipedLeadership(view)?.leader;
-  const place = (id: NodeId): number =>
-    id === leader ? 0 : publishedDuties(view.members.get(id)?.keys).includes("api") ? 1 : 2;
+  const place = (id: NodeId): number => {
+    if (id === leader) return 0;
+    const member = view.members.get(id);
+    if (member !== undefined && member.status !== "alive") return 3;
+    return publishedDuties(member?.keys).includes("api") ? 1 : 2;
+  };
   return [...replicasOf(formation, "voter"), ...replicasOf(formation, "learner")]
     .filter((id) => id !== view.self)
     .toSorted((a, b) => place(a) - place(b));

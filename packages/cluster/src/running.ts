@@ -33,7 +33,7 @@ import { gossipedLeadership, publishKey, publishLeadership, replicasByPreference
 import { hasPlace } from "./health.ts";
 import { ClockCheck } from "./loop/clock-check.ts";
 import { FormationLoop } from "./loop/formation-loop.ts";
-import { redialReturned } from "./loop/returns.ts";
+import { followMembers } from "./loop/member-connections.ts";
 import { openEnvelope, sealEnvelope, type CommandKind } from "./machine/envelope.ts";
 import { ClusterMachine } from "./machine/machine.ts";
 import { ApprovalServer } from "./operator/approval-server.ts";
@@ -404,7 +404,8 @@ export class RunningCluster {
     this.#follower.follow();
     await transport.start();
     await membership.start();
-    void redialReturned({ membership, transport, logger: this.#logger, signal: this.#abort.signal });
+    const holdsReplica = (): boolean => this.holdsReplica();
+    void followMembers({ membership, transport, holdsReplica, logger: this.#logger, signal: this.#abort.signal });
     stack.push(
       machine.onApplied(() => {
         this.#follower.follow();

@@ -197,6 +197,10 @@ class TlsTransport implements Transport {
     for (const slot of this.#slots.get(peer)?.values() ?? []) slot.redial();
   }
 
+  disconnect(peer: NodeId, channel: TransportChannel): void {
+    this.#slots.get(peer)?.get(channel)?.live?.end("local");
+  }
+
   setAdmission(policy: AdmissionPolicy): void {
     this.#host.admission = this.#guard(policy);
     for (const slot of this.#allSlots()) slot.recheckAdmission();

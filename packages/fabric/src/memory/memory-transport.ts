@@ -254,6 +254,10 @@ export class MemoryTransport implements Transport, Station {
     }
   }
 
+  disconnect(peer: NodeId, channel: TransportChannel): void {
+    this.#peers.get(peer)?.lanes.get(channel)?.end?.end("local");
+  }
+
   setAdmission(policy: AdmissionPolicy): void {
     this.#admission = policy;
     for (const [peer, { lanes }] of this.#peers) {

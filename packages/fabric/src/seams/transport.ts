@@ -117,6 +117,8 @@ export interface Transport extends AsyncDisposable {
    * was lost. Unused and locally closed channels are not dialled. The result is not reported.
    */
   redial(peer: NodeId): void;
+  /** Closes the connection to a peer on one channel, if there is one. Its calls reject with `TRANSPORT_CLOSED`. The next call dials again. */
+  disconnect?(peer: NodeId, channel: TransportChannel): void;
   /** Replaces the policy and ends the open connections that it does not allow. */
   setAdmission(policy: AdmissionPolicy): void;
   /** Dials once, outside of the pool, to learn whether the peer listens. */

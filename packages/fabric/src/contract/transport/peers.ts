@@ -156,6 +156,25 @@ export const peerCases: Readonly<Record<string, Body>> = {
     equal(left.statistics()[0]?.connected.toSorted(), ["consensus", "gossip"], "the connections then");
   },
 
+  "disconnect, if offered, fails the calls of one channel, and the next call dials again": async (fixture) => {
+    const { left, right, time } = fixture;
+    if (left.disconnect === undefined) return;
+    const [bulk, gossip] = [kitProtocol("bulk"), kitProtocol("gossip")];
+    let requests = 0;
+    right.handle(gossip, { onRequest: echo });
+    right.handle(bulk, { onRequest: async (payload, context) => (++requests === 1 ? untilAborted(context) : payload) });
+    await time.run(left.request(right.localId, gossip, bytesOf("")));
+    const request = started(
+      rejects(left.request(right.localId, bulk, bytesOf("")), ["TRANSPORT_CLOSED"], "the request"),
+    );
+    await time.until(() => requests === 1);
+    left.disconnect(fixture.stranger.localId, "bulk");
+    left.disconnect(right.localId, "bulk");
+    await time.run(request);
+    equal(left.statistics()[0]?.connected, ["gossip"], "the remaining connections");
+    equal(textOf(await time.run(left.request(right.localId, bulk, bytesOf("again")))), "again", "the next response");
+  },
+
   "both sides report connections with peer and channel, until the listener unsubscribes": async (fixture) => {
     const { left, right, time } = fixture;
     const [seenLeft, seenRight, unwanted]: TransportEvent[][] = [[], [], []];

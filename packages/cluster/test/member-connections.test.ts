@@ -1,6 +1,6 @@
 import { parseNodeId, silentLogger, type Member, type MembershipChange, type NodeId } from "@revoada/fabric";
 import { expect, test } from "vitest";
-import { redialReturned } from "../src/loop/returns.ts";
+import { followMembers } from "../src/loop/member-connections.ts";
 
 const [first, second] = ["aa", "bb"].map((byte) => parseNodeId(byte.repeat(32))) as [NodeId, NodeId];
 
@@ -12,20 +12,31 @@ function snapshot(...members: readonly Member[]): MembershipChange {
   return { type: "snapshot", view: { self: first, members: new Map(members.map((each) => [each.id, each])) } };
 }
 
-async function redialled(...changes: readonly MembershipChange[]): Promise<readonly NodeId[]> {
+async function follow(changes: readonly MembershipChange[], holdsReplica = true) {
+  const closed: unknown[] = [];
   const dialled: NodeId[] = [];
-  await redialReturned({
+  await followMembers({
     membership: {
       async *changes() {
         yield* changes;
       },
     },
-    transport: { redial: (id) => void dialled.push(id) },
+    transport: { redial: (id) => void dialled.push(id), disconnect: (...target) => void closed.push(target) },
+    holdsReplica: () => holdsReplica,
     logger: silentLogger,
     signal: new AbortController().signal,
   });
-  return dialled;
+  return { dialled, closed };
 }
+
+const redialled = async (...changes: readonly MembershipChange[]) => (await follow(changes)).dialled;
+
+test("only a node without a replica closes its bulk connection to a member, once, when it is declared dead", async () => {
+  const changes = (["alive", "suspect", "dead", "dead"] as const).map((status) => snapshot(member(second, status)));
+  expect((await follow(changes, false)).closed).toEqual([[second, "bulk"]]);
+  expect((await follow(changes.slice(0, 2), false)).closed).toEqual([]);
+  expect((await follow(changes, true)).closed).toEqual([]);
+});
 
 test("a member that was dead and lives again is redialled, one that only falls silent is not", async () => {
   const dead = { type: "changed", member: member(second, "dead") } as const;
