@@ -6,6 +6,7 @@ import type { NodeConfig } from "../config/config.ts";
 import { defaultStateCheckSeconds } from "../config/parsers.ts";
 import { DataDirectory, dataPaths, readNodeFile } from "../data-directory/data-directory.ts";
 import { FaceDoesNotListenError, NotInitialisedError } from "../errors.ts";
+import { preloadFaces } from "../faces/load.ts";
 import { nodeLayers } from "./layers.ts";
 import { createMetrics } from "./metrics.ts";
 import { ReleaseStack } from "./release-stack.ts";
@@ -39,6 +40,7 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
     // Bind before writing anything, so that a port conflict does not leave a new cluster on disk.
     const admin = new AdminEndpoint(metrics);
     taken.use(await admin.open(config.adminListen));
+    await preloadFaces(config.faces ?? []);
     const node = await prepareNode({ ...asked, data, disk, clock, random, logger, metrics, signal });
     // The cluster takes ownership of both; closing twice is harmless.
     taken.defer(() => node.log.store.close());

@@ -23,6 +23,18 @@ export async function loadFace({ package: name, serve: _serve, ...settings }: Fa
   }
 }
 
+/**
+ * Imports the built-in faces among the settings. An import can block the event loop for longer than an election timeout, so a node does this before it
+ * starts consensus. Other packages are left for later, because their import may never finish.
+ */
+export async function preloadFaces(settings: readonly FaceSetting[]): Promise<void> {
+  for (const { package: name } of settings) {
+    if (!name.startsWith(ownScope) || !isPackageName(name)) continue;
+    // The face host reports packages that fail to load.
+    await importFaceModule<ServedFacePackage>(name, "servedFace").catch(() => undefined);
+  }
+}
+
 /** Imports a module of a face package and checks that it exports the function `required`. Rejects with `FACE_PACKAGE_INVALID`. */
 export async function importFaceModule<Module>(specifier: string, required: keyof Module & string): Promise<Module> {
   const path = locatePackage(specifier);
