@@ -2,6 +2,7 @@ import { prescribedHomelab, type Generation, type LogIndex, type NodeId, type Te
 import { cluster3mnw, defaultReactorLimits, ReplicationObserver, type ReplicationStatus } from "@revoada/topology";
 import { FormationModel, modelNode } from "@revoada/topology/testing";
 import { expect, test } from "vitest";
+import { isCaughtUp } from "../src/reactor/situation.ts";
 
 const [a, b] = [modelNode(1), modelNode(2)];
 const strategy = prescribedHomelab();
@@ -36,4 +37,12 @@ test("a replica counts as behind for as long as it has been without a break, in 
   expect(behind(800, 1, { [a]: near, [b]: 5 })).toEqual([[b, 0]]);
   expect(behind(900, 2, { [a]: near, [b]: 5 })).toEqual([[b, 0]]);
   expect(behind(1000, 2, { [a]: near })).toEqual([]);
+});
+
+test("a replica that has acknowledged nothing is behind even in a short log", () => {
+  const status = { ...statusOf(1, { [a]: 1, [b]: 0 }), commitIndex: 20 as LogIndex };
+  const replication = new ReplicationObserver().observe(status, formation, strategy, 0);
+  expect(replication.behindMs).toEqual(new Map([[b, 0]]));
+  const observation = { replication, leader: modelNode(3) } as Parameters<typeof isCaughtUp>[1];
+  expect([a, b].map((id) => isCaughtUp(id, observation, defaultReactorLimits))).toEqual([true, false]);
 });

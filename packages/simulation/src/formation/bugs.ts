@@ -33,7 +33,7 @@ export const formationBugs: readonly FormationBug[] = [
     "a vote is given before the newcomer has caught up",
     ["caught-up-first"],
     "topology/src/reactor/situation.ts",
-    "return match !== undefined && match + limits.trailingEntries >= replication.commitIndex;",
+    "return match !== undefined && isWithinBound(match, replication.commitIndex, limits);",
     "return match !== undefined;",
   ),
   bug(

@@ -8,6 +8,7 @@ import {
   type ReplicationView,
 } from "@revoada/fabric";
 import { reactorLimits } from "./limits.ts";
+import { isWithinBound } from "./situation.ts";
 
 /** The leader's view of replication progress. */
 export interface ReplicationStatus extends Pick<
@@ -25,12 +26,12 @@ export class ReplicationObserver {
   /** `nowMs` is monotonic. */
   observe(status: ReplicationStatus, formation: Formation, strategy: FabricStrategy, nowMs: number): ReplicationView {
     const { term, commitIndex, configuration, progress } = status;
-    const { trailingEntries } = reactorLimits(strategy);
+    const limits = reactorLimits(strategy);
     if (term !== this.#term) this.#behindSinceMs.clear();
     this.#term = term;
     for (const id of this.#behindSinceMs.keys()) if (!progress.has(id)) this.#behindSinceMs.delete(id);
     for (const [id, { matchIndex }] of progress) {
-      if (matchIndex + trailingEntries >= commitIndex) this.#behindSinceMs.delete(id);
+      if (isWithinBound(matchIndex, commitIndex, limits)) this.#behindSinceMs.delete(id);
       else if (!this.#behindSinceMs.has(id)) this.#behindSinceMs.set(id, nowMs);
     }
     return {

@@ -74,7 +74,12 @@ export function isCaughtUp(id: NodeId, observation: Observation, limits: Reactor
   const { replication, leader } = observation;
   if (id === leader) return true;
   const match = replication.matchIndex.get(id);
-  return match !== undefined && match + limits.trailingEntries >= replication.commitIndex;
+  return match !== undefined && isWithinBound(match, replication.commitIndex, limits);
+}
+
+/** A replica that has acknowledged nothing is behind however short the log is: it may be unable to replicate, and its vote could cost the quorum. */
+export function isWithinBound(matchIndex: number, commitIndex: number, limits: ReactorLimits): boolean {
+  return commitIndex - matchIndex <= (matchIndex === 0 ? 0 : limits.trailingEntries);
 }
 
 /** True if a member's gossip is from the run that the formation knows, or a later one. */
