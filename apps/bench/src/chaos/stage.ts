@@ -42,6 +42,8 @@ export interface Expectation {
 const entry = new URL("../../../node/src/main.ts", import.meta.url).pathname;
 /** Least time between two shifts of one node that no failure forces. */
 const dampingMs = 5000;
+/** The reactor's default number of learners. */
+const warmStandbys = 2;
 const chainVerifyTimeoutMs = 60_000;
 
 export function pause(forMs: number): Promise<void> {
@@ -164,8 +166,14 @@ export class Stage implements AsyncDisposable {
     await this.whole(withinMs);
   }
 
-  /** Waits until the chain stops growing. Standbys are seated several round trips after the formation is whole. */
-  #settledHeight(): Promise<number> {
+  /** Waits until the standbys are seated, several round trips after the formation is whole, and until the chain stops growing. */
+  async #settledHeight(): Promise<number> {
+    const { nodes, masters = 3 } = this.setting;
+    await until("the warm standbys", 60_000, async () => {
+      const { members } = (await this.fleet.whole({ alive: nodes })).status;
+      const learners = members.filter(({ replica }) => replica === "learner").length;
+      return learners >= Math.min(warmStandbys, nodes - masters) || undefined;
+    });
     const quietMs = Math.max(500, 16 * (this.setting.delay?.oneWayMs ?? 0));
     return until("a chain that does not grow", 60_000, async () => {
       const { length } = await this.blocks();
