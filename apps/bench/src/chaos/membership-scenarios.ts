@@ -71,6 +71,8 @@ async function lossy(stage: Stage): Promise<Expectation> {
   stage.network.drop(stage.fleet.daemons.map((_, to) => ({ to, share: 20 })));
   await pause(20_000);
   stage.heal();
+  // Connections may still be in TCP's retransmission backoff.
+  await pause(settleMs);
   return { mayDie: nobody };
 }
 
