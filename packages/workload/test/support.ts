@@ -168,6 +168,7 @@ export class TestCluster implements AsyncDisposable {
   readonly listedLeases: Lease[] = [];
   /** How often an old holder was refused. */
   fencedWrites = 0;
+  maxTransactionBytes = 4_194_304;
   #holder = tokenAt(0);
   readonly #started: AsyncDisposable[] = [];
 
@@ -229,6 +230,13 @@ export class TestCluster implements AsyncDisposable {
       txn: async (...given) => {
         if (compareTokens(token, this.#holder) !== 0) this.fencedWrites += 1;
         if (compareTokens(token, this.#holder) !== 0) throw new FabricError("CATALOG_FENCED", "another holds the duty");
+        const [{ compare, then }] = given;
+        const bytes = then.reduce((sum, one) => sum + (one.type === "put" ? one.value.length : 0), 0);
+        if (Math.max(compare.length, then.length) > 1_024 || bytes > this.maxTransactionBytes) {
+          // Lets a test fail instead of hang if the driver retries without a pause.
+          await new Promise<void>((resolve) => this.clock.schedule(1, resolve));
+          throw new FabricError("CATALOG_TOO_LARGE", "the transaction is too large");
+        }
         return memory.txn(...given);
       },
     };

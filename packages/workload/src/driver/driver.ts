@@ -108,6 +108,10 @@ export class WorkloadDriver implements AsyncDisposable {
     return new Inbox(this.#context.clock, this.#signal).wait(delayMs);
   }
 
+  #nextTurn(): Promise<void> {
+    return new Promise((resolve) => this.#context.clock.nextTurn(resolve));
+  }
+
   /** Lists the catalog and starts watching it. */
   async #read(inbox: Inbox): Promise<Session> {
     const { catalog, logger, clock } = this.#context;
@@ -197,7 +201,7 @@ export class WorkloadDriver implements AsyncDisposable {
       if (staged.writes.length + staged.claims.length > 0) await this.#write(staged, session);
       else {
         engine.commit(0);
-        await new Promise<void>((resolve) => clock.nextTurn(resolve));
+        await this.#nextTurn();
       }
     }
   }
@@ -258,11 +262,12 @@ export class WorkloadDriver implements AsyncDisposable {
       result = await this.#context.catalog.txn(transaction, { signal: this.#signal });
     } catch (error) {
       if (!isFabricError(error, ...permanentErrors)) throw error;
-      // Retries one task at a time to isolate the invalid write.
+      // Retries one task and one object at a time to isolate the invalid write.
       engine.rollback({ isRetried: this.#maxWrites > 1 });
       if (this.#maxWrites === 1) logger.error("dropping an invalid controller write", { error: error.message });
       this.#maxWrites = 1;
-      return;
+      // The catalog refuses without any I/O, so nothing else has run since this pass began.
+      return this.#nextTurn();
     }
     metrics.count("revoada_workload_transactions_total", 1, { result: result.succeeded ? "written" : "conflict" });
     if (result.succeeded) {

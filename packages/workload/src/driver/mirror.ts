@@ -10,7 +10,6 @@ import type {
   Revision,
 } from "@revoada/fabric";
 import { parseClaim, parseSession, subjectOfKey } from "../contract/session.ts";
-import { maxNamespaceDeletions } from "../core/controllers/namespace.ts";
 import type { ClusterState } from "../core/engine/cluster-state.ts";
 import type { Engine, Staged } from "../core/engine/engine.ts";
 import { readObject } from "../core/engine/indexed.ts";
@@ -19,6 +18,9 @@ import { scheduling } from "../core/engine/triggers.ts";
 import { refText, refTo } from "../helpers/objects.ts";
 import type { ObjectMeta } from "../types/meta.ts";
 import { derivedUid } from "./derived-uid.ts";
+
+/** Objects of a terminating namespace that are loaded at a time. */
+const namespacePage = 200;
 
 /** An owner reference with an invalid name refers to no object. */
 async function readOwner(objects: ObjectCatalog, ref: ResourceRef): Promise<CatalogObject | undefined> {
@@ -93,8 +95,8 @@ export class Mirror {
     const { index, loadedNamespaces } = this.#state;
     const undeleted = (): number =>
       [...index.inNamespace(name)].filter(({ object }) => object.metadata.deletionTimestamp === undefined).length;
-    while (this.#cursors.has(name) && undeleted() < maxNamespaceDeletions) {
-      const options = { ...this.#cursors.get(name), limit: maxNamespaceDeletions, maxBytes: 2_097_152, count: false };
+    while (this.#cursors.has(name) && undeleted() < namespacePage) {
+      const options = { ...this.#cursors.get(name), limit: namespacePage, maxBytes: 2_097_152, count: false };
       const { items, next } = await objects.list({ namespace: name }, options);
       for (const item of items) if (isPassive(item)) this.#index(item);
       this.#engine.add({ controller: "namespace", ref: { kind: "Namespace", name } });

@@ -155,6 +155,7 @@ export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
   if (set.metadata.deletionTimestamp === undefined) {
     const { removed, surged } = nextOfUpdate(set, wanted, hash, plan);
     for (const pod of [...misplaced, ...removed]) {
+      if (plan.isFull) break;
       if (pod.metadata.deletionTimestamp !== undefined) continue;
       plan.remove(pod);
       plan.event({
@@ -167,6 +168,7 @@ export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
     }
     const empty = [...wanted].filter(([, pods]) => pods.length === 0).map(([node]) => node);
     for (const node of [...empty, ...surged]) {
+      if (plan.isFull) break;
       const labels = { ...set.spec.template.metadata?.labels, [revisionLabel]: hash };
       const requested = podFromTemplate({ ...set.spec.template, spec: specFor(set, node) }, set, moment, { labels });
       const pod = plan.createPod(requested, set, component);

@@ -51,13 +51,11 @@ function finalize(object: KubernetesObject, index: ObjectIndex, plan: Plan): voi
   const { uid = "", finalizers = [] } = object.metadata;
   const dependents = [...index.ownedBy(uid)].map((one) => one.object);
   if (finalizers.includes(orphanFinalizer)) {
-    for (const dependent of dependents)
-      plan.put(
-        withOwners(
-          dependent,
-          (dependent.metadata.ownerReferences ?? []).filter((one) => one.uid !== uid),
-        ),
-      );
+    for (const dependent of dependents) {
+      if (plan.isFull) return;
+      const others = (dependent.metadata.ownerReferences ?? []).filter((one) => one.uid !== uid);
+      plan.put(withOwners(dependent, others));
+    }
     return release(object, orphanFinalizer, plan);
   }
   if (!finalizers.includes(foregroundFinalizer)) return;
@@ -65,6 +63,7 @@ function finalize(object: KubernetesObject, index: ObjectIndex, plan: Plan): voi
     (metadata.ownerReferences ?? []).some((one) => one.uid === uid && one.blockOwnerDeletion === true);
   if (!dependents.some(isBlocking)) return release(object, foregroundFinalizer, plan);
   for (const dependent of dependents) {
+    if (plan.isFull) return;
     const { ownerReferences = [], namespace, deletionTimestamp } = dependent.metadata;
     if (deletionTimestamp !== undefined) continue;
     const live = ownerReferences.filter((reference) => {

@@ -5,8 +5,6 @@ import type { ConfigMap, Namespace, ServiceAccount } from "../../types/core.ts";
 import type { Condition, KubernetesObject } from "../../types/meta.ts";
 import { Plan, type Moment } from "./plan.ts";
 
-/** Objects that are deleted in one step. */
-export const maxNamespaceDeletions = 200;
 /** Keeps a namespace until it is empty. */
 const contentFinalizer = "kubernetes";
 export const rootCertificates = "kube-root-ca.crt";
@@ -79,12 +77,13 @@ function remainingConditions(remaining: readonly KubernetesObject[]): readonly C
 }
 
 function terminate({ namespace, content, isContentComplete }: NamespaceView, plan: Plan): void {
-  const undeleted = content.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  if (undeleted.length > maxNamespaceDeletions) plan.again(plan.moment.wallMs + 1);
-  for (const object of undeleted.slice(0, maxNamespaceDeletions)) plan.remove(object);
+  const remaining: KubernetesObject[] = [];
+  for (const object of content) {
+    if (plan.isFull) return;
+    if (object.metadata.deletionTimestamp === undefined) plan.remove(object);
+    if (!plan.drops(object)) remaining.push(object);
+  }
   if (!isContentComplete) return;
-  const removed = new Set(plan.writes.filter(({ isGone }) => isGone).map(({ object }) => object));
-  const remaining = content.filter((object) => !removed.has(object));
   const finalizers = (namespace.spec?.finalizers ?? []).filter(
     (one) => one !== contentFinalizer || remaining.length > 0,
   );

@@ -19,14 +19,16 @@ export function claimOwned<Type extends KubernetesObject>(
       if (isMatching || metadata.deletionTimestamp !== undefined) return [candidate];
       const { ownerReferences = [], ...rest } = metadata;
       const others = ownerReferences.filter((one) => one !== controller);
-      plan.put({ ...candidate, metadata: { ...rest, ...(others.length === 0 ? {} : { ownerReferences: others }) } });
+      if (!plan.isFull)
+        plan.put({ ...candidate, metadata: { ...rest, ...(others.length === 0 ? {} : { ownerReferences: others }) } });
       return [];
     }
     const isFree = metadata.deletionTimestamp === undefined && owner.metadata.deletionTimestamp === undefined;
     if (!isMatching || !isFree) return [];
     const ownerReferences = [...(metadata.ownerReferences ?? []), controllerReference(owner)];
     const taken = { ...candidate, metadata: { ...metadata, ownerReferences } };
-    plan.put(taken);
+    // Counted even if a later pass stores it, or the owner would create a replacement.
+    if (!plan.isFull) plan.put(taken);
     return [taken];
   });
 }

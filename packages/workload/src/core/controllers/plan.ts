@@ -19,6 +19,8 @@ export interface Moment {
   /** Five random letters for the end of a name. */
   suffix(): string;
   readonly nextTime: NextTime;
+  /** Lowers the number of writes at which a plan is full. */
+  readonly maxWrites?: number;
   /** Applies service accounts, limit ranges and quotas to a new pod. `planned` maps an object to its version in the plan. Default: admit unchanged. */
   readonly admit?: (
     pod: Pod,
@@ -27,6 +29,8 @@ export interface Moment {
 }
 
 const admissionRetryMs = 10_000;
+/** A plan is committed atomically, together with others, and a transaction has at most 1,024 operations. */
+const maxWrites = 200;
 
 /** The result of a reconcile: writes, events and a requeue time. */
 export class Plan {
@@ -53,6 +57,16 @@ export class Plan {
   /** At most one write for each object; the last one counts. `isGone`: the object is deleted. */
   get writes(): readonly { readonly object: KubernetesObject; readonly isGone: boolean }[] {
     return [...this.#writes.values()];
+  }
+
+  /** Loops over any number of objects must stop writing once this is true. The task of a full plan runs again. */
+  get isFull(): boolean {
+    return this.#writes.size >= Math.min(maxWrites, this.moment.maxWrites ?? maxWrites);
+  }
+
+  /** True if the plan deletes this object at once. */
+  drops(object: KubernetesObject): boolean {
+    return this.#writes.size > 0 && this.#writes.get(refText(refOf(object)))?.isGone === true;
   }
 
   /** Creates or replaces an object. */

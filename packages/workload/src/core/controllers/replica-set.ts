@@ -99,21 +99,22 @@ export function reconcileReplicaSet(replicaSet: ReplicaSet, candidates: readonly
   const created: Pod[] = [];
   const deleted = new Set<Pod>();
   if (replicaSet.metadata.deletionTimestamp === undefined && template !== undefined) {
-    for (let count = Math.min(maxBurst, replicas - active.length); count > 0; count -= 1) {
+    for (let count = Math.min(maxBurst, replicas - active.length); count > 0 && !plan.isFull; count -= 1) {
       const pod = plan.createPod(podFromTemplate(template, replicaSet, moment), replicaSet, component);
       if (pod === undefined) break;
       created.push(pod);
     }
     const surplus = Math.min(maxBurst, active.length - replicas);
-    if (surplus > 0) for (const pod of podsToDelete(active, surplus)) deleted.add(pod);
+    for (const pod of surplus > 0 ? podsToDelete(active, surplus) : []) {
+      if (plan.isFull) break;
+      plan.remove(pod);
+      deleted.add(pod);
+    }
   }
   const tell = (reason: string, message: string): void =>
     plan.event({ about: replicaSet, type: "Normal", reason, message, component });
   for (const pod of created) tell("SuccessfulCreate", `Created pod: ${pod.metadata.name}`);
-  for (const pod of deleted) {
-    plan.remove(pod);
-    tell("SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`);
-  }
+  for (const pod of deleted) tell("SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`);
   const remaining = owned.filter((pod) => !deleted.has(pod));
   const status = statusOf(replicaSet, [...remaining, ...created], plan);
   if (!isSame(status, replicaSet.status)) plan.put({ ...replicaSet, status } as ReplicaSet);

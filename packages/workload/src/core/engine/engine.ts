@@ -134,10 +134,11 @@ export class Engine {
 
   /** Runs tasks until none is left or the budget is spent, and returns the staged writes. */
   settle(moment: Moment, budget: Budget): Staged {
+    const limited = { ...moment, admit: this.#admit, maxWrites: budget.maxWrites };
     while (this.#before.size < budget.maxWrites) {
       const task = this.#tasks.take();
       if (task === undefined) break;
-      this.#do(task, moment);
+      this.#do(task, limited);
       if (budget.isSpent()) break;
     }
     // Events have the lowest priority.
@@ -190,6 +191,8 @@ export class Engine {
     const done = [...this.#done.values()];
     this.#clear();
     if (isRetried) this.#addAll(done);
+    // The staged writes may have queued their own task again, which would repeat them forever.
+    else for (const task of done) this.#tasks.delete(task);
   }
 
   /** Stages queued events. A repeated event increments its count. */
@@ -220,9 +223,9 @@ export class Engine {
     this.#alarms.delete(key);
     const controller = controllers.get(task.controller);
     try {
-      const result = controller?.reconcile(this.#view, task.ref, { ...moment, admit: this.#admit });
+      const result = controller?.reconcile(this.#view, task.ref, moment);
       if (result === undefined) return;
-      const { plan, isDone } = "plan" in result ? result : { plan: result, isDone: true };
+      const { plan, isDone } = "plan" in result ? result : { plan: result, isDone: !result.isFull };
       this.#stage(plan);
       if (!isDone) this.add(task);
       if (plan.againAtMs < Number.POSITIVE_INFINITY) this.#alarms.set(key, { task, atMs: plan.againAtMs });

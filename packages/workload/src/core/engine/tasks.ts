@@ -40,6 +40,10 @@ export class TaskQueue {
     if (!tasks.has(key)) tasks.set(key, task);
   }
 
+  delete(task: Task): void {
+    this.#ranks[this.#rankOf(task.controller)]?.delete(taskKey(task));
+  }
+
   take(): Task | undefined {
     for (const tasks of this.#ranks) {
       const first = tasks?.entries().next();

@@ -17,6 +17,8 @@ const component = "default-scheduler";
 
 /** The most pods placed in one pass, to bound the transaction and the event loop turn. */
 const maxPlacements = 50;
+/** The pause before the reasons that did not fit into a plan are recorded. It lets controllers of a higher rank run. */
+const reportPauseMs = 100;
 
 /** Why a pod was not placed. */
 interface Refusal {
@@ -182,13 +184,12 @@ class Placement {
 
 /** Records why a pod is pending, unless the reason is unchanged. */
 function reportRefusal(pod: Pod, { reason, message }: Refusal, plan: Plan): void {
-  const now = timestamp(plan.moment.wallMs);
   const before = conditionOf(pod.status?.conditions, "PodScheduled");
   if (before?.status === "False" && before.reason === reason && before.message === message) return;
   const conditions = withCondition(
     pod.status?.conditions,
     { type: "PodScheduled", status: "False", reason, message },
-    now,
+    timestamp(plan.moment.wallMs),
   );
   plan.put({ ...pod, status: { ...pod.status, phase: "Pending", conditions } } as Pod);
   plan.event({ about: pod, type: "Warning", reason: "FailedScheduling", message, component });
@@ -201,11 +202,14 @@ export function schedule(view: ClusterView, moment: Moment): { readonly plan: Pl
   if (pods.length === 0) return { plan, isDone: true };
   const placement = new Placement(view, plan);
   let placed = 0;
+  const refused: (readonly [Pod, Refusal])[] = [];
   for (const pod of pods) {
-    if (placed >= maxPlacements) return { plan, isDone: false };
+    if (placed >= maxPlacements || plan.isFull) return { plan, isDone: false };
     const refusal = placement.place(pod);
     if (refusal === undefined) placed += 1;
-    else if (!isBound(pod)) reportRefusal(pod, refusal, plan);
+    else if (!isBound(pod)) refused.push([pod, refusal]);
   }
+  for (const [pod, refusal] of refused) if (!plan.isFull) reportRefusal(pod, refusal, plan);
+  if (plan.isFull) plan.again(moment.wallMs + reportPauseMs);
   return { plan, isDone: true };
 }

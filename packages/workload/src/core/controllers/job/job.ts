@@ -61,7 +61,7 @@ function scale(job: Job, pods: readonly Pod[], tally: Tally, plan: Plan): readon
   if (missing <= 0 || (!isPerIndex && isBackingOff(pods))) return active;
   const busy = new Set(pods.filter((pod) => !isPodFinished(pod)).map(indexOf));
   const created: Pod[] = [];
-  for (let index = 0; created.length < missing; index += 1) {
+  for (let index = 0; created.length < missing && !plan.isFull; index += 1) {
     if (completionMode === "Indexed" && index >= (completions ?? 0)) break;
     if (completionMode === "Indexed" && (busy.has(index) || tally.completed.has(index))) continue;
     if (isPerIndex && (tally.failedIndexes.has(index) || isBackingOff(pods.filter((pod) => indexOf(pod) === index))))
@@ -79,11 +79,14 @@ function scale(job: Job, pods: readonly Pod[], tally: Tally, plan: Plan): readon
 }
 
 function remove(job: Job, active: readonly Pod[], surplus: readonly Pod[], plan: Plan): readonly Pod[] {
+  const kept = new Set(active);
   for (const pod of surplus) {
+    if (plan.isFull) break;
+    kept.delete(pod);
     plan.remove(pod);
     recordEvent(job, "SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`, plan);
   }
-  return active.filter((pod) => !surplus.includes(pod));
+  return [...kept];
 }
 
 function recordEvent(job: Job, reason: string, message: string, plan: Plan): void {
@@ -166,9 +169,8 @@ export function reconcileJob(given: Job, candidates: readonly Pod[], moment: Mom
   const verdict = verdictOf(job, tally, active, plan);
   const isStopped = verdict !== undefined || job.spec.suspend === true;
   const running = isStopped ? remove(job, active, active, plan) : scale(job, pods, tally, plan);
-  const isLeft = (pod: Pod): boolean =>
-    !isPodFinished(pod) && !plan.writes.some(({ object, isGone }) => isGone && object === pod);
-  const terminating = pods.filter((pod) => isLeft(pod) && !running.includes(pod)).length;
+  const kept = new Set(running);
+  const terminating = pods.filter((pod) => !isPodFinished(pod) && !kept.has(pod) && !plan.drops(pod)).length;
   const status = statusOf(job, { tally, running, terminating, verdict }, plan);
   if (isSame(status, job.status) && job === given) return plan;
   const next = { ...job, status } as Job;

@@ -67,6 +67,7 @@ export function reconcileLostPods(view: ClusterView, node: string, moment: Momen
   if (standing === "removed" && nodeObject !== undefined && !isMemberNode(nodeObject)) return plan;
   const isUnknown = standing === "removed" && !view.silentSinceMs.has(node);
   for (const { object } of view.index.podsOnNode(node)) {
+    if (plan.isFull) break;
     const pod = object as Pod;
     const waitUntilMs = isUnknown ? (timeOf(pod.metadata.creationTimestamp) ?? 0) + unknownNodeWaitMs : 0;
     plan.again(waitUntilMs);

@@ -20,6 +20,7 @@ export function reconcileTaints(node: Node, pods: Iterable<{ readonly object: un
   const taints = (node.spec?.taints ?? []).filter(({ effect }) => effect === "NoExecute");
   if (taints.length === 0) return plan;
   for (const { object } of pods) {
+    if (plan.isFull) break;
     const pod = object as Pod;
     if (!isPodActive(pod) || pod.metadata.annotations?.[mirrorAnnotation] !== undefined) continue;
     const untilMs = Math.min(...taints.map((taint) => toleratedUntilMs(pod, taint, moment.wallMs)));

@@ -76,7 +76,7 @@ class Step {
   fill(): boolean {
     const limit = this.pods.size + maxBurst;
     for (let ordinal = this.#first; this.#isWanted(ordinal); ordinal += 1) {
-      if (this.plan.createFailure !== undefined || this.pods.size >= limit) return false;
+      if (this.plan.createFailure !== undefined || this.plan.isFull || this.pods.size >= limit) return false;
       const pod = this.pods.get(ordinal);
       if (pod === undefined) this.#create(ordinal);
       // A finished pod is recreated under the same name.
@@ -145,9 +145,9 @@ class Step {
   }
 
   #remove(ordinal: number, pod: Pod): void {
+    if (this.plan.isFull) return;
     this.plan.remove(pod);
-    const isGone = this.plan.writes.some((write) => write.isGone && write.object === pod);
-    if (isGone) this.pods.delete(ordinal);
+    if (this.plan.drops(pod)) this.pods.delete(ordinal);
     this.#notify(`delete Pod ${pod.metadata.name} in StatefulSet ${this.set.metadata.name} successful`);
   }
 
@@ -163,7 +163,7 @@ class Step {
         const claim = this.#view.claimNamed(claimName(metadata.name, pod.metadata.name));
         if (claim === undefined) continue;
         const next = retained(claim, this.set, this.#isWanted(ordinal) ? undefined : pod);
-        if (next !== claim) this.plan.put(next);
+        if (next !== claim && !this.plan.isFull) this.plan.put(next);
       }
     }
   }
