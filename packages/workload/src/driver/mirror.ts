@@ -94,7 +94,11 @@ export class Mirror {
   async #loadContent(objects: ObjectCatalog, name: string): Promise<void> {
     const { index, loadedNamespaces } = this.#state;
     const undeleted = (): number =>
-      [...index.inNamespace(name)].filter(({ object }) => object.metadata.deletionTimestamp === undefined).length;
+      index
+        .inNamespace(name)
+        .filter(({ object }) => object.metadata.deletionTimestamp === undefined)
+        .take(namespacePage)
+        .toArray().length;
     while (this.#cursors.has(name) && undeleted() < namespacePage) {
       const options = { ...this.#cursors.get(name), limit: namespacePage, maxBytes: 2_097_152, count: false };
       const { items, next } = await objects.list({ namespace: name }, options);

@@ -8,11 +8,12 @@ import { limitRangeRefusal, mapContainers, withDefaultResources } from "./limit-
 import { podSecurityViolation } from "./pod-security.ts";
 import { chargeQuotas, type Refusal, type ResourceQuota } from "./quota.ts";
 
-/** Lists the objects of a kind; `namespace` is undefined for cluster-scoped kinds. */
+/** Lists the objects of a kind; `namespace` is undefined for cluster-scoped kinds. With a `name`, other objects may be left out. */
 export type ObjectLister = (
   kind: string,
   group: string | undefined,
   namespace: string | undefined,
+  name?: string,
 ) => Iterable<KubernetesObject>;
 
 /** The scheduling gate that holds a controller's pod until the Kubernetes API has run admission webhooks and policies on it. */
@@ -140,11 +141,11 @@ export function admitPod(
   // The prefix instead of the random name, so that repeated refusals are counted in one event.
   const refuse = (reason: string): Refusal => ({ refusal: `pods "${generateName ?? name}" is forbidden: ${reason}` });
   const limitRanges = [...list("LimitRange", undefined, namespace)];
-  const namespaceObject = [...list("Namespace", undefined, undefined)].find(
+  const namespaceObject = [...list("Namespace", undefined, undefined, namespace)].find(
     ({ metadata }) => metadata.name === namespace,
   );
   const accounts = [
-    ...list("ServiceAccount", undefined, namespace),
+    ...list("ServiceAccount", undefined, namespace, serviceAccountNameOf(given)),
     ...(namespaceObject === undefined ? [] : [defaultAccount]),
   ];
   const completed = completePod(given, {

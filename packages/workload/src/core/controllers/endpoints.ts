@@ -2,7 +2,6 @@ import { reachedPort } from "../../contract/pod-marks.ts";
 import { isSame, nameHash } from "../../helpers/canonical.ts";
 import { controllerReference, referenceTo } from "../../helpers/objects.ts";
 import { isPodFinished, isPodReady } from "../../helpers/pods.ts";
-import { hasLabels } from "../../helpers/selectors.ts";
 import { timestamp } from "../../helpers/time.ts";
 import type { ObjectMeta } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
@@ -27,7 +26,7 @@ const sliceSize = 100;
 /** The input of the endpoints controller. */
 export interface ServiceView {
   readonly service: Service;
-  /** Pods of its namespace. */
+  /** The pods that it selects. */
   readonly pods: readonly Pod[];
   readonly endpoints: Endpoints | undefined;
   /** Slices of this service. */
@@ -63,11 +62,9 @@ function portOf(
 }
 
 function groupsOf({ service, pods }: ServiceView): readonly Group[] {
-  const { selector = {}, ports = [] } = service.spec ?? {};
+  const { ports = [] } = service.spec ?? {};
   const groups = new Map<string, { readonly ports: readonly EndpointPort[]; readonly pods: Pod[] }>();
-  const selected = pods.filter(
-    (pod) => hasLabels(pod.metadata.labels, selector) && (pod.status?.podIP ?? "") !== "" && !isPodFinished(pod),
-  );
+  const selected = pods.filter((pod) => (pod.status?.podIP ?? "") !== "" && !isPodFinished(pod));
   for (const pod of selected.toSorted((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1))) {
     const reached = ports.flatMap((port) => portOf(pod, port) ?? []);
     if (reached.length === 0 && ports.length > 0) continue;

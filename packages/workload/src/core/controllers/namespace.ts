@@ -112,7 +112,9 @@ export function withContentFinalizer(namespace: Namespace): Namespace {
 
 export interface NamespaceView {
   readonly namespace: Namespace;
-  readonly content: readonly KubernetesObject[];
+  readonly content: Iterable<KubernetesObject>;
+  /** An object of the core group in this namespace. */
+  readonly find: (kind: string, name: string) => KubernetesObject | undefined;
   /** False while more objects may be in the catalog. */
   readonly isContentComplete: boolean;
   /** The certificate of the cluster's authority, as PEM; absent if there is none. */
@@ -121,7 +123,7 @@ export interface NamespaceView {
 
 /** Gives a namespace its default service account and the cluster's root certificate, and empties one that is being deleted. */
 export function reconcileNamespace(view: NamespaceView, moment: Moment): Plan {
-  const { namespace, content, certificateAuthority } = view;
+  const { namespace, find, certificateAuthority } = view;
   const plan = new Plan(moment);
   if (namespace.metadata.deletionTimestamp !== undefined) {
     terminate(view, plan);
@@ -132,8 +134,6 @@ export function reconcileNamespace(view: NamespaceView, moment: Moment): Plan {
     uid: moment.uid(),
     creationTimestamp: timestamp(moment.wallMs),
   };
-  const find = (kind: string, name: string): KubernetesObject | undefined =>
-    content.find((object) => object.kind === kind && object.metadata.name === name);
   const account: ServiceAccount = {
     apiVersion: "v1",
     kind: "ServiceAccount",

@@ -13,8 +13,10 @@ import { referenceTo } from "../../helpers/objects.ts";
 import { timestamp } from "../../helpers/time.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
+import { claimsByVolume, nameKey, volumesByClaim } from "../engine/lookups.ts";
+import { type IndexChange, type Indexed, usable } from "../engine/object-index.ts";
 import type { Controller, Task } from "../engine/tasks.ts";
-import { boundClaim, isReservedFor, volumeFor } from "../scheduler/volumes.ts";
+import { boundClaim, isReservedFor, satisfies, volumeFor } from "../scheduler/volumes.ts";
 import { withoutFinalizer } from "./lifecycle.ts";
 import { Plan } from "./plan.ts";
 
@@ -81,6 +83,15 @@ function updateVolume(volume: PersistentVolume, view: ClusterView, plan: Plan): 
   else if (!isSame(next, volume)) plan.put(next);
 }
 
+/** Binds the first waiting claim that an available volume satisfies. That claim may choose a smaller volume instead. */
+function offer(volume: PersistentVolume, view: ClusterView, plan: Plan): void {
+  if (volume.spec?.claimRef !== undefined) return;
+  for (const { object } of view.index.find(claimsByVolume)) {
+    if (plan.writes.length > 0) return;
+    if (satisfies(volume, object)) bind(object, view, plan);
+  }
+}
+
 /** Binds claims to PersistentVolumes and keeps the phase of volumes. */
 export const volumeBinder: Controller = {
   name: "volume-binder",
@@ -89,24 +100,26 @@ export const volumeBinder: Controller = {
     const item = view.index.get(ref);
     if (item === undefined || item.ignored !== undefined) return undefined;
     const plan = new Plan(moment);
-    if (ref.kind === "PersistentVolume") updateVolume(item.object, view, plan);
-    else bind(item.object, view, plan);
-    return plan;
+    if (ref.kind === "PersistentVolume") {
+      updateVolume(item.object, view, plan);
+      offer(item.object, view, plan);
+    } else bind(item.object, view, plan);
+    return { plan, isDone: plan.writes.length === 0 };
   },
 };
 
 /** What the binder must look at after an object changed. */
-export function volumeTasks(ref: Task["ref"], { index }: ClusterView): readonly Task[] {
-  const withOwn = (others: readonly { readonly ref: Task["ref"] }[]): readonly Task[] =>
+export function volumeTasks({ before, after }: IndexChange, { index }: ClusterView): readonly Task[] {
+  const { ref } = after ?? before;
+  const withOwn = (others: readonly Indexed[]): readonly Task[] =>
     [{ ref }, ...others].map((one) => ({ controller: volumeBinder.name, ref: one.ref }));
   if (ref.group !== undefined) return [];
   if (ref.kind === "PersistentVolumeClaim")
-    return withOwn(
-      [...index.ofKind<PersistentVolume>("PersistentVolume")].filter(
-        ({ object }) => object.spec?.claimRef?.name === ref.name,
-      ),
-    );
+    return withOwn(index.find(volumesByClaim, nameKey(ref.namespace ?? "default", ref.name)));
   if (ref.kind !== "PersistentVolume") return [];
-  const claims = [...index.ofKind<PersistentVolumeClaim>("PersistentVolumeClaim")];
-  return withOwn(claims.filter(({ object }) => (object.spec?.volumeName ?? ref.name) === ref.name));
+  const reservedFor = usable<PersistentVolume>([before, after]).flatMap(({ object }) => {
+    const { name = "", namespace = "" } = object.spec?.claimRef ?? {};
+    return typeof namespace === "string" ? (index.get({ kind: "PersistentVolumeClaim", namespace, name }) ?? []) : [];
+  });
+  return withOwn([...index.find(claimsByVolume, ref.name), ...reservedFor]);
 }

@@ -63,7 +63,7 @@ export function withReplicaFailure(
 }
 
 /** A ReplicationController differs from a ReplicaSet only in its selector, which is a plain map of labels. */
-function selectorOf({ kind, spec }: ReplicaSet): LabelSelector | undefined {
+export function selectorOf({ kind, spec }: ReplicaSet): LabelSelector | undefined {
   if (kind === "ReplicaSet") return spec.selector;
   const matchLabels = (spec.selector as Record<string, string> | undefined) ?? spec.template?.metadata?.labels;
   return matchLabels === undefined ? undefined : { matchLabels };
@@ -90,7 +90,7 @@ function statusOf(replicaSet: ReplicaSet, pods: readonly Pod[], plan: Plan): Rep
   };
 }
 
-/** Maintains the replica count. `candidates`: its own pods and the unowned pods of its namespace. */
+/** Maintains the replica count. `candidates`: its own pods and the unowned pods that it selects. */
 export function reconcileReplicaSet(replicaSet: ReplicaSet, candidates: readonly Pod[], moment: Moment): Plan {
   const plan = new Plan(moment);
   const owned = claimOwned(replicaSet, selectorOf(replicaSet), candidates, plan);

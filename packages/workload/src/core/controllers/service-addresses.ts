@@ -6,10 +6,22 @@ import { refOf, refText } from "../../helpers/objects.ts";
 import { timestamp } from "../../helpers/time.ts";
 import type { Node } from "../../types/core.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
-import type { EndpointSlice, Service, ServicePort } from "../../types/service.ts";
+import type { Service, ServicePort } from "../../types/service.ts";
 import { type ClusterView, standingOf } from "../engine/cluster-view.ts";
+import {
+  addressesByService,
+  conflictingLoadBalancers,
+  type IpAddress,
+  loadBalancers,
+  loadBalancersByPort,
+  nameKey,
+  servicesByNodePort,
+  slicesByService,
+} from "../engine/lookups.ts";
+import { type IndexChange, type Indexed, kindKey, usable } from "../engine/object-index.ts";
 import type { Controller, Task } from "../engine/tasks.ts";
 import { serviceLabel } from "./endpoints.ts";
+import { conflictCondition, hasIngress, isLoadBalancer, portsOf } from "./load-balancer.ts";
 import { Plan } from "./plan.ts";
 
 const group = "networking.k8s.io";
@@ -19,12 +31,6 @@ const staticAddresses = 16;
 const nodePorts = { first: 30_000, count: 2768 };
 /** Set by nodes that forward Services in the kernel. */
 const networkAnnotation = "revoada.dev/pod-network";
-const conflictCondition = "LoadBalancerPortsError";
-
-/** Reserves a cluster IP. The Kubernetes API writes the same objects, so the two never assign one address twice. */
-interface IpAddress extends KubernetesObject {
-  readonly spec?: { readonly parentRef?: Readonly<Record<string, string>> };
-}
 
 interface ServiceCidr extends KubernetesObject {
   readonly spec?: { readonly cidrs?: readonly string[] };
@@ -61,17 +67,7 @@ function freeAddress(ref: ResourceRef, { index }: ClusterView): string | undefin
 }
 
 function reservationsOf({ name, namespace = "default" }: ResourceRef, { index }: ClusterView): readonly IpAddress[] {
-  return [...index.ofKind<IpAddress>("IPAddress", group)]
-    .map(({ object }) => object)
-    .filter(({ spec }) => {
-      const parent = spec?.parentRef ?? {};
-      return parent["resource"] === "services" && parent["name"] === name && parent["namespace"] === namespace;
-    });
-}
-
-function otherServices(service: Service, { index }: ClusterView): readonly Service[] {
-  const own = index.get(refOf(service));
-  return [...index.ofKind<Service>("Service")].filter((item) => item !== own).map(({ object }) => object);
+  return index.find(addressesByService, nameKey(namespace, name)).map(({ object }) => object);
 }
 
 function warn(service: Service, reason: string, message: string, plan: Plan): void {
@@ -104,35 +100,24 @@ function withNodePorts(service: Service, view: ClusterView, plan: Plan): Service
   const { type, ports = [], allocateLoadBalancerNodePorts = true } = service.spec ?? {};
   const isExposed = type === "NodePort" || (type === "LoadBalancer" && allocateLoadBalancerNodePorts);
   if (!isExposed || ports.every(({ nodePort = 0 }) => nodePort !== 0)) return service;
-  const all = [service, ...otherServices(service, view)].flatMap(({ spec }) => spec?.ports ?? []);
-  const taken = new Set(all.map(({ nodePort }) => nodePort));
+  const own = new Set(ports.map(({ nodePort }) => nodePort));
+  const isTaken = (port: number): boolean =>
+    own.has(port) || view.index.find(servicesByNodePort, String(port)).length > 0;
   const assign = (port: ServicePort): ServicePort => {
-    const nodePort =
-      port.nodePort || firstFree(`${refText(refOf(service))}:${port.port}`, nodePorts, (one) => taken.has(one));
+    const nodePort = port.nodePort || firstFree(`${refText(refOf(service))}:${port.port}`, nodePorts, isTaken);
     if (nodePort === undefined) warn(service, "PortNotAllocated", "the node port range is full", plan);
-    taken.add(nodePort);
+    own.add(nodePort);
     return nodePort === undefined ? port : { ...port, nodePort };
   };
   return { ...service, spec: { ...service.spec, ports: ports.map(assign) } };
 }
 
-/** A Service with a class belongs to another implementation. */
-function isLoadBalancer({ spec }: Service): boolean {
-  return spec?.type === "LoadBalancer" && spec.loadBalancerClass === undefined;
-}
-
-function hasIngress({ status }: Service): boolean {
-  return ((status?.loadBalancer as { ingress?: readonly unknown[] } | undefined)?.ingress ?? []).length > 0;
-}
-
 /** All load balancers share the nodes' addresses, so a port stays with the Service that has it. */
 function portConflict(service: Service, view: ClusterView): string | undefined {
-  const portsOf = ({ spec }: Service): readonly string[] =>
-    (spec?.ports ?? []).map(({ port, protocol = "TCP" }) => `${port}/${protocol}`);
-  const own = new Set(portsOf(service));
-  for (const other of otherServices(service, view).filter((one) => isLoadBalancer(one) && hasIngress(one))) {
-    const port = portsOf(other).find((one) => own.has(one));
-    if (port !== undefined)
+  const own = view.index.get(refOf(service));
+  for (const port of portsOf(service)) {
+    const other = view.index.find(loadBalancersByPort, port).find((item) => item !== own)?.object;
+    if (other !== undefined)
       return `port ${port} of the nodes is used by Service ${other.metadata.namespace}/${other.metadata.name}`;
   }
   return undefined;
@@ -145,8 +130,8 @@ function ingressAddresses(
   view: ClusterView,
   wallMs: number,
 ): readonly string[] {
-  const endpoints = [...view.index.ofKind<EndpointSlice>("EndpointSlice", "discovery.k8s.io", metadata.namespace ?? "")]
-    .filter(({ object }) => object.metadata.labels?.[serviceLabel] === metadata.name)
+  const endpoints = view.index
+    .find(slicesByService, nameKey(metadata.namespace, metadata.name))
     .flatMap(({ object }) => object.endpoints ?? []);
   const serving = new Set(
     endpoints.filter(({ conditions }) => conditions?.serving !== false).map(({ nodeName }) => nodeName),
@@ -208,11 +193,29 @@ export const serviceAddresses: Controller = {
   },
 };
 
-/** The Services whose addresses may be affected by a change of this object. */
-export function serviceTasks(ref: ResourceRef, { index }: ClusterView): readonly Task[] {
-  if (!["Service", "Node", "EndpointSlice"].includes(ref.kind)) return [];
-  const nearby = index.ofKind<Service>("Service", undefined, ref.kind === "EndpointSlice" ? ref.namespace : undefined);
-  const balancers = [...nearby].filter(({ object }) => isLoadBalancer(object)).map((item) => item.ref);
-  const own = ref.kind === "Service" && ref.group === undefined ? [ref] : [];
-  return [...own, ...balancers].map((one) => ({ controller: serviceAddresses.name, ref: one }));
+function affectedServices({ before, after }: IndexChange, { index }: ClusterView): readonly Indexed[] {
+  const item = after ?? before;
+  switch (kindKey(item.ref)) {
+    case "/Service": {
+      const mayFreePorts = usable<Service>([before, after]).some(({ object }) => hasIngress(object));
+      return [item, ...(mayFreePorts ? index.find(conflictingLoadBalancers) : [])];
+    }
+    case "/Node":
+      return index.find(loadBalancers);
+    case "discovery.k8s.io/EndpointSlice":
+      return usable([before, after])
+        .map(({ ref, object }) => ({
+          namespace: ref.namespace ?? "",
+          name: object.metadata.labels?.[serviceLabel] ?? "",
+        }))
+        .flatMap((named) => usable<Service>([index.get({ kind: "Service", ...named })]))
+        .filter(({ object }) => isLoadBalancer(object));
+    default:
+      return [];
+  }
+}
+
+/** The Services whose addresses may be affected by a change. */
+export function serviceTasks(change: IndexChange, view: ClusterView): readonly Task[] {
+  return affectedServices(change, view).map(({ ref }) => ({ controller: serviceAddresses.name, ref }));
 }

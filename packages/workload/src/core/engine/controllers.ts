@@ -1,17 +1,18 @@
 import type { ResourceRef } from "@revoada/fabric";
 import { reconcileCronJob } from "../controllers/cron-job.ts";
 import { reconcileDaemonSet } from "../controllers/daemon-set.ts";
-import { forgetService, reconcileService, serviceLabel } from "../controllers/endpoints.ts";
+import { forgetService, reconcileService } from "../controllers/endpoints.ts";
 import { reconcileEvents } from "../controllers/expired-events.ts";
 import { reconcileGarbage } from "../controllers/garbage.ts";
 import { reconcileJob } from "../controllers/job/job.ts";
+import { withJobSelector } from "../controllers/job/job-pod.ts";
 import { reconcileNamespace } from "../controllers/namespace.ts";
 import { reconcileStatefulSet } from "../controllers/stateful-set/stateful-set.ts";
 import { reconcileDeployment } from "../controllers/deployment/deployment.ts";
 import { reconcileLostPods } from "../controllers/nodes/lost-pods.ts";
 import { reconcileNode } from "../controllers/nodes/node.ts";
 import { reconcileTaints } from "../controllers/nodes/taint-eviction.ts";
-import { reconcileReplicaSet } from "../controllers/replica-set.ts";
+import { reconcileReplicaSet, selectorOf } from "../controllers/replica-set.ts";
 import { reconcileDisruptionBudget } from "../controllers/disruption-budget.ts";
 import { reconcileVolumeClaim } from "../controllers/volume-claim.ts";
 import { volumeBinder } from "../controllers/persistent-volume.ts";
@@ -20,20 +21,19 @@ import { Plan, type Moment } from "../controllers/plan.ts";
 import { isMemberNode } from "../../contract/registered-node.ts";
 import { awakened } from "../../contract/dormant.ts";
 import { adopted } from "../controllers/adoption.ts";
-import { controllerOf, groupOf, refOf, refText, refTo, valueOf } from "../../helpers/objects.ts";
+import { controllerOf, refText, refTo, valueOf } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
-import { matchesLabels } from "../../helpers/selectors.ts";
 import { schedule } from "../scheduler/schedule.ts";
 import type { ControllerRevision, DaemonSet, Deployment, ReplicaSet, StatefulSet } from "../../types/apps.ts";
 import type { CronJob, Job } from "../../types/batch.ts";
 import type { Event, Namespace, Node } from "../../types/core.ts";
-import type { Endpoints, EndpointSlice } from "../../types/service.ts";
+import type { Endpoints, Service } from "../../types/service.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PodDisruptionBudget } from "../../types/policy.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { unknownFields } from "./check-object.ts";
-import { claimRefsOf } from "./pod-claims.ts";
+import { nameKey, podsByClaim, slicesByService, untriedPods } from "./lookups.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
 import type { Controller } from "./tasks.ts";
 
@@ -61,7 +61,7 @@ const deployment = ofObject<Deployment>("deployment", (object, { index }, moment
   const { namespace } = object.metadata;
   const view = {
     deployment: object,
-    replicaSets: index.candidates<ReplicaSet>(object, "ReplicaSet", "apps"),
+    replicaSets: index.candidates<ReplicaSet>(object, "apps/ReplicaSet", object.spec.selector),
     podsOf: (owner: ReplicaSet) => [...index.ownedBy(owner.metadata.uid ?? "")].map((one) => one.object as Pod),
     isTaken: (name: string) =>
       index.get(refTo({ apiVersion: "apps/v1", kind: "ReplicaSet" }, name, namespace)) !== undefined,
@@ -70,18 +70,15 @@ const deployment = ofObject<Deployment>("deployment", (object, { index }, moment
 });
 
 const replicaSet = ofObject<ReplicaSet>("replica-set", (object, { index }, moment) =>
-  reconcileReplicaSet(object, index.candidates<Pod>(object, "Pod"), moment),
+  reconcileReplicaSet(object, index.candidates<Pod>(object, "/Pod", selectorOf(object)), moment),
 );
 
 /** Recovers an overwritten owner's uid from its dependents. */
 function knownUidOf({ index }: ClusterView, ref: ResourceRef): string | undefined {
-  for (const { object } of index.inNamespace(ref.namespace ?? "")) {
-    const controller = controllerOf(object);
-    if (controller === undefined || controller.kind !== ref.kind || controller.name !== ref.name) continue;
-    if (groupOf(controller.apiVersion) === ref.group && index.withUid(controller.uid) === undefined)
-      return controller.uid;
-  }
-  return undefined;
+  return index
+    .withControllerNamed(ref)
+    .map(({ object }) => controllerOf(object)?.uid ?? "")
+    .find((uid) => index.withUid(uid) === undefined);
 }
 
 const adoption: Controller = {
@@ -121,9 +118,7 @@ const nodeObjects: Controller = {
 };
 
 function revisionsOf(owner: KubernetesObject, { index }: ClusterView): readonly ControllerRevision[] {
-  return index
-    .candidates<ControllerRevision>(owner, "ControllerRevision", "apps")
-    .filter((one) => controllerOf(one)?.uid === owner.metadata.uid);
+  return index.controlledBy(owner, "apps/ControllerRevision");
 }
 
 const statefulSet = ofObject<StatefulSet>("stateful-set", (set, view, moment) => {
@@ -133,7 +128,7 @@ const statefulSet = ofObject<StatefulSet>("stateful-set", (set, view, moment) =>
   return reconcileStatefulSet(
     {
       set,
-      pods: index.candidates<Pod>(set, "Pod"),
+      pods: index.candidates<Pod>(set, "/Pod", set.spec.selector),
       revisions: revisionsOf(set, view),
       claimNamed: (name) => index.get(refTo(claimKind, name, namespace))?.object,
     },
@@ -143,28 +138,21 @@ const statefulSet = ofObject<StatefulSet>("stateful-set", (set, view, moment) =>
 
 const daemonSet = ofObject<DaemonSet>("daemon-set", (set, view, moment) => {
   const nodes = [...view.index.ofKind<Node>("Node")].map(({ object }) => object);
-  const pods = view.index.candidates<Pod>(set, "Pod");
+  const pods = view.index.candidates<Pod>(set, "/Pod", set.spec.selector);
   return reconcileDaemonSet({ set, nodes, pods, revisions: revisionsOf(set, view) }, moment);
 });
 
 const job = ofObject<Job>("job", (object, { index }, moment) =>
-  reconcileJob(object, index.candidates<Pod>(object, "Pod"), moment),
+  reconcileJob(object, index.candidates<Pod>(object, "/Pod", withJobSelector(object).spec.selector), moment),
 );
 
-const cronJob = ofObject<CronJob>("cron-job", (object, { index }, moment) => {
-  const jobs = index.candidates<Job>(object, "Job", "batch");
-  return reconcileCronJob(
-    object,
-    jobs.filter((one) => controllerOf(one)?.uid === object.metadata.uid),
-    moment,
-  );
-});
+const cronJob = ofObject<CronJob>("cron-job", (object, { index }, moment) =>
+  reconcileCronJob(object, index.controlledBy<Job>(object, "batch/Job"), moment),
+);
 
 const volumeClaim = ofObject<PersistentVolumeClaim>("volume-claim", (claim, { index }, moment) => {
-  const text = refText(refOf(claim));
-  const isUsed = [...index.ofKind<Pod>("Pod", undefined, claim.metadata.namespace ?? "")].some(
-    ({ object }) => !isPodFinished(object) && claimRefsOf(object).some((ref) => refText(ref) === text),
-  );
+  const { namespace, name } = claim.metadata;
+  const isUsed = index.find(podsByClaim, nameKey(namespace, name)).some(({ object }) => !isPodFinished(object));
   return reconcileVolumeClaim(claim, isUsed, moment);
 });
 
@@ -180,16 +168,15 @@ function wantedBy(pods: readonly Pod[], { index }: ClusterView): number {
 }
 
 const disruptionBudget = ofObject<PodDisruptionBudget>("disruption-budget", (budget, view, moment) => {
-  const inside = view.index.ofKind<Pod>("Pod", undefined, budget.metadata.namespace ?? "");
-  const pods = [...inside]
-    .map(({ object }) => object)
-    .filter((pod) => matchesLabels(budget.spec?.selector, pod.metadata.labels) && !isPodFinished(pod));
+  const pods = view.index
+    .podsMatching(budget.metadata.namespace, budget.spec?.selector)
+    .filter((pod) => !isPodFinished(pod));
   return reconcileDisruptionBudget({ budget, pods, wanted: wantedBy(pods, view) }, moment);
 });
 
 const garbage: Controller = {
   name: "garbage",
-  rank: 3,
+  rank: 4,
   reconcile({ index }, ref, moment) {
     const item = index.get(ref);
     return item === undefined || item.ignored !== undefined ? undefined : reconcileGarbage(item.object, index, moment);
@@ -198,29 +185,29 @@ const garbage: Controller = {
 
 const namespace: Controller = {
   name: "namespace",
-  rank: 3,
+  rank: 4,
   reconcile({ index, certificateAuthority, loadedNamespaces }, ref, moment) {
     const found: Namespace | undefined = index.get(ref)?.object;
     if (found === undefined) return undefined;
     const isContentComplete = loadedNamespaces.get(ref.name) === "fully";
-    const content = [...index.inNamespace(ref.name)].map(({ object }) => object);
-    return reconcileNamespace({ namespace: found, content, isContentComplete, certificateAuthority }, moment);
+    const content = index.inNamespace(ref.name).map(({ object }) => object);
+    const find = (kind: string, name: string): KubernetesObject | undefined =>
+      index.get({ kind, namespace: ref.name, name })?.object;
+    return reconcileNamespace({ namespace: found, content, find, isContentComplete, certificateAuthority }, moment);
   },
 };
 
 const endpoints: Controller = {
   name: "endpoints",
-  rank: 3,
+  rank: 4,
   reconcile({ index, members }, ref, moment) {
-    const inside = ref.namespace ?? "";
     const found: Endpoints | undefined = index.get({ ...ref, kind: "Endpoints" })?.object;
-    const slices = [...index.ofKind<EndpointSlice>("EndpointSlice", "discovery.k8s.io", inside)]
-      .map(({ object }) => object)
-      .filter(({ metadata }) => metadata.labels?.[serviceLabel] === ref.name);
+    const slices = index.find(slicesByService, nameKey(ref.namespace, ref.name)).map(({ object }) => object);
     const item = index.get(ref);
     if (item === undefined) return forgetService(found, slices, moment);
     if (item.ignored !== undefined) return undefined;
-    const pods = [...index.ofKind<Pod>("Pod", undefined, inside)].map(({ object }) => object);
+    const matchLabels = (item.object as Service).spec?.selector;
+    const pods = index.podsMatching(ref.namespace, matchLabels && { matchLabels });
     const zoneOf = (node: string): string | undefined => members.get(node)?.zone;
     return reconcileService({ service: item.object, pods, endpoints: found, slices, zoneOf }, moment);
   },
@@ -228,10 +215,10 @@ const endpoints: Controller = {
 
 const events: Controller = {
   name: "events",
-  rank: 3,
+  rank: 4,
   reconcile({ index }, _ref, moment) {
     return reconcileEvents(
-      [...index.ofKind<Event>("Event")].map(({ object }) => object),
+      index.ofKind<Event>("Event").map(({ object }) => object),
       moment,
     );
   },
@@ -250,7 +237,14 @@ const taintEviction = ofObject<Node>("taint-eviction", (node, { index }, moment)
 const scheduler: Controller = {
   name: "scheduler",
   rank: 2,
-  reconcile: (view, _ref, moment) => schedule(view, moment),
+  reconcile: (view, _ref, moment) => schedule(view, view.index.ofKind<Pod>("Pod"), moment),
+};
+
+/** Runs after the pass over all pods, so that freed room goes to pods in the order of their priority. */
+const newPodScheduler: Controller = {
+  name: "scheduler-new",
+  rank: 3,
+  reconcile: (view, _ref, moment) => schedule(view, view.index.find(untriedPods), moment),
 };
 
 /** All controllers by name. Failover has the lowest rank and runs first; cleanup runs last. */
@@ -271,6 +265,7 @@ export const controllers: ReadonlyMap<string, Controller> = new Map(
     serviceAddresses,
     disruptionBudget,
     scheduler,
+    newPodScheduler,
     endpoints,
     namespace,
     garbage,

@@ -6,10 +6,11 @@ import { countedEvent, eventName, eventNamespace, type EventRecord } from "../..
 import { refOf, refText } from "../../helpers/objects.ts";
 import type { Event } from "../../types/core.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
+import { Buckets } from "./buckets.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import type { Known } from "./cluster-view.ts";
 import { controllers } from "./controllers.ts";
-import type { Indexed } from "./object-index.ts";
+import { type Indexed, kindKey, usable } from "./object-index.ts";
 import { taskKey, TaskQueue, type Task } from "./tasks.ts";
 import { scheduling, tasksAfter } from "./triggers.ts";
 
@@ -38,6 +39,9 @@ export interface Staged {
 
 /** Events that are written in one transaction. */
 const maxEvents = 100;
+
+/** A change of these may let admission accept a pod that it refused. */
+const admissionKinds: ReadonlySet<string> = new Set(["/ResourceQuota", "/LimitRange", "/ServiceAccount"]);
 
 /** Limits one call of `settle`. */
 export interface Budget {
@@ -68,6 +72,10 @@ export class Engine {
   /** Tasks run since the last commit, to requeue after a rollback. */
   readonly #done = new Map<string, Task>();
   readonly #alarms = new Map<string, { readonly task: Task; readonly atMs: number }>();
+  /** No alarm is due before this time. */
+  #nextAlarmMs = Number.POSITIVE_INFINITY;
+  /** The tasks whose last pod was refused by admission, by namespace. */
+  readonly #refused = new Buckets<Task>();
   /** The tasks of paused controllers, by controller and key. */
   readonly #paused = new Map<string, Map<string, Task>>();
   #events: EventRecord[] = [];
@@ -75,7 +83,13 @@ export class Engine {
   #stagedEvents: EventRecord[] = [];
   readonly failures: TaskFailure[] = [];
   readonly #admit: NonNullable<Moment["admit"]> = (pod, planned) =>
-    admitPod(pod, (...query) => [...this.#view.index.ofKind(...query)].map(({ object }) => planned(object)));
+    admitPod(pod, (kind, group, namespace, name) => {
+      const { index } = this.#view;
+      const ref = { kind, ...(group && { group }), ...(namespace && { namespace }) };
+      const items =
+        name === undefined ? [...index.ofKind(kind, group, namespace)] : usable([index.get({ ...ref, name })]);
+      return items.map(({ object }) => planned(object));
+    });
 
   constructor(view: ClusterState) {
     this.#view = view;
@@ -117,10 +131,16 @@ export class Engine {
     if (after !== undefined)
       this.#addAll(tasksAfter({ ...(before === undefined ? {} : { before }), after }, this.#view));
     else if (before !== undefined) this.#addAll(tasksAfter({ before }, this.#view));
+    if (!admissionKinds.has(kindKey(ref))) return;
+    for (const [key, task] of this.#refused.get(ref.namespace ?? "")) {
+      this.#refused.delete(ref.namespace ?? "", key);
+      this.add(task);
+    }
   }
 
-  /** Queues the tasks that are due. Returns the next due time, or `Infinity`. */
+  /** Queues the tasks that are due. Returns a time before which no other is due, or `Infinity`. */
   queueDue(wallMs: number): number {
+    if (wallMs < this.#nextAlarmMs) return this.#nextAlarmMs;
     let nextMs = Number.POSITIVE_INFINITY;
     for (const [key, { task, atMs }] of this.#alarms) {
       if (atMs > wallMs) nextMs = Math.min(nextMs, atMs);
@@ -129,7 +149,7 @@ export class Engine {
         this.add(task);
       }
     }
-    return nextMs;
+    return (this.#nextAlarmMs = nextMs);
   }
 
   /** Runs tasks until none is left or the budget is spent, and returns the staged writes. */
@@ -221,6 +241,7 @@ export class Engine {
     const key = taskKey(task);
     this.#done.set(key, task);
     this.#alarms.delete(key);
+    this.#refused.delete(task.ref.namespace ?? "", key);
     const controller = controllers.get(task.controller);
     try {
       const result = controller?.reconcile(this.#view, task.ref, moment);
@@ -229,6 +250,8 @@ export class Engine {
       this.#stage(plan);
       if (!isDone) this.add(task);
       if (plan.againAtMs < Number.POSITIVE_INFINITY) this.#alarms.set(key, { task, atMs: plan.againAtMs });
+      this.#nextAlarmMs = Math.min(this.#nextAlarmMs, plan.againAtMs);
+      if (plan.createFailure !== undefined) this.#refused.set(task.ref.namespace ?? "", key, task);
     } catch (error) {
       this.failures.push({ task, error });
     }

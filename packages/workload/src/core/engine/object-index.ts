@@ -1,6 +1,11 @@
 import type { ResourceRef, Revision } from "@revoada/fabric";
-import { controllerOf, refText } from "../../helpers/objects.ts";
-import type { KubernetesObject } from "../../types/meta.ts";
+import { controllerOf, groupOf, refText } from "../../helpers/objects.ts";
+import { type Labels, matchesLabels } from "../../helpers/selectors.ts";
+import type { KubernetesObject, LabelSelector } from "../../types/meta.ts";
+import type { Pod } from "../../types/pod.ts";
+import { Buckets } from "./buckets.ts";
+import { type Lookup, lookupKeys, podsByNode } from "./lookups.ts";
+import { SelectorIndex } from "./selector-index.ts";
 
 /** An entry of the index. */
 export interface Indexed<Type extends KubernetesObject = KubernetesObject> {
@@ -12,43 +17,80 @@ export interface Indexed<Type extends KubernetesObject = KubernetesObject> {
   readonly ignored?: "dormant" | "invalid";
 }
 
-type Bucket = Map<string, Indexed>;
+/** An object before and after a change: `before` is absent for a new one, `after` for one that has gone. */
+export type IndexChange =
+  | { readonly before?: Indexed; readonly after: Indexed }
+  | { readonly before: Indexed; readonly after?: undefined };
 
-const nothing: ReadonlyMap<string, Indexed> = new Map();
-
-function addTo(index: Map<string, Bucket>, key: string, text: string, item: Indexed): void {
-  const bucket = index.get(key);
-  if (bucket === undefined) index.set(key, new Map([[text, item]]));
-  else bucket.set(text, item);
-}
-
-function takeFrom(index: Map<string, Bucket>, key: string, text: string): void {
-  const bucket = index.get(key);
-  bucket?.delete(text);
-  if (bucket?.size === 0) index.delete(key);
+/** The versions of an object that exist and that controllers may read. */
+export function usable<Type extends KubernetesObject>(
+  items: readonly (Indexed | undefined)[],
+): readonly Indexed<Type>[] {
+  return items.filter((item) => item !== undefined && item.ignored === undefined) as Indexed<Type>[];
 }
 
 /** For example `apps/Deployment`, or `/Pod` for the core group. */
-function kindKey(group: string | undefined, kind: string): string {
+export function kindKey({ group, kind }: { readonly group?: string | undefined; readonly kind: string }): string {
   return `${group ?? ""}/${kind}`;
 }
 
-/** Objects of a catalog in memory, found by kind, namespace, owner, node and uid. */
+/** The kinds that are selected by their labels. */
+const selectedKinds = ["/Pod", "apps/ReplicaSet"] as const;
+const selectingKinds = [
+  "/Service",
+  "apps/DaemonSet",
+  "apps/Deployment",
+  "apps/ReplicaSet",
+  "apps/StatefulSet",
+  "policy/PodDisruptionBudget",
+] as const;
+
+type SelectedKind = (typeof selectedKinds)[number];
+export type SelectingKind = (typeof selectingKinds)[number];
+
+function scopeOf(kind: string, namespace: string | undefined): string {
+  return `${kind} ${namespace ?? ""}`;
+}
+
+function selectorOf({ ref, object, ignored }: Indexed): LabelSelector | undefined {
+  const kind = kindKey(ref);
+  if (ignored !== undefined || !selectingKinds.includes(kind as SelectingKind)) return undefined;
+  const { selector } = (object as { readonly spec?: { readonly selector?: object } }).spec ?? {};
+  return selector !== undefined && kind === "/Service" ? { matchLabels: selector as Labels } : selector;
+}
+
+function labelKeys(scope: string, labels: Labels = {}): readonly string[] {
+  return Object.entries(labels).map(([name, value]) => `label ${scope} ${name}=${value}`);
+}
+
+/** The buckets that hold an object. */
+function keysOf({ ref, object, ignored }: Indexed): readonly string[] {
+  const keys = [`namespace ${ref.namespace ?? ""}`];
+  if (ignored !== undefined) return keys;
+  const kind = kindKey(ref);
+  const scope = scopeOf(kind, ref.namespace);
+  keys.push(kind, scope);
+  for (const { uid } of object.metadata.ownerReferences ?? []) keys.push(`owner ${uid}`);
+  const controller = controllerOf(object);
+  if (controller !== undefined) {
+    const controllerKind = kindKey({ group: groupOf(controller.apiVersion), kind: controller.kind });
+    keys.push(`controller ${scopeOf(controllerKind, ref.namespace)} ${controller.name}`);
+  }
+  if (selectedKinds.includes(kind as SelectedKind)) {
+    if (controller === undefined) keys.push(`uncontrolled ${scope}`);
+    for (const key of labelKeys(scope, object.metadata.labels)) keys.push(key);
+  }
+  return keys.concat(lookupKeys(kind, object));
+}
+
+/** Objects of a catalog in memory, found by kind, namespace, owner, labels, selector, uid and {@link Lookup}. */
 export class ObjectIndex {
-  readonly #all: Bucket = new Map();
-  readonly #byKind = new Map<string, Bucket>();
-  readonly #byNamespace = new Map<string, Bucket>();
-  readonly #byKindAndNamespace = new Map<string, Bucket>();
-  readonly #byOwner = new Map<string, Bucket>();
-  readonly #uncontrolled = new Map<string, Bucket>();
-  readonly #podsByNode = new Map<string, Bucket>();
+  readonly #all = new Map<string, Indexed>();
+  readonly #buckets = new Buckets<Indexed>();
+  readonly #selectors = new SelectorIndex();
   readonly #byUid = new Map<string, Indexed>();
   /** The number of objects with each name. Every write of a passive object is looked up, and a miss here saves building its key. */
   readonly #nameCounts = new Map<string, number>();
-
-  get size(): number {
-    return this.#all.size;
-  }
 
   get(ref: ResourceRef): Indexed | undefined {
     return this.#nameCounts.has(ref.name) ? this.#all.get(refText(ref)) : undefined;
@@ -58,88 +100,126 @@ export class ObjectIndex {
     return this.#byUid.get(uid);
   }
 
-  all(): Iterable<Indexed> {
-    return this.#all.values();
-  }
-
   /** Objects of a kind, optionally in one namespace. */
-  ofKind<Type extends KubernetesObject>(kind: string, group?: string, namespace?: string): Iterable<Indexed<Type>> {
-    const key = kindKey(group, kind);
-    const bucket =
-      namespace === undefined ? this.#byKind.get(key) : this.#byKindAndNamespace.get(`${key} ${namespace}`);
-    return (bucket ?? nothing).values() as Iterable<Indexed<Type>>;
+  ofKind<Type extends KubernetesObject>(kind: string, group?: string, namespace?: string): MapIterator<Indexed<Type>> {
+    const key = kindKey({ group, kind });
+    return this.#items(namespace === undefined ? key : scopeOf(key, namespace));
   }
 
   /** Everything in a namespace. */
-  inNamespace(namespace: string): Iterable<Indexed> {
-    return (this.#byNamespace.get(namespace) ?? nothing).values();
+  inNamespace(namespace: string): MapIterator<Indexed> {
+    return this.#items(`namespace ${namespace}`);
   }
 
   /** Objects with an owner reference to this uid. */
-  ownedBy(uid: string): Iterable<Indexed> {
-    return (this.#byOwner.get(uid) ?? nothing).values();
+  ownedBy(uid: string): MapIterator<Indexed> {
+    return this.#items(`owner ${uid}`);
+  }
+
+  /** Objects whose controller has this kind and name, whatever its uid. */
+  withControllerNamed(ref: ResourceRef): MapIterator<Indexed> {
+    return this.#items(`controller ${scopeOf(kindKey(ref), ref.namespace)} ${ref.name}`);
+  }
+
+  /** The objects of a kind, such as `batch/Job`, that an owner controls. */
+  controlledBy<Type extends KubernetesObject>(owner: KubernetesObject, kind: string): readonly Type[] {
+    const { uid = "" } = owner.metadata;
+    return [...this.ownedBy(uid)]
+      .filter(({ ref, object }) => kindKey(ref) === kind && controllerOf(object)?.uid === uid)
+      .map(({ object }) => object as Type);
   }
 
   /** The objects of a kind that an owner controls or could adopt. */
-  candidates<Type extends KubernetesObject>(owner: KubernetesObject, kind: string, group?: string): readonly Type[] {
-    const { uid = "", namespace = "" } = owner.metadata;
-    const controlled = [...this.ownedBy(uid)].filter(
-      ({ ref, object }) => ref.kind === kind && ref.group === group && controllerOf(object)?.uid === uid,
-    );
-    const free = this.#uncontrolled.get(`${kindKey(group, kind)} ${namespace}`) ?? nothing;
-    return [...controlled, ...free.values()].map(({ object }) => object as Type);
+  candidates<Type extends KubernetesObject>(
+    owner: KubernetesObject,
+    kind: SelectedKind,
+    selector: LabelSelector | undefined,
+  ): readonly Type[] {
+    const scope = scopeOf(kind, owner.metadata.namespace);
+    const free = this.#select<Type>(scope, selector, `uncontrolled ${scope}`);
+    return [...this.controlledBy<Type>(owner, kind), ...free.filter((one) => controllerOf(one) === undefined)];
+  }
+
+  /** The pods of a namespace that a selector matches. */
+  podsMatching(namespace: string | undefined, selector: LabelSelector | undefined): readonly Pod[] {
+    const scope = scopeOf("/Pod", namespace);
+    return this.#select(scope, selector, scope);
+  }
+
+  /** The objects of a kind whose selector matches this object. */
+  selecting(kind: SelectingKind, { ref, object }: Indexed): readonly Indexed[] {
+    const { labels = {} } = object.metadata;
+    return [...this.#selectors.matching(scopeOf(kind, ref.namespace), labels)]
+      .map((id) => this.#all.get(id) as Indexed)
+      .filter((item) => matchesLabels(selectorOf(item), labels));
+  }
+
+  /** The objects with a key in a lookup. */
+  find<Type extends KubernetesObject>(lookup: Lookup<Type>, key = ""): readonly Indexed<Type>[] {
+    return [...this.#items<Type>(`${lookup.id} ${key}`)];
   }
 
   /** The pods bound to a node. The empty name selects unbound pods. */
   podsOnNode(node: string): Iterable<Indexed> {
-    return (this.#podsByNode.get(node) ?? nothing).values();
+    return this.#items(`${podsByNode.id} ${node}`);
   }
 
   /** Inserts or replaces an object. */
   set(item: Indexed): void {
-    const text = refText(item.ref);
-    this.#remove(text);
-    this.#all.set(text, item);
-    this.#countName(item.ref.name, 1);
-    for (const [index, key] of this.#places(item)) addTo(index, key, text, item);
-    const { uid } = item.object.metadata;
-    if (uid !== undefined && item.ignored === undefined) this.#byUid.set(uid, item);
+    this.#replace(item.ref, item);
   }
 
   delete(ref: ResourceRef): void {
-    this.#remove(refText(ref));
+    this.#replace(ref, undefined);
   }
 
-  #remove(text: string): void {
-    const item = this.#all.get(text);
-    if (item === undefined) return;
-    this.#all.delete(text);
-    this.#countName(item.ref.name, -1);
-    for (const [index, key] of this.#places(item)) takeFrom(index, key, text);
-    const { uid } = item.object.metadata;
-    if (uid !== undefined && this.#byUid.get(uid) === item) this.#byUid.delete(uid);
+  #items<Type extends KubernetesObject>(key: string): MapIterator<Indexed<Type>> {
+    return this.#buckets.get(key).values() as MapIterator<Indexed<Type>>;
   }
 
-  #countName(name: string, change: 1 | -1): void {
+  /** Filters the smallest bucket among `fallbackKey` and the labels that the selector requires. */
+  #select<Type extends KubernetesObject>(
+    scope: string,
+    selector: LabelSelector | undefined,
+    fallbackKey: string,
+  ): readonly Type[] {
+    if (selector === undefined) return [];
+    let smallest = fallbackKey;
+    for (const key of labelKeys(scope, selector.matchLabels))
+      if (this.#buckets.get(key).size < this.#buckets.get(smallest).size) smallest = key;
+    return [...this.#items<Type>(smallest)]
+      .map(({ object }) => object)
+      .filter(({ metadata }) => matchesLabels(selector, metadata.labels));
+  }
+
+  /** Overwrites entries where it can, because deleting and re-adding one key slows a large `Map`. */
+  #replace(ref: ResourceRef, after: Indexed | undefined): void {
+    const id = refText(ref);
+    const before = this.#all.get(id);
+    const keys = new Set(after === undefined ? [] : keysOf(after));
+    const uid = after?.ignored === undefined ? after?.object.metadata.uid : undefined;
+    if (before !== undefined) {
+      for (const key of keysOf(before)) if (!keys.has(key)) this.#buckets.delete(key, id);
+      const formerUid = before.object.metadata.uid ?? "";
+      if (formerUid !== uid && this.#byUid.get(formerUid) === before) this.#byUid.delete(formerUid);
+    }
+    if (after === undefined) this.#all.delete(id);
+    else {
+      this.#all.set(id, after);
+      for (const key of keys) this.#buckets.set(key, id, after);
+      if (uid !== undefined) this.#byUid.set(uid, after);
+    }
+    this.#countName(ref.name, Number(after !== undefined) - Number(before !== undefined));
+    const [former, next] = [before && selectorOf(before), after && selectorOf(after)];
+    if (JSON.stringify(former) === JSON.stringify(next)) return;
+    const scope = scopeOf(kindKey(ref), ref.namespace);
+    if (former !== undefined) this.#selectors.delete(scope, former.matchLabels ?? {}, id);
+    if (next !== undefined) this.#selectors.add(scope, next.matchLabels ?? {}, id);
+  }
+
+  #countName(name: string, change: number): void {
     const count = (this.#nameCounts.get(name) ?? 0) + change;
     if (count === 0) this.#nameCounts.delete(name);
     else this.#nameCounts.set(name, count);
-  }
-
-  #places({ ref, object, ignored }: Indexed): readonly (readonly [Map<string, Bucket>, string])[] {
-    const kind = kindKey(ref.group, ref.kind);
-    const namespace = ref.namespace ?? "";
-    if (ignored !== undefined) return [[this.#byNamespace, namespace]];
-    const places: [Map<string, Bucket>, string][] = [
-      [this.#byNamespace, namespace],
-      [this.#byKind, kind],
-      [this.#byKindAndNamespace, `${kind} ${namespace}`],
-    ];
-    const { ownerReferences = [] } = object.metadata;
-    for (const uid of new Set(ownerReferences.map((owner) => owner.uid))) places.push([this.#byOwner, uid]);
-    if (controllerOf(object) === undefined) places.push([this.#uncontrolled, `${kind} ${namespace}`]);
-    const { nodeName } = (object as { readonly spec?: { readonly nodeName?: string } }).spec ?? {};
-    if (kind === "/Pod") places.push([this.#podsByNode, nodeName ?? ""]);
-    return places;
   }
 }

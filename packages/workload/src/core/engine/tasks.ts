@@ -20,9 +20,20 @@ export interface Controller {
   ): Plan | { readonly plan: Plan; readonly isDone: boolean } | undefined;
 }
 
+interface Rank {
+  readonly tasks: Map<string, Task>;
+  /** Kept between calls, because a new iterator would pass over all the deleted entries. */
+  readonly cursor: Iterator<[string, Task]>;
+}
+
+function newRank(): Rank {
+  const tasks = new Map<string, Task>();
+  return { tasks, cursor: tasks.entries() };
+}
+
 /** A deduplicating queue, ordered by controller rank and then by arrival. */
 export class TaskQueue {
-  readonly #ranks: Map<string, Task>[] = [];
+  readonly #ranks: (Rank | undefined)[] = [];
   readonly #rankOf: (controller: string) => number;
 
   constructor(rankOf: (controller: string) => number) {
@@ -30,26 +41,23 @@ export class TaskQueue {
   }
 
   get size(): number {
-    return this.#ranks.reduce((total, tasks) => total + (tasks?.size ?? 0), 0);
+    return this.#ranks.reduce((total, rank) => total + (rank?.tasks.size ?? 0), 0);
   }
 
   add(task: Task): void {
-    const rank = this.#rankOf(task.controller);
-    const tasks = (this.#ranks[rank] ??= new Map<string, Task>());
-    const key = taskKey(task);
-    if (!tasks.has(key)) tasks.set(key, task);
+    (this.#ranks[this.#rankOf(task.controller)] ??= newRank()).tasks.set(taskKey(task), task);
   }
 
   delete(task: Task): void {
-    this.#ranks[this.#rankOf(task.controller)]?.delete(taskKey(task));
+    this.#ranks[this.#rankOf(task.controller)]?.tasks.delete(taskKey(task));
   }
 
   take(): Task | undefined {
-    for (const tasks of this.#ranks) {
-      const first = tasks?.entries().next();
-      if (first === undefined || first.done === true) continue;
-      const [key, task] = first.value;
-      tasks.delete(key);
+    for (const rank of this.#ranks) {
+      // An iterator that has reached the end would not see later entries.
+      if (rank === undefined || rank.tasks.size === 0) continue;
+      const [key, task] = rank.cursor.next().value as [string, Task];
+      rank.tasks.delete(key);
       return task;
     }
     return undefined;

@@ -4,25 +4,21 @@ import { volumeTasks } from "../controllers/persistent-volume.ts";
 import { serviceTasks } from "../controllers/service-addresses.ts";
 import { needsClaims } from "../scheduler/schedule.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
-import type { Indexed } from "./object-index.ts";
+import { isUntried } from "./lookups.ts";
+import { type IndexChange, type Indexed, kindKey, type SelectingKind, usable } from "./object-index.ts";
 import { claimRefsOf } from "./pod-claims.ts";
 import type { Task } from "./tasks.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { controllerOf, refText } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
-import { hasLabels, matchesLabels } from "../../helpers/selectors.ts";
-import type { KubernetesObject, LabelSelector } from "../../types/meta.ts";
+import { isSingletonPod } from "../../contract/pod-marks.ts";
 import type { Pod } from "../../types/pod.ts";
-import type { PodDisruptionBudget } from "../../types/policy.ts";
-import type { Service } from "../../types/service.ts";
 
-/** An object before and after a change: `before` is absent for a new one, `after` for one that has gone. */
-export type IndexChange =
-  | { readonly before?: Indexed; readonly after: Indexed }
-  | { readonly before: Indexed; readonly after?: undefined };
-
-/** The scheduler's only task, which covers all pending pods. */
+/** Tries all pending pods. */
 export const scheduling: Task = { controller: "scheduler", ref: { kind: "Pod", name: "all" } };
+
+/** Tries only new pods. Their arrival cannot make room for those that were refused. */
+const schedulingNew: Task = { controller: "scheduler-new", ref: scheduling.ref };
 
 /** The task that deletes expired events. It requeues itself. */
 export const expiry: Task = { controller: "events", ref: { kind: "Event", name: "all" } };
@@ -49,26 +45,20 @@ const runningKinds: ReadonlySet<string> = new Set([
   ...Object.keys(controllers).filter((kind) => kind.startsWith("apps/") || kind.startsWith("batch/")),
 ]);
 
-const admissionKinds: ReadonlySet<string> = new Set(["/ResourceQuota", "/LimitRange", "/ServiceAccount"]);
-
 /** The kinds that may adopt an unowned object, by its kind. */
-const adopters: Readonly<Record<string, readonly string[]>> = {
-  "/Pod": ["ReplicaSet", "StatefulSet", "DaemonSet"],
-  "apps/ReplicaSet": ["Deployment"],
+const adopters: Readonly<Record<string, readonly SelectingKind[]>> = {
+  "/Pod": ["apps/ReplicaSet", "apps/StatefulSet", "apps/DaemonSet"],
+  "apps/ReplicaSet": ["apps/Deployment"],
 };
-
-function kindOf({ ref }: { readonly ref: ResourceRef }): string {
-  return `${ref.group ?? ""}/${ref.kind}`;
-}
 
 /** True for pods and the kinds that create them. */
 export function isRunningKind(ref: ResourceRef): boolean {
-  return runningKinds.has(kindOf({ ref }));
+  return runningKinds.has(kindKey(ref));
 }
 
 /** The task of an object's own controller. */
 function taskOf(item: Indexed): readonly Task[] {
-  const controller = controllers[kindOf(item)];
+  const controller = controllers[kindKey(item.ref)];
   return controller === undefined ? [] : [{ controller, ref: item.ref }];
 }
 
@@ -78,18 +68,8 @@ function ownerTasks(item: Indexed, { index }: ClusterView): readonly Task[] {
     const owner = index.withUid(controller.uid);
     return owner === undefined ? [] : taskOf(owner);
   }
-  const kinds = adopters[kindOf(item)] ?? [];
-  return kinds.flatMap((kind) =>
-    [
-      ...index.ofKind<KubernetesObject & { readonly spec: { readonly selector: LabelSelector } }>(
-        kind,
-        "apps",
-        item.ref.namespace ?? "",
-      ),
-    ]
-      .filter(({ object }) => matchesLabels(object.spec.selector, item.object.metadata.labels))
-      .flatMap(taskOf),
-  );
+  const kinds = adopters[kindKey(item.ref)] ?? [];
+  return kinds.flatMap((kind) => index.selecting(kind, item)).flatMap(taskOf);
 }
 
 /** True if a pod was bound, or a bound pod relabelled. Either may satisfy the affinity or spread constraint of a pending pod. */
@@ -105,8 +85,9 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   const isWaiting =
     next !== undefined && (next.spec.nodeName === undefined || needsClaims(view, next)) && next.spec !== former?.spec;
   const hasEnded = former !== undefined && !isPodFinished(former) && (next === undefined || isPodFinished(next));
+  // A new singleton raises the number of claims that its group may hold.
+  if (isWaiting) tasks.push(isUntried(next) && !isSingletonPod(next) ? schedulingNew : scheduling);
   if (
-    isWaiting ||
     hasEnded ||
     changesTopology(former, next) ||
     next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp
@@ -125,14 +106,7 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   if (node !== undefined && (isOrphaned || (isNews && standingOf(view, node, 0) !== "alive")))
     tasks.push({ controller: "lost-pods", ref: { kind: "Node", name: node } });
   if (node !== undefined && isNews) tasks.push({ controller: "taint-eviction", ref: { kind: "Node", name: node } });
-  for (const service of view.index.ofKind<Service>("Service", undefined, metadata.namespace ?? "")) {
-    const { selector } = service.object.spec ?? {};
-    const isSelected = [former, next].some(
-      (pod) => pod !== undefined && hasLabels(pod.metadata.labels, selector ?? {}),
-    );
-    if (selector !== undefined && isSelected) tasks.push(...taskOf(service));
-  }
-  return tasks;
+  return tasks.concat(usable([before, after]).flatMap((pod) => view.index.selecting("/Service", pod).flatMap(taskOf)));
 }
 
 /** The owners and dependents that the garbage collector must revisit. */
@@ -164,7 +138,14 @@ function namespaceTasks({ before, after }: IndexChange, { index }: ClusterView):
 /** StatefulSets that may be waiting for a claim to be deleted. */
 function setsWaitingFor({ before, after }: IndexChange, { index }: ClusterView): readonly Task[] {
   if (after !== undefined) return [];
-  return [...index.ofKind("StatefulSet", "apps", before.ref.namespace ?? "")].flatMap(taskOf);
+  // A claim is named `<template>-<set>-<ordinal>`, and both names may contain dashes.
+  const parts = before.ref.name.split("-").slice(1, -1);
+  return parts
+    .flatMap(
+      (_, at) =>
+        index.get({ ...before.ref, group: "apps", kind: "StatefulSet", name: parts.slice(at).join("-") }) ?? [],
+    )
+    .flatMap(taskOf);
 }
 
 /**
@@ -173,25 +154,31 @@ function setsWaitingFor({ before, after }: IndexChange, { index }: ClusterView):
  */
 function isIncomplete(item: Indexed, { overwritten }: ClusterView): boolean {
   if (item.object.metadata.uid !== undefined) return false;
-  const isCounted = kindOf(item) === "/PersistentVolumeClaim" || kindOf(item) === "policy/PodDisruptionBudget";
+  const isCounted =
+    kindKey(item.ref) === "/PersistentVolumeClaim" || kindKey(item.ref) === "policy/PodDisruptionBudget";
   return isCounted || isRunningKind(item.ref) || overwritten.has(refText(item.ref));
+}
+
+/** What a disruption budget reads from the owners of its pods. */
+function scaleOf({ object }: Indexed): object {
+  const { spec } = object as { readonly spec?: { readonly replicas?: number } };
+  return { uid: object.metadata.uid, controller: controllerOf(object)?.uid, replicas: spec?.replicas ?? 1 };
 }
 
 /** The disruption budgets affected by a change of a pod or of a replica count. */
 function budgetTasks({ before, after }: IndexChange, { index }: ClusterView): readonly Task[] {
   const { ref } = after ?? before;
-  const kind = kindOf({ ref });
-  if (kind !== "/Pod" && !kind.startsWith("apps/")) return [];
-  const budgets = [...index.ofKind<PodDisruptionBudget>("PodDisruptionBudget", "policy", ref.namespace ?? "")];
-  const labels = [before, after].map((item) => item?.object.metadata.labels);
-  const isConcerned = ({ object }: Indexed<PodDisruptionBudget>): boolean =>
-    kind !== "/Pod" || labels.some((one) => matchesLabels(object.spec?.selector, one));
-  return budgets.filter(isConcerned).flatMap(taskOf);
-}
-
-/** Retries the controllers whose pods admission may have refused. */
-function podCreatorTasks(namespace: string, { index }: ClusterView): readonly Task[] {
-  return [...index.inNamespace(namespace)].filter(({ ref }) => isRunningKind(ref)).flatMap(taskOf);
+  if (!isRunningKind(ref) || index.ofKind("PodDisruptionBudget", "policy", ref.namespace ?? "").next().done === true)
+    return [];
+  let items = usable([before, after]);
+  if (ref.kind !== "Pod") {
+    const [first, second] = items.map(scaleOf);
+    if (isSame(first, second)) return [];
+    const dependents = (owners: readonly Indexed[]): readonly Indexed[] =>
+      owners.flatMap(({ object }) => [...index.ownedBy(object.metadata.uid ?? "")]);
+    items = ref.kind === "Deployment" ? dependents(dependents(items)) : dependents(items);
+  }
+  return [...new Set(items.flatMap((pod) => index.selecting("policy/PodDisruptionBudget", pod)))].flatMap(taskOf);
 }
 
 /** The tasks triggered by one change. */
@@ -200,18 +187,21 @@ export function tasksAfter(change: IndexChange, view: ClusterView): readonly Tas
   const item = after ?? before;
   const tasks = [...namespaceTasks(change, view)];
   if (item.ignored !== undefined) return tasks;
-  if (after !== undefined && isIncomplete(after, view)) return [...tasks, { controller: "adoption", ref: after.ref }];
+  if (after !== undefined && isIncomplete(after, view)) {
+    tasks.push({ controller: "adoption", ref: after.ref });
+    // Adoption runs first, and its write triggers the rest. But only this change shows what the overwritten version was related to.
+    if (before === undefined || before.ignored !== undefined) return tasks;
+  }
   if (after !== undefined) tasks.push(...taskOf(after));
-  for (const one of [before, after])
-    if (one !== undefined && one.ignored === undefined) tasks.push(...ownerTasks(one, view));
-  tasks.push(...garbageTasks(change, view), ...budgetTasks(change, view));
-  tasks.push(...serviceTasks(item.ref, view), ...volumeTasks(item.ref, view));
-  const kind = kindOf(item);
+  for (const one of usable([before, after])) tasks.push(...ownerTasks(one, view));
+  // One by one: an owner can have more dependents than a call can have arguments.
+  for (const related of [garbageTasks, budgetTasks, serviceTasks, volumeTasks])
+    for (const task of related(change, view)) tasks.push(task);
+  const kind = kindKey(item.ref);
   if (kind === "/PersistentVolume" || kind === "storage.k8s.io/StorageClass") tasks.push(scheduling);
   if (kind === "/Service" && after === undefined) tasks.push(...taskOf(item));
   if (kind === "/Pod") tasks.push(...podTasks(change, view));
   if (kind === "/PersistentVolumeClaim") tasks.push(scheduling, ...setsWaitingFor(change, view));
-  if (admissionKinds.has(kind)) tasks.push(...podCreatorTasks(item.ref.namespace ?? "", view));
   if (kind === "/Node") {
     const { ref } = item;
     const controller = view.members.has(ref.name) ? "node" : "lost-pods";

@@ -151,7 +151,7 @@ const filters: readonly Filter[] = [
 export function refusalsOf(pod: Pod, state: NodeState, all: readonly NodeState[]): readonly string[] {
   for (const filter of filters) {
     const refusal = filter(pod, state, all);
-    if (refusal !== undefined) return [refusal].flat();
+    if (refusal !== undefined) return typeof refusal === "string" ? [refusal] : refusal;
   }
   return [];
 }

@@ -1,6 +1,7 @@
 import { isSingletonPod } from "../../contract/pod-marks.ts";
 import { Plan, type Moment } from "../controllers/plan.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
+import type { Indexed } from "../engine/object-index.ts";
 import { conditionOf, withCondition } from "../../helpers/conditions.ts";
 import { timeOf, timestamp } from "../../helpers/time.ts";
 import { isPodActive } from "../../helpers/pods.ts";
@@ -48,21 +49,20 @@ export function needsClaims(view: ClusterView, pod: Pod): boolean {
 }
 
 /** Pods that wait for a node: by priority, then the oldest first. */
-function pendingPods(view: ClusterView): readonly Pod[] {
-  const pods = [...view.index.ofKind<Pod>("Pod")]
+function pendingPods(view: ClusterView, among: Iterable<Indexed<Pod>>): readonly Pod[] {
+  const pods = [...among]
     .map(({ object }) => object)
     .filter((pod) => pod.metadata.uid !== undefined && (isBound(pod) ? needsClaims(view, pod) : isPending(pod)));
-  return pods.toSorted(
-    (one, other) =>
-      (other.spec.priority ?? 0) - (one.spec.priority ?? 0) ||
-      (timeOf(one.metadata.creationTimestamp) ?? 0) - (timeOf(other.metadata.creationTimestamp) ?? 0),
-  );
+  return pods
+    .map((pod) => ({ pod, priority: pod.spec.priority ?? 0, createdMs: timeOf(pod.metadata.creationTimestamp) ?? 0 }))
+    .sort((one, other) => other.priority - one.priority || one.createdMs - other.createdMs)
+    .map(({ pod }) => pod);
 }
 
 /** For example `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.` */
 function refusalText(refusals: readonly (readonly string[])[]): string {
   const counts = new Map<string, number>();
-  for (const text of refusals.flat()) counts.set(text, (counts.get(text) ?? 0) + 1);
+  for (const texts of refusals) for (const text of texts) counts.set(text, (counts.get(text) ?? 0) + 1);
   const parts = [...counts].map(([text, count]) => `${count} ${text}`).toSorted();
   const available = `0/${refusals.length} nodes are available`;
   return parts.length === 0 ? `${available}: no node has registered yet.` : `${available}: ${parts.join(", ")}.`;
@@ -195,10 +195,14 @@ function reportRefusal(pod: Pod, { reason, message }: Refusal, plan: Plan): void
   plan.event({ about: pod, type: "Warning", reason: "FailedScheduling", message, component });
 }
 
-/** Binds up to 50 pending pods. `isDone` is false if more remain. */
-export function schedule(view: ClusterView, moment: Moment): { readonly plan: Plan; readonly isDone: boolean } {
+/** Binds up to 50 of the pending pods among these. `isDone` is false if more remain. */
+export function schedule(
+  view: ClusterView,
+  among: Iterable<Indexed<Pod>>,
+  moment: Moment,
+): { readonly plan: Plan; readonly isDone: boolean } {
   const plan = new Plan(moment);
-  const pods = pendingPods(view);
+  const pods = pendingPods(view, among);
   if (pods.length === 0) return { plan, isDone: true };
   const placement = new Placement(view, plan);
   let placed = 0;

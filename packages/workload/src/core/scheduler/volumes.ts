@@ -14,6 +14,8 @@ import { matchesLabels } from "../../helpers/selectors.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
+import { nameKey, volumesByClaim } from "../engine/lookups.ts";
+import { usable } from "../engine/object-index.ts";
 import { claimRefsOf } from "../engine/pod-claims.ts";
 
 export { nodeOfClaim };
@@ -31,7 +33,7 @@ export function isReservedFor({ spec }: PersistentVolume, { metadata }: Persiste
   return name === metadata.name && namespace === metadata.namespace && uid === (metadata.uid ?? uid);
 }
 
-function satisfies(volume: PersistentVolume, claim: PersistentVolumeClaim): boolean {
+export function satisfies(volume: PersistentVolume, claim: PersistentVolumeClaim): boolean {
   const { spec: wanted = {} } = claim;
   const { metadata, spec = {} } = volume;
   // The API fills in the default class only once its object exists, which must not change what matches.
@@ -52,13 +54,18 @@ function satisfies(volume: PersistentVolume, claim: PersistentVolumeClaim): bool
 /** The volume that is bound to a claim, or else the smallest available one that satisfies it. */
 export function volumeFor({ index }: ClusterView, claim: PersistentVolumeClaim): PersistentVolume | undefined {
   const name = claim.spec?.volumeName;
-  const volumes = [...index.ofKind<PersistentVolume>("PersistentVolume")]
-    .map(({ object }) => object)
-    .filter(({ metadata }) => name === undefined || metadata.name === name);
-  const reserved = volumes.find((volume) => isReservedFor(volume, claim));
+  const volumesOf = (key: string): readonly PersistentVolume[] => {
+    const items =
+      name === undefined ? index.find(volumesByClaim, key) : usable([index.get({ kind: "PersistentVolume", name })]);
+    return items.map(({ object }) => object);
+  };
+  const own = volumesOf(nameKey(claim.metadata.namespace ?? "default", claim.metadata.name));
+  const reserved = own.find((volume) => isReservedFor(volume, claim));
   const isBeingProvisioned = name === undefined && nodeOfClaim(claim) !== undefined;
   if (reserved !== undefined || isBeingProvisioned) return reserved;
-  return volumes.filter((volume) => satisfies(volume, claim)).toSorted((a, b) => bytesOf(a) - bytesOf(b))[0];
+  return volumesOf("")
+    .filter((volume) => satisfies(volume, claim))
+    .toSorted((a, b) => bytesOf(a) - bytesOf(b))[0];
 }
 
 function whyNotProvisioned({ index }: ClusterView, claim: PersistentVolumeClaim): string | undefined {

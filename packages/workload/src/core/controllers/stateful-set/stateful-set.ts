@@ -16,7 +16,7 @@ const maxBurst = 50;
 
 export interface StatefulSetView {
   readonly set: StatefulSet;
-  /** Its own pods and the unowned pods of its namespace. */
+  /** Its own pods and the unowned pods that it selects. */
   readonly pods: readonly Pod[];
   readonly revisions: readonly ControllerRevision[];
   /** The claim of this name in its namespace. */
