@@ -88,7 +88,7 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   // A new singleton raises the number of claims that its group may hold.
   if (isWaiting) tasks.push(isUntried(next) && !isSingletonPod(next) ? schedulingNew : scheduling);
   if (
-    hasEnded ||
+    (hasEnded && (former.spec.nodeName !== undefined || isSingletonPod(former))) ||
     changesTopology(former, next) ||
     next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp
   )
