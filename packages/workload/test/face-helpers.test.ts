@@ -1,5 +1,5 @@
-import { FabricError, objectCatalog, type ObjectCatalog, silentLogger } from "@revoada/fabric";
-import { jsonObjectCodec, memoryCatalog, virtualClock } from "@revoada/fabric/memory";
+import { type Clock, FabricError, objectCatalog, type ObjectCatalog, silentLogger } from "@revoada/fabric";
+import { jsonObjectCodec, memoryCatalog, type VirtualClock, virtualClock } from "@revoada/fabric/memory";
 import { changedRef, Informer, WorkQueue } from "@revoada/workload";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
@@ -12,7 +12,40 @@ function setUp() {
   return { objects, clock: virtualClock(), logger: silentLogger, signal: stop.signal, stop, put };
 }
 
+/** Work of 1 ms per call, and the most calls that ran in one turn of the event loop. */
+function slowWork(virtual: VirtualClock) {
+  const counts = { total: 0, inTurn: 0, most: 0 };
+  const clock: Clock = {
+    wallMs: () => virtual.wallMs(),
+    monotonicMs: () => counts.total,
+    schedule: (delayMs, run) => virtual.schedule(delayMs, run),
+    nextTurn: (run) =>
+      void virtual.schedule(1, () => {
+        counts.inTurn = 0;
+        run();
+      }),
+  };
+  const work = (): void => {
+    counts.total += 1;
+    counts.most = Math.max(counts.most, ++counts.inTurn);
+  };
+  return { clock, work, counts };
+}
+
 describe("Informer", () => {
+  test("prepares a long list over several turns, then delivers it whole", async () => {
+    const context = setUp();
+    const { clock, work, counts } = slowWork(context.clock);
+    for (let index = 0; index < 100; index++) await context.put("Pod", `pod-${index}`);
+    const deliveries: number[][] = [];
+    new Informer({ ...context, clock }, [{ kind: "Pod" }], work).onChange(({ length }) =>
+      deliveries.push([length, counts.total]),
+    );
+    await context.clock.advanceAsync(100);
+    expect(deliveries).toEqual([[100, 100]]);
+    expect(counts.most).toBeLessThan(20);
+  });
+
   test("caches the selected objects up to the awaited revision", async () => {
     const context = setUp();
     await context.put("Pod", "listed");
@@ -60,6 +93,16 @@ describe("Informer", () => {
 });
 
 describe("WorkQueue", () => {
+  test("yields to the event loop while keys finish without I/O", async () => {
+    const context = setUp();
+    const { clock, work, counts } = slowWork(context.clock);
+    const queue = new WorkQueue({ ...context, clock }, async () => work());
+    for (let index = 0; index < 500; index++) queue.add(`key-${index}`);
+    await context.clock.advanceAsync(100);
+    expect(counts.total).toBe(500);
+    expect(counts.most).toBeLessThan(50);
+  });
+
   test("runs a key once more if it is added while it runs", async () => {
     const context = setUp();
     const gate = Promise.withResolvers<void>();

@@ -1,4 +1,4 @@
-import type { ObjectChange, ResourceRef } from "@revoada/fabric";
+import type { CatalogObject, ObjectChange, ResourceRef } from "@revoada/fabric";
 import { changedRef, Informer, type InformerContext, refText } from "@revoada/workload";
 import { pick } from "../decode.ts";
 import { messageOf } from "../errors.ts";
@@ -22,6 +22,8 @@ export class Mirror {
   readonly #context: InformerContext;
   readonly #informer: Informer;
   readonly #state = new MemoryState();
+  /** The rows of a list that has not been applied yet. */
+  readonly #prepared = new Map<CatalogObject, Rows[TableName]>();
   readonly #keys = new Map<string, string>();
   readonly #changedAt = new Map<string, number>();
   readonly #waiters = new Map<string, Set<() => void>>();
@@ -34,6 +36,7 @@ export class Mirror {
     this.#informer = new Informer(
       context,
       tables.map((table) => ({ group: schemas[table].group, kind: schemas[table].kind })),
+      (object) => this.#prepare(object, tables),
     );
     this.#informer.onChange((changes, revision) => {
       this.#listedAt ??= revision;
@@ -41,6 +44,7 @@ export class Mirror {
         const table = tableOf(changedRef(change), tables);
         return table === undefined ? [] : this.#apply(table, change, revision);
       });
+      this.#prepared.clear();
       for (const scope of scopes) for (const wake of this.#waiters.get(scope) ?? []) wake();
     });
   }
@@ -106,11 +110,21 @@ export class Mirror {
     });
   }
 
+  #prepare(object: CatalogObject, tables: readonly TableName[]): void {
+    const table = tableOf(object.ref, tables);
+    try {
+      if (table !== undefined) this.#prepared.set(object, schemas[table].decode(object));
+    } catch {
+      // Reported when the object is applied.
+    }
+  }
+
   #apply(table: TableName, change: ObjectChange, revision: number): readonly string[] {
     const schema: TableSchema<Rows[TableName]> = schemas[table];
     const ref = refText(changedRef(change));
     try {
-      const row = change.type === "put" ? schema.decode(change.object) : undefined;
+      const row =
+        change.type === "put" ? (this.#prepared.get(change.object) ?? schema.decode(change.object)) : undefined;
       const key = row === undefined ? this.#keys.get(ref) : schema.key(row);
       if (key === undefined) return [];
       const changed = { table, row: row ?? this.#state.get(table, key) } as RowChange;

@@ -9,6 +9,7 @@ import {
 } from "@revoada/fabric";
 import { refText } from "../helpers/objects.ts";
 import { keepWatching, type TaskContext } from "../helpers/retry.ts";
+import { TimeSlice } from "./time-slice.ts";
 
 /** Receives the changes of one revision, or the differences found by listing again. The cache already includes them. */
 export type InformerListener = (changes: readonly ObjectChange[], revision: Revision) => void;
@@ -34,9 +35,19 @@ export class Informer {
   readonly #objects = new Map<string, CatalogObject>();
   readonly #listeners = new Set<InformerListener>();
   readonly #waiters = new Set<() => void>();
+  readonly #prepare: ((object: CatalogObject) => void) | undefined;
   #revision = -1;
 
-  constructor(context: InformerContext, selectors: readonly ResourceSelector[]) {
+  /**
+   * Listeners get a whole list in one call. `prepare` is called before that for each of its changed objects, in time slices, so that decoding a large
+   * list does not block the event loop. It must not throw.
+   */
+  constructor(
+    context: InformerContext,
+    selectors: readonly ResourceSelector[],
+    prepare?: (object: CatalogObject) => void,
+  ) {
+    this.#prepare = prepare;
     this.#context = context;
     this.#selectors = selectors;
     context.signal.addEventListener("abort", () => this.#wakeWaiters(), { once: true });
@@ -88,8 +99,14 @@ export class Informer {
     const listed = new Map(pages.flatMap(({ items }) => items.map((object) => [refText(object.ref), object] as const)));
     const changes: ObjectChange[] = [];
     for (const [key, { ref }] of this.#objects) if (!listed.has(key)) changes.push({ type: "delete", ref, revision });
-    for (const [key, object] of listed)
-      if (this.#objects.get(key)?.revision !== object.revision) changes.push({ type: "put", object });
+    const slice = new TimeSlice(this.#context.clock);
+    for (const [key, object] of listed) {
+      if (this.#objects.get(key)?.revision === object.revision) continue;
+      changes.push({ type: "put", object });
+      this.#prepare?.(object);
+      await slice.pause();
+      signal.throwIfAborted();
+    }
     this.#apply(changes, revision);
     return revision;
   }

@@ -1,4 +1,5 @@
 import { retryDelayMs, type TaskContext } from "../helpers/retry.ts";
+import { TimeSlice } from "./time-slice.ts";
 
 const maxConcurrency = 16;
 /** Node's timers overflow at 2^31 ms. A key with a longer delay is reconciled early. */
@@ -11,6 +12,7 @@ export type Reconcile = (key: string) => Promise<number | void>;
 export class WorkQueue {
   readonly #context: TaskContext;
   readonly #reconcile: Reconcile;
+  readonly #slice: TimeSlice;
   readonly #queued = new Set<string>();
   readonly #active = new Set<string>();
   readonly #failures = new Map<string, number>();
@@ -19,10 +21,12 @@ export class WorkQueue {
   constructor(context: TaskContext, reconcile: Reconcile) {
     this.#context = context;
     this.#reconcile = reconcile;
+    this.#slice = new TimeSlice(context.clock);
     context.signal.addEventListener("abort", () => this.#timers.forEach((cancel) => cancel()), { once: true });
   }
 
   add(key: string): void {
+    if (this.#queued.has(key)) return;
     this.#queued.add(key);
     queueMicrotask(() => this.#dispatch());
   }
@@ -41,6 +45,7 @@ export class WorkQueue {
     this.#timers.get(key)?.();
     this.#timers.delete(key);
     const delayMs = await this.#attempt(key);
+    await this.#slice.pause();
     this.#active.delete(key);
     if (typeof delayMs === "number" && Number.isFinite(delayMs) && !signal.aborted) {
       const cancel = clock.schedule(Math.max(0, Math.min(delayMs, maxDelayMs)), () => this.add(key));
