@@ -27,10 +27,7 @@ function clusterFacts(
     reshape: (kind, object) => completed(schemas, kind, schemas.shape(kind, object).object),
     newUid: () => randomUid(random),
     namespace: (name) => namespaces.get("", name),
-    equivalents: (kind) =>
-      registry.all.filter(
-        (other) => other !== kind && other.kind === kind.kind && other.storageGroup === kind.storageGroup,
-      ),
+    equivalents: (kind) => registry.equivalents(kind),
     authorizer: ({ user, kind: { group, plural: resource }, subresource, namespace, name }) =>
       new RequestAuthorizer(
         (wanted, account) =>

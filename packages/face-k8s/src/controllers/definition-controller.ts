@@ -2,7 +2,7 @@ import { timestamp, type TaskContext, WorkQueue } from "@revoada/workload";
 import { equal, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { cleanupFinalizer, customKinds, isEstablished } from "../kinds/custom-kinds.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
-import type { Informer } from "../store/informer.ts";
+import type { Informer, Lookup } from "../store/informer.ts";
 import type { Store } from "../store/store.ts";
 import { KeyedLock } from "../write/keyed-lock.ts";
 import { ignoreGone, type Writer } from "../write/writer.ts";
@@ -23,29 +23,35 @@ export interface DefinitionDependencies {
 /** Establishes CustomResourceDefinitions, and deletes the objects of terminating ones. */
 export function serveDefinitions(parts: DefinitionDependencies, options: TaskContext): void {
   const { definitions, registry } = parts;
-  const controller = new DefinitionController(parts);
+  const inGroup = definitions.groupBy(groupOf);
+  const controller = new DefinitionController(parts, inGroup);
   // One at a time per API group, so that two definitions cannot both be granted the same names.
   const lock = new KeyedLock();
   const queue = new WorkQueue(options, async (key) => {
     const outcome = await lock.run(key.slice(key.indexOf(".")), () => controller.reconcile(key, options.signal));
     return outcome === "waiting" ? cleanupPauseMs : undefined;
   });
-  const update = (): void => {
-    const served = [...definitions.all()].filter(isEstablished);
-    registry.setCustom(served.flatMap(customKinds));
-  };
-  definitions.onChange(({ ref }) => {
-    update();
+  definitions.onChange(({ ref, object, previous }) => {
     queue.add(ref.name);
-    // Another definition may have been waiting for these names.
-    for (const other of definitions.all()) if (!isEstablished(other)) queue.add(other.metadata.name ?? "");
+    for (const group of new Set([object, previous].filter((one) => one !== undefined).map(groupOf))) {
+      const members = inGroup(group);
+      registry.setCustom(group, members.filter(isEstablished).flatMap(customKinds));
+      // Another definition may have been waiting for these names.
+      for (const other of members) if (!isEstablished(other)) queue.add(other.metadata.name ?? "");
+    }
   });
+}
+
+function groupOf(definition: KubeObject): string {
+  return textAt(definition, "spec", "group");
 }
 
 class DefinitionController {
   readonly #dependencies: DefinitionDependencies;
+  readonly #inGroup: Lookup;
 
-  constructor(parts: DefinitionDependencies) {
+  constructor(parts: DefinitionDependencies, inGroup: Lookup) {
+    this.#inGroup = inGroup;
     this.#dependencies = parts;
   }
 
@@ -62,7 +68,9 @@ class DefinitionController {
     const { definitions, writer, nowMs } = this.#dependencies;
     const target = controllerTarget(name, definitions.kind, { name: definition }, signal, "status");
     const accept = (current: KubeObject): KubeObject => {
-      const others = [...definitions.all()].filter((one) => one.metadata.name !== definition && isEstablished(one));
+      const others = this.#inGroup(groupOf(current)).filter(
+        (one) => one.metadata.name !== definition && isEstablished(one),
+      );
       const status = acceptedStatus(current, others, timestamp(nowMs()));
       return { ...current, status };
     };
@@ -100,16 +108,11 @@ function condition(type: string, isTrue: boolean, reason: string, message: strin
 
 /** Names that another definition of the group has already. */
 function takenNames(definition: KubeObject, others: readonly KubeObject[]): readonly string[] {
-  const group = textAt(definition, "spec", "group");
   const namesOf = (names: unknown): readonly string[] => [
     ...["plural", "singular", "kind", "listKind"].map((field) => textAt(names, field)),
     ...listAt(names, "shortNames").map(String),
   ];
-  const taken = new Set(
-    others
-      .filter((one) => textAt(one, "spec", "group") === group)
-      .flatMap((one) => namesOf(mapAt(one, "status", "acceptedNames"))),
-  );
+  const taken = new Set(others.flatMap((one) => namesOf(mapAt(one, "status", "acceptedNames"))));
   return namesOf(mapAt(definition, "spec", "names")).filter((one) => taken.has(one));
 }
 

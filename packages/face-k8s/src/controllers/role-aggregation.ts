@@ -6,12 +6,21 @@ import { controllerOptions, controllerTarget } from "./system-user.ts";
 
 const name = "clusterrole-aggregation-controller";
 
+function selects(aggregated: KubeObject, { metadata }: KubeObject): boolean {
+  const selectors = listAt(aggregated, "aggregationRule", "clusterRoleSelectors") as readonly LabelSelector[];
+  try {
+    return selectors.some((selector) => matchesLabels(selector, metadata.labels));
+  } catch {
+    // `revoada apply` can store a malformed selector, which must not stop the aggregation of other roles.
+    return false;
+  }
+}
+
 /** The deduplicated rules of the roles that an aggregated role selects. */
 function aggregatedRules(role: KubeObject, all: Iterable<KubeObject>): readonly unknown[] {
-  const selectors = listAt(role, "aggregationRule", "clusterRoleSelectors") as readonly LabelSelector[];
   const parts = [...all]
     .filter(({ metadata }) => metadata.name !== role.metadata.name)
-    .filter(({ metadata }) => selectors.some((selector) => matchesLabels(selector, metadata.labels)))
+    .filter((part) => selects(role, part))
     .toSorted((one, other) => ((one.metadata.name ?? "") < (other.metadata.name ?? "") ? -1 : 1));
   const rules: unknown[] = [];
   for (const rule of parts.flatMap((part) => listAt(part, "rules")))
@@ -30,7 +39,11 @@ export function aggregateRoles(roles: Informer, writer: Writer, options: TaskCon
     await ignoreGone(writer.update(target, (current) => ({ ...current, rules }), controllerOptions(name)));
   };
   const queue = new WorkQueue(options, (key) => reconcile(key, options.signal));
-  roles.onChange(() => {
-    for (const role of roles.all()) if (role["aggregationRule"] !== undefined) queue.add(role.metadata.name ?? "");
+  const byType = roles.groupBy((role) => (role["aggregationRule"] === undefined ? undefined : "aggregated"));
+  roles.onChange(({ object, previous }) => {
+    for (const role of byType("aggregated")) {
+      const isAffected = [object, previous].some((one) => one === role || (one !== undefined && selects(role, one)));
+      if (isAffected) queue.add(role.metadata.name ?? "");
+    }
   });
 }

@@ -31,7 +31,9 @@ export function groupKinds(kinds: readonly Kind[]): readonly Group[] {
   for (const kind of kinds) {
     const versions = groups.get(kind.group) ?? new Map<string, Kind[]>();
     groups.set(kind.group, versions);
-    versions.set(kind.version, [...(versions.get(kind.version) ?? []), kind]);
+    const list = versions.get(kind.version) ?? [];
+    list.push(kind);
+    versions.set(kind.version, list);
   }
   return [...groups].map(([name, versions]) => ({
     name,
@@ -45,37 +47,42 @@ export function groupKinds(kinds: readonly Kind[]): readonly Group[] {
   }));
 }
 
+/** The kinds of one API group. */
+interface GroupIndex {
+  readonly group: Group;
+  readonly custom: readonly Kind[];
+  readonly byPath: ReadonlyMap<string, Kind>;
+  readonly byType: ReadonlyMap<string, Kind>;
+  readonly byStorage: ReadonlyMap<string, Kind>;
+}
+
+function indexGroup(group: Group, custom: readonly Kind[]): GroupIndex {
+  const all = group.versions.flatMap(({ kinds }) => kinds);
+  const stored = all.filter((kind) => kind.storageGroup === kind.group && kind.verbs.includes("delete"));
+  return {
+    group,
+    custom,
+    byPath: new Map(all.map((kind) => [`${kind.version}/${kind.plural}`, kind])),
+    byType: new Map(all.map((kind) => [`${kind.version}/${kind.kind}`, kind])),
+    // Reversed, so that the preferred version wins.
+    byStorage: new Map(stored.toReversed().map((kind) => [kind.kind, kind])),
+  };
+}
+
 /** The served kinds, built-in and custom. */
 export class KindRegistry {
-  #byPath = new Map<string, Kind>();
-  #byType = new Map<string, Kind>();
-  #byStorage = new Map<string, Kind>();
-  #groups: readonly Group[] = [];
-  #all: readonly Kind[] = [];
-  #generation = 0;
+  readonly #groups = new Map(groupKinds(builtinKinds).map((group) => [group.name, indexGroup(group, [])]));
+  #generation = 1;
 
-  constructor() {
-    this.setCustom([]);
-  }
-
-  /** Replaces the custom kinds. They cannot shadow built-in ones. */
-  setCustom(custom: readonly Kind[]): void {
-    const shadowsBuiltin = (kind: Kind): boolean =>
-      builtinKinds.some(
-        (builtin) => builtin.group === kind.group && (builtin.plural === kind.plural || builtin.kind === kind.kind),
-      );
-    this.#all = [...builtinKinds, ...custom.filter((kind) => !shadowsBuiltin(kind))];
-    this.#byPath = new Map(this.#all.map((kind) => [`${kind.group}/${kind.version}/${kind.plural}`, kind]));
-    this.#byType = new Map(this.#all.map((kind) => [`${kind.group}/${kind.version}/${kind.kind}`, kind]));
-    this.#groups = groupKinds(this.#all);
-    this.#byStorage = new Map(
-      this.#groups
-        .flatMap(({ versions }) => versions.flatMap(({ kinds }) => kinds))
-        .filter((kind) => kind.storageGroup === kind.group && kind.verbs.includes("delete"))
-        // Reversed, so that the preferred version wins.
-        .toReversed()
-        .map((kind) => [`${kind.group}/${kind.kind}`, kind]),
+  /** Replaces the custom kinds of one API group. They cannot shadow built-in ones. */
+  setCustom(name: string, kinds: readonly Kind[]): void {
+    const builtin = builtinKinds.filter(({ group }) => group === name);
+    const custom = kinds.filter(
+      ({ plural, kind }) => !builtin.some((one) => one.plural === plural || one.kind === kind),
     );
+    const [group] = groupKinds([...builtin, ...custom]);
+    if (group === undefined) this.#groups.delete(name);
+    else this.#groups.set(name, indexGroup(group, custom));
     this.#generation += 1;
   }
 
@@ -85,24 +92,24 @@ export class KindRegistry {
   }
 
   get groups(): readonly Group[] {
-    return this.#groups;
+    return [...this.#groups.values()].map(({ group }) => group);
   }
 
   get all(): readonly Kind[] {
-    return this.#all;
+    return [...builtinKinds, ...[...this.#groups.values()].flatMap(({ custom }) => custom)];
   }
 
   group(name: string): Group | undefined {
-    return this.#groups.find((group) => group.name === name);
+    return this.#groups.get(name)?.group;
   }
 
   /** The kind that a path names, for example `apps`, `v1`, `deployments`. */
   byPlural(group: string, version: string, plural: string): Kind | undefined {
-    return this.#byPath.get(`${group}/${version}/${plural}`);
+    return this.#groups.get(group)?.byPath.get(`${version}/${plural}`);
   }
 
   byKind(group: string, version: string, kind: string): Kind | undefined {
-    return this.#byType.get(`${group}/${version}/${kind}`);
+    return this.#groups.get(group)?.byType.get(`${version}/${kind}`);
   }
 
   /** The kind that `apiVersion` and `kind` name. */
@@ -111,8 +118,15 @@ export class KindRegistry {
     return this.byKind(group, version, kind);
   }
 
+  /** The other versions and groups under which the same objects are served. */
+  equivalents(kind: Kind): readonly Kind[] {
+    return [...builtinKinds, ...(this.#groups.get(kind.storageGroup)?.custom ?? [])].filter(
+      (other) => other !== kind && other.kind === kind.kind && other.storageGroup === kind.storageGroup,
+    );
+  }
+
   /** The preferred version of a stored kind; undefined if it is not served. */
   stored({ group = "", kind }: Pick<ResourceRef, "group" | "kind">): Kind | undefined {
-    return this.#byStorage.get(`${group}/${kind}`);
+    return this.#groups.get(group)?.byStorage.get(kind);
   }
 }

@@ -11,6 +11,9 @@ export interface Notice {
   readonly previous?: KubeObject;
 }
 
+/** The objects with a key in an index. */
+export type Lookup = (key: string) => readonly KubeObject[];
+
 /** An in-memory cache of one kind, updated by a watch. */
 export class Informer {
   readonly kind: Kind;
@@ -19,7 +22,8 @@ export class Informer {
   readonly #objects = new Map<string, { readonly ref: ResourceRef; readonly object: KubeObject }>();
   readonly #listeners = new Set<(notice: Notice) => void>();
   readonly #ready = Promise.withResolvers<void>();
-  #byNamespace: ReadonlyMap<string | undefined, readonly KubeObject[]> | undefined;
+  readonly #indexes: ((notice: Notice) => void)[] = [];
+  #byNamespace: Lookup | undefined;
 
   constructor(kind: Kind, store: Store, options: TaskContext) {
     this.kind = kind;
@@ -40,8 +44,23 @@ export class Informer {
   }
 
   inNamespace(namespace: string): readonly KubeObject[] {
-    this.#byNamespace ??= Map.groupBy(this.all(), ({ metadata }) => metadata.namespace);
-    return this.#byNamespace.get(namespace) ?? [];
+    this.#byNamespace ??= this.groupBy(({ metadata }) => metadata.namespace);
+    return this.#byNamespace(namespace);
+  }
+
+  /** Keeps an index of the objects that have a key, and returns its lookup. The index is updated before listeners are called. */
+  groupBy(groupOf: (object: KubeObject) => string | undefined): Lookup {
+    const groups = new Map<string | undefined, Map<string, KubeObject>>();
+    const update = ({ ref, object, previous }: Notice): void => {
+      const [from, to] = [previous && groupOf(previous), object && groupOf(object)];
+      const left = from === to ? undefined : groups.get(from);
+      if (left?.delete(keyOf(ref)) === true && left.size === 0) groups.delete(from);
+      if (object !== undefined && to !== undefined)
+        groups.set(to, (groups.get(to) ?? new Map<string, KubeObject>()).set(keyOf(ref), object));
+    };
+    this.#objects.forEach(update);
+    this.#indexes.push(update);
+    return (key) => [...(groups.get(key)?.values() ?? [])];
   }
 
   get(namespace: string, name: string): KubeObject | undefined {
@@ -93,7 +112,7 @@ export class Informer {
   }
 
   #notify(notice: Notice): void {
-    this.#byNamespace = undefined;
+    for (const update of this.#indexes) update(notice);
     for (const listener of this.#listeners) {
       try {
         listener(notice);

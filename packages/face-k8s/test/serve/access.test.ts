@@ -47,7 +47,7 @@ test("a client certificate authenticates its user and groups", async () => {
   expect(userOf(answer)).toEqual({ username: "carol", groups: ["writers", "system:authenticated"] });
 });
 
-test("an aggregated role includes roles that are created later", async () => {
+test("an aggregated role follows the labels of other roles, and access ends with the binding", async () => {
   await bind("erin", "edit");
   const erin = await clientOf(face, { name: "erin", groups: [] });
   const gadgets = `/apis/authorization.k8s.io/v1/selfsubjectaccessreviews`;
@@ -60,6 +60,13 @@ test("an aggregated role includes roles that are created later", async () => {
   const rules = [{ verbs: ["get"], apiGroups: ["example.com"], resources: ["gadgets"] }];
   await create(`${rbac}/clusterroles`, { metadata: { name: "gadgets-edit", labels }, rules });
   expect(await mayRead()).toBe(true);
+  await ask(`${rbac}/clusterroles/gadgets-edit`, {
+    method: "PUT",
+    body: { metadata: { name: "gadgets-edit" }, rules },
+  });
+  await expect.poll(mayRead).toBe(false);
+  await ask(`${rbac}/namespaces/default/rolebindings/erin-edit`, { method: "DELETE" });
+  await expect.poll(async () => (await erin(`${inDefault}/configmaps/of-erin`)).status).toBe(403);
 });
 
 test("granting permissions that the user lacks is refused", async () => {
