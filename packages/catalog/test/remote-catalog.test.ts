@@ -66,6 +66,14 @@ test("reads and writes go to the next replica where the first cannot be reached"
   expect(await clock.run(remote.get(text("a")))).toMatchObject({ modRevision: revision });
 });
 
+test.each([true, false])("with brief %s, the replaced value is sent back only if it was asked for", async (brief) => {
+  await using cluster = await peers();
+  const { clock, remote } = cluster;
+  await clock.run(write(remote, put("a", "1")));
+  const { results } = await clock.run(remote.txn({ compare: [], then: [put("a", "2")], else: [] }, { brief }));
+  expect(results.map((result) => result.type === "put" && result.previous === undefined)).toEqual([brief]);
+});
+
 /** A catalog with some of its methods replaced. */
 function overriding(catalog: Catalog, methods: Partial<Catalog>): Catalog {
   return new Proxy(catalog, {

@@ -8,6 +8,7 @@ import {
   type Leases,
   type NodeId,
   parseFence,
+  type ProposeOptions,
   type RangeRequest,
   type RangeResult,
   type ReadOptions,
@@ -139,17 +140,15 @@ class AskedCatalog implements RemoteCatalog {
     return { ...first, entries, more, count: request.count === false ? entries.length : first.count };
   }
 
-  async txn(
-    transaction: CatalogTransaction,
-    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
-  ): Promise<TransactionResult> {
+  async txn(transaction: CatalogTransaction, options: ProposeOptions = {}): Promise<TransactionResult> {
     const fault = checkTransaction(transaction);
     if (fault !== undefined) throw errorOf(fault);
     await this.#greet(options.signal);
     const timeoutMs = options.timeoutMs ?? writeTimeoutMs;
     const answer = await this.#pool.ask({
       verb: "txn",
-      parameters: [encodeCommand({ type: "txn", transaction }), timeoutMs],
+      // Older releases ignore the last field.
+      parameters: [encodeCommand({ type: "txn", transaction }), timeoutMs, options.brief === true],
       isWrite: writes(transaction),
       signal: options.signal,
       timeoutMs: timeoutMs + transitMs,

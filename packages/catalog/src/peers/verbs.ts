@@ -53,10 +53,14 @@ export const verbs: Readonly<Record<string, Verb>> = {
     return entry === undefined ? null : entryFields(entry);
   },
   range,
-  txn: async (catalog, [bytes, timeoutMs], signal) => {
+  txn: async (catalog, [bytes, timeoutMs, brief], signal) => {
     const command = decodeCommand(bytesOf(bytes));
     if (command?.type !== "txn") throw new CatalogProtocolError("a transaction cannot be read");
-    const result = await catalog.txn(command.transaction, { timeoutMs: counterOf(timeoutMs), signal });
+    const result = await catalog.txn(command.transaction, {
+      timeoutMs: counterOf(timeoutMs),
+      signal,
+      brief: brief === true,
+    });
     return encodeOutcome({ type: "txn", result });
   },
   compact: async (catalog, [revision, fence], signal) => {
