@@ -34,6 +34,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
   },
   faces: { faces: async (scope) => ({ faces: await measureFaces(scope) }) },
   applies: table("applies", () => import("./faces/applies.ts")),
+  kinds: table("kinds", () => import("./faces/kinds.ts")),
   objects: table("objects", () => import("./faces/objects.ts")),
   containers: table("containers", () => import("./containers/containers.ts")),
   content: {

@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
-import { Fleet } from "@revoada/node/unstable/fleet";
-import { cpuSecondsOf, residentBytesOf } from "../host.ts";
+import { Fleet, until } from "@revoada/node/unstable/fleet";
+import { cpuSecondsOf, pause, residentBytesOf } from "../host.ts";
 import { noteEnding } from "../leftovers.ts";
 import { Worker } from "../processes.ts";
 import type { Member } from "../turns.ts";
@@ -45,6 +45,17 @@ export class Daemons implements AsyncDisposable {
         return residentBytesOf(pid);
       },
     }));
+  }
+
+  /** Waits until the daemons together use less than a third of a core. */
+  async untilIdle(sampleMs = 3_000): Promise<void> {
+    const members = await this.members();
+    const cpuMs = (): number => 1_000 * members.reduce((sum, member) => sum + member.cpuSeconds, 0);
+    await until("the end of background work", 600_000, async () => {
+      const before = cpuMs();
+      await pause(sampleMs);
+      return cpuMs() - before < sampleMs / 3 || undefined;
+    });
   }
 
   ask(order: FaceOrder): Promise<unknown> {

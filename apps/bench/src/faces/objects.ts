@@ -2,7 +2,7 @@
 import { createReadStream, statSync } from "node:fs";
 import { join } from "node:path";
 import { finished } from "node:stream/promises";
-import { type Daemon, until } from "@revoada/node/unstable/fleet";
+import type { Daemon } from "@revoada/node/unstable/fleet";
 import { pause } from "../host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import type { LoadResult } from "../load.ts";
@@ -88,7 +88,7 @@ export async function measure({ quick, say }: Scope): Promise<string> {
     if (!quick) await pause(settleMs);
     const { fleet } = daemons;
     for (const open of [nativePages, kubernetesPages]) {
-      for (const one of [daemons, baseline]) await untilIdle(one);
+      for (const one of [daemons, baseline]) await one.untilIdle();
       for (const one of [daemons, baseline]) await cacheStores(one);
       const [expected, measured] = await comparePages(open, baseline.fleet, fleet);
       row.push(`${milliseconds(measured)} (${ratio(measured / expected)})`);
@@ -148,7 +148,7 @@ async function sustainedUpdates(daemons: Daemons, baseline: Daemons, objects: nu
   const turn = async (cluster: Daemons): Promise<number> => {
     await cacheStores(cluster);
     const perSecond = await updatesPerSecond(cluster, cluster === baseline ? baselineObjects : objects, turnMs);
-    await untilIdle(cluster);
+    await cluster.untilIdle();
     return perSecond;
   };
   for (const cluster of [baseline, daemons]) {
@@ -166,17 +166,6 @@ async function sustainedUpdates(daemons: Daemons, baseline: Daemons, objects: nu
   }
   const storeBytes = Math.max(...daemons.fleet.daemons.map((daemon) => statSync(storeFileOf(daemon)).size));
   return `${figure(measured / sustainedTurns)} (${ratio(measured / expected)}), which leave a store of ${mebibytes(storeBytes)}`;
-}
-
-/** Waits until the daemons together use less than a third of a core. */
-async function untilIdle(daemons: Daemons): Promise<void> {
-  const members = await daemons.members();
-  const cpuSeconds = (): number => members.reduce((sum, member) => sum + member.cpuSeconds, 0);
-  await until("the end of the compaction", 600_000, async () => {
-    const before = cpuSeconds();
-    await pause(3_000);
-    return cpuSeconds() - before < 1 || undefined;
-  });
 }
 
 /** 100 callers update random objects among the first `objects`, or each its own. */

@@ -23,16 +23,21 @@ export async function restartMs(fleet: Fleet, end: (follower: Daemon) => Promise
   return tookMs;
 }
 
-/** Kills the daemon that runs the controllers, and measures until a new Deployment has a pod. */
-export async function controllerFailoverMs(fleet: Fleet): Promise<number> {
-  const holder = await until("a holder of the duty", withinMs, async () => {
+/** The daemon that runs the controllers. */
+export function controllerNodeOf(fleet: Fleet): Promise<Daemon> {
+  return until("a holder of the duty", withinMs, async () => {
     const [id] = (await fleet.leader()).status.duties.find(({ duty }) => duty === "workloads")?.nodes ?? [];
     return id === undefined ? undefined : fleet.byId(id);
   });
+}
+
+/** Kills the daemon that runs the controllers, and measures until a new Deployment has a pod. */
+export async function controllerFailoverMs(fleet: Fleet): Promise<number> {
+  const holder = await controllerNodeOf(fleet);
   const other = fleet.daemons.find((daemon) => daemon !== holder) as Daemon;
   const untilPods = (count: number): Promise<unknown> =>
     until(`${count} pods`, withinMs, async () => {
-      const { items } = await other.ask(({ face }) => face.list({ group: "", kind: "Pod" }));
+      const { items } = await other.ask(({ face }) => face.list({ group: "", kind: "Pod", namespace: "default" }));
       return items.length === count || undefined;
     });
   const deployment = workload("Deployment", "web", { containers: [{ name: "web", image: "web" }] });
