@@ -122,3 +122,26 @@ test("a write that can never fit is reported once, and other workloads still run
   expect(cluster.errors).toEqual([expect.stringContaining("dropping an invalid controller write")]);
   expect(await cluster.list("Pod")).toMatchObject([{ spec: { nodeName: "a" } }]);
 });
+
+test("a new holder of the duty replaces lost pods before it has reconciled all other objects", async () => {
+  await using cluster = new TestCluster([{ name: "a" }, { name: "b" }]);
+  await cluster.register();
+  const duty = await cluster.takeDuty();
+  await settled(cluster);
+  await cluster.apply(deployment("web", 2));
+  await settled(cluster);
+  await duty[Symbol.asyncDispose]();
+  for (let index = 0; index < many; index++) {
+    const idle = deployment(`idle-${index}`, 0);
+    await cluster.apply({ ...idle, metadata: { ...idle.metadata, uid: `uid-${index}` } });
+  }
+  cluster.nodes.set("a", { isAlive: false });
+  await cluster.takeDuty();
+  expect((await settled(cluster)).map(({ spec }) => spec.nodeName)).toEqual(["b", "b"]);
+  const revisions = async (kind: string) =>
+    (await cluster.objects.list({ kind })).items.map(({ revision }) => revision);
+  const replaced = Math.max(...(await revisions("Pod")));
+  const sets = await revisions("ReplicaSet");
+  expect(sets).toHaveLength(many + 1);
+  expect(sets.filter((revision) => revision > replaced).length).toBeGreaterThan(many / 2);
+});

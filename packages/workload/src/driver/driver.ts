@@ -127,7 +127,9 @@ export class WorkloadDriver implements AsyncDisposable {
     await adoptRestoredKeys(this.#keys, this.#epoch, sessions.entries, claims.entries);
     state.areSessionsComplete = !this.#epoch.isRestored;
     const list = new InitialList(this.#objects, mirror, engine, sessions.revision);
+    engine.isListing = true;
     await list.readActiveKinds(clock);
+    engine.isListing = false;
     const from = (sessions.revision + 1) as Revision;
     inbox.follow(
       { catalog: this.#objects, from, ignores: (object) => mirror.ignores(object) },

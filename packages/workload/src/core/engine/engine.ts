@@ -81,6 +81,8 @@ export class Engine {
   #events: EventRecord[] = [];
   #eventsUnderWay: EventRecord[] = [];
   #stagedEvents: EventRecord[] = [];
+  /** True while the observed objects come from the initial list. */
+  isListing = false;
   readonly failures: TaskFailure[] = [];
   readonly #admit: NonNullable<Moment["admit"]> = (pod, planned) =>
     admitPod(pod, (kind, group, namespace, name) => {
@@ -104,10 +106,12 @@ export class Engine {
     return this.#events.length > 0;
   }
 
-  add(task: Task): void {
+  add(task: Task, isResync: boolean = this.isListing): void {
     const held = this.#paused.get(task.controller);
+    const rank = controllers.get(task.controller)?.rank;
     if (held !== undefined) held.set(taskKey(task), task);
-    else if (controllers.has(task.controller)) this.#tasks.add(task);
+    // Failover and adoption precede all else, and the scheduler's two tasks must keep their order.
+    else if (rank !== undefined) this.#tasks.add(task, isResync && rank > 0 && task.ref !== scheduling.ref);
   }
 
   /** Holds back new tasks of these controllers until the returned function is called. */
@@ -117,7 +121,7 @@ export class Engine {
       for (const name of names) {
         const held = this.#paused.get(name);
         this.#paused.delete(name);
-        for (const task of held?.values() ?? []) this.add(task);
+        for (const task of held?.values() ?? []) this.add(task, true);
       }
     };
   }

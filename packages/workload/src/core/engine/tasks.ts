@@ -32,7 +32,7 @@ function newRank(): Rank {
 }
 
 /** A deduplicating queue, ordered by controller rank and then by arrival. */
-export class TaskQueue {
+class RankedQueue {
   readonly #ranks: (Rank | undefined)[] = [];
   readonly #rankOf: (controller: string) => number;
 
@@ -52,6 +52,10 @@ export class TaskQueue {
     this.#ranks[this.#rankOf(task.controller)]?.tasks.delete(taskKey(task));
   }
 
+  get hasRankZero(): boolean {
+    return (this.#ranks[0]?.tasks.size ?? 0) > 0;
+  }
+
   take(): Task | undefined {
     for (const rank of this.#ranks) {
       // An iterator that has reached the end would not see later entries.
@@ -61,6 +65,42 @@ export class TaskQueue {
       return task;
     }
     return undefined;
+  }
+}
+
+/** While both kinds of tasks wait, one in this many is a resync, so that constant changes cannot starve it. */
+const resyncShare = 4;
+
+/**
+ * Prefers tasks that a change triggered to those of the initial list. Most of those find nothing to do, and would delay the replacement of the pods of
+ * the master that has just failed.
+ */
+export class TaskQueue {
+  readonly #changes: RankedQueue;
+  readonly #resync: RankedQueue;
+  #taken = 0;
+
+  constructor(rankOf: (controller: string) => number) {
+    this.#changes = new RankedQueue(rankOf);
+    this.#resync = new RankedQueue(rankOf);
+  }
+
+  get size(): number {
+    return this.#changes.size + this.#resync.size;
+  }
+
+  add(task: Task, isResync: boolean): void {
+    (isResync ? this.#resync : this.#changes).add(task);
+  }
+
+  delete(task: Task): void {
+    this.#changes.delete(task);
+    this.#resync.delete(task);
+  }
+
+  take(): Task | undefined {
+    const isResyncDue = !this.#changes.hasRankZero && ++this.#taken % resyncShare === 0;
+    return (isResyncDue ? this.#resync.take() : undefined) ?? this.#changes.take() ?? this.#resync.take();
   }
 }
 
