@@ -123,9 +123,11 @@ export async function measure({ quick, say }: Scope): Promise<string> {
   const notes = [`${figure(totals.failed)} of ${figure(totals.all)} operations failed.`];
   for (const [name, daemons] of Object.entries({ empty, full })) {
     const largest = Math.max(...(await daemons.members()).map(({ residentBytes }) => residentBytes));
+    const role =
+      (await controllerNodeOf(daemons.fleet)) === (await daemons.fleet.leader()).daemon ? "the leader" : "a follower";
     const failoverMs = await controllerFailoverMs(daemons.fleet);
     notes.push(
-      `The ${name} cluster: largest RSS ${mebibytes(largest)}; a new Deployment had a pod ${figure(failoverMs)} ms after the node of the controllers was killed.`,
+      `The ${name} cluster: controllers on ${role}; largest RSS ${mebibytes(largest)}; a new Deployment had a pod ${figure(failoverMs)} ms after that node was killed.`,
     );
   }
   const headings = [
