@@ -106,6 +106,31 @@ test.each([
   expect(await settled(cluster)).toHaveLength(0);
 });
 
+test.each([
+  ["none", -1, "Complete"],
+  ["the first", 0, "Failed"],
+  ["the last", many - 1, "Failed"],
+])("a Job counts all pods that ended without a controller, if %s of them is fatal", async (_, fatal, type) => {
+  await using cluster = new TestCluster([{ name: "a" }]);
+  await cluster.register();
+  const duty = await cluster.takeDuty();
+  const podFailurePolicy = { rules: [{ action: "FailJob", onPodConditions: [{ type: "Fatal" }] }] };
+  await cluster.apply({ ...job, spec: { ...job.spec, podFailurePolicy } } as Job);
+  const pods = await settled(cluster);
+  await duty[Symbol.asyncDispose]();
+  const failed = { phase: "Failed", conditions: [{ type: "Fatal", status: "True" }] } as const;
+  for (const [index, pod] of pods.entries())
+    await cluster.change<Pod>(refOf(pod), (one) => ({
+      ...one,
+      status: index === fatal ? failed : { phase: "Succeeded" },
+    }));
+  await cluster.takeDuty();
+  expect(await settled(cluster)).toHaveLength(many);
+  const [{ status } = job] = await cluster.list<Job>("Job");
+  expect(status?.succeeded).toBe(fatal < 0 ? many : many - 1);
+  expect(status?.conditions?.at(-1)?.type).toBe(type);
+});
+
 test("pods that together exceed the size of a transaction are all created and bound", async () => {
   await using cluster = await start();
   cluster.maxTransactionBytes = 50_000;

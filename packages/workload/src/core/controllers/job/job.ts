@@ -130,7 +130,7 @@ function statusOf(
     setCondition({ type: "Suspended", status: "True", reason: "JobSuspended", message: "Job suspended" });
   else if (wasSuspended)
     setCondition({ type: "Suspended", status: "False", reason: "JobResumed", message: "Job resumed" });
-  const isOver = verdict !== undefined && running.length + terminating === 0;
+  const isOver = verdict !== undefined && !tally.isPartial && running.length + terminating === 0;
   if (verdict !== undefined) {
     const { type, reason, message } = verdict;
     setCondition({ type: type === "Failed" ? "FailureTarget" : "SuccessCriteriaMet", status: "True", reason, message });

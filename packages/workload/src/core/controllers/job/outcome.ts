@@ -25,6 +25,8 @@ export interface Tally {
   readonly failedIndexes: ReadonlySet<number>;
   /** A pod that matched a `FailJob` rule. */
   readonly fatal: Pod | undefined;
+  /** The plan was full before all finished pods were counted. */
+  readonly isPartial: boolean;
 }
 
 function matchesRule({ status }: Pod, { onExitCodes, onPodConditions = [] }: PodFailurePolicyRule): boolean {
@@ -52,8 +54,11 @@ export function countPods(job: Job, pods: readonly Pod[], plan: Plan): Tally {
   const failedIndexes = new Set(parseIndexes(status.failedIndexes));
   let { succeeded = 0, failed = 0 } = status;
   let fatal: Pod | undefined;
+  let isPartial = false;
   for (const pod of pods) {
     if (!isPodFinished(pod) || pod.metadata.annotations?.[countedAnnotation] !== undefined) continue;
+    isPartial = plan.isFull;
+    if (isPartial) break;
     const annotations = { ...pod.metadata.annotations, [countedAnnotation]: "true" };
     plan.put({ ...pod, metadata: { ...pod.metadata, annotations } });
     const [action, index] = [failureAction(job, pod), indexOf(pod)];
@@ -73,6 +78,7 @@ export function countPods(job: Job, pods: readonly Pod[], plan: Plan): Tally {
     completed,
     failedIndexes,
     fatal,
+    isPartial,
   };
 }
 
@@ -133,6 +139,8 @@ export function verdictOf(job: Job, tally: Tally, active: readonly Pod[], plan: 
     if (status === "True" && type === "FailureTarget") return { type: "Failed", reason, message };
     if (status === "True" && type === "SuccessCriteriaMet") return { type: "Complete", reason, message };
   }
+  // The uncounted pods can change any outcome but this one, whose pod will not be examined again.
+  if (tally.isPartial && tally.fatal === undefined) return undefined;
   const failure = failureOf(job, tally, active, plan);
   if (failure !== undefined) return { type: "Failed", ...failure };
   const success = successOf(job, tally, active);
