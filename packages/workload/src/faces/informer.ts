@@ -32,7 +32,8 @@ export interface InformerContext extends TaskContext {
 export class Informer {
   readonly #context: InformerContext;
   readonly #selectors: readonly ResourceSelector[];
-  readonly #objects = new Map<string, CatalogObject>();
+  /** By kind and `refText`. */
+  readonly #objects = new Map<string, Map<string, CatalogObject>>();
   readonly #listeners = new Set<InformerListener>();
   readonly #waiters = new Set<() => void>();
   readonly #prepare: ((object: CatalogObject) => void) | undefined;
@@ -60,12 +61,15 @@ export class Informer {
   }
 
   get(ref: ResourceRef): CatalogObject | undefined {
-    return this.#objects.get(refText(ref));
+    return this.#objects.get(ref.kind)?.get(refText(ref));
   }
 
   /** The cached objects that match, in no particular order. */
   list(selector: ResourceSelector = {}): readonly CatalogObject[] {
-    return [...this.#objects.values()].filter(({ ref }) => matchesSelector(selector, ref));
+    const kinds = selector.kind === undefined ? [...this.#objects.keys()] : [selector.kind];
+    return kinds.flatMap((kind) =>
+      [...(this.#objects.get(kind)?.values() ?? [])].filter(({ ref }) => matchesSelector(selector, ref)),
+    );
   }
 
   /** Subscribes until the returned function is called. The first list arrives as puts. */
@@ -98,10 +102,11 @@ export class Informer {
     const pages = await Promise.all(this.#selectors.map((selector) => objects.list(selector, { revision, signal })));
     const listed = new Map(pages.flatMap(({ items }) => items.map((object) => [refText(object.ref), object] as const)));
     const changes: ObjectChange[] = [];
-    for (const [key, { ref }] of this.#objects) if (!listed.has(key)) changes.push({ type: "delete", ref, revision });
+    for (const ofKind of this.#objects.values())
+      for (const [key, { ref }] of ofKind) if (!listed.has(key)) changes.push({ type: "delete", ref, revision });
     const slice = new TimeSlice(this.#context.clock);
     for (const [key, object] of listed) {
-      if (this.#objects.get(key)?.revision === object.revision) continue;
+      if (this.#objects.get(object.ref.kind)?.get(key)?.revision === object.revision) continue;
       changes.push({ type: "put", object });
       this.#prepare?.(object);
       await slice.pause();
@@ -117,10 +122,12 @@ export class Informer {
 
   #apply(changes: readonly ObjectChange[], revision: Revision): void {
     const applied = changes.map((change) => {
-      const key = refText(changedRef(change));
-      const previous = this.#objects.get(key);
-      if (change.type === "put") this.#objects.set(key, change.object);
-      else this.#objects.delete(key);
+      const ref = changedRef(change);
+      const key = refText(ref);
+      const ofKind = this.#objects.get(ref.kind) ?? new Map<string, CatalogObject>();
+      const previous = ofKind.get(key);
+      if (change.type === "put") this.#objects.set(ref.kind, ofKind.set(key, change.object));
+      else ofKind.delete(key);
       return previous === undefined ? change : { ...change, previous };
     });
     this.#revision = revision;
