@@ -5,8 +5,9 @@
  */
 export { foreignCniConfigs } from "./cni-config.ts";
 export type { RoutingMode } from "./core/nodes.ts";
+export type { HostPort } from "./core/port-rules.ts";
 export { serviceEnvironment } from "./core/service-environment.ts";
-export type { HostPort } from "./core/service-rules.ts";
+export { ServiceIndex } from "./core/service-index.ts";
 export { type Endpoint, type NetworkObject, readServices, type Service, type ServicePort } from "./core/services.ts";
 export { DnsServer, type SocketAddress } from "./dns-server.ts";
 export {

@@ -2,12 +2,14 @@ import { createHash } from "node:crypto";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { isIPv4 } from "node:net";
 import { join, resolve } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { InvalidValueError, type ObjectCatalog } from "@revoada/fabric";
 import { cniFileName, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
 import { type Cidr, formatCidr, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
 import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core/nodes.ts";
-import { dnsPort, type HostPort, type RuleInput, serviceRules } from "./core/service-rules.ts";
+import { type HostPort, type PortRules, RuleCache } from "./core/port-rules.ts";
+import { dnsPort, type RuleInput, serviceRules } from "./core/service-rules.ts";
 import { DnsServer } from "./dns-server.ts";
 import { Firewall } from "./firewall.ts";
 import {
@@ -24,6 +26,8 @@ import { claimPodRange, nodeRangeBits } from "./pod-range.ts";
 
 /** Written before the first change to the host. Holds the path of the CNI configuration. */
 const receiptName = "installed";
+/** The death of a node can change the rules of all Services. Deriving them in one turn of the event loop would delay heartbeats. */
+const servicesPerTurn = 1_000;
 
 /** Options of {@link KernelNetwork}. */
 export interface KernelNetworkOptions {
@@ -80,11 +84,12 @@ export class KernelNetwork implements AsyncDisposable {
   readonly #range: Cidr;
   readonly #owner: string;
   readonly #firewall: Firewall;
+  readonly #cache = new RuleCache();
   #underlay: Underlay | undefined;
   #dns: { readonly host: string; readonly server: DnsServer } | undefined;
   /** The topology that the kernel has, as JSON. */
   #applied = "";
-  #rules: RuleInput | undefined;
+  #rules: (RuleInput & NetworkState) | undefined;
   #ready: { readonly podRange: string; readonly nameServers: readonly string[] } | undefined;
 
   constructor(options: KernelNetworkOptions) {
@@ -119,7 +124,7 @@ export class KernelNetwork implements AsyncDisposable {
     if (hasChanged) await this.#install(topology);
     await this.#serveDns(self, state);
     this.#rules = { ...state, self, range };
-    await this.#firewall.apply(serviceRules(this.#rules));
+    await this.#applyRules(this.#rules);
     const alive = peers.filter(({ name }) => !state.deadNodes.has(name));
     const standby = alive.find(({ pods }) => pods.base > self.pods.base) ?? alive[0];
     this.#ready = {
@@ -142,8 +147,17 @@ export class KernelNetwork implements AsyncDisposable {
     this.#ready = undefined;
     // If this fails, pods fall back to their second name server after a timeout.
     if (this.#rules !== undefined && dnsStandby !== undefined)
-      await this.#firewall.apply(serviceRules({ ...this.#rules, dnsStandby })).catch(() => undefined);
+      await this.#applyRules({ ...this.#rules, dnsStandby }).catch(() => undefined);
     await this.#stopDns();
+  }
+
+  async #applyRules(input: RuleInput & NetworkState): Promise<void> {
+    const parts: PortRules[] = [];
+    while (parts.length < input.services.length) {
+      parts.push(...this.#cache.rulesOf(input.services.slice(parts.length, parts.length + servicesPerTurn), input));
+      await setImmediate();
+    }
+    await this.#firewall.apply(serviceRules(parts, input));
   }
 
   async #stopDns(): Promise<void> {

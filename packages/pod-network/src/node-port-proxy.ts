@@ -138,9 +138,9 @@ export class NodePortProxy implements Disposable {
     const obsolete = new Map(this.#listeners);
     const failures: string[] = [];
     for (const service of services) {
-      const endpoints = service.endpoints.filter(({ node }) => !service.isExternalLocal || node === this.#node.name);
       for (const { name, protocol, nodePort } of service.ports) {
         if (nodePort === undefined || protocol === "sctp") continue;
+        const endpoints = service.endpoints.filter(({ node }) => !service.isExternalLocal || node === this.#node.name);
         const key = `${nodePort}/${protocol}`;
         const balancer = this.#listeners.get(key)?.balancer ?? new Balancer();
         balancer.affinitySeconds = service.affinitySeconds;

@@ -58,6 +58,17 @@ test("a headless Service resolves to its ready pods, each under its host name", 
   expect(await resolver.resolveSrv(web)).toMatchObject([{ name: `web-0.${web}`, port: 8080 }]);
 });
 
+test("a reverse lookup finds a Service or its pods before any other query", async () => {
+  const headless = (name: string) =>
+    service(name, { clusterIP: "None" }, [{ addresses: ["10.244.0.2"], hostname: "p" }]);
+  const { resolver } = await serve([...service("web", {}), ...headless("a"), ...headless("b")]);
+  expect(await resolver.resolvePtr("20.0.96.10.in-addr.arpa")).toEqual([web]);
+  expect((await resolver.resolvePtr("2.0.244.10.in-addr.arpa")).toSorted()).toEqual([
+    "p.a.shop.svc.cluster.local",
+    "p.b.shop.svc.cluster.local",
+  ]);
+});
+
 test("an answer too large for UDP arrives whole over TCP", async () => {
   const addresses = Array.from({ length: 200 }, (_, index) => `10.244.0.${index}`);
   const { resolver } = await serve(service("web", { clusterIP: "None" }, addresses));

@@ -3,6 +3,7 @@ import { type NetworkObject, readServices, serviceEnvironment } from "@revoada/p
 import { expect, test } from "vitest";
 import { type Cidr, parseCidr } from "../src/core/ipv4.ts";
 import { updateScript } from "../src/core/nft-table.ts";
+import { RuleCache } from "../src/core/port-rules.ts";
 import { serviceRules, staleUdpFlows } from "../src/core/service-rules.ts";
 import { backendsOf } from "../src/core/services.ts";
 import { service } from "./objects.ts";
@@ -10,16 +11,16 @@ import { service } from "./objects.ts";
 const cidr = (text: string) => parseCidr(text) as Cidr;
 const self = { name: "a", address: "192.0.2.1", link: cidr("192.0.2.0/24"), pods: cidr("10.244.0.0/24"), mode: "auto" };
 
+const input = {
+  self,
+  range: cidr("10.244.0.0/16"),
+  hostPorts: [],
+  deadNodes: new Set<string>(),
+  reserved: ["192.0.2.1:7400"],
+};
+
 function rulesOf(...objects: NetworkObject[][]) {
-  const services = readServices(objects.flat());
-  return serviceRules({
-    self,
-    range: cidr("10.244.0.0/16"),
-    services,
-    hostPorts: [],
-    deadNodes: new Set(),
-    reserved: ["192.0.2.1:7400"],
-  });
+  return serviceRules(new RuleCache().rulesOf(readServices(objects.flat()), input), input);
 }
 
 /** Runs scripts in a new network namespace and lists the resulting ruleset. */
@@ -64,9 +65,34 @@ test("malformed names, addresses and ports never reach the script", () => {
 
 test("a Service cannot take over the port of a daemon", () => {
   const { table } = rulesOf(service("web", { externalIPs: [self.address], ports: [{ port: 7400 }] }));
-  expect(table.sets.get("addresses")?.elements?.filter((one) => one.startsWith(self.address))).toEqual([
-    "192.0.2.1 . tcp . 7400 : accept",
+  expect(table.sets.get("addresses")?.elements?.get("192.0.2.1 . tcp . 7400")).toBe("accept");
+});
+
+test("adding or deleting a Service leaves the map entries of the others alone", () => {
+  const db = service("db", { clusterIP: "10.96.0.21" });
+  const [one, both] = [rulesOf(db).table, rulesOf(db, service("web", {})).table];
+  expect((updateScript(one, both) + updateScript(both, one)).match(/^.* addresses.*$/gm)).toEqual([
+    "add element ip revoada addresses { 10.96.0.20 . tcp . 80 : goto cluster/shop/web/tcp/80 }",
+    "delete element ip revoada addresses { 10.96.0.20 . tcp . 80 }",
   ]);
+});
+
+test("cached rules are derived again only for a new pod range, or when a node of their Service dies or returns", () => {
+  const endpoints = ["10.244.1.2", { addresses: ["10.244.2.2"], nodeName: "b" }];
+  const services = readServices([...service("db", {}), ...service("web", {}, endpoints)]);
+  const cache = new RuleCache();
+  let before = cache.rulesOf(services, input);
+  const reused = [{}, { deadNodes: new Set(["b"]) }, {}, { self: { ...self, pods: cidr("10.244.1.0/24") } }].map(
+    (change) => {
+      const context = { ...input, ...change };
+      const parts = cache.rulesOf(services, context);
+      expect(parts).toEqual(new RuleCache().rulesOf(services, context));
+      const count = parts.filter((part) => before.includes(part)).length;
+      before = parts;
+      return count;
+    },
+  );
+  expect(reused).toEqual([2, 1, 1, 0]);
 });
 
 test("a changed endpoint rewrites only its own chain", () => {

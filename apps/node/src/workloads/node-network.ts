@@ -1,24 +1,33 @@
 import { existsSync } from "node:fs";
-import { type ClusterNodes, type ObjectCatalog, PodRuntimeError, type RunPod } from "@revoada/fabric";
+import {
+  type CatalogObject,
+  type ClusterNodes,
+  type ObjectCatalog,
+  PodRuntimeError,
+  type RunPod,
+} from "@revoada/fabric";
 import {
   type HostPort,
   KernelNetwork,
   NodePortProxy,
   readResolvConf,
-  readServices,
   removeKernelNetwork,
   type Service,
   serviceEnvironment,
+  ServiceIndex,
   whyNoKernelNetwork,
   withdrawNode,
 } from "@revoada/pod-network";
 import type { PodDns } from "@revoada/runtime-cri";
-import { Informer, type Pod, runtimeOfPod, sleep, type TaskContext, WorkQueue } from "@revoada/workload";
+import { changedRef, Informer, type Pod, runtimeOfPod, sleep, type TaskContext, WorkQueue } from "@revoada/workload";
 import type { NodeConfig } from "../config/config.ts";
 import type { RuntimeReport } from "./pod-runner.ts";
 
 const recheckMs = 10_000;
 const retryMs = 1_000;
+/** The least time between two passes, so that a burst of changes shares them. */
+const pauseMs = 50;
+const servicesPerTurn = 500;
 /** Twice the time in which all nodes drop an endpoint. */
 const endpointDrainMs = 1_000;
 /** A pod waits this long for the network of a node that has just started, before it reports a failure. */
@@ -45,10 +54,16 @@ function wantsKernel({ config: { podNetwork = "auto" }, cniDirectory }: NodeNetw
   return podNetwork === "auto" ? cniDirectory !== undefined : podNetwork !== "off";
 }
 
+/** The index reads the labels of all EndpointSlices at once. Reading `value` decodes it beforehand. */
+function decodeSlice(object: CatalogObject): unknown {
+  return object.ref.kind === "EndpointSlice" ? object.value : undefined;
+}
+
 /** Feeds the catalog's Nodes and Services into the kernel's pod network, or else into the NodePort proxy. Abort the signal before disposing of it. */
 export class NodeNetwork implements AsyncDisposable {
   readonly #options: NodeNetworkOptions;
   readonly #informer: Informer;
+  readonly #index = new ServiceIndex();
   readonly #queue: WorkQueue;
   readonly #kernel: KernelNetwork | undefined;
   readonly #proxy: NodePortProxy | undefined;
@@ -67,9 +82,18 @@ export class NodeNetwork implements AsyncDisposable {
     if (mode !== "off" && proxyReason === undefined) this.#kernel = new KernelNetwork({ ...options, mode, range });
     else if (mode !== "off") this.#proxy = new NodePortProxy(options.node);
     this.#startedMs = this.#checkedMs = options.clock.monotonicMs();
-    this.#queue = new WorkQueue(options, () => (this.#syncing = this.#trySync()));
-    this.#informer = new Informer(options, selectors);
-    this.#informer.onChange(() => this.refresh());
+    this.#queue = new WorkQueue(options, async () => {
+      const delayMs = await (this.#syncing = this.#trySync());
+      await sleep(pauseMs, options);
+      return delayMs;
+    });
+    this.#informer = new Informer(options, selectors, decodeSlice);
+    this.#informer.onChange((changes) => {
+      for (const change of changes)
+        if (changedRef(change).kind !== "Node")
+          this.#index.replace(change.previous, change.type === "put" ? change.object : undefined);
+      this.refresh();
+    });
     this.#unsubscribe = options.nodes.onChange(() => this.refresh());
     this.refresh();
   }
@@ -116,7 +140,7 @@ export class NodeNetwork implements AsyncDisposable {
   environment(pod: Pod): Readonly<Record<string, string>> {
     if (this.#kernel === undefined && runtimeOfPod(pod) !== "cri") return {};
     const namespace = pod.spec.enableServiceLinks === false ? undefined : (pod.metadata.namespace ?? "default");
-    return serviceEnvironment(this.#readServices(), namespace);
+    return serviceEnvironment(this.#index.list(), namespace);
   }
 
   drainMs({ metadata }: Pod): number {
@@ -162,8 +186,11 @@ export class NodeNetwork implements AsyncDisposable {
       this.#checkedMs = clock.monotonicMs();
       await this.#kernel?.recheck();
     }
+    // The limit grows, so that the loop ends however fast Services change.
+    for (let limit = servicesPerTurn; !this.#index.readChanges(limit); limit += 10)
+      await new Promise<void>((resolve) => clock.nextTurn(resolve));
     const members = nodes.list();
-    this.#services = this.#readServices();
+    this.#services = this.#index.list();
     const state = {
       services: this.#services,
       nodes: this.#informer.list({ kind: "Node" }),
@@ -175,17 +202,6 @@ export class NodeNetwork implements AsyncDisposable {
       hostPorts: hostPorts(),
       reserved: members.flatMap(({ addresses }) => addresses),
       upstreams: this.dns().node.servers,
-    });
-  }
-
-  /** `revoada apply` stores a Service without its addresses. Its previous version stays in force until the controller has restored them. */
-  #readServices(): readonly Service[] {
-    return readServices(this.#informer.list()).map((service) => {
-      if (service.clusterIp !== undefined || service.isHeadless || service.externalName !== undefined) return service;
-      const previous = this.#services?.find(
-        ({ name, namespace }) => name === service.name && namespace === service.namespace,
-      );
-      return { ...(previous ?? service), endpoints: service.endpoints };
     });
   }
 }

@@ -14,24 +14,44 @@ export function isClusterName(name: string): boolean {
   return `.${name.toLowerCase()}`.endsWith(`.${clusterDomain}`);
 }
 
-/** The records of Kubernetes' DNS-based service discovery, schema 1.1.0. */
+/** Configurations of nginx and others name the cluster's resolver this way. */
+const resolverName = `kube-dns.kube-system.svc.${clusterDomain}`;
+
+/** The records of Kubernetes' DNS-based service discovery, schema 1.1.0. Those of a Service are built when they are first asked for. */
 export class DnsZone {
+  readonly #services: readonly Service[];
+  readonly #byName: ReadonlyMap<string, readonly Service[]>;
+  #byAddress: ReadonlyMap<string, readonly { readonly service: Service }[]> | undefined;
+  readonly #loaded = new Set<Service>();
   readonly #records = new Map<string, Map<string, DnsRecord>>();
 
   constructor(services: readonly Service[], serverAddress: string) {
+    this.#services = services;
+    this.#byName = Map.groupBy(services, ({ name }) => name);
     this.#add(`dns-version.${clusterDomain}`, { type: "TXT", data: "1.1.0" });
-    for (const service of services) this.#addService(service);
-    // Configurations of nginx and others name the cluster's resolver this way.
-    const resolver = `kube-dns.kube-system.svc.${clusterDomain}`;
-    if (!this.#records.has(resolver)) this.#addHost(resolver, serverAddress);
+    if (this.lookup(resolverName) === undefined) this.#addHost(resolverName, serverAddress);
   }
 
   /** All records of a name; undefined if the name does not exist. */
   lookup(name: string): readonly DnsRecord[] | undefined {
     const address = /^([\d-]+)\.[^.]+\.pod\.cluster\.local$/i.exec(name)?.[1]?.replaceAll("-", ".");
     if (isAddress(address)) return [{ type: "A", data: address }];
+    for (const service of this.#ownersOf(name.toLowerCase())) {
+      if (!this.#loaded.has(service)) this.#addService(service);
+      this.#loaded.add(service);
+    }
     const records = this.#records.get(name.toLowerCase());
     return records === undefined ? undefined : [...records.values()];
+  }
+
+  /** The Services that can have records under a name. */
+  #ownersOf(name: string): readonly Service[] {
+    const labels = name.split(".");
+    if (name.endsWith(`.svc.${clusterDomain}`))
+      return this.#byName.get(labels.at(-5) ?? "")?.filter(({ namespace }) => namespace === labels.at(-4)) ?? [];
+    if (!name.endsWith(".in-addr.arpa")) return [];
+    this.#byAddress ??= Map.groupBy(this.#services.flatMap(hostsOf), ({ address }) => address);
+    return this.#byAddress.get(labels.slice(0, -2).toReversed().join("."))?.map(({ service }) => service) ?? [];
   }
 
   #addService({ name, namespace, clusterIp, isHeadless, externalName, ports, endpoints }: Service): void {
@@ -66,4 +86,10 @@ export class DnsZone {
     const records = this.#records.get(name) ?? new Map<string, DnsRecord>();
     this.#records.set(name, records.set(JSON.stringify(record), record));
   }
+}
+
+/** The addresses for which a Service can have PTR records. */
+function hostsOf(service: Service): readonly { readonly address: string; readonly service: Service }[] {
+  if (service.isHeadless) return service.endpoints.map(({ address }) => ({ address, service }));
+  return service.clusterIp === undefined ? [] : [{ address: service.clusterIp, service }];
 }

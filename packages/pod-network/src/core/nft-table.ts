@@ -1,21 +1,35 @@
 export const tableName = "ip revoada";
 
+export interface Chain {
+  /** The declaration of a base chain. */
+  readonly hook?: string;
+  readonly rules: readonly string[];
+}
+
+/** Values by key. In a set, they are empty. */
+type Elements = ReadonlyMap<string, string>;
+
 /** The content of an nftables table. */
 export interface Table {
-  /** `hook` is the declaration of a base chain. */
-  readonly chains: Map<string, { readonly hook?: string; readonly rules: readonly string[] }>;
+  readonly chains: Map<string, Chain>;
   /** Sets and maps. The kernel fills those without `elements`. */
-  readonly sets: Map<
-    string,
-    { readonly kind: "set" | "map"; readonly type: string; readonly elements?: readonly string[] }
-  >;
+  readonly sets: Map<string, { readonly kind: "set" | "map"; readonly type: string; readonly elements?: Elements }>;
 }
 
 /** Succeeds whether or not the table exists. */
 export const deleteTableScript: string = `add table ${tableName}\ndelete table ${tableName}\n`;
 
 function isSame(a: readonly string[], b: readonly string[] | undefined): boolean {
-  return a.length === b?.length && a.every((item, index) => item === b[index]);
+  return a === b || (a.length === b?.length && a.every((item, index) => item === b[index]));
+}
+
+/** The keys of `a` that `b` lacks or maps to another value. */
+function differingKeys(a: Elements | undefined, b: Elements | undefined): readonly string[] {
+  const keys: string[] = [];
+  a?.forEach((value, key) => {
+    if (b?.get(key) !== value) keys.push(key);
+  });
+  return keys;
 }
 
 /**
@@ -34,12 +48,15 @@ export function updateScript(current: Table | undefined, next: Table): string {
     else declare.push(`add chain ${tableName} ${name}${hook === undefined ? "" : ` { ${hook}; }`}`);
     fill.push(...rules.map((rule) => `add rule ${tableName} ${name} ${rule}`));
   }
-  for (const [name, { kind, type, elements = [] }] of next.sets) {
+  for (const [name, { kind, type, elements }] of next.sets) {
     const before = current?.sets.get(name);
     if (before === undefined) declare.push(`add ${kind} ${tableName} ${name} { type ${type}; }`);
-    else if (isSame(elements, before.elements ?? [])) continue;
-    else declare.push(`flush ${kind} ${tableName} ${name}`);
-    if (elements.length > 0) fill.push(`add element ${tableName} ${name} { ${elements.join(", ")} }`);
+    const removed = differingKeys(before?.elements, elements);
+    const added = differingKeys(elements, before?.elements).map((key) =>
+      kind === "map" ? `${key} : ${elements?.get(key) ?? ""}` : key,
+    );
+    if (removed.length > 0) declare.push(`delete element ${tableName} ${name} { ${removed.join(", ")} }`);
+    if (added.length > 0) fill.push(`add element ${tableName} ${name} { ${added.join(", ")} }`);
   }
   for (const name of current?.chains.keys() ?? []) {
     if (next.chains.has(name)) continue;

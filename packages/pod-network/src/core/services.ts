@@ -116,7 +116,8 @@ function serviceOf({ ref, value }: NetworkObject, endpoints: readonly Endpoint[]
   };
 }
 
-function serviceKey({ ref, value }: NetworkObject): string {
+/** The `namespace/name` of the Service that an object belongs to. */
+export function serviceKey({ ref, value }: NetworkObject): string {
   const name =
     ref.kind === "EndpointSlice" ? text(value, "metadata", "labels", "kubernetes.io/service-name") : ref.name;
   return `${ref.namespace ?? "default"}/${name}`;

@@ -1,0 +1,179 @@
+import { positiveInteger } from "./fields.ts";
+import { type Cidr, contains, formatCidr, isAddress } from "./ipv4.ts";
+import type { Chain } from "./nft-table.ts";
+import type { NetworkNode } from "./nodes.ts";
+import { type Backend, backendsOf, type Service, type ServicePort } from "./services.ts";
+
+/** A bit of the packet mark that kube-proxy, CNI's portmap and Tailscale do not use. */
+export const masqueradeBit = "0x1000";
+const masquerade = `meta mark set meta mark | ${masqueradeBit}`;
+
+/** A port of this node that leads to one of its pods. */
+export interface HostPort {
+  readonly protocol: "TCP" | "UDP";
+  /** Empty for all addresses of the node. */
+  readonly hostIp: string;
+  readonly hostPort: number;
+  readonly address: string;
+  readonly containerPort: number;
+}
+
+/** What the rules of a port depend on, besides the port. */
+export interface PortContext {
+  readonly self: NetworkNode;
+  /** The pod addresses of the whole cluster. */
+  readonly range: Cidr;
+  readonly deadNodes: ReadonlySet<string>;
+}
+
+/** A destination that clients connect to. */
+interface Frontend {
+  readonly map: "addresses" | "node-ports";
+  readonly key: string;
+  readonly verdict: string;
+  /** The `conntrack` filters of the frontend and of its backends. */
+  readonly udpFlows: readonly [frontend: string, backends: readonly string[]] | undefined;
+}
+
+function rejection(protocol: string): string {
+  return protocol === "tcp" ? "meta l4proto tcp reject with tcp reset" : "reject";
+}
+
+/** The part of the table that forwards some ports. It does not depend on other ports. */
+export class PortRules {
+  readonly chains: Map<string, Chain> = new Map();
+  readonly frontends: Frontend[] = [];
+  /** The names of the sets that remember clients for session affinity. */
+  readonly clientSets: string[] = [];
+  /** A source and destination pair for each backend on this node. */
+  readonly hairpins: string[] = [];
+  readonly #context: PortContext;
+  readonly #range: string;
+
+  constructor({ self, range, deadNodes }: PortContext) {
+    this.#context = { self, range, deadNodes };
+    this.#range = formatCidr(range);
+  }
+
+  addServicePort(service: Service, { name, protocol, port, nodePort }: ServicePort): void {
+    const { clusterIp, endpoints, externalIps, loadBalancerIps, sourceRanges } = service;
+    if (clusterIp === undefined) return;
+    const { self, deadNodes } = this.#context;
+    const id = `${service.namespace}/${service.name}/${protocol}/${port}`;
+    const backends = {
+      any: backendsOf(endpoints, name, deadNodes),
+      local: backendsOf(
+        endpoints.filter(({ node }) => node === self.name),
+        name,
+        deadNodes,
+      ),
+    };
+    const balance = (scope: keyof typeof backends): string =>
+      this.#chain(`${scope}/${id}`, this.#balance(id, protocol, backends[scope], service.affinitySeconds));
+
+    // Replies to a pod pass its node anyway. Those to other clients do only if the client is masqueraded.
+    const internal = service.isInternalLocal ? "local" : "any";
+    const viaClusterIp = this.#chain(`cluster/${id}`, [`ip saddr != ${this.#range} ${masquerade}`, balance(internal)]);
+    this.#listen(clusterIp, protocol, port, viaClusterIp, backends[internal]);
+    if (nodePort === undefined && externalIps.length + loadBalancerIps.length === 0) return;
+
+    // The policy `Local` applies to clients outside the cluster, and preserves their address.
+    const anywhere = `${masquerade} ${balance("any")}`;
+    const external = this.#chain(
+      `external/${id}`,
+      service.isExternalLocal
+        ? [`ip saddr ${this.#range} ${anywhere}`, `fib saddr type local ${anywhere}`, balance("local")]
+        : [anywhere],
+    );
+    const filtered =
+      sourceRanges === undefined
+        ? external
+        : this.#chain(`filter/${id}`, [...sourceRanges.map((range) => `ip saddr ${range} ${external}`), "drop"]);
+    if (nodePort !== undefined) this.#listen("", protocol, nodePort, external, backends.any);
+    for (const address of loadBalancerIps) this.#listen(address, protocol, port, filtered, backends.any);
+    for (const address of externalIps) this.#listen(address, protocol, port, external, backends.any);
+  }
+
+  addHostPort({ hostIp, hostPort, address, containerPort, ...rest }: HostPort): void {
+    const arePortsValid = [hostPort, containerPort].every((port) => positiveInteger(port, 65_535) !== undefined);
+    if (!arePortsValid || !isAddress(address) || (hostIp !== "" && !isAddress(hostIp))) return;
+    const protocol = rest.protocol === "UDP" ? "udp" : "tcp";
+    const backend = { address, port: containerPort, node: this.#context.self.name };
+    const verdict = this.#chain(`host/${address}/${protocol}/${containerPort}`, [this.#dnat(protocol, backend)]);
+    this.#listen(hostIp, protocol, hostPort, verdict, [backend]);
+  }
+
+  /** Each rule takes its share of what the rules before it left. An anonymous map per Service would make every `nft` call slower. */
+  #balance(
+    id: string,
+    protocol: string,
+    backends: readonly Backend[],
+    affinitySeconds: number | undefined,
+  ): readonly string[] {
+    if (backends.length === 0) return [rejection(protocol)];
+    const returning: string[] = [];
+    const fresh = backends.map((backend, index) => {
+      let action = this.#dnat(protocol, backend);
+      if (affinitySeconds !== undefined) {
+        const name = `${id}/${backend.address}/${backend.port}`;
+        this.clientSets.push(`clients/${name}`);
+        action = this.#chain(`sticky/${name}`, [
+          `update @clients/${name} { ip saddr timeout ${affinitySeconds}s }`,
+          action,
+        ]);
+        returning.push(`ip saddr @clients/${name} ${action}`);
+      }
+      const remaining = backends.length - index;
+      return remaining === 1 ? action : `numgen random mod ${remaining} == 0 ${action}`;
+    });
+    return [...returning, ...fresh];
+  }
+
+  #dnat(protocol: string, { address, port }: Backend): string {
+    if (contains(this.#context.self.pods, address)) this.hairpins.push(`${address} . ${address}`);
+    return `meta l4proto ${protocol} dnat to ${address}:${port}`;
+  }
+
+  /** An empty address means all of this node's. */
+  #listen(address: string, protocol: string, port: number, verdict: string, backends: readonly Backend[]): void {
+    this.frontends.push({
+      map: address === "" ? "node-ports" : "addresses",
+      key: `${address === "" ? "" : `${address} . `}${protocol} . ${port}`,
+      verdict,
+      udpFlows:
+        protocol === "udp"
+          ? [
+              `${address === "" ? "" : `--orig-dst ${address} `}--orig-port-dst ${port}`,
+              backends.map((backend) => `--reply-src ${backend.address} --reply-port-src ${backend.port}`),
+            ]
+          : undefined,
+    });
+  }
+
+  /** Returns the verdict that enters the chain. */
+  #chain(name: string, rules: readonly string[]): string {
+    this.chains.set(name, { rules });
+    return `goto ${name}`;
+  }
+}
+
+/** Keeps the rules of each Service while the object and its context stay the same. */
+export class RuleCache {
+  readonly #entries = new WeakMap<Service, { readonly contextKey: string; readonly rules: PortRules }>();
+
+  rulesOf(services: readonly Service[], context: PortContext): readonly PortRules[] {
+    const { self, range, deadNodes } = context;
+    const nodeKey = JSON.stringify([self.name, self.pods, range]);
+    return services.map((service) => {
+      let contextKey = nodeKey;
+      if (deadNodes.size > 0)
+        for (const { node } of service.endpoints) if (deadNodes.has(node)) contextKey += ` ${node}`;
+      const cached = this.#entries.get(service);
+      if (cached?.contextKey === contextKey) return cached.rules;
+      const rules = new PortRules(context);
+      for (const port of service.ports) rules.addServicePort(service, port);
+      this.#entries.set(service, { contextKey, rules });
+      return rules;
+    });
+  }
+}
