@@ -2,7 +2,7 @@ import type { CatalogObject, ObjectChange, ResourceRef } from "@revoada/fabric";
 import { changedRef, Informer, type InformerContext, refText } from "@revoada/workload";
 import { pick } from "../decode.ts";
 import { messageOf } from "../errors.ts";
-import { indexScope, MemoryState, rowScope, type State } from "./state.ts";
+import { MemoryState, observedState, rowScope, type State } from "./state.ts";
 import { type Rows, schemas, type TableName, tableOf, type TableSchema } from "./tables.ts";
 
 /** A row that was written, or its last version if it was deleted. */
@@ -74,19 +74,16 @@ export class Mirror {
   query(): Query {
     const scopes = new Set<string>();
     let index = 1;
-    const track = (table: TableName, scope: string): State => {
+    const state = observedState(this.#state, (scope, table) => {
       scopes.add(scope);
       // An empty scope has no revision of its own. That of its table is at least as recent as its last deletion.
       index = Math.max(index, this.#changedAt.get(scope) ?? this.#changedAt.get(table) ?? this.#listedAt ?? 1);
-      return this.#state;
-    };
+    });
     return {
+      ...state,
       scopes,
       index: () => index,
       isStale: () => scopes.values().some((scope) => (this.#changedAt.get(scope) ?? 0) > index),
-      get: (table, key) => track(table, rowScope(table, key)).get(table, key),
-      all: (table) => track(table, table).all(table),
-      by: (table, name, value) => track(table, indexScope(table, name, value)).by(table, name, value),
     };
   }
 

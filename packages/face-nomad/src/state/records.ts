@@ -1,5 +1,5 @@
 // The records behind the API. Capitalized fields are served as they are; the others are internal.
-import { type Fields, mapValues } from "../decode.ts";
+import type { Fields } from "../decode.ts";
 import type { JobSpec } from "../job/types.ts";
 
 /** Indexes are revisions of the catalog. */
@@ -14,10 +14,10 @@ export const newRecord: Indexed = { CreateIndex: commitIndex, ModifyIndex: commi
 
 /** A record as it reads after it was committed at `index`. */
 export function atIndex<Row>(row: Row, index: number): Row {
-  const resolved = mapValues(row as Fields, (value, key) =>
-    value === commitIndex && key.endsWith("Index") ? index : value,
-  );
-  return { ...resolved, ModifyIndex: index } as Row;
+  const resolved: Record<string, unknown> = { ...(row as Fields), ModifyIndex: index };
+  for (const key of Object.keys(resolved))
+    if (resolved[key] === commitIndex && key.endsWith("Index")) resolved[key] = index;
+  return resolved as Row;
 }
 
 export interface OfJob {

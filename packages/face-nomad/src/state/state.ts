@@ -12,16 +12,29 @@ export function rowScope(table: TableName, key: string): string {
   return `${table} key ${key}`;
 }
 
-export function indexScope(table: TableName, index: string, value: string): string {
+function indexScope(table: TableName, index: string, value: string): string {
   return `${table} ${index} ${value}`;
 }
 
 /** The scopes that contain a row. */
-function scopesOf<Name extends TableName>(table: Name, row: Rows[Name]): readonly string[] {
+export function scopesOf<Name extends TableName>(table: Name, row: Rows[Name]): readonly string[] {
   const indexed = Object.entries(schemas[table].indexes(row)).flatMap(([index, value]) =>
     value === undefined ? [] : [indexScope(table, index, value)],
   );
   return [table, rowScope(table, schemas[table].key(row)), ...indexed];
+}
+
+/** A view that calls `onRead` before each read. */
+export function observedState(state: State, onRead: (scope: string, table: TableName) => void): State {
+  const read = (scope: string, table: TableName): State => {
+    onRead(scope, table);
+    return state;
+  };
+  return {
+    get: (table, key) => read(rowScope(table, key), table).get(table, key),
+    all: (table) => read(table, table).all(table),
+    by: (table, index, value) => read(indexScope(table, index, value), table).by(table, index, value),
+  };
 }
 
 /** Tables in memory. */

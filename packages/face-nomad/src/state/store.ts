@@ -4,6 +4,8 @@ import { fail } from "../errors.ts";
 import { apiVersion } from "../names.ts";
 import { deriveJobRows } from "./derive.ts";
 import { Mirror } from "./mirror.ts";
+import { PendingCommits } from "./pending-commits.ts";
+import type { State } from "./state.ts";
 import { lastCommitRef, storedForm } from "./tables.ts";
 import type { TableName } from "./tables.ts";
 import { Transaction } from "./transaction.ts";
@@ -24,7 +26,7 @@ const maxAttempts = 32;
 /** A mirror that can be written to, with optimistic transactions. */
 export class Store extends Mirror {
   readonly #context: StoreContext;
-  #lastUpdate: Promise<unknown> = Promise.resolve();
+  readonly #pending = new PendingCommits(this.state);
 
   constructor(context: StoreContext, tables: readonly TableName[]) {
     super(context, tables);
@@ -37,41 +39,43 @@ export class Store extends Mirror {
     await this.synced(last?.revision);
   }
 
-  /** Starts a transaction that is never committed. */
-  draft(): Transaction {
+  /** Starts a transaction. Only `update` commits one. */
+  draft(state: State = this.state): Transaction {
     const { clock, random } = this.#context;
-    return new Transaction(this.state, { nowMs: clock.wallMs(), revision: this.revision, random });
+    return new Transaction(state, { nowMs: clock.wallMs(), revision: this.revision, random });
   }
 
-  /**
-   * Runs `change` and commits its writes, again after a conflict. Resolves once they are visible.
-   *
-   * Updates of one store run one at a time, so that two placements never count on the same free capacity.
-   */
-  update<Result>(eventType: string, change: (tx: Transaction) => Result): Promise<Committed<Result>> {
-    const update = this.#lastUpdate.then(() => this.#commit(eventType, change));
-    this.#lastUpdate = update.catch(() => undefined);
-    return update;
-  }
-
-  async #commit<Result>(eventType: string, change: (tx: Transaction) => Result): Promise<Committed<Result>> {
-    const { objects, signal, random } = this.#context;
+  /** Runs `change` and commits its writes, again after a conflict. Resolves once they are visible. The updates of one store are serializable. */
+  async update<Result>(eventType: string, change: (tx: Transaction) => Result): Promise<Committed<Result>> {
     for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
-      signal.throwIfAborted();
-      const tx = this.draft();
-      tx.eventType = eventType;
-      const result = change(tx);
-      if (tx.writeCount === 0) return { result, index: tx.revision };
-      deriveJobRows(tx);
-      const { succeeded, revision } = await objects.write(this.#encode(tx), { signal });
-      if (succeeded) {
-        await this.synced(revision);
-        return { result, index: revision };
-      }
-      await sleep(random.float() * attempt * 10, this.#context);
-      await this.catchUp();
+      const committed = await this.#attempt(eventType, change);
+      if (committed !== undefined) return committed;
+      await sleep(this.#context.random.float() * attempt * 10, this.#context);
     }
     return fail(500, `the write conflicted with other writes ${maxAttempts} times`);
+  }
+
+  /** Undefined if a row was changed by another store. */
+  async #attempt<Result>(
+    eventType: string,
+    change: (tx: Transaction) => Result,
+  ): Promise<Committed<Result> | undefined> {
+    const { objects, signal } = this.#context;
+    using admission = await this.#pending.admit((state) => {
+      signal.throwIfAborted();
+      const tx = this.draft(state);
+      tx.eventType = eventType;
+      const result = change(tx);
+      if (tx.writeCount === 0) return { result, index: tx.revision, operations: [] };
+      deriveJobRows(tx);
+      // Encoded at once, because the expected revisions must be those of the rows that were read.
+      return { result, index: tx.revision, operations: tx.operations(), write: this.#encode(tx) };
+    });
+    const { result, index, write } = admission.draft;
+    if (write === undefined) return { result, index };
+    const { succeeded, revision } = await objects.write(write, { signal });
+    await (succeeded ? this.synced(revision) : this.catchUp());
+    return succeeded ? { result, index: revision } : undefined;
   }
 
   #encode(tx: Transaction): ObjectTransaction {

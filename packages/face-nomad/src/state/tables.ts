@@ -14,6 +14,7 @@ import {
 
 import type { JobManifest } from "../job/manifest.ts";
 import { apiGroup, apiVersion, digest, formatUuid, isUuid, objectName, scoped } from "../names.ts";
+import { plain } from "./plain.ts";
 import {
   type AclPolicy,
   type AclRole,
@@ -83,13 +84,6 @@ export interface TableSchema<Row> {
 /** The key of a table that has one row. */
 export const onlyRow = "cluster";
 const tokenNamespace = "nomad-system";
-
-/** Copies a value as JSON. The catalog returns nanosecond timestamps as `bigint` and refuses `undefined`. */
-function plain<Value>(value: Value): Value {
-  return JSON.parse(
-    JSON.stringify(value, (_key, item: unknown) => (typeof item === "bigint" ? Number(item) : item)),
-  ) as Value;
-}
 
 const noIndexes = (): IndexValues => ({});
 

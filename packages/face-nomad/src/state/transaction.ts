@@ -6,10 +6,10 @@ import { MemoryState, rowScope, type State } from "./state.ts";
 import { type IndexName, type Rows, schemas, type TableName } from "./tables.ts";
 
 /** What a transaction does with one row. `check` requires that the row is unchanged, as the other two also do. */
-export interface Operation {
+export interface Operation<Name extends TableName = TableName> {
   readonly type: "put" | "delete" | "check";
-  readonly table: TableName;
-  readonly row: Rows[TableName];
+  readonly table: Name;
+  readonly row: Rows[Name];
 }
 
 /** Leaves room for the rows derived from these below the catalog's limit of 1,024 operations. */
