@@ -59,6 +59,8 @@ class Controller {
   readonly #processes: WorkQueue;
   /** Pods by name, for each Process name. */
   readonly #pods = new Map<string, Map<string, Pod>>();
+  /** Processes by name, for each Program name. */
+  readonly #members = new Map<string, Map<string, Process>>();
 
   constructor(context: FaceControllerContext, informer: Informer) {
     this.#context = context;
@@ -71,20 +73,30 @@ class Controller {
     const object = change.type === "put" ? change.object : change.previous;
     if (object?.ref.kind === "Program") this.#programs.add(object.ref.name);
     if (object?.ref.kind === "Pod") this.#noticePod(object, change.type);
+    this.#indexProcess(storedProcess(change.previous), "delete");
     const process = storedProcess(object);
+    this.#indexProcess(process, change.type);
     if (process === undefined) return;
     this.#processes.add(process.metadata.name);
     if (change.type === "delete" || change.previous === undefined)
       this.#programs.add(programRef(process.spec.group).name);
   }
 
+  #indexProcess(process: Process | undefined, type: ObjectChange["type"]): void {
+    if (process === undefined) return;
+    setMember(
+      this.#members,
+      programRef(process.spec.group).name,
+      process.metadata.name,
+      type === "put" ? process : undefined,
+    );
+  }
+
   #noticePod(object: CatalogObject, type: ObjectChange["type"]): void {
     const pod = objectOf<Pod>(object);
     const owner = Array.isArray(pod.metadata.ownerReferences) ? controllerOf(pod) : undefined;
     if (owner?.apiVersion !== apiVersion) return;
-    const pods = this.#pods.get(owner.name) ?? new Map<string, Pod>();
-    if (type === "put") this.#pods.set(owner.name, pods.set(object.ref.name, pod));
-    else if (pods.delete(object.ref.name) && pods.size === 0) this.#pods.delete(owner.name);
+    setMember(this.#pods, owner.name, object.ref.name, type === "put" ? pod : undefined);
     this.#processes.add(owner.name);
   }
 
@@ -95,11 +107,7 @@ class Controller {
     const writes =
       stored === undefined ? [] : recordError(objectOf<Program>(stored), typeof group === "string" ? group : undefined);
     if (typeof group === "string") return writes;
-    const existing = this.#informer
-      .list({ kind: "Process" })
-      .flatMap((object) => storedProcess(object) ?? [])
-      .filter(({ spec }) => programRef(spec.group).name === name);
-    const surplus = new Map(existing.map((process) => [process.metadata.name, process]));
+    const surplus = new Map(this.#members.get(name));
     for (const wanted of group?.processes.map((options) => this.#newProcess(group, options)) ?? []) {
       const current = surplus.get(wanted.metadata.name);
       surplus.delete(wanted.metadata.name);
@@ -164,6 +172,18 @@ class Controller {
   #uid(): string {
     return uuidOf(this.#context.random.bytes(16));
   }
+}
+
+/** Sets an entry of a group, or deletes it for `undefined`. Empty groups are dropped. */
+function setMember<Value>(
+  groups: Map<string, Map<string, Value>>,
+  group: string,
+  name: string,
+  value: Value | undefined,
+): void {
+  const members = groups.get(group) ?? new Map<string, Value>();
+  if (value !== undefined) groups.set(group, members.set(name, value));
+  else if (members.delete(name) && members.size === 0) groups.delete(group);
 }
 
 function recordError({ status, ...program }: Program, error: string | undefined): ObjectWrite[] {
