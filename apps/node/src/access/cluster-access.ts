@@ -63,6 +63,7 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
   readonly #catalog: PrivateCatalog;
   readonly #withdraw: () => void;
   readonly #unsubscribe: () => void;
+  readonly #stop = new AbortController();
   #service: Promise<KeyService> | undefined;
   #publicKeys: PublicKeys | undefined;
   #reconciling: Promise<void> | undefined;
@@ -92,6 +93,7 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#stop.abort();
     this.#withdraw();
     this.#unsubscribe();
     this.#cancelTimer?.();
@@ -169,7 +171,14 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
   async #run(method: Method, request: unknown, caller: NodeId): Promise<unknown> {
     this.#service ??= import("./key-service.ts").then((module) => {
       const objects = objectCatalog(this.#options.catalog, this.#options.codec);
-      return new module.KeyService({ ...this.#options, objects, catalog: this.#catalog, keyring: this.keyring });
+      const { signal } = this.#stop;
+      return new module.KeyService({
+        ...this.#options,
+        objects,
+        signal,
+        catalog: this.#catalog,
+        keyring: this.keyring,
+      });
     });
     return (await this.#service)[method](request as never, caller);
   }

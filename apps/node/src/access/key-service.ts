@@ -1,9 +1,10 @@
-import { type ClusterNodes, type FaceUser, findResourceRef, type NodeId, type ObjectCatalog } from "@revoada/fabric";
-import { objectOf, type Pod, referencedSources } from "@revoada/workload";
+import { type ClusterNodes, type FaceUser, findResourceRef, type NodeId } from "@revoada/fabric";
+import { objectOf, type Pod } from "@revoada/workload";
 import { decryptValue, encryptValue, keyIdOfValue } from "./cipher.ts";
 import { isSensitive } from "./encrypted-catalog.ts";
 import { AccessDeniedError, SecretUnreadableError } from "./errors.ts";
 import { mayBecomeMaster } from "./keyring.ts";
+import { SecretUsers, type SecretUsersOptions } from "./secret-users.ts";
 import { openSigningKeys, type PublicKeys, type SigningKeyOptions, type SigningKeys } from "./signing-keys.ts";
 
 const serverCertificateTtlMs = 365 * 86_400_000;
@@ -29,9 +30,8 @@ interface EncodedEntry {
   readonly value: string;
 }
 
-export interface KeyServiceOptions extends SigningKeyOptions {
+export interface KeyServiceOptions extends SigningKeyOptions, SecretUsersOptions {
   readonly nodes: Pick<ClusterNodes, "formation" | "list">;
-  readonly objects: Pick<ObjectCatalog, "get" | "list">;
 }
 
 /**
@@ -41,6 +41,8 @@ export interface KeyServiceOptions extends SigningKeyOptions {
  */
 export class KeyService {
   readonly #options: KeyServiceOptions;
+  /** Started by the first request of a node with a limited role. */
+  #secretUsers: SecretUsers | undefined;
   #signing: Promise<SigningKeys> | undefined;
 
   constructor(options: KeyServiceOptions) {
@@ -135,11 +137,8 @@ export class KeyService {
   async #isUsedOn(node: NodeId, key: Uint8Array): Promise<boolean> {
     const secret = findResourceRef(key);
     if (secret === undefined) return false;
-    const nodeName = this.#nameOf(node);
-    const { items } = await this.#options.objects.list({ group: "", kind: "Pod", namespace: secret.namespace ?? "" });
-    return items
-      .map((item) => objectOf<Pod>(item))
-      .some((pod) => pod.spec?.nodeName === nodeName && referencedSources(pod).secrets.has(secret.name));
+    this.#secretUsers ??= new SecretUsers(this.#options);
+    return this.#secretUsers.isUsedOn(this.#nameOf(node), secret);
   }
 
   async #signToken(claims: object, ttlMs: number): Promise<IssuedToken> {
