@@ -47,10 +47,16 @@ export function runAutoscalers(context: FaceControllerContext): void {
   });
 }
 
+function labelsOf({ value }: CatalogObject): Pod["metadata"]["labels"] {
+  return (value as Partial<Pod>).metadata?.labels;
+}
+
 class Autoscalers {
   readonly #context: FaceControllerContext;
   readonly #sampler: UsageSampler;
   readonly #memories = new Map<string, AutoscalerMemory>();
+  /** Started by the first autoscaler that has a target. */
+  #pods: Informer | undefined;
 
   constructor(context: FaceControllerContext) {
     this.#context = context;
@@ -120,12 +126,20 @@ class Autoscalers {
       .find((custom) => matches(custom) && custom.version === custom.custom?.storageVersion);
   }
 
-  async #loads(namespace: string, podSelector: string): Promise<readonly PodLoad[]> {
-    const { objects, nodes, signal } = this.#context;
-    if (podSelector === "") return [];
+  async #podsOf(namespace: string, podSelector: string): Promise<readonly Pod[]> {
     const labels = parseLabelSelector(podSelector);
-    const { items } = await objects.list({ group: "", kind: "Pod", namespace }, { signal });
-    const pods = items.map((item) => objectOf<Pod>(item)).filter(({ metadata }) => labels.matches(metadata.labels));
+    this.#pods ??= new Informer(this.#context, [{ group: "", kind: "Pod" }], labelsOf);
+    await this.#pods.synced();
+    return this.#pods
+      .list({ kind: "Pod", namespace })
+      .filter((item) => labels.matches(labelsOf(item)))
+      .map((item) => objectOf<Pod>(item));
+  }
+
+  async #loads(namespace: string, podSelector: string): Promise<readonly PodLoad[]> {
+    const { nodes } = this.#context;
+    if (podSelector === "") return [];
+    const pods = await this.#podsOf(namespace, podSelector);
     const hosts = nodes.list().filter(({ name }) => pods.some(({ spec }) => spec.nodeName === name));
     const usages = new Map(
       (await this.#sampler.measure(hosts))
