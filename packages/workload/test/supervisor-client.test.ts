@@ -7,12 +7,10 @@ import { systemClock } from "@revoada/fabric/node";
 import { expect, onTestFinished, test } from "vitest";
 import { SupervisorClient } from "../src/agent/supervisor-client.ts";
 
-test("a supervisor that dies before it accepts the connection is replaced", async () => {
+function setUp() {
   const directory = mkdtempSync(join(tmpdir(), "revoada-client-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const socket = join(directory, "socket");
-  const dying = createServer().listen(socket);
-  await once(dying, "listening");
   const logLimits = { fileBytes: 1_024, files: 2, runs: 2 };
   const options = {
     socket,
@@ -21,9 +19,63 @@ test("a supervisor that dies before it accepts the connection is replaced", asyn
     controlGroups: false,
     errorLog: join(directory, "log"),
   };
-  await using client = new SupervisorClient(options, systemClock(), { onExit() {}, onNotice() {} });
+  const client = new SupervisorClient(options, systemClock(), { onExit() {}, onNotice() {} });
+  onTestFinished(async () => {
+    await client.request({ verb: "shutdown", graceMs: 0 });
+    await client[Symbol.asyncDispose]();
+  });
+  return { directory, socket, client };
+}
+
+test("a supervisor that dies before it accepts the connection is replaced", async () => {
+  const { socket, client } = setUp();
+  const dying = createServer().listen(socket);
+  await once(dying, "listening");
   const hello = client.hello();
   dying.close();
   await expect(hello).resolves.toHaveProperty("pid");
-  await client.request({ verb: "shutdown", graceMs: 0 });
+});
+
+test("the first client notices when the supervisor drops it, and reconnects to the same one", async () => {
+  const { client } = setUp();
+  const { pid } = await client.hello();
+  const oversized = client.request({ verb: "remove", pod: "x".repeat(5 * 1024 * 1024) });
+  await expect(oversized).rejects.toMatchObject({ code: "RUNTIME_UNAVAILABLE" });
+  expect(await client.hello()).toMatchObject({ pid });
+});
+
+test("lists that are asked for during another share one new request", async () => {
+  const { client } = setUp();
+  const first = client.list();
+  await Promise.resolve();
+  const [one, two, three] = await Promise.all([first, client.list(), client.list()]);
+  expect([one === two, two === three]).toEqual([false, true]);
+});
+
+test("a burst of requests is answered, however large the answers are together", async () => {
+  const { client, directory } = setUp();
+  const environment = { LARGE: "x".repeat(100_000) };
+  const command = {
+    file: "/bin/sh",
+    args: ["-c", ":"],
+    environment,
+    workingDirectory: "/",
+    mounts: [],
+    scratch: directory,
+  };
+  const program = { pod: "a", program: "main" };
+  await client.request({
+    verb: "start",
+    ...program,
+    run: 0,
+    command,
+    limits: {},
+    logDirectory: directory,
+    stdin: false,
+    exclusive: false,
+  });
+  const answers = await Promise.all(
+    Array.from({ length: 100 }, () => client.request({ verb: "describe", ...program })),
+  );
+  expect(answers.at(-1)).toMatchObject(program);
 });

@@ -198,7 +198,7 @@ export class SupervisedProcesses implements ProcessRuntime {
   }
 
   async pods(): Promise<readonly HeldPod[]> {
-    const records = await this.#client.request<readonly RunRecord[]>({ verb: "list" });
+    const records = await this.#client.list();
     return [...this.#pods.entries()].map(([id, held]) => ({
       ...held,
       runs: records.filter(({ pod }) => pod === id).map(statusOf),
@@ -307,7 +307,7 @@ export class SupervisedProcesses implements ProcessRuntime {
   }
 
   async statistics(): Promise<readonly RunUsage[]> {
-    const records = await this.#client.request<readonly RunRecord[]>({ verb: "list" });
+    const records = await this.#client.list();
     return records
       .filter(({ state }) => state === "running")
       .map(({ pod, program, groups }) => ({
@@ -328,7 +328,7 @@ export class SupervisedProcesses implements ProcessRuntime {
 
   async kill(): Promise<void> {
     const { pid, groups = [] } = await this.#client.hello();
-    const records = await this.#client.request<readonly RunRecord[]>({ verb: "list" });
+    const records = await this.#client.list();
     await this[Symbol.asyncDispose]();
     // The supervisor goes first, so that it cannot record the exits.
     sendSignal(pid, "SIGKILL");
@@ -410,7 +410,7 @@ export class SupervisedProcesses implements ProcessRuntime {
   }
 
   async #record(id: string, program: string): Promise<RunRecord | undefined> {
-    const records = await this.#client.request<readonly RunRecord[]>({ verb: "list" });
+    const records = await this.#client.list();
     return records.find((one) => one.pod === id && one.program === program);
   }
 

@@ -47,6 +47,8 @@ export class SupervisorClient implements AsyncDisposable {
   readonly #listener: SupervisorListener;
   readonly #waiting = new Map<number, Waiting>();
   #connection: Promise<Socket> | undefined;
+  #lastList: Promise<unknown> = Promise.resolve();
+  #nextList: Promise<readonly RunRecord[]> | undefined;
   #nextId = 1;
   #isClosed = false;
   #cancelRetry: () => void = () => undefined;
@@ -59,6 +61,16 @@ export class SupervisorClient implements AsyncDisposable {
 
   hello(): Promise<SupervisorHello> {
     return this.request<SupervisorHello>({ verb: "hello" });
+  }
+
+  /** All runs, as of some time after the call. Callers that wait for an earlier list share the next one. */
+  list(): Promise<readonly RunRecord[]> {
+    this.#nextList ??= this.#lastList.then(() => {
+      this.#nextList = undefined;
+      return this.request<readonly RunRecord[]>({ verb: "list" });
+    });
+    this.#lastList = this.#nextList.catch(() => undefined);
+    return this.#nextList;
   }
 
   /** Retries once after a lost connection, so a request may arrive twice. */

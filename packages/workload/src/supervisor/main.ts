@@ -3,10 +3,11 @@
  *
  * Takes the JSON of {@link SupervisorOptions} as its argument, and prints `ready` once it listens.
  */
-import { closeSync, readFileSync, rmSync, statSync, writeFileSync, writeSync } from "node:fs";
+import { readFileSync, rmSync, statSync, writeFileSync, writeSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
 import type { LogLimits } from "./log-file.ts";
 import { lineReader, type SupervisorMessage, type SupervisorRequest } from "./protocol.ts";
+import { RequestQueue } from "./request-queue.ts";
 import { RefusedRequest } from "./run-keeper.ts";
 import { Supervisor } from "./supervisor.ts";
 
@@ -24,13 +25,13 @@ const idleMs = 10_000;
 /** It waits longer while it holds an exit code that no client has seen, such as that of a Job that finished during an upgrade. */
 const unreportedIdleMs = 300_000;
 
-/** A client with more unread output is disconnected. It resyncs when it reconnects. */
-const maxUnreadBytes = 1024 * 1024;
+/** A client with more unread events is disconnected, and resyncs when it reconnects. Answers do not count: it has asked for them. */
+const maxUnreadEvents = 2_000;
 
 const defaultGraceMs = 30_000;
 
 const options = JSON.parse(process.argv[2] ?? "{}") as SupervisorOptions;
-const clients = new Set<Socket>();
+const clients = new Map<Socket, { unreadEvents: number }>();
 let hasUnreportedExit = false;
 let idleTimer: NodeJS.Timeout | undefined;
 
@@ -39,18 +40,25 @@ const supervisor = new Supervisor({
   logLimits: options.logLimits,
   mountInfo: process.platform === "linux" && options.controlGroups ? readFileSync("/proc/self/mountinfo", "utf8") : "",
   onEvent(record) {
-    for (const client of clients) send(client, { event: record });
+    broadcast({ event: record });
     hasUnreportedExit ||= clients.size === 0 && record.cause === undefined;
     endWhenIdle();
   },
   onNotice(record) {
-    for (const client of clients) send(client, { notice: record });
+    broadcast({ notice: record });
   },
 });
+const requests = new RequestQueue(() => supervisor.isSessionOpen());
 
-function send(client: Socket, message: SupervisorMessage): void {
-  if (client.writableLength > maxUnreadBytes) client.destroy();
-  else client.write(`${JSON.stringify(message)}\n`);
+function send(client: Socket, message: SupervisorMessage, onWritten?: () => void): void {
+  client.write(`${JSON.stringify(message)}\n`, onWritten);
+}
+
+function broadcast(message: SupervisorMessage): void {
+  for (const [client, state] of clients) {
+    if (++state.unreadEvents > maxUnreadEvents) client.destroy();
+    else send(client, message, () => void state.unreadEvents--);
+  }
 }
 
 function endWhenIdle(): void {
@@ -88,11 +96,11 @@ async function answer(client: Socket, id: number, request: SupervisorRequest): P
 }
 
 const server = createServer((client) => {
-  clients.add(client);
+  clients.set(client, { unreadEvents: 0 });
   hasUnreportedExit = false;
   const read = lineReader((message) => {
     const { id, ...request } = message as { readonly id: number } & SupervisorRequest;
-    void answer(client, id, request);
+    requests.add(request.verb, () => void answer(client, id, request));
   });
   client.on("data", (chunk) => {
     try {
@@ -124,7 +132,7 @@ process.umask(0o077);
 server.listen(options.socket, () => {
   process.umask(0o022);
   socketInode = statSync(options.socket).ino;
+  // Descriptor 1 stays open. Otherwise a client would get it, and libuv never closes descriptors 0 to 2.
   writeSync(1, "ready\n");
-  closeSync(1);
   endWhenIdle();
 });

@@ -83,6 +83,11 @@ export class RunKeeper {
     await Promise.all([...this.#pods.keys()].map((pod) => this.remove(pod)));
   }
 
+  /** True while singletons may start. */
+  isSessionOpen(): boolean {
+    return this.#session.isOpen();
+  }
+
   /** The session of the node lasts until this `process.hrtime.bigint()`. */
   extendSession(untilNs: bigint): void {
     this.#session.extend(untilNs);

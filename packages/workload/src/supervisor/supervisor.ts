@@ -63,6 +63,10 @@ export class Supervisor {
     return this.#keeper.runs().every(({ record }) => record.state === "exited");
   }
 
+  isSessionOpen(): boolean {
+    return this.#keeper.isSessionOpen();
+  }
+
   async handle(request: SupervisorRequest): Promise<unknown> {
     switch (request.verb) {
       case "hello":
