@@ -9,7 +9,7 @@ import { memoryFaceContext } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { defaultFormats } from "@revoada/format";
 import { refOf, valueOf } from "@revoada/workload";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { temporaryDirectory, testSignal } from "./support.ts";
 
 const urlOf = (endpoint?: FaceEndpoint) =>
@@ -59,7 +59,7 @@ async function serve() {
   const list = async (kind: string) => (await context.objects.list({ kind })).items.map(({ value }) => value as any);
   const put = (object: any) =>
     context.objects.write({ writes: [{ type: "put", ref: refOf(object), value: valueOf(object) }] });
-  return { post, call, reread, list, put };
+  return { post, call, reread, list, put, objects: context.objects };
 }
 
 for (const { name, run } of servedFaceContract(async () => ({
@@ -101,6 +101,15 @@ test("a process without a node says so, and can be stopped and removed", async (
   expect(await call("removeProcessGroup", "web")).toContain("STILL_RUNNING");
   expect([await call("stopProcess", "web"), await call("removeProcessGroup", "web")]).toEqual(["1", "1"]);
   await expect.poll(() => list("Pod")).toEqual([]);
+});
+
+test("a start that the cluster cannot store is a spawn error with the reason", async () => {
+  const { call, reread, objects } = await serve();
+  await reread("[program:web]\ncommand=x\nautostart=false");
+  await call("addProcessGroup", "web");
+  vi.spyOn(objects, "write").mockRejectedValue(new Error("no quorum"));
+  for (const answer of [await call("startProcess", "web"), await call("startAllProcesses")])
+    expect(answer).toMatch(/ 50 .*SPAWN_ERROR: no quorum/);
 });
 
 test("applying a Program replaces only changed processes, and an invalid one changes nothing", async () => {

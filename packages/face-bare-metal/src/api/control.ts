@@ -48,7 +48,17 @@ export class ProcessControl {
     this.#table = table;
   }
 
+  /** Reports failures of the cluster as SPAWN_ERROR, because supervisorctl crashes on a start that ends in FAILED. */
   async start(process: Process, wait: boolean): Promise<void> {
+    try {
+      await this.#start(process, wait);
+    } catch (error) {
+      const { faultCode, faultString } = faultOf(error);
+      throw faultCode === faultCodes.FAILED ? new Fault("SPAWN_ERROR", faultString.replace("FAILED: ", "")) : error;
+    }
+  }
+
+  async #start(process: Process, wait: boolean): Promise<void> {
     const serial = await this.#request(process, "start");
     const { startSeconds, stopWaitSeconds } = processConfig(process.spec.options);
     const { spec, status } = await this.#table.when(process, (startSeconds + stopWaitSeconds) * 1000, (latest) => {
