@@ -1,5 +1,5 @@
 import { connect } from "node:net";
-import type { Clock, PodNetwork, PodRuntime } from "@revoada/fabric";
+import type { AgentStream, Clock, PodNetwork, PodRuntime } from "@revoada/fabric";
 import type { Container, HttpGetAction, LifecycleHandler, Probe } from "../types/container.ts";
 import type { IntOrString } from "../types/meta.ts";
 
@@ -31,12 +31,7 @@ function portOf(port: IntOrString, { container, network }: ActionTarget): number
   return network.ports.find((one) => one.containerPort === number && one.protocol === "TCP")?.port ?? number;
 }
 
-async function runCommand(
-  command: readonly string[],
-  target: ActionTarget,
-  signal: AbortSignal,
-): Promise<ActionResult> {
-  const stream = await target.runtime.exec(target.pod, target.container.name, { command, stdin: false, tty: false });
+async function commandResult(stream: AgentStream, signal: AbortSignal): Promise<ActionResult> {
   const stop = (): void => void stream[Symbol.asyncDispose]();
   signal.addEventListener("abort", stop);
   let output = "";
@@ -90,10 +85,19 @@ function openTcp(port: number | undefined, host: string, signal: AbortSignal): P
 /** Runs a probe or a hook within `timeoutMs`. Never rejects. */
 export async function runAction(action: Action, target: ActionTarget, timeoutMs: number): Promise<ActionResult> {
   const stop = new AbortController();
-  const cancel = target.clock.schedule(timeoutMs, () => stop.abort());
+  let cancel: (() => void) | undefined;
   try {
     const { exec, httpGet, tcpSocket, grpc, sleep } = action;
-    if (exec !== undefined) return await runCommand(exec.command ?? [], target, stop.signal);
+    // The time that the runtime needs to start a command does not count against the container.
+    const stream =
+      exec &&
+      (await target.runtime.exec(target.pod, target.container.name, {
+        command: exec.command ?? [],
+        stdin: false,
+        tty: false,
+      }));
+    cancel = target.clock.schedule(timeoutMs, () => stop.abort());
+    if (stream !== undefined) return await commandResult(stream, stop.signal);
     if (httpGet !== undefined) return await getHttp(httpGet, target, stop.signal);
     if (tcpSocket !== undefined)
       return await openTcp(portOf(tcpSocket.port, target), tcpSocket.host ?? target.network.address, stop.signal);
@@ -109,6 +113,6 @@ export async function runAction(action: Action, target: ActionTarget, timeoutMs:
     if (stop.signal.aborted) return { isSuccess: false, message: `timed out after ${timeoutMs / 1000}s` };
     return { isSuccess: false, message: error instanceof Error ? error.message : String(error) };
   } finally {
-    cancel();
+    cancel?.();
   }
 }

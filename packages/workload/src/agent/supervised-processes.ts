@@ -78,6 +78,7 @@ export class SupervisedProcesses implements ProcessRuntime {
   /** Finished pods, whose ports may be reused. The agent releases them again after a restart. */
   readonly #released = new Set<string>();
   #execs = 0;
+  #lastExec: Promise<unknown> = Promise.resolve();
   #manifest: PodRuntimeManifest = {
     name: "process",
     images: false,
@@ -267,7 +268,14 @@ export class SupervisedProcesses implements ProcessRuntime {
     throw new PodRuntimeError("RUNTIME_NOT_RUNNING", `there are no logs of a ${which} of ${program}`);
   }
 
-  async exec(id: string, program: string, options: RunExecOptions): Promise<AgentStream> {
+  /** Starts one command at a time. A spawn blocks the event loop, so the probes of many pods in one turn would delay heartbeats. */
+  exec(id: string, program: string, options: RunExecOptions): Promise<AgentStream> {
+    const stream = this.#lastExec.then(() => this.#exec(id, program, options));
+    this.#lastExec = stream.catch(() => undefined);
+    return stream;
+  }
+
+  async #exec(id: string, program: string, options: RunExecOptions): Promise<AgentStream> {
     const record = await this.#running(id, program);
     const spec = await this.#client.request<StartRun>({ verb: "describe", pod: id, program });
     const [name = "", ...args] = options.command;
