@@ -13,7 +13,8 @@ import { servedFace } from "@revoada/face-systemd";
 import { start } from "@revoada/face-systemd/controller";
 import { objectsOfFile } from "@revoada/face-systemd/files";
 import { refOf, valueOf } from "@revoada/workload";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { ClusterView } from "../src/api/cluster-view.ts";
 import { decodeMessage, encodeMessage, messageLength } from "../src/bus/wire.ts";
 
 function newContext() {
@@ -101,6 +102,15 @@ describe.skipIf(spawnSync("systemctl", ["--version"]).status !== 0)("unmodified 
     await run("systemctl stop b.timer");
     await expect(run("systemctl is-active a.target")).rejects.toMatchObject({ code: 3, stdout: "inactive\n" });
     await expect(run("systemctl start missing")).rejects.toMatchObject({ code: 5 });
+  });
+
+  test("queue the jobs of one command line without waiting for each unit's machine", async () => {
+    const run = await serve({ "a@.service": "[Service]\nExecStart=true" });
+    const settled = vi.spyOn(ClusterView.prototype, "settled").mockResolvedValue();
+    onTestFinished(() => settled.mockRestore());
+    await run("systemctl start --no-block a@1");
+    // Once, before the job is queued.
+    expect(settled.mock.calls.filter(([matches]) => matches("a@1.service"))).toHaveLength(1);
   });
 
   test("introspect the manager", async () => {

@@ -1,4 +1,5 @@
 import type { BusObject, Method, Methods } from "../bus/objects.ts";
+import type { Message } from "../bus/wire.ts";
 import { busError } from "../core/errors.ts";
 import type { Unit } from "../core/unit.ts";
 import { isTemplate, isUnitName, sectionOf } from "../unit-file/unit-name.ts";
@@ -25,12 +26,13 @@ const withoutEffect: Methods = {
 };
 
 /** Every valid unit name has an object, whether or not the unit is loaded or has a file. */
-async function unitObject(client: Client, label: string): Promise<BusObject> {
+async function unitObject(client: Client, label: string, { member, body }: Message): Promise<BusObject> {
   const { view } = client;
   const name = view.table.all().find(({ state }) => state.invocationId === label)?.name ?? label;
   if (!isUnitName(name) || isTemplate(name))
     throw busError("InvalidArgs", `Unit name ${name} is neither a valid invocation ID nor unit name.`);
-  await view.settled((other) => other === name);
+  // systemctl reads this property after each job that it queues. Waiting would run the jobs of one command line one by one.
+  if (member !== "Get" || body?.[1] !== "NeedDaemonReload") await view.settled((other) => other === name);
   const subject = { view, ...view.peek(name) };
   const all: Methods = {
     ...bind(unitMethods(client), "Unit", name),
@@ -65,13 +67,14 @@ function jobObject({ view }: Client, unit: Unit): BusObject {
   };
 }
 
-/** The object at a path, as of now. Throws `CallError`. */
-export async function resolveObject(client: Client, path: string): Promise<BusObject> {
+/** The object that a call addresses, as of now. Throws `CallError`. */
+export async function resolveObject(client: Client, call: Message): Promise<BusObject> {
   const { view } = client;
+  const { path = "/" } = call;
   await view.catchUp();
   if (path === managerPath) return { interfaces: [managerInterface(client)], children: ["job", "unit"] };
   if (path.startsWith(`${managerPath}/unit/`))
-    return unitObject(client, unescapeLabel(path.slice(`${managerPath}/unit/`.length)));
+    return unitObject(client, unescapeLabel(path.slice(`${managerPath}/unit/`.length)), call);
   const busy = unitsWithJobs(view);
   const owner = busy.find(({ state }) => jobPath(state.job?.id ?? 0) === path);
   if (owner !== undefined) return jobObject(client, owner);

@@ -87,7 +87,7 @@ class Clients {
       serviceName,
       busId: this.#busId,
       logger,
-      resolve: (path) => resolveObject(client, path),
+      resolve: (call) => resolveObject(client, call),
     });
     this.#connections.set(client, connection);
     await connection.serve();

@@ -20,8 +20,8 @@ export interface ConnectionOptions {
   /** 32 hexadecimal digits. */
   readonly busId: string;
   readonly logger: Logger;
-  /** Finds an object of the service. Throws `CallError`. */
-  readonly resolve: (path: string) => Promise<BusObject>;
+  /** Finds the object of the service that a call addresses. Throws `CallError`. */
+  readonly resolve: (call: Message) => Promise<BusObject>;
 }
 
 function matchesRule(rule: string, signal: Signal, senders: readonly string[]): boolean {
@@ -152,10 +152,11 @@ export class BusConnection {
     for (const signal of held) this.emit(signal);
   }
 
-  async #target({ destination = serviceUniqueName, path = "/" }: Message): Promise<BusObject> {
+  async #target(call: Message): Promise<BusObject> {
+    const { destination = serviceUniqueName } = call;
     if (destination === busName) return { interfaces: [{ name: busName, methods: this.#busMethods() }] };
     if (destination === serviceUniqueName || destination === this.#options.serviceName)
-      return this.#options.resolve(path);
+      return this.#options.resolve(call);
     throw busError("ServiceUnknown", `The name ${destination} was not provided by any .service files`);
   }
 
