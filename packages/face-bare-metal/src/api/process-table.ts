@@ -1,7 +1,7 @@
+import { EventEmitter, once } from "node:events";
 import { isDeepStrictEqual } from "node:util";
-import type { CatalogObject, ObjectTransaction, ServedFaceContext } from "@revoada/fabric";
-import { Informer, refOf } from "@revoada/workload";
-import { Notifier } from "../notifier.ts";
+import type { CatalogObject, ObjectTransaction, ResourceRef, ServedFaceContext } from "@revoada/fabric";
+import { changedRef, Informer, refOf, refText } from "@revoada/workload";
 import {
   apiGroup,
   fullName,
@@ -21,12 +21,15 @@ const clusterTimeoutMs = 30_000;
 export class ProcessTable {
   readonly informer: Informer;
   readonly #context: ServedFaceContext;
-  readonly #changed = new Notifier();
+  /** Emits the `refText` of each changed object. */
+  readonly #changed = new EventEmitter().setMaxListeners(0);
 
   constructor(context: ServedFaceContext) {
     this.#context = context;
     this.informer = new Informer(context, [{ group: apiGroup }]);
-    this.informer.onChange(() => this.#changed.notify());
+    this.informer.onChange((changes) => {
+      for (const change of changes) this.#changed.emit(refText(changedRef(change)));
+    });
   }
 
   /** Sorted by group and name. */
@@ -78,13 +81,12 @@ export class ProcessTable {
 
   /** Waits until the controller has created the processes of a group. */
   created({ name, processes }: ProcessGroup): Promise<void> {
-    const exists = (options: ProcessGroup["processes"][number]): boolean =>
-      isDeepStrictEqual(
-        storedProcess(this.informer.get(processRef(name, options["process_name"] ?? "")))?.spec.options,
-        options,
-      );
+    const wanted = processes.map((options) => ({ ref: processRef(name, options["process_name"] ?? ""), options }));
     return this.#until(
-      () => processes.every(exists),
+      () =>
+        wanted.find(
+          ({ ref, options }) => !isDeepStrictEqual(storedProcess(this.informer.get(ref))?.spec.options, options),
+        )?.ref,
       0,
       () => `${name}: waiting for the controller`,
     );
@@ -100,18 +102,20 @@ export class ProcessTable {
       return found;
     };
     await this.#until(
-      () => condition(latest()),
+      () => (condition(latest()) ? undefined : refOf(process)),
       extraMs,
       () => `${name}: ${latest().status.waiting ?? (latest().status.report.spawnError || "waiting for its node")}`,
     );
     return latest();
   }
 
-  async #until(condition: () => boolean, extraMs: number, reason: () => string): Promise<void> {
+  /** Waits for changes of the object that `awaited` returns, until it returns none. */
+  async #until(awaited: () => ResourceRef | undefined, extraMs: number, reason: () => string): Promise<void> {
     const deadline = new AbortController();
     const cancel = this.#context.clock.schedule(clusterTimeoutMs + extraMs, () => deadline.abort());
     try {
-      await this.#changed.until(condition, AbortSignal.any([deadline.signal, this.#context.signal]));
+      const signal = AbortSignal.any([deadline.signal, this.#context.signal]);
+      for (let ref = awaited(); ref !== undefined; ref = awaited()) await once(this.#changed, refText(ref), { signal });
     } catch (error) {
       throw deadline.signal.aborted
         ? new Fault("FAILED", `${reason()} (timed out, the request stays in effect)`)
