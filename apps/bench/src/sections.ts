@@ -42,7 +42,10 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     ...table("content-writes", () => import("./content/consensus.ts")),
     ...table("content-faults", () => import("./content/faults.ts")),
   },
-  nomad: table("nomad", () => import("./nomad/suite.ts")),
+  nomad: {
+    ...table("nomad", () => import("./nomad/suite.ts")),
+    ...table("nomad-writes", () => import("./nomad/writes.ts")),
+  },
   units: table("units", () => import("./units.ts")),
   supervisor: table("supervisor", () => import("./supervisor.ts")),
   k8s: table("k8s", () => import("./k8s/suite.ts")),

@@ -10,7 +10,7 @@ import type { Scope } from "./scope.ts";
 import { median } from "./statistics.ts";
 import { figure, markdownTable, ratio } from "./table.ts";
 
-const processes = 20;
+const processes = 100;
 const configuration = `[supervisord]
 nodaemon=true
 logfile=%(here)s/supervisord.log
@@ -35,7 +35,7 @@ async function call(socketPath: string, method: string, ...params: readonly stri
     "response",
   )) as [IncomingMessage];
   const answer = await text(response);
-  if (!answer.includes("<params>")) throw new Error(`${method} failed: ${answer}`);
+  if (!answer.includes("<params>") || /FAILED|SPAWN_ERROR/.test(answer)) throw new Error(`${method} failed: ${answer}`);
   return answer;
 }
 
@@ -43,6 +43,7 @@ const operations: Readonly<Record<string, (socket: string) => Promise<unknown>>>
   [`status of ${processes} processes`]: (socket) => call(socket, "getAllProcessInfo"),
   tail: (socket) => call(socket, "readProcessStdoutLog", "idle:0", "-1600", "0"),
   restart: (socket) => call(socket, "stopProcess", "idle:1").then(() => call(socket, "startProcess", "idle:1")),
+  "restart all": (socket) => call(socket, "stopAllProcesses").then(() => call(socket, "startAllProcesses")),
 };
 
 async function durationMs(action: () => Promise<unknown>): Promise<number> {

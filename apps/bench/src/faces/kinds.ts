@@ -98,7 +98,8 @@ export async function measure({ quick, say }: Scope): Promise<string> {
   await using stack = new AsyncDisposableStack();
   const form = async (count: number): Promise<Daemons> => {
     const { path } = stack.use(new TemporaryDirectory("kinds"));
-    const daemons = stack.use(new Daemons(path, ["--face", "kubernetes?listen=127.0.0.1:0"]));
+    // Only a node with a runtime follows Services.
+    const daemons = stack.use(new Daemons(path, ["--processes", "on", "--face", "kubernetes?listen=127.0.0.1:0"]));
     await daemons.form();
     await fill(daemons, count);
     say(`filled a cluster with ${figure(count)} of each kind`);
