@@ -1,8 +1,10 @@
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2";
 import { createConnection } from "node:net";
+import { availableParallelism } from "node:os";
 import { FabricError, isFabricError, PodRuntimeError } from "@revoada/fabric";
 import protobuf from "protobufjs";
 import type { Message, Responses } from "../core/messages.ts";
+import { CallSlots } from "./call-slots.ts";
 import { schema } from "./schema.ts";
 
 type Method = keyof Responses;
@@ -32,6 +34,9 @@ const messageTypes: Readonly<Record<Method, readonly [request: string, response:
   ImageFsInfo: ["Empty", "Filesystems"],
 };
 
+/** Each of these runs several programs, such as the CNI plugins. Dozens at once starve the daemon of CPU, which causes elections. */
+const expensiveMethods: readonly Method[] = ["RunPodSandbox", "StopPodSandbox"];
+
 /** Kubelet's limits. */
 const defaultTimeoutMs = 120_000;
 const maxResponseBytes = 16 * 1024 * 1024;
@@ -54,6 +59,7 @@ export function ignoreNotFound(error: unknown): undefined {
 export class CriClient implements Disposable {
   readonly #socket: string;
   readonly #types = protobuf.parse(schema).root;
+  readonly #slots = new CallSlots(availableParallelism());
   #session: ClientHttp2Session | undefined;
   #isDisposed = false;
 
@@ -67,6 +73,7 @@ export class CriClient implements Disposable {
     request: Message = {},
     options: CallOptions = {},
   ): Promise<Responses[Name]> {
+    using _slot = expensiveMethods.includes(method) ? await this.#slots.take() : undefined;
     const [requestType, responseType] = messageTypes[method];
     const body = this.#types.lookupType(requestType).encode(request).finish();
     const frame = Buffer.concat([Buffer.alloc(prefixBytes), body]);
