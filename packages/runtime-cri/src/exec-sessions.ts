@@ -3,7 +3,8 @@ import { processesOf, readIfPresent, signalProcess } from "./watchdog/cgroup.ts"
 /** `/proc` counts in hundredths of a second (USER_HZ). */
 const ticksPerSecond = 100;
 /** The runtime starts a command within this time. */
-const startWindowTicks = 5 * ticksPerSecond;
+const startWindowMs = 5_000;
+const startWindowTicks = (startWindowMs / 1_000) * ticksPerSecond;
 
 /** Fields 4, 6 and 22 of `/proc/PID/stat`. */
 function statOf(pid: number): { pid: number; parent: number; session: number; startTicks: number } {
@@ -19,16 +20,22 @@ function statOf(pid: number): { pid: number; parent: number; session: number; st
  * commands cannot be told apart that way, so a process is spared while an open call could be its origin.
  */
 export class ExecSessions {
-  readonly #calls = new Set<{ readonly beginTicks: number; isAbandoned: boolean }>();
+  readonly #calls = new Set<{ readonly beginTicks: number; isAbandoned: boolean; isOverdue: boolean }>();
 
   /** Registers a call. Call the returned function when it ends. */
   begin(containerId: string, mainPid: number): (isAbandoned: boolean) => void {
     const beginTicks = Math.floor(Number.parseFloat(readIfPresent("/proc/uptime")) * ticksPerSecond);
-    const call = { beginTicks, isAbandoned: false };
+    const call = { beginTicks, isAbandoned: false, isOverdue: false };
     this.#calls.add(call);
+    // The command may not exist yet when its caller goes, or may still be a child of `runc`.
+    const reapAgain = (): void => {
+      call.isOverdue = true;
+      this.#reap(containerId, mainPid);
+    };
     return (isAbandoned) => {
       call.isAbandoned = isAbandoned;
-      if (!isAbandoned) this.#calls.delete(call);
+      if (isAbandoned) setTimeout(reapAgain, startWindowMs).unref();
+      else this.#calls.delete(call);
       if ([...this.#calls].some((one) => one.isAbandoned)) this.#reap(containerId, mainPid);
     };
   }
@@ -43,6 +50,7 @@ export class ExecSessions {
       if (origins.length === 0 || !origins.every(({ isAbandoned }) => isAbandoned)) continue;
       for (const { pid, session } of processes) if (session === command.pid) signalProcess(pid, "SIGKILL");
     }
-    if (calls.every(({ isAbandoned }) => isAbandoned)) this.#calls.clear();
+    if (calls.every(({ isAbandoned }) => isAbandoned))
+      for (const call of calls) if (call.isOverdue) this.#calls.delete(call);
   }
 }

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { podRuntimeContract } from "@revoada/fabric/contract/pod-runtime";
 import { CriClient } from "@revoada/runtime-cri/unstable/testing";
+import { ExecSessions } from "../../src/exec-sessions.ts";
 import { Fixture, pod, textOf } from "./fixture.ts";
 import { startRegistry } from "./registry.ts";
 
@@ -17,6 +18,18 @@ function freezeContainerd(): Disposable {
 }
 
 const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
+  async "a command that starts after its caller has gone is killed"(fixture) {
+    const { runtime, time } = fixture;
+    await runtime.prepare(pod);
+    const { pid = 0 } = await runtime.start(pod.id, fixture.shell("main", "exec sleep 3601"));
+    const [id = ""] = /[0-9a-f]{64}/.exec(readFileSync(`/proc/${pid}/cgroup`, "utf8")) ?? [];
+    new ExecSessions().begin(id, pid)(true);
+    await using _late = await runtime.exec(pod.id, "main", { command: ["sleep", "3602"], stdin: false, tty: false });
+    await time.until(() => fixture.processes("3602") > 0);
+    await time.until(() => fixture.processes("3602") === 0);
+    assert.equal(fixture.processes("3601"), 1);
+  },
+
   async "the security context is enforced"(fixture) {
     const security = {
       readOnlyRootFilesystem: true,
