@@ -1,4 +1,4 @@
-/** Writes through the Nomad API, beside native applies of Secrets, as which variables are stored. */
+/** Writes through the Nomad API, beside native applies of Secrets. Variables are stored as Secrets. */
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";

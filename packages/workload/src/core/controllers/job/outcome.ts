@@ -139,7 +139,7 @@ export function verdictOf(job: Job, tally: Tally, active: readonly Pod[], plan: 
     if (status === "True" && type === "FailureTarget") return { type: "Failed", reason, message };
     if (status === "True" && type === "SuccessCriteriaMet") return { type: "Complete", reason, message };
   }
-  // The uncounted pods can change any outcome but this one, whose pod will not be examined again.
+  // Waits until all pods are counted. A `FailJob` match is recorded at once, because counted pods are not examined again.
   if (tally.isPartial && tally.fatal === undefined) return undefined;
   const failure = failureOf(job, tally, active, plan);
   if (failure !== undefined) return { type: "Failed", ...failure };
