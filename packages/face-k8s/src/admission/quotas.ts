@@ -1,16 +1,22 @@
-import type { Clock, Revision } from "@revoada/fabric";
+import type { CatalogObject, Clock, Revision } from "@revoada/fabric";
 import { chargeQuotas, objectOf, quotaResource, type ResourceQuota, sleep } from "@revoada/workload";
 import { type KubeObject, mapAt, typed, untyped } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import { qualifiedPlural, resourceName } from "../kinds/kind.ts";
 import type { Informer } from "../store/informer.ts";
-import type { Store, StoreWrite } from "../store/store.ts";
+import type { Freshness, Store } from "../store/store.ts";
 import { KeyedLock } from "../write/keyed-lock.ts";
+import { type Commit, commitWithShared } from "../write/shared-state.ts";
 import type { WriteTarget } from "../write/writer.ts";
 
 /** How long a write waits for the quota controller to compute the usage of a new quota. */
 const maxStatusWaitMs = 5_000;
 const statusPollMs = 50;
+
+interface StoredQuotas {
+  readonly items: readonly CatalogObject[];
+  readonly version: string;
+}
 
 /** Enforces ResourceQuotas. */
 export class Quotas {
@@ -31,49 +37,44 @@ export class Quotas {
     target: WriteTarget,
     object: KubeObject | undefined,
     previous: KubeObject | undefined,
-    commit: (writes: readonly StoreWrite[]) => Promise<Revision | undefined>,
+    commit: Commit,
   ): Promise<Revision | undefined> {
     const { kind, namespace, name, subresource } = target;
     const resource = qualifiedPlural(kind);
-    const isLimited = this.#quotas
+    const cached = this.#quotas
       .inNamespace(namespace)
-      .some((quota) => Object.keys(mapAt(quota, "spec", "hard")).some((entry) => quotaResource(entry) === resource));
-    if (!isLimited || object === undefined || subresource === "status") return commit([]);
-    return this.#lock.run(namespace, async () => {
-      const stored = await this.#read(target);
-      const charged = chargeQuotas(
-        stored.map(({ quota }) => quota),
-        resource,
-        typed(object),
-        previous && typed(previous),
-      );
+      .filter((quota) => Object.keys(mapAt(quota, "spec", "hard")).some((entry) => quotaResource(entry) === resource));
+    if (cached.length === 0 || object === undefined || subresource === "status") return commit([]);
+    const chargeTo = (quotas: readonly ResourceQuota[]): ReturnType<typeof chargeQuotas> =>
+      chargeQuotas(quotas, resource, typed(object), previous && typed(previous));
+    // Most updates add no usage, so they need not wait for other writers.
+    const estimate = previous && chargeTo(cached.map((quota) => typed(quota)));
+    if (estimate !== undefined && "quotas" in estimate && estimate.quotas.length === 0) return commit([]);
+    const attempt = ({ items }: StoredQuotas): Promise<Revision | undefined> => {
+      const charged = chargeTo(items.map((item) => objectOf(item)));
       if ("refusal" in charged) throw forbiddenStatus(resourceName(kind), name, charged.refusal);
       return commit(
-        stored.flatMap(({ ref, expect }) =>
+        items.flatMap(({ ref, revision }) =>
           charged.quotas
             .filter(({ metadata }) => metadata.name === ref.name)
-            .map((quota) => ({ ref, expect, object: untyped(quota) })),
+            .map((quota) => ({ ref, expect: revision, object: untyped(quota) })),
         ),
       );
-    });
+    };
+    return this.#lock.run(namespace, () => commitWithShared((freshness) => this.#read(target, freshness), attempt));
   }
 
-  async #read({
-    namespace,
-    signal,
-  }: WriteTarget): Promise<readonly (Required<Omit<StoreWrite, "object">> & { readonly quota: ResourceQuota })[]> {
+  async #read({ namespace, signal }: WriteTarget, freshness: Freshness): Promise<StoredQuotas> {
     for (let waitedMs = 0; ; waitedMs += statusPollMs) {
-      const { items } = await this.#store.snapshot(this.#quotas.kind, namespace, { signal });
-      const stored = items.map((item) => ({
-        ref: item.ref,
-        expect: item.revision,
-        quota: objectOf<ResourceQuota>(item),
-      }));
-      const isComputed = stored.every(({ quota }) =>
-        Object.keys(quota.spec?.hard ?? {}).every((name) => quota.status?.used?.[name] !== undefined),
-      );
-      if (isComputed || waitedMs >= maxStatusWaitMs) return stored;
+      const { items } = await this.#store.snapshot(this.#quotas.kind, namespace, { freshness, signal });
+      if (freshness === "any" || items.every(isComputed) || waitedMs >= maxStatusWaitMs)
+        return { items, version: items.map(({ revision }) => revision).join() };
       await sleep(statusPollMs, { clock: this.#clock, signal });
     }
   }
+}
+
+function isComputed(item: CatalogObject): boolean {
+  const { spec, status } = objectOf<ResourceQuota>(item);
+  return Object.keys(spec?.hard ?? {}).every((name) => status?.used?.[name] !== undefined);
 }

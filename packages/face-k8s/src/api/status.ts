@@ -196,3 +196,8 @@ export function statusOf(error: unknown): StatusError {
     return new StatusError(503, "ServiceUnavailable", message, { retryAfterSeconds: 1 }, { cause: error });
   return internalError(message, error);
 }
+
+/** True if the request certainly wrote nothing. After a server error a write may have taken effect, so it must not be repeated. */
+export function isRefusal(error: unknown): boolean {
+  return statusOf(error).httpStatus < 500;
+}
