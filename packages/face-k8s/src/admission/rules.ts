@@ -5,7 +5,7 @@ import { type KubeObject, mapAt, textAt } from "../api/object.ts";
 import { RequestAuthorizer } from "../schema/index.ts";
 import { completed, type KindSchemas } from "../write/kind-schemas.ts";
 import { randomUid } from "../write/random-names.ts";
-import { Admission } from "./admission.ts";
+import { Admission, type AdmissionPlugin } from "./admission.ts";
 import { definitionRule } from "./definitions.ts";
 import { formationRule } from "./formation-nodes.ts";
 import type { ClusterFacts } from "./matching.ts";
@@ -84,9 +84,13 @@ function admissionPolicies(
 export function clusterAdmission(
   cluster: Cluster,
   { random, logger, nodes }: Pick<ServedFaceContext, "random" | "logger" | "nodes">,
-  { schemas, serviceRange }: { readonly schemas: KindSchemas; readonly serviceRange: AddressRange },
+  {
+    schemas,
+    serviceRange,
+    nodePorts,
+  }: { readonly schemas: KindSchemas; readonly serviceRange: AddressRange; readonly nodePorts: AdmissionPlugin },
 ): Admission {
-  const { authorizer, namespaces, services, addresses } = cluster;
+  const { authorizer, namespaces, addresses } = cluster;
   const facts = clusterFacts(cluster, schemas, random);
   return new Admission([
     namespaceRule(async (name) => namespaces.get("", name) ?? cluster.find("Namespace", "", name)),
@@ -100,10 +104,10 @@ export function clusterAdmission(
     new ServiceAddresses({
       range: serviceRange,
       random,
-      services: () => services.all(),
       addresses: addresses.kind,
       isTaken: (address) => addresses.get("", address) !== undefined,
     }),
+    nodePorts,
     admissionPolicies(cluster, facts, schemas),
     new Webhooks({
       ...facts,

@@ -1,13 +1,12 @@
 import { isIP } from "node:net";
 import type { Random } from "@revoada/fabric";
-import { invalid, type FieldError } from "../api/field-error.ts";
+import { invalid } from "../api/field-error.ts";
 import { at, isMap, type Json, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { internalError, invalidObject } from "../api/status.ts";
 import { type Kind, refOf } from "../kinds/kind.ts";
+import type { WriteTarget } from "../write/writer.ts";
 import type { AdmissionRequest, AdmissionPlugin, Companion } from "./admission.ts";
 
-const firstNodePort = 30_000;
-const nodePorts = 2768;
 const dnsOffset = 10;
 const attempts = 256;
 
@@ -36,13 +35,12 @@ export function formatAddress(number: number): string {
 export interface ServiceAddressDependencies {
   readonly range: AddressRange;
   readonly random: Random;
-  readonly services: () => Iterable<KubeObject>;
   /** The kind IPAddress, whose objects reserve addresses. */
   readonly addresses: Kind;
   readonly isTaken: (address: string) => boolean;
 }
 
-const isExposed = (type: string): boolean => type === "NodePort" || type === "LoadBalancer";
+export const isExposed = (type: string): boolean => type === "NodePort" || type === "LoadBalancer";
 
 const isBalanced = (spec: unknown): boolean => textAt(spec, "type") === "LoadBalancer";
 
@@ -62,7 +60,7 @@ function dropUnusedFields(spec: Json, previous: unknown): void {
     if (isUsed(previous) && !isUsed(spec) && spec[field] === at(previous, field)) delete spec[field];
 }
 
-/** Allocates cluster IPs and node ports. */
+/** Allocates cluster IPs. */
 export class ServiceAddresses implements AdmissionPlugin {
   readonly #dependencies: ServiceAddressDependencies;
 
@@ -72,12 +70,11 @@ export class ServiceAddresses implements AdmissionPlugin {
 
   mutate({ target, object, previous }: AdmissionRequest & { readonly object: KubeObject }): void {
     const spec = object["spec"];
-    if (!isService(target.kind) || target.subresource !== "" || !isMap(spec)) return;
+    if (!writesService(target) || !isMap(spec)) return;
     const type = textAt(spec, "type");
     dropUnusedFields(spec, at(previous, "spec"));
     if (type === "ExternalName") {
       for (const field of ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"]) delete spec[field];
-      this.#givePorts(object, spec, previous, type);
       return;
     }
     const given = textAt(spec, "clusterIP") || textAt(spec, "clusterIPs", 0) || textAt(previous, "spec", "clusterIP");
@@ -86,12 +83,11 @@ export class ServiceAddresses implements AdmissionPlugin {
     if (!Array.isArray(spec["clusterIPs"])) spec["clusterIPs"] = [spec["clusterIP"]];
     spec["ipFamilies"] ??= [String(spec["clusterIP"]).includes(":") ? "IPv6" : "IPv4"];
     spec["ipFamilyPolicy"] ??= "SingleStack";
-    this.#givePorts(object, spec, previous, type);
   }
 
   /** Creates the IPAddress in the Service's transaction, so that no two Services get the same address. */
   companions({ target, operation, object, previous }: AdmissionRequest): readonly Companion[] {
-    if (!isService(target.kind) || target.subresource !== "") return [];
+    if (!writesService(target)) return [];
     const [now, before] = [addressOf(object), addressOf(previous)];
     if (now === before) return [];
     const { addresses } = this.#dependencies;
@@ -129,56 +125,11 @@ export class ServiceAddresses implements AdmissionPlugin {
     }
     throw internalError("failed to allocate a serviceIP: range is full");
   }
-
-  #givePorts(object: KubeObject, spec: Json, previous: KubeObject | undefined, type: string): void {
-    const ports = listAt(spec, "ports");
-    if (!isExposed(type)) {
-      // Only a change of type drops node ports; validation refuses them otherwise.
-      if (isExposed(textAt(previous, "spec", "type")))
-        for (const port of ports) if (isMap(port)) delete port["nodePort"];
-      return;
-    }
-    const { name, namespace } = object.metadata;
-    const others = [...this.#dependencies.services()].filter(
-      ({ metadata }) => metadata.name !== name || metadata.namespace !== namespace,
-    );
-    const taken = new Set(others.flatMap((one) => listAt(one, "spec", "ports").map((port) => at(port, "nodePort"))));
-    // One Service may use a port for both TCP and UDP, so its own ports only count for random allocation.
-    const avoided = new Set([
-      ...taken,
-      ...[...ports, ...listAt(previous, "spec", "ports")].map((port) => at(port, "nodePort")),
-    ]);
-    const errors: FieldError[] = [];
-    for (const [index, port] of ports.entries()) {
-      if (!isMap(port)) continue;
-      const path = `spec.ports[${index}].nodePort`;
-      const old = listAt(previous, "spec", "ports").find((one) => at(one, "port") === port["port"]);
-      const wanted = port["nodePort"] ?? at(old, "nodePort");
-      if (wanted === undefined && spec["allocateLoadBalancerNodePorts"] === false) continue;
-      if (typeof wanted !== "number" || wanted === 0) port["nodePort"] = this.#freePort(avoided);
-      else if (taken.has(wanted)) errors.push(invalid(path, wanted, "provided port is already allocated"));
-      else if (wanted < firstNodePort || wanted >= firstNodePort + nodePorts)
-        errors.push(
-          invalid(path, wanted, "provided port is not in the valid range. The range of valid ports is 30000-32767"),
-        );
-      else port["nodePort"] = wanted;
-      avoided.add(port["nodePort"]);
-    }
-    if (errors.length > 0) throw invalidObject("", "Service", name ?? "", errors);
-  }
-
-  #freePort(taken: ReadonlySet<unknown>): number {
-    const start = this.#dependencies.random.uint32();
-    for (let offset = 0; offset < nodePorts; offset += 1) {
-      const port = firstNodePort + ((start + offset) % nodePorts);
-      if (!taken.has(port)) return port;
-    }
-    throw internalError("failed to allocate a nodePort: range is full");
-  }
 }
 
-function isService({ group, kind }: Kind): boolean {
-  return group === "" && kind === "Service";
+/** True for a write of a Service other than its status. */
+export function writesService({ kind, subresource }: WriteTarget): boolean {
+  return kind.group === "" && kind.kind === "Service" && subresource === "";
 }
 
 function addressOf(service: KubeObject | undefined): string {

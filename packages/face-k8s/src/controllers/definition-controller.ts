@@ -23,7 +23,7 @@ export interface DefinitionDependencies {
 /** Establishes CustomResourceDefinitions, and deletes the objects of terminating ones. */
 export function serveDefinitions(parts: DefinitionDependencies, options: TaskContext): void {
   const { definitions, registry } = parts;
-  const inGroup = definitions.groupBy(groupOf);
+  const inGroup = definitions.groupBy((definition) => [groupOf(definition)]);
   const controller = new DefinitionController(parts, inGroup);
   // One at a time per API group, so that two definitions cannot both be granted the same names.
   const lock = new KeyedLock();

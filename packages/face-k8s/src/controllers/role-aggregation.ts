@@ -39,7 +39,7 @@ export function aggregateRoles(roles: Informer, writer: Writer, options: TaskCon
     await ignoreGone(writer.update(target, (current) => ({ ...current, rules }), controllerOptions(name)));
   };
   const queue = new WorkQueue(options, (key) => reconcile(key, options.signal));
-  const byType = roles.groupBy((role) => (role["aggregationRule"] === undefined ? undefined : "aggregated"));
+  const byType = roles.groupBy((role) => (role["aggregationRule"] === undefined ? [] : ["aggregated"]));
   roles.onChange(({ object, previous }) => {
     for (const role of byType("aggregated")) {
       const isAffected = [object, previous].some((one) => one === role || (one !== undefined && selects(role, one)));

@@ -1,3 +1,4 @@
+import { EventEmitter, once } from "node:events";
 import { formatResourceRef, type Logger, type ResourceRef, type Revision } from "@revoada/fabric";
 import { keepWatching, type TaskContext } from "@revoada/workload";
 import type { KubeObject } from "../api/object.ts";
@@ -23,6 +24,8 @@ export class Informer {
   readonly #listeners = new Set<(notice: Notice) => void>();
   readonly #ready = Promise.withResolvers<void>();
   readonly #indexes: ((notice: Notice) => void)[] = [];
+  readonly #progress = new EventEmitter();
+  #revision = 0;
   #byNamespace: Lookup | undefined;
 
   constructor(kind: Kind, store: Store, options: TaskContext) {
@@ -39,24 +42,34 @@ export class Informer {
     return this.#ready.promise;
   }
 
+  /** Resolves once the cache includes a revision. If that revision changed no object of this kind, this waits for a progress notification. */
+  async synced(revision: number, signal: AbortSignal): Promise<void> {
+    while (this.#revision < revision) await once(this.#progress, "revision", { signal });
+  }
+
   *all(): Generator<KubeObject, void, undefined> {
     for (const { object } of this.#objects.values()) yield object;
   }
 
   inNamespace(namespace: string): readonly KubeObject[] {
-    this.#byNamespace ??= this.groupBy(({ metadata }) => metadata.namespace);
+    this.#byNamespace ??= this.groupBy(({ metadata }) =>
+      metadata.namespace === undefined ? [] : [metadata.namespace],
+    );
     return this.#byNamespace(namespace);
   }
 
-  /** Keeps an index of the objects that have a key, and returns its lookup. The index is updated before listeners are called. */
-  groupBy(groupOf: (object: KubeObject) => string | undefined): Lookup {
-    const groups = new Map<string | undefined, Map<string, KubeObject>>();
+  /** Keeps an index of the objects by their keys, and returns its lookup. The index is updated before listeners are called. */
+  groupBy(keysOf: (object: KubeObject) => readonly string[]): Lookup {
+    const groups = new Map<string, Map<string, KubeObject>>();
     const update = ({ ref, object, previous }: Notice): void => {
-      const [from, to] = [previous && groupOf(previous), object && groupOf(object)];
-      const left = from === to ? undefined : groups.get(from);
-      if (left?.delete(keyOf(ref)) === true && left.size === 0) groups.delete(from);
-      if (object !== undefined && to !== undefined)
-        groups.set(to, (groups.get(to) ?? new Map<string, KubeObject>()).set(keyOf(ref), object));
+      const keys = object === undefined ? [] : keysOf(object);
+      for (const key of previous === undefined ? [] : keysOf(previous)) {
+        const left = keys.includes(key) ? undefined : groups.get(key);
+        if (left?.delete(keyOf(ref)) === true && left.size === 0) groups.delete(key);
+      }
+      if (object === undefined) return;
+      for (const key of keys)
+        groups.set(key, (groups.get(key) ?? new Map<string, KubeObject>()).set(keyOf(ref), object));
     };
     this.#objects.forEach(update);
     this.#indexes.push(update);
@@ -75,14 +88,21 @@ export class Informer {
   }
 
   async #listAndWatch(signal: AbortSignal): Promise<void> {
-    const revision = await this.#load(signal);
+    const listed = await this.#load(signal);
+    this.#advance(listed);
     this.#ready.resolve();
-    for await (const { changes } of this.#store.follow(this.kind, revision, signal)) {
+    for await (const { changes, revision } of this.#store.follow(this.kind, listed, signal)) {
       for (const change of changes) {
         if (change.type === "delete") this.#remove(change.ref);
         else this.#put(change.object.ref, this.#store.present(this.kind, change.object));
       }
+      this.#advance(revision);
     }
+  }
+
+  #advance(revision: Revision): void {
+    this.#revision = revision;
+    this.#progress.emit("revision");
   }
 
   /** Lists all objects and notifies listeners of the differences. */

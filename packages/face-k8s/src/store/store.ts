@@ -171,6 +171,12 @@ export class Store {
       : { ref: found.ref, revision: found.revision, object: this.present(kind, found) };
   }
 
+  /** The revision of any catalog object; 0 if it does not exist. */
+  async revisionOf(ref: ResourceRef, freshness: Freshness, signal: AbortSignal): Promise<Revision | 0> {
+    const consistency = freshness === "any" ? "stale" : "linearizable";
+    return (await this.#objects.get(ref, { consistency, signal }))?.revision ?? 0;
+  }
+
   /** Lists one namespace, or all, in at least one page. `name` is a hint: other objects may be left out. */
   async *pages(
     kind: Kind,

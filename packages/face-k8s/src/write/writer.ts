@@ -7,6 +7,7 @@ import { alreadyExists, badRequest, conflict, invalidObject, notFound, StatusErr
 import { type Authorizer, requirePermission } from "../access/authorizer.ts";
 import type { User } from "../access/user.ts";
 import type { Admission } from "../admission/admission.ts";
+import type { NodePorts } from "../admission/node-ports.ts";
 import type { Quotas } from "../admission/quotas.ts";
 import { behaviourOf } from "../kinds/behaviours.ts";
 import { hasSubresource, type Kind, refOf, resourceName } from "../kinds/kind.ts";
@@ -53,6 +54,7 @@ export class Writer {
   readonly #schemas: KindSchemas;
   readonly #admission: Admission;
   readonly #quotas: Quotas;
+  readonly #nodePorts: NodePorts;
   readonly #contended = new KeyedLock();
   readonly #authorizer: Authorizer;
   readonly #clock: Clock;
@@ -63,6 +65,7 @@ export class Writer {
     readonly schemas: KindSchemas;
     readonly admission: Admission;
     readonly quotas: Quotas;
+    readonly nodePorts: NodePorts;
     readonly authorizer: Authorizer;
     readonly clock: Clock;
     readonly random: Random;
@@ -71,6 +74,7 @@ export class Writer {
     this.#schemas = parts.schemas;
     this.#admission = parts.admission;
     this.#quotas = parts.quotas;
+    this.#nodePorts = parts.nodePorts;
     this.#authorizer = parts.authorizer;
     this.#clock = parts.clock;
     this.#random = parts.random;
@@ -97,9 +101,11 @@ export class Writer {
       if (written !== undefined) return written;
       if (generated && base !== "" && attempt < maxNameAttempts) continue;
       const existing = await this.#store.get(kind, target.namespace, name, { signal: target.signal });
-      // A companion write conflicted, such as a cluster IP or a quota.
+      // A companion write conflicted, such as a cluster IP or a node port.
       if (existing === undefined && attempt < maxAttempts) continue;
-      const isTerminating = existing?.object.metadata.deletionTimestamp !== undefined;
+      if (existing === undefined)
+        throw conflict(resourceName(kind), name, "too many concurrent allocations; please try again");
+      const isTerminating = existing.object.metadata.deletionTimestamp !== undefined;
       throw alreadyExists(resourceName(kind), name, isTerminating ? "object is being deleted: " : "");
     }
   }
@@ -271,7 +277,7 @@ export class Writer {
     const ref = refOf(kind, namespace, next.metadata.name as string);
     if (options.isDryRun) {
       if ((await this.#store.get(kind, namespace, ref.name, { signal })) !== undefined) return undefined;
-      await this.#quotas.charge({ ...target, name: ref.name }, next, undefined, async () => undefined);
+      await this.#quotas.charge({ ...target, name: ref.name }, next, undefined, async () => this.#store.revision());
       return { object: next, isNew: true };
     }
     const revision = await this.#commit({ ...target, name: ref.name }, { ref, expect: 0, object: next });
@@ -344,7 +350,7 @@ export class Writer {
     return { object: withVersion(next, isFinished ? found.revision : revision), isNew: false };
   }
 
-  /** Commits an object together with its companions and quota charges. */
+  /** Commits an object together with its companions, quota charges and node ports. */
   async #commit(target: WriteTarget, write: StoreWrite, previous?: KubeObject): Promise<Revision | undefined> {
     const { kind, signal } = target;
     const stored =
@@ -357,7 +363,9 @@ export class Writer {
       return { ref, expect: 0, object: { ...object, metadata } };
     });
     return this.#quotas.charge(target, write.object, previous, (quotas) =>
-      this.#store.write([stored, ...companions, ...quotas], signal),
+      this.#nodePorts.reserve(target, write.object, previous, (ports) =>
+        this.#store.write([stored, ...companions, ...quotas, ...ports], signal),
+      ),
     );
   }
 

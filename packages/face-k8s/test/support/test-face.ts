@@ -14,6 +14,8 @@ export interface TestFaceOptions {
   readonly agents?: AgentAccess;
   readonly nodes?: readonly string[];
   readonly logger?: Logger;
+  /** The catalog of another face, to serve one cluster twice. */
+  readonly catalog?: MemoryCatalog;
   /** Runs the cluster's controllers too. */
   readonly hasControllers?: boolean;
 }
@@ -29,8 +31,7 @@ export interface TestFace extends AsyncDisposable {
 export async function startTestFace(options: TestFaceOptions = {}): Promise<TestFace> {
   const directory = await mkdtemp(join(tmpdir(), "face-k8s-"));
   const access = await TestAccess.create();
-  const catalog = memoryCatalog();
-  const { settings = {}, hasControllers = false, ...given } = options;
+  const { settings = {}, hasControllers = false, catalog = memoryCatalog(), ...given } = options;
   const stop = new AbortController();
   const base = memoryFaceContext({
     directory,

@@ -1,4 +1,5 @@
 import type { ResourceRef } from "@revoada/fabric";
+import { nodePortAllocation, nodePortRange } from "../../contract/node-ports.ts";
 import { withServiceDefaults } from "../../defaults/service.ts";
 import { hash32, isSame } from "../../helpers/canonical.ts";
 import { withCondition } from "../../helpers/conditions.ts";
@@ -28,7 +29,6 @@ const group = "networking.k8s.io";
 const defaultRange = "10.96.0.0/16";
 /** The start of the range is left to Services that choose their address, such as the API's. */
 const staticAddresses = 16;
-const nodePorts = { first: 30_000, count: 2768 };
 /** Set by nodes that forward Services in the kernel. */
 const networkAnnotation = "revoada.dev/pod-network";
 
@@ -39,7 +39,7 @@ interface ServiceCidr extends KubernetesObject {
 /** Starts at a hash of `seed`, so that a Service that is applied again gets the same number. */
 function firstFree(
   seed: string,
-  { first, count }: typeof nodePorts,
+  { first, count }: typeof nodePortRange,
   isTaken: (number: number) => boolean,
 ): number | undefined {
   const start = hash32(seed);
@@ -104,8 +104,9 @@ function withNodePorts(service: Service, view: ClusterView, plan: Plan): Service
   const isTaken = (port: number): boolean =>
     own.has(port) || view.index.find(servicesByNodePort, String(port)).length > 0;
   const assign = (port: ServicePort): ServicePort => {
-    const nodePort = port.nodePort || firstFree(`${refText(refOf(service))}:${port.port}`, nodePorts, isTaken);
+    const nodePort = port.nodePort || firstFree(`${refText(refOf(service))}:${port.port}`, nodePortRange, isTaken);
     if (nodePort === undefined) warn(service, "PortNotAllocated", "the node port range is full", plan);
+    else if (nodePort !== port.nodePort) plan.put(nodePortAllocation);
     own.add(nodePort);
     return nodePort === undefined ? port : { ...port, nodePort };
   };

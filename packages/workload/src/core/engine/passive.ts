@@ -23,6 +23,7 @@ const activeCoreKinds: ReadonlySet<string> = new Set([
   "PersistentVolume",
   "PersistentVolumeClaim",
   "Pod",
+  "RangeAllocation",
   "ReplicationController",
   "ResourceQuota",
   "Service",
