@@ -3,7 +3,7 @@ import { timestamp } from "@revoada/workload";
 import { invalid } from "../api/field-error.ts";
 import { copy, equal, type KubeObject } from "../api/object.ts";
 import type { DeleteOptions, WriteOptions } from "../api/options.ts";
-import { alreadyExists, badRequest, conflict, invalidObject, notFound, StatusError, statusOf } from "../api/status.ts";
+import { alreadyExists, badRequest, conflict, invalidObject, notFound, StatusError } from "../api/status.ts";
 import { type Authorizer, requirePermission } from "../access/authorizer.ts";
 import type { User } from "../access/user.ts";
 import type { Admission } from "../admission/admission.ts";
@@ -13,7 +13,7 @@ import { behaviourOf } from "../kinds/behaviours.ts";
 import { hasSubresource, type Kind, refOf, resourceName } from "../kinds/kind.ts";
 import type { Found, Store, StoreWrite } from "../store/store.ts";
 import { changeErrors, objectErrors, warningsOf } from "../validate/rules.ts";
-import { KeyedLock } from "./keyed-lock.ts";
+import { ConflictRetries, type IsCurrent, maxAttempts } from "./conflict-retries.ts";
 import { completed, type KindSchemas } from "./kind-schemas.ts";
 import { randomName, randomUid } from "./random-names.ts";
 import { restrictToSubresource } from "./subresources.ts";
@@ -42,7 +42,6 @@ export type Change = (current: KubeObject) => KubeObject | Promise<KubeObject>;
 /** With `isApply`, the managed fields are already up to date. */
 type TrackedOptions = WriteOptions & { readonly isApply?: boolean };
 
-const maxAttempts = 64;
 const maxNameAttempts = 8;
 
 /**
@@ -55,7 +54,7 @@ export class Writer {
   readonly #admission: Admission;
   readonly #quotas: Quotas;
   readonly #nodePorts: NodePorts;
-  readonly #contended = new KeyedLock();
+  readonly #retries: ConflictRetries;
   readonly #authorizer: Authorizer;
   readonly #clock: Clock;
   readonly #random: Random;
@@ -71,6 +70,7 @@ export class Writer {
     readonly random: Random;
   }) {
     this.#store = parts.store;
+    this.#retries = new ConflictRetries(parts.store);
     this.#schemas = parts.schemas;
     this.#admission = parts.admission;
     this.#quotas = parts.quotas;
@@ -130,79 +130,40 @@ export class Writer {
     return this.#change(target, apply, { ...options, isApply: true }, () => apply(undefined));
   }
 
-  async #change(
-    target: WriteTarget,
-    change: Change,
-    options: TrackedOptions,
-    create?: () => KubeObject,
-  ): Promise<Written> {
-    const { kind, namespace, name, signal } = target;
-    const attempt = (): Promise<Written | undefined> => this.#tryChange(target, change, options, create);
-    // After a lost race, this server's writers of the object take turns instead of starving each other.
-    const retry = async (): Promise<Written> => {
-      for (let count = 1; count < maxAttempts; count += 1) {
-        const written = await attempt();
-        if (written !== undefined) return written;
-      }
-      throw conflict(resourceName(kind), name);
-    };
-    const local = await this.#store.get(kind, namespace, name, { freshness: "any", signal });
-    const written = await (local === undefined ? attempt() : this.#tryLocalCopy(target, change, local, options));
-    return written ?? this.#contended.run(`${kind.kind}/${namespace}/${name}`, retry);
-  }
-
-  /**
-   * Updates from this replica's copy, which saves a round trip. The compare of a write detects a stale copy. A no-op or
-   * a refusal writes nothing, so a linearizable read must confirm it. Resolves with undefined if the copy was stale.
-   */
-  async #tryLocalCopy(
-    target: WriteTarget,
-    change: Change,
-    found: Found,
-    options: TrackedOptions,
-  ): Promise<Written | undefined> {
-    const { kind, namespace, name, signal } = target;
-    const isCurrent = async (): Promise<boolean> =>
-      (await this.#store.stored(kind, namespace, name, { signal }))?.revision === found.revision;
-    try {
+  #change(target: WriteTarget, change: Change, options: TrackedOptions, create?: () => KubeObject): Promise<Written> {
+    return this.#retries.run(target, async (found, isCurrent) => {
+      if (found === undefined) return this.#createMissing(target, create, options, isCurrent);
       const next = await this.#prepareChanged(target, await change(found.object), found, options);
-      return await this.#replace(target, next, found, options, isCurrent);
-    } catch (error) {
-      // After a server error the write may have taken effect, so it is not repeated.
-      if (statusOf(error).httpStatus >= 500 || (await isCurrent())) throw error;
-      return undefined;
-    }
+      return this.#replace(target, next, found, options, isCurrent);
+    });
   }
 
-  /** Updates from a linearizable read. Resolves with undefined if another write got in between. */
-  async #tryChange(
+  /** Creates the target of an update. Resolves with undefined if it exists after all. */
+  async #createMissing(
     target: WriteTarget,
-    change: Change,
-    options: TrackedOptions,
     create: (() => KubeObject) | undefined,
+    options: TrackedOptions,
+    isCurrent: IsCurrent,
   ): Promise<Written | undefined> {
-    const { kind, namespace, name, signal } = target;
-    const found = await this.#store.get(kind, namespace, name, { signal });
-    if (found === undefined) {
-      if (create === undefined || target.subresource !== "") throw notFound(resourceName(kind), name);
-      requirePermission(this.#authorizer, target.user, {
-        type: "resource",
-        verb: "create",
-        group: kind.group,
-        resource: kind.plural,
-        subresource: "",
-        namespace,
-        name,
-      });
-      const object = create();
-      checkName(target, object.metadata.name || name);
-      return this.#create(target, object, options).catch((error: unknown) => {
-        if (error instanceof StatusError && error.reason === "AlreadyExists") return undefined;
-        throw error;
-      });
-    }
-    const next = await this.#prepareChanged(target, await change(found.object), found, options);
-    return this.#replace(target, next, found, options);
+    const { kind, namespace, name } = target;
+    if (create === undefined || target.subresource !== "") throw notFound(resourceName(kind), name);
+    requirePermission(this.#authorizer, target.user, {
+      type: "resource",
+      verb: "create",
+      group: kind.group,
+      resource: kind.plural,
+      subresource: "",
+      namespace,
+      name,
+    });
+    const object = create();
+    checkName(target, object.metadata.name || name);
+    // A create with a resource version is a server error, which would not be repeated.
+    if (object.metadata.resourceVersion && !(await isCurrent())) return undefined;
+    return this.#create(target, object, options).catch((error: unknown) => {
+      if (error instanceof StatusError && error.reason === "AlreadyExists") return undefined;
+      throw error;
+    });
   }
 
   /** Admits `object` as if it were being created, and stores it in place of `found`. Resolves with false if `found` is outdated. */
@@ -215,30 +176,25 @@ export class Writer {
   }
 
   /** Deletes an object, or marks it as terminating. */
-  async delete(
+  delete(
     target: WriteTarget,
     options: DeleteOptions,
   ): Promise<{ readonly object: KubeObject; readonly isGone: boolean }> {
-    const { kind, namespace, name, signal } = target;
-    for (let attempt = 1; ; attempt += 1) {
-      const found = await this.#store.get(kind, namespace, name, { signal });
+    const { kind, name } = target;
+    return this.#retries.run(target, async (found, isCurrent) => {
       if (found === undefined) throw notFound(resourceName(kind), name);
       checkPreconditions(kind, name, found, options);
+      // Admission removes a Node's member for good, before the compare could detect a stale copy.
+      if (kind.kind === "Node" && !(await isCurrent())) return undefined;
       await this.#admission.review({ target, operation: "DELETE", previous: found.object, isDryRun: options.isDryRun });
       const outcome = startDeletion(kind, found.object, options, this.#clock.wallMs());
-      if (options.isDryRun || outcome === "unchanged")
-        return {
-          object: outcome === "gone" || outcome === "unchanged" ? found.object : outcome,
-          isGone: outcome === "gone",
-        };
-      const write = { ref: found.ref, expect: found.revision, ...(outcome === "gone" ? {} : { object: outcome }) };
+      const isGone = outcome === "gone";
+      const object = typeof outcome === "string" ? found.object : outcome;
+      if (options.isDryRun || outcome === "unchanged") return (await isCurrent()) ? { object, isGone } : undefined;
+      const write = { ref: found.ref, expect: found.revision, ...(!isGone && { object }) };
       const revision = await this.#commit(target, write, found.object);
-      if (revision !== undefined)
-        return outcome === "gone"
-          ? { object: found.object, isGone: true }
-          : { object: withVersion(outcome, revision), isGone: false };
-      if (attempt >= maxAttempts) throw conflict(resourceName(kind), name);
-    }
+      return revision === undefined ? undefined : { object: isGone ? object : withVersion(object, revision), isGone };
+    });
   }
 
   #fillMetadata(target: WriteTarget, object: KubeObject): void {
@@ -335,15 +291,13 @@ export class Writer {
     next: KubeObject,
     found: Found,
     options: WriteOptions,
-    isCurrent?: () => Promise<boolean>,
+    isCurrent: IsCurrent,
   ): Promise<Written | undefined> {
     const previous = found.object;
     const isFinished = isReleased(target.kind, next, previous);
     const settled = this.#schemas.sameButTimes(next, previous) ? previous : next;
     if (options.isDryRun || (settled === previous && !isFinished))
-      return (await isCurrent?.()) === false
-        ? undefined
-        : { object: withVersion(settled, found.revision), isNew: false };
+      return (await isCurrent()) ? { object: withVersion(settled, found.revision), isNew: false } : undefined;
     const write = { ref: found.ref, expect: found.revision, ...(isFinished ? {} : { object: settled }) };
     const revision = await this.#commit(target, write, previous);
     if (revision === undefined) return undefined;

@@ -17,9 +17,20 @@ afterAll(() => face[Symbol.asyncDispose]());
 const put = (name: string, data: object, metadata = {}) =>
   ask(`${configMaps}/${name}`, { method: "PUT", body: { metadata: { name, ...metadata }, data } });
 
+const apply = (name: string, data: object, metadata = {}) =>
+  ask(`${configMaps}/${name}?fieldManager=test`, {
+    method: "PATCH",
+    headers: { "content-type": "application/apply-patch+yaml" },
+    body: { apiVersion: "v1", kind: "ConfigMap", metadata: { name, ...metadata }, data },
+  });
+
 /** Creates a ConfigMap whose stale reads never see a later change. */
 async function frozen(name: string) {
   await created(ask, configMaps, { metadata: { name }, data: { color: "red" } });
+  await freeze(name);
+}
+
+async function freeze(name: string) {
   const key = resourceKey({ kind: "ConfigMap", namespace: "default", name });
   const get = face.catalog.get.bind(face.catalog);
   const old = await get(key);
@@ -63,6 +74,43 @@ test("an update of a deleted object is a 404, although a stale copy has it", asy
   await ask(`${configMaps}/gone`, { method: "DELETE" });
   expect((await put("gone", { color: "red" })).status).toBe(404);
   expect((await put("gone", { color: "blue" })).status).toBe(404);
+});
+
+test("a creating apply and a deletion need no linearizable read", async () => {
+  const get = vi.spyOn(face.catalog, "get");
+  expect((await apply("brief", {})).status).toBe(201);
+  expect((await ask(`${configMaps}/brief`, { method: "DELETE" })).status).toBe(200);
+  expect(get.mock.calls.map(([, options]) => options?.consistency)).toEqual(["stale", "stale"]);
+});
+
+test("an object that a stale replica lacks is applied to, replaced and deleted", async () => {
+  await freeze("unseen");
+  const { resourceVersion } = (await created(ask, configMaps, { metadata: { name: "unseen" }, data: { a: "1" } }))
+    .metadata;
+  expect((await apply("unseen", { b: "1" }, { resourceVersion })).json["data"]).toEqual({ a: "1", b: "1" });
+  expect((await apply("unseen", { b: "2" })).json["data"]).toEqual({ a: "1", b: "2" });
+  expect((await put("unseen", {})).status).toBe(200);
+  expect((await ask(`${configMaps}/unseen`, { method: "DELETE" })).status).toBe(200);
+  expect((await ask(`${configMaps}/unseen`)).status).toBe(404);
+});
+
+test.each(["", "?dryRun=All"])("a deletion%s respects a finalizer that a stale copy lacks", async (query) => {
+  const name = `held-${query.length}`;
+  await frozen(name);
+  await put(name, {}, { finalizers: ["example.com/hold"] });
+  expect((await ask(`${configMaps}/${name}${query}`, { method: "DELETE" })).json).toHaveProperty(
+    "metadata.deletionTimestamp",
+  );
+});
+
+test("a new object is deleted, although a stale copy of its predecessor is terminating", async () => {
+  await created(ask, configMaps, { metadata: { name: "again", finalizers: ["example.com/hold"] } });
+  await ask(`${configMaps}/again`, { method: "DELETE" });
+  await freeze("again");
+  await put("again", {});
+  await created(ask, configMaps, { metadata: { name: "again" } });
+  await ask(`${configMaps}/again`, { method: "DELETE" });
+  expect((await ask(`${configMaps}/again`)).status).toBe(404);
 });
 
 test("a patch with an unknown outcome is not repeated", async () => {
