@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { servedFace } from "@revoada/face-bare-metal";
 import { start as startController } from "@revoada/face-bare-metal/controller";
 import { objectsOfFile } from "@revoada/face-bare-metal/files";
-import type { FaceEndpoint } from "@revoada/fabric";
+import { FabricError, type FaceEndpoint } from "@revoada/fabric";
 import { realTime, servedFaceContract } from "@revoada/fabric/contract/served-face";
 import { memoryFaceContext } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
@@ -101,6 +101,24 @@ test("a process without a node says so, and can be stopped and removed", async (
   expect(await call("removeProcessGroup", "web")).toContain("STILL_RUNNING");
   expect([await call("stopProcess", "web"), await call("removeProcessGroup", "web")]).toEqual(["1", "1"]);
   await expect.poll(() => list("Pod")).toEqual([]);
+});
+
+test("a reload that exceeds one transaction applies all groups and replaces all processes", async () => {
+  const { call, reread, list, objects } = await serve();
+  const reload = async (names: string[]) => {
+    await reread(names.map((name) => `[program:${name}]\ncommand=x\n`).join(""));
+    expect(await call("restart")).toBe("1");
+    return list("Process");
+  };
+  const before = await reload(["a", "b", "c", "d"]);
+  const write = objects.write.bind(objects);
+  vi.spyOn(objects, "write").mockImplementation(async (transaction, options) => {
+    if (transaction.writes.length > 3) throw new FabricError("CATALOG_TOO_LARGE", "too many operations");
+    return write(transaction, options);
+  });
+  const after = await reload(["b", "c", "d", "e"]);
+  expect(after.map(({ spec }) => spec.name)).toEqual(["b", "c", "d", "e"]);
+  expect(new Set([...before, ...after].map(({ metadata }) => metadata.uid)).size).toBe(8);
 });
 
 test("a start that the cluster cannot store is a spawn error with the reason", async () => {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Logger, ObjectWrite } from "@revoada/fabric";
+import { isFabricError, type Logger, type ObjectWrite } from "@revoada/fabric";
 import { objectOf, refOf, valueOf } from "@revoada/workload";
 import { groupsOfConfig, readText } from "../config/config-file.ts";
 import { warningsOfGroup } from "../config/warnings.ts";
@@ -66,13 +66,26 @@ export class Configuration {
   async reload(): Promise<void> {
     const { removed } = this.reread();
     const groups = this.available();
-    const writes = [
-      ...removed.map((name): ObjectWrite => ({ type: "delete", ref: programRef(name) })),
-      ...this.#groups.values().map((group) => this.#put(group)),
-      ...this.#table.all().map(deletion),
-    ];
-    if (writes.length > 0) await this.#table.write({ writes });
+    const writes = new Map<string, ObjectWrite[]>(
+      removed.map((name) => [name, [{ type: "delete", ref: programRef(name) }]]),
+    );
+    for (const group of this.#groups.values()) writes.set(group.name, [this.#put(group)]);
+    for (const [name, processes] of Map.groupBy(this.#table.all(), ({ spec }) => spec.group))
+      writes.set(name, [...(writes.get(name) ?? []), ...processes.map(deletion)]);
+    if (writes.size > 0) await this.#writeGroups([...writes.values()]);
     for (const group of groups) await this.#table.created(group);
+  }
+
+  /** Uses one transaction if the writes fit, and never splits those of one group. */
+  async #writeGroups(groups: readonly (readonly ObjectWrite[])[]): Promise<void> {
+    try {
+      await this.#table.write({ writes: groups.flat() });
+    } catch (error) {
+      if (groups.length === 1 || !isFabricError(error, "CATALOG_TOO_LARGE")) throw error;
+      const half = Math.ceil(groups.length / 2);
+      await this.#writeGroups(groups.slice(0, half));
+      await this.#writeGroups(groups.slice(half));
+    }
   }
 
   #read(): ProcessGroup[] {
