@@ -11,6 +11,7 @@ import {
   type ResourceQuota,
   sleep,
   valueOf,
+  withLaterCharges,
   WorkQueue,
 } from "@revoada/workload";
 import { equal, textAt } from "../api/object.ts";
@@ -21,6 +22,7 @@ import { qualifiedPlural } from "../kinds/kind.ts";
 const quotaSelector = { group: "", kind: "ResourceQuota" };
 /** The pause after recounting a namespace, which coalesces bursts of changes. */
 const pauseMs = 100;
+const maxAttempts = 64;
 
 async function selectorOf(
   { objects, signal }: FaceControllerContext,
@@ -41,7 +43,7 @@ async function selectorOf(
   );
 }
 
-/** Recounts the quotas of a namespace at one revision. A write that conflicts with a concurrent charge is dropped, since that charge triggers another count. Resolves with whether the namespace has quotas. */
+/** Recounts the quotas of a namespace at one revision. Resolves with whether the namespace has quotas. */
 async function recount(context: FaceControllerContext, namespace: string): Promise<boolean> {
   const { objects, signal } = context;
   const { items, revision } = await objects.list({ ...quotaSelector, namespace }, { signal });
@@ -58,14 +60,27 @@ async function recount(context: FaceControllerContext, namespace: string): Promi
         isCount ? page.items.length + (page.remaining ?? 0) : page.items.map((one) => objectOf(one)),
       );
     }
-    const next: ResourceQuota = { ...quota, status: quotaStatus(quota, counted) };
-    if (!equal(next.status, quota.status))
-      await objects.write(
-        { expect: [item], writes: [{ type: "put", ref: item.ref, value: valueOf(next) }] },
-        { signal },
-      );
+    const status = quotaStatus(quota, counted);
+    if (!equal(status, quota.status)) await storeCount(context, item, status);
   }
   return items.length > 0;
+}
+
+/** A busy namespace is charged during every count, so dropping the count on a conflict would never release usage. Any other change triggers a new count. */
+async function storeCount(
+  { objects, signal }: FaceControllerContext,
+  counted: CatalogObject,
+  status: NonNullable<ResourceQuota["status"]>,
+): Promise<void> {
+  const { ref } = counted;
+  let latest: CatalogObject | undefined = counted;
+  for (let attempt = 0; latest !== undefined && attempt < maxAttempts; attempt += 1) {
+    const next = withLaterCharges(status, objectOf(counted), objectOf(latest));
+    if (next === undefined) return;
+    const writes = [{ type: "put", ref, value: valueOf(next) }] as const;
+    if ((await objects.write({ expect: [latest], writes }, { signal })).succeeded) return;
+    latest = await objects.get(ref, { signal });
+  }
 }
 
 /** Keeps `status.used` of ResourceQuotas equal to the objects that exist. */

@@ -1,5 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { adminClient, created, mergePatch } from "../support/client.ts";
+import { textAt } from "../../src/api/object.ts";
+import { adminClient, created, mergePatch, watch } from "../support/client.ts";
+import { overtake } from "../support/overtake.ts";
 import { startTestFace, type TestFace } from "../support/test-face.ts";
 
 afterEach(() => void vi.restoreAllMocks());
@@ -58,4 +60,18 @@ test("an update reads the quota only if it adds usage", async () => {
   expect((await ask(`${scope}/services/a`, mergePatch({ metadata: { labels: { a: "b" } } }))).status).toBe(200);
   expect(list).not.toHaveBeenCalled();
   expect((await ask(`${scope}/services/a`, mergePatch({ spec: { type: "NodePort" } }))).status).toBe(403);
+});
+
+test("a count that conflicts with a charge is stored with that charge added", async () => {
+  await using face = await startTestFace({ hasControllers: true });
+  const ask = await adminClient(face);
+  await setQuota(face, { secrets: "9" }, { secrets: "0" });
+  await created(ask, `${scope}/secrets`, { metadata: { name: "a" } });
+  // No Secret backs this charge, so counting again would give 0.
+  overtake(face, "q", () => setQuota(face, { secrets: "9" }, { secrets: "4" }));
+  const events = watch(face, `${scope}/resourcequotas?watch=1&resourceVersion=${face.catalog.revision()}`);
+  await ask(`${scope}/secrets/a`, { method: "DELETE" });
+  const used: string[] = [];
+  for await (const { object } of events) if (used.push(textAt(object, "status", "used", "secrets")) === 2) break;
+  expect(used).toEqual(["4", "3"]);
 });

@@ -1,3 +1,4 @@
+import { isSame } from "../../helpers/canonical.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
@@ -146,6 +147,28 @@ export function quotaStatus(
   return { hard, used: listOf(Object.keys(hard), used) };
 }
 
+/**
+ * Brings the status that was counted for `before` up to `latest`, by adding what was charged in between. Undefined if the quota changed in another way.
+ */
+export function withLaterCharges(
+  counted: NonNullable<ResourceQuota["status"]>,
+  before: ResourceQuota,
+  latest: ResourceQuota,
+): ResourceQuota | undefined {
+  if (latest.metadata.uid !== before.metadata.uid || !isSame(latest.spec, before.spec)) return undefined;
+  const [from, to] = [parseAmounts(before.status?.used), parseAmounts(latest.status?.used)];
+  const charges = difference(to, from);
+  if (from.size !== to.size || charges.values().some(({ nano }) => nano < 0n)) return undefined;
+  const used = listOf(Object.keys(counted.used ?? {}), sum([parseAmounts(counted.used), charges]));
+  return { ...latest, status: { ...counted, used } };
+}
+
+function difference(to: Amounts, from: Amounts | undefined): Amounts {
+  return new Map(
+    [...to].map(([name, amount]) => [name, add(amount, { ...zero, nano: -(from?.get(name) ?? zero).nano })]),
+  );
+}
+
 /** A quota on CPU or memory requires every container to declare it. */
 function undeclaredResources({ spec }: Pod, names: readonly string[]): readonly string[] {
   return names.flatMap((name) => {
@@ -184,10 +207,7 @@ export function chargeQuotas(
     const names = [...hard.keys()].toSorted();
     const undeclared = resource === "pods" && previous === undefined ? undeclaredResources(object as Pod, names) : [];
     if (undeclared.length > 0) return { refusal: `failed quota: ${quotaName}: must specify ${undeclared.join("; ")}` };
-    const before = previous && usageOf(quota, resource, previous);
-    const requested = new Map(
-      [...usage].map(([name, amount]) => [name, add(amount, { ...zero, nano: -(before?.get(name) ?? zero).nano })]),
-    );
+    const requested = difference(usage, previous && usageOf(quota, resource, previous));
     const growing = names.filter((name) => (requested.get(name) ?? zero).nano > 0n);
     if (growing.length === 0) continue;
     if (growing.some((name) => !used.has(name)))
