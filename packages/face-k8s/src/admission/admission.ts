@@ -1,7 +1,9 @@
-import type { ResourceRef } from "@revoada/fabric";
-import type { KubeObject } from "../api/object.ts";
+import type { ResourceRef, Revision } from "@revoada/fabric";
+import { refOf } from "@revoada/workload";
+import { type KubeObject, typed } from "../api/object.ts";
 import type { WriteOptions } from "../api/options.ts";
 import type { Kind } from "../kinds/kind.ts";
+import type { Freshness, Precondition } from "../store/store.ts";
 import type { WriteTarget } from "../write/writer.ts";
 
 /** A request under admission. */
@@ -23,6 +25,13 @@ export interface Companion {
   readonly object?: KubeObject;
 }
 
+/** Reads a namespace or a definition. */
+export type FindContainer = (
+  name: string,
+  freshness: Freshness,
+  signal: AbortSignal,
+) => Promise<KubeObject | undefined>;
+
 /** An admission plugin. */
 export interface AdmissionPlugin {
   /** Mutates the object in place, or returns a replacement. */
@@ -31,6 +40,8 @@ export interface AdmissionPlugin {
   validate?(request: AdmissionRequest): Promise<void> | void;
   /** Additional writes for the same transaction. */
   companions?(request: AdmissionRequest): readonly Companion[];
+  /** The object that contains a new one, and so must be unchanged when that commits. Throws if it is gone or terminating. */
+  container?(target: WriteTarget, freshness: Freshness): Promise<KubeObject | undefined> | undefined;
 }
 
 /** Runs admission plugins in order. */
@@ -76,6 +87,20 @@ export class Admission {
         ? { target, operation: "DELETE", isDryRun: false, ...(previous === undefined ? {} : { previous }) }
         : requestOf(target, object, previous, false);
     return this.#rules.flatMap((rule) => rule.companions?.(request) ?? []);
+  }
+
+  /** The conditions of a creation. Without them, it could commit after its namespace or definition was emptied, and outlive that. */
+  async preconditions(target: WriteTarget, freshness: Freshness): Promise<readonly Precondition[]> {
+    const conditions: Precondition[] = [];
+    for (const rule of this.#rules) {
+      const container = rule.container && (await rule.container(target, freshness));
+      if (container !== undefined)
+        conditions.push({
+          ref: refOf(typed(container)),
+          revision: Number(container.metadata.resourceVersion) as Revision,
+        });
+    }
+    return conditions;
   }
 
   /** Runs the validating plugins. Deletions, evictions and connections have no other phase. */

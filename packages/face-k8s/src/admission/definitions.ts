@@ -1,16 +1,25 @@
 import type { KubeObject } from "../api/object.ts";
 import { StatusError } from "../api/status.ts";
-import type { AdmissionPlugin } from "./admission.ts";
+import type { Freshness } from "../store/store.ts";
+import type { WriteTarget } from "../write/writer.ts";
+import type { AdmissionPlugin, FindContainer } from "./admission.ts";
 
 /** Refuses new custom resources while their definition is terminating. */
-export function definitionRule(find: (name: string) => KubeObject | undefined): AdmissionPlugin {
+export function definitionRule(find: FindContainer): AdmissionPlugin {
+  const container = async (
+    { kind: { custom }, signal }: WriteTarget,
+    freshness: Freshness,
+  ): Promise<KubeObject | undefined> => {
+    if (custom === undefined) return undefined;
+    const definition = await find(custom.definition, freshness, signal);
+    if (definition !== undefined && definition.metadata.deletionTimestamp === undefined) return definition;
+    const text = "create not allowed while custom resource definition is terminating";
+    throw new StatusError(405, "MethodNotAllowed", text, {});
+  };
   return {
-    validate({ target, operation }) {
-      const { custom } = target.kind;
-      if (operation !== "CREATE" || custom === undefined) return;
-      if (find(custom.definition)?.metadata.deletionTimestamp === undefined) return;
-      const text = "create not allowed while custom resource definition is terminating";
-      throw new StatusError(405, "MethodNotAllowed", text, {});
+    container,
+    async validate({ target, operation }) {
+      if (operation === "CREATE") await container(target, "any");
     },
   };
 }

@@ -1,33 +1,45 @@
 import { textAt, type KubeObject } from "../api/object.ts";
 import { forbiddenStatus, notFound } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
-import type { AdmissionPlugin } from "./admission.ts";
+import type { Freshness } from "../store/store.ts";
+import type { WriteTarget } from "../write/writer.ts";
+import type { AdmissionPlugin, FindContainer } from "./admission.ts";
 
 const protectedNamespaces = new Set(["default", "kube-system", "kube-public"]);
 
 /** Refuses creations in missing or terminating namespaces, and the deletion of system namespaces. */
-export function namespaceRule(find: (name: string) => Promise<KubeObject | undefined>): AdmissionPlugin {
+export function namespaceRule(find: FindContainer): AdmissionPlugin {
+  const container = async (
+    { kind, namespace, name, signal }: WriteTarget,
+    freshness: Freshness,
+  ): Promise<KubeObject | undefined> => {
+    if (!kind.isNamespaced) return undefined;
+    const found = await find(namespace, freshness, signal);
+    if (found === undefined) throw notFound({ group: "", resource: "namespaces" }, namespace);
+    if (textAt(found, "status", "phase") !== "Terminating" && found.metadata.deletionTimestamp === undefined)
+      return found;
+    throw forbiddenStatus(
+      resourceName(kind),
+      name,
+      `unable to create new content in namespace ${namespace} because it is being terminated`,
+      [
+        {
+          reason: "NamespaceTerminating",
+          message: `namespace ${namespace} is being terminated`,
+          field: "metadata.namespace",
+        },
+      ],
+    );
+  };
   return {
-    async validate({ target, operation, object }) {
-      const { kind, namespace, name } = target;
+    // A create without further conditions can share a log entry with others.
+    container: (target, freshness) =>
+      protectedNamespaces.has(target.namespace) ? undefined : container(target, freshness),
+    async validate({ target, operation }) {
+      const { kind, name, subresource } = target;
       if (operation === "DELETE" && kind.kind === "Namespace" && kind.group === "" && protectedNamespaces.has(name))
         throw forbiddenStatus(resourceName(kind), name, "this namespace may not be deleted");
-      if (operation !== "CREATE" || !kind.isNamespaced || target.subresource !== "") return;
-      const found = await find(namespace);
-      if (found === undefined) throw notFound({ group: "", resource: "namespaces" }, namespace);
-      if (textAt(found, "status", "phase") !== "Terminating" && found.metadata.deletionTimestamp === undefined) return;
-      throw forbiddenStatus(
-        resourceName(kind),
-        object?.metadata.name ?? name,
-        `unable to create new content in namespace ${namespace} because it is being terminated`,
-        [
-          {
-            reason: "NamespaceTerminating",
-            message: `namespace ${namespace} is being terminated`,
-            field: "metadata.namespace",
-          },
-        ],
-      );
+      if (operation === "CREATE" && subresource === "") await container(target, "any");
     },
   };
 }

@@ -1,5 +1,5 @@
 import type { Random, Revision } from "@revoada/fabric";
-import { nodePortAllocation, nodePortRange, refOf } from "@revoada/workload";
+import { nodePortBlock, nodePortRange, refOf } from "@revoada/workload";
 import { type FieldError, invalid } from "../api/field-error.ts";
 import { at, isMap, type KubeObject, listAt, textAt, untyped } from "../api/object.ts";
 import { internalError, invalidObject } from "../api/status.ts";
@@ -12,7 +12,6 @@ import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
 import { isExposed, writesService } from "./service-addresses.ts";
 
 const { first, count } = nodePortRange;
-const allocationRef = refOf(nodePortAllocation);
 const outOfRange = `provided port is not in the valid range. The range of valid ports is ${first}-${first + count - 1}`;
 
 /** Chooses node ports during admission, and makes sure that they are still free when the Service commits. */
@@ -21,7 +20,7 @@ export class NodePorts implements AdmissionPlugin {
   readonly #byPort: Lookup;
   readonly #store: Store;
   readonly #random: Random;
-  /** Allocations on this server would otherwise keep conflicting with each other. */
+  /** This server's allocations in one block would otherwise keep conflicting with each other. */
   readonly #lock = new KeyedLock();
 
   constructor(services: Informer, store: Store, random: Random) {
@@ -59,7 +58,7 @@ export class NodePorts implements AdmissionPlugin {
     if (errors.length > 0) throw invalidObject("", "Service", target.name, errors);
   }
 
-  /** Calls `commit` with the write that guards a Service's new ports. Resolves with undefined if another Service has taken one since admission. */
+  /** Calls `commit` with the writes that guard a Service's new ports. Resolves with undefined if another Service has taken one since admission. */
   reserve(
     target: WriteTarget,
     object: KubeObject | undefined,
@@ -70,13 +69,20 @@ export class NodePorts implements AdmissionPlugin {
     const added = [...new Set(nodePortsOf(object)).difference(new Set(nodePortsOf(previous)))];
     if (added.length === 0) return commit([]);
     const { signal } = target;
-    return this.#lock.run("", () =>
+    const blocks = new Map(added.map(nodePortBlock).map((block) => [block.metadata.name, block]));
+    return this.#lock.run([...blocks.keys()].join(), () =>
       commitWithShared(
-        async (freshness) => ({ version: await this.#store.revisionOf(allocationRef, freshness, signal) }),
-        async ({ version }) => {
-          await this.#services.synced(version, signal);
+        (freshness) =>
+          Promise.all(
+            blocks.values().map(async (block) => {
+              const ref = refOf(block);
+              return { ref, revision: await this.#store.revisionOf(ref, freshness, signal), object: untyped(block) };
+            }),
+          ),
+        async (stored) => {
+          await this.#services.synced(Math.max(...stored.map(({ revision }) => revision)), signal);
           if (added.some((port) => this.#isTaken(target, port))) return undefined;
-          return commit([{ ref: allocationRef, expect: version, object: untyped(nodePortAllocation) }]);
+          return commit(stored.map(({ ref, revision, object }) => ({ ref, expect: revision, object })));
         },
       ),
     );

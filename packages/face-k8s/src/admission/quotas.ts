@@ -5,18 +5,13 @@ import { forbiddenStatus } from "../api/status.ts";
 import { qualifiedPlural, resourceName } from "../kinds/kind.ts";
 import type { Informer } from "../store/informer.ts";
 import type { Freshness, Store } from "../store/store.ts";
-import { KeyedLock } from "../write/keyed-lock.ts";
 import { type Commit, commitWithShared } from "../write/shared-state.ts";
+import { Turns } from "../write/turns.ts";
 import type { WriteTarget } from "../write/writer.ts";
 
 /** How long a write waits for the quota controller to compute the usage of a new quota. */
 const maxStatusWaitMs = 5_000;
 const statusPollMs = 50;
-
-interface StoredQuotas {
-  readonly items: readonly CatalogObject[];
-  readonly version: string;
-}
 
 /** Enforces ResourceQuotas. */
 export class Quotas {
@@ -24,12 +19,13 @@ export class Quotas {
   readonly #store: Store;
   readonly #clock: Clock;
   /** Writers of one namespace would otherwise keep conflicting on the quota's revision. */
-  readonly #lock = new KeyedLock();
+  readonly #turns: Turns;
 
   constructor(quotas: Informer, store: Store, clock: Clock) {
     this.#quotas = quotas;
     this.#store = store;
     this.#clock = clock;
+    this.#turns = new Turns(clock);
   }
 
   /** Calls `commit` with the quota updates that belong in the write's transaction. Rejects with a 403 if a quota is exceeded. */
@@ -50,7 +46,7 @@ export class Quotas {
     // Most updates add no usage, so they need not wait for other writers.
     const estimate = previous && chargeTo(cached.map((quota) => typed(quota)));
     if (estimate !== undefined && "quotas" in estimate && estimate.quotas.length === 0) return commit([]);
-    const attempt = ({ items }: StoredQuotas): Promise<Revision | undefined> => {
+    const attempt = (items: readonly CatalogObject[]): Promise<Revision | undefined> => {
       const charged = chargeTo(items.map((item) => objectOf(item)));
       if ("refusal" in charged) throw forbiddenStatus(resourceName(kind), name, charged.refusal);
       return commit(
@@ -61,14 +57,13 @@ export class Quotas {
         ),
       );
     };
-    return this.#lock.run(namespace, () => commitWithShared((freshness) => this.#read(target, freshness), attempt));
+    return this.#turns.run(namespace, () => commitWithShared((freshness) => this.#read(target, freshness), attempt));
   }
 
-  async #read({ namespace, signal }: WriteTarget, freshness: Freshness): Promise<StoredQuotas> {
+  async #read({ namespace, signal }: WriteTarget, freshness: Freshness): Promise<readonly CatalogObject[]> {
     for (let waitedMs = 0; ; waitedMs += statusPollMs) {
       const { items } = await this.#store.snapshot(this.#quotas.kind, namespace, { freshness, signal });
-      if (freshness === "any" || items.every(isComputed) || waitedMs >= maxStatusWaitMs)
-        return { items, version: items.map(({ revision }) => revision).join() };
+      if (freshness === "any" || items.every(isComputed) || waitedMs >= maxStatusWaitMs) return items;
       await sleep(statusPollMs, { clock: this.#clock, signal });
     }
   }

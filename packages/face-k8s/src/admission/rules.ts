@@ -5,7 +5,8 @@ import { type KubeObject, mapAt, textAt } from "../api/object.ts";
 import { RequestAuthorizer } from "../schema/index.ts";
 import { completed, type KindSchemas } from "../write/kind-schemas.ts";
 import { randomUid } from "../write/random-names.ts";
-import { Admission, type AdmissionPlugin } from "./admission.ts";
+import type { Informer } from "../store/informer.ts";
+import { Admission, type AdmissionPlugin, type FindContainer } from "./admission.ts";
 import { definitionRule } from "./definitions.ts";
 import { formationRule } from "./formation-nodes.ts";
 import type { ClusterFacts } from "./matching.ts";
@@ -92,9 +93,14 @@ export function clusterAdmission(
 ): Admission {
   const { authorizer, namespaces, addresses } = cluster;
   const facts = clusterFacts(cluster, schemas, random);
+  const finder =
+    (cache: Informer): FindContainer =>
+    async (name, freshness, signal) =>
+      (freshness === "any" ? cache.get("", name) : undefined) ??
+      (await cluster.store.get(cache.kind, "", name, { signal }))?.object;
   return new Admission([
-    namespaceRule(async (name) => namespaces.get("", name) ?? cluster.find("Namespace", "", name)),
-    definitionRule((name) => cluster.definitions.get("", name)),
+    namespaceRule(finder(namespaces)),
+    definitionRule(finder(cluster.definitions)),
     podDefaultsRule(cluster),
     defaultClassRule(cluster),
     limitRangeRule(cluster),

@@ -24,7 +24,7 @@ export class Informer {
   readonly #listeners = new Set<(notice: Notice) => void>();
   readonly #ready = Promise.withResolvers<void>();
   readonly #indexes: ((notice: Notice) => void)[] = [];
-  readonly #progress = new EventEmitter();
+  readonly #progress = new EventEmitter().setMaxListeners(0);
   #revision = 0;
   #byNamespace: Lookup | undefined;
 

@@ -37,6 +37,9 @@ export interface StoreWrite {
   readonly object?: KubeObject;
 }
 
+/** An object that a transaction does not write, and the revision that it must have. */
+export type Precondition = Pick<Found, "ref" | "revision">;
+
 /** Read consistency: linearizable, local, or not older than a revision. */
 export type Freshness = "newest" | "any" | { readonly notBefore: Revision };
 
@@ -294,10 +297,17 @@ export class Store {
   }
 
   /** Writes atomically. Resolves with undefined if an expected revision does not match. */
-  async write(writes: readonly StoreWrite[], signal?: AbortSignal): Promise<Revision | undefined> {
+  async write(
+    writes: readonly StoreWrite[],
+    signal?: AbortSignal,
+    preconditions: readonly Precondition[] = [],
+  ): Promise<Revision | undefined> {
     const { succeeded, revision } = await this.#objects.write(
       {
-        expect: writes.flatMap(({ ref, expect }) => (expect === undefined ? [] : { ref, revision: expect })),
+        expect: [
+          ...writes.flatMap(({ ref, expect }) => (expect === undefined ? [] : { ref, revision: expect })),
+          ...preconditions,
+        ],
         writes: writes.map(({ ref, object }): ObjectWrite =>
           object === undefined ? { type: "delete", ref } : { type: "put", ref, value: storedValue(object) },
         ),

@@ -1,7 +1,8 @@
+import type { Clock } from "@revoada/fabric";
 import { conflict, isRefusal } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
 import type { Found, Store } from "../store/store.ts";
-import { KeyedLock } from "./keyed-lock.ts";
+import { Turns } from "./turns.ts";
 import type { WriteTarget } from "./writer.ts";
 
 /** Resolves with false if the object that an attempt was given is a stale copy. */
@@ -16,9 +17,10 @@ export const maxAttempts = 64;
 export class ConflictRetries {
   readonly #store: Store;
   /** After a lost race, this server's writers of the object take turns instead of starving each other. */
-  readonly #contended = new KeyedLock();
+  readonly #contended: Turns;
 
-  constructor(store: Store) {
+  constructor(store: Store, clock: Clock) {
+    this.#contended = new Turns(clock);
     this.#store = store;
   }
 
@@ -26,7 +28,7 @@ export class ConflictRetries {
     const key = `${target.kind.group}/${target.kind.kind}/${target.namespace}/${target.name}`;
     const first = (): Promise<Result | undefined> => this.#tryLocalCopy(target, attempt);
     const retry = (): Promise<Result> => this.#retry(target, attempt);
-    if (this.#contended.isHeld(key)) return this.#contended.run(key, async () => (await first()) ?? retry());
+    if (this.#contended.isBusy(key)) return this.#contended.run(key, async () => (await first()) ?? retry());
     return (await first()) ?? this.#contended.run(key, retry);
   }
 

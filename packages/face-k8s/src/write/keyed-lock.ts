@@ -2,10 +2,6 @@
 export class KeyedLock {
   readonly #tails = new Map<string, Promise<unknown>>();
 
-  isHeld(key: string): boolean {
-    return this.#tails.has(key);
-  }
-
   async run<Result>(key: string, task: () => Promise<Result>): Promise<Result> {
     const running = (this.#tails.get(key) ?? Promise.resolve()).then(task, task);
     this.#tails.set(key, running);

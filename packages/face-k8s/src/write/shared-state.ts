@@ -6,13 +6,14 @@ import type { Freshness, StoreWrite } from "../store/store.ts";
 export type Commit = (writes: readonly StoreWrite[]) => Promise<Revision | undefined>;
 
 /**
- * Commits a write that depends on objects which many requests update, such as quotas. Starts from this replica's copy of them, and tries again while
+ * Commits a write that depends on other objects, such as quotas. Starts from this replica's copy of them, and tries again while
  * they change. Resolves with undefined if the commit conflicted on something else.
  */
-export async function commitWithShared<State extends { readonly version: unknown }>(
-  read: (freshness: Freshness) => Promise<State>,
-  attempt: (state: State) => Promise<Revision | undefined>,
+export async function commitWithShared<Item extends { readonly revision: number }>(
+  read: (freshness: Freshness) => Promise<readonly Item[]>,
+  attempt: (state: readonly Item[]) => Promise<Revision | undefined>,
 ): Promise<Revision | undefined> {
+  const versionOf = (items: readonly Item[]): string => items.map(({ revision }) => revision).join();
   let state = await read("any");
   let revision: Revision | undefined;
   try {
@@ -24,9 +25,9 @@ export async function commitWithShared<State extends { readonly version: unknown
     revision = await attempt(state);
   }
   while (revision === undefined) {
-    const { version } = state;
+    const version = versionOf(state);
     state = await read("newest");
-    if (state.version === version) break;
+    if (versionOf(state) === version) break;
     revision = await attempt(state);
   }
   return revision;

@@ -16,6 +16,7 @@ import { changeErrors, objectErrors, warningsOf } from "../validate/rules.ts";
 import { ConflictRetries, type IsCurrent, maxAttempts } from "./conflict-retries.ts";
 import { completed, type KindSchemas } from "./kind-schemas.ts";
 import { randomName, randomUid } from "./random-names.ts";
+import { type Commit, commitWithShared } from "./shared-state.ts";
 import { restrictToSubresource } from "./subresources.ts";
 import { isReleased, startDeletion } from "./deletion.ts";
 
@@ -70,7 +71,7 @@ export class Writer {
     readonly random: Random;
   }) {
     this.#store = parts.store;
-    this.#retries = new ConflictRetries(parts.store);
+    this.#retries = new ConflictRetries(parts.store, parts.clock);
     this.#schemas = parts.schemas;
     this.#admission = parts.admission;
     this.#quotas = parts.quotas;
@@ -101,7 +102,7 @@ export class Writer {
       if (written !== undefined) return written;
       if (generated && base !== "" && attempt < maxNameAttempts) continue;
       const existing = await this.#store.get(kind, target.namespace, name, { signal: target.signal });
-      // A companion write conflicted, such as a cluster IP or a node port.
+      // A cluster IP or a node port was taken.
       if (existing === undefined && attempt < maxAttempts) continue;
       if (existing === undefined)
         throw conflict(resourceName(kind), name, "too many concurrent allocations; please try again");
@@ -316,9 +317,16 @@ export class Writer {
       const metadata = { ...object.metadata, ...this.#newIdentity() };
       return { ref, expect: 0, object: { ...object, metadata } };
     });
+    const commit: Commit = (writes) =>
+      previous === undefined
+        ? commitWithShared(
+            (freshness) => this.#admission.preconditions(target, freshness),
+            (preconditions) => this.#store.write(writes, signal, preconditions),
+          )
+        : this.#store.write(writes, signal);
     return this.#quotas.charge(target, write.object, previous, (quotas) =>
       this.#nodePorts.reserve(target, write.object, previous, (ports) =>
-        this.#store.write([stored, ...companions, ...quotas, ...ports], signal),
+        commit([stored, ...companions, ...quotas, ...ports]),
       ),
     );
   }

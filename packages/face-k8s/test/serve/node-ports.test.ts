@@ -1,6 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { at, listAt } from "../../src/api/object.ts";
 import { adminClient, type Client, created, eventually, mergePatch } from "../support/client.ts";
+import { overtake } from "../support/overtake.ts";
 import { startTestFace, type TestFace } from "../support/test-face.ts";
 
 afterEach(() => void vi.restoreAllMocks());
@@ -22,23 +23,11 @@ function store({ context }: TestFace, name: string, nodePort: number) {
   return context.objects.write({ writes: [{ type: "put", ref, value: service(name, [{ port: 80, nodePort }]) }] });
 }
 
-/** Runs `other` between the admission of the Service `late` and its commit. */
-function overtake({ context: { objects } }: TestFace, other: () => Promise<unknown>) {
-  const write = objects.write.bind(objects);
-  const spy = vi.spyOn(objects, "write").mockImplementation(async (...call) => {
-    if (call[0].writes[0]?.ref.name === "late") {
-      spy.mockRestore();
-      await other();
-    }
-    return write(...call);
-  });
-}
-
 test("a port that another API server allocates first is refused", async () => {
   await using face = await startTestFace();
   await using other = await startTestFace({ catalog: face.catalog });
   await post(await adminClient(face), "unrelated", 30_001);
-  overtake(face, async () => post(await adminClient(other), "early", 30_080));
+  overtake(face, "late", async () => post(await adminClient(other), "early", 30_080));
   const { status, json } = await post(await adminClient(face), "late", 30_080);
   expect([status, json["message"]]).toEqual([422, expect.stringContaining("provided port is already allocated")]);
 });
@@ -54,7 +43,7 @@ test("a port that the controller allocates first is refused", async () => {
   };
   const port = await allocate();
   await ask(`${services}/early`, { method: "DELETE" });
-  overtake(face, allocate);
+  overtake(face, "late", allocate);
   expect((await post(ask, "late", port)).status).toBe(422);
   expect(portsOf((await ask(`${services}/early`)).json)).toEqual([port]);
 });
@@ -65,7 +54,7 @@ test("a chosen port that is taken before the commit is replaced by a free one", 
   const ask = await adminClient(face);
   await created(ask, services, { metadata: { name: "late" }, spec: { ports: [{ port: 80 }] } });
   vi.spyOn(face.context.random, "uint32").mockReturnValue(0);
-  overtake(face, async () => post(await adminClient(other), "early", 30_000));
+  overtake(face, "late", async () => post(await adminClient(other), "early", 30_000));
   const { json } = await ask(`${services}/late`, mergePatch({ spec: { type: "NodePort" } }));
   expect(portsOf(json)).toEqual([30_001]);
 });

@@ -1,5 +1,5 @@
 import type { ResourceRef } from "@revoada/fabric";
-import { nodePortAllocation, nodePortRange } from "../../contract/node-ports.ts";
+import { nodePortBlock, nodePortRange } from "../../contract/node-ports.ts";
 import { withServiceDefaults } from "../../defaults/service.ts";
 import { hash32, isSame } from "../../helpers/canonical.ts";
 import { withCondition } from "../../helpers/conditions.ts";
@@ -106,7 +106,7 @@ function withNodePorts(service: Service, view: ClusterView, plan: Plan): Service
   const assign = (port: ServicePort): ServicePort => {
     const nodePort = port.nodePort || firstFree(`${refText(refOf(service))}:${port.port}`, nodePortRange, isTaken);
     if (nodePort === undefined) warn(service, "PortNotAllocated", "the node port range is full", plan);
-    else if (nodePort !== port.nodePort) plan.put(nodePortAllocation);
+    else if (nodePort !== port.nodePort) plan.put(nodePortBlock(nodePort));
     own.add(nodePort);
     return nodePort === undefined ? port : { ...port, nodePort };
   };
