@@ -57,47 +57,27 @@ class Controller {
   readonly #informer: Informer;
   readonly #programs: WorkQueue;
   readonly #processes: WorkQueue;
-  /** Pods by name, for each Process name. */
-  readonly #pods = new Map<string, Map<string, Pod>>();
-  /** Processes by name, for each Program name. */
-  readonly #members = new Map<string, Map<string, Process>>();
+  readonly #podsOf: (process: string) => readonly CatalogObject[];
+  readonly #processesOf: (program: string) => readonly CatalogObject[];
 
   constructor(context: FaceControllerContext, informer: Informer) {
     this.#context = context;
     this.#informer = informer;
+    this.#podsOf = informer.groupBy(owningProcess);
+    this.#processesOf = informer.groupBy(owningProgram);
     this.#programs = new WorkQueue(context, (name) => this.#write(this.#planProgram(name)));
     this.#processes = new WorkQueue(context, (name) => this.#write(this.#planProcess(name)));
   }
 
   notice(change: ObjectChange): void {
     const object = change.type === "put" ? change.object : change.previous;
-    if (object?.ref.kind === "Program") this.#programs.add(object.ref.name);
-    if (object?.ref.kind === "Pod") this.#noticePod(object, change.type);
-    this.#indexProcess(storedProcess(change.previous), "delete");
-    const process = storedProcess(object);
-    this.#indexProcess(process, change.type);
-    if (process === undefined) return;
-    this.#processes.add(process.metadata.name);
-    if (change.type === "delete" || change.previous === undefined)
-      this.#programs.add(programRef(process.spec.group).name);
-  }
-
-  #indexProcess(process: Process | undefined, type: ObjectChange["type"]): void {
-    if (process === undefined) return;
-    setMember(
-      this.#members,
-      programRef(process.spec.group).name,
-      process.metadata.name,
-      type === "put" ? process : undefined,
-    );
-  }
-
-  #noticePod(object: CatalogObject, type: ObjectChange["type"]): void {
-    const pod = objectOf<Pod>(object);
-    const owner = Array.isArray(pod.metadata.ownerReferences) ? controllerOf(pod) : undefined;
-    if (owner?.apiVersion !== apiVersion) return;
-    setMember(this.#pods, owner.name, object.ref.name, type === "put" ? pod : undefined);
-    this.#processes.add(owner.name);
+    if (object === undefined) return;
+    if (object.ref.kind === "Program") this.#programs.add(object.ref.name);
+    for (const process of owningProcess(object)) this.#processes.add(process);
+    for (const program of owningProgram(object)) {
+      this.#processes.add(object.ref.name);
+      if (change.type === "delete" || change.previous === undefined) this.#programs.add(program);
+    }
   }
 
   /** A process whose options changed is replaced. An invalid Program leaves its processes as they are. */
@@ -107,7 +87,7 @@ class Controller {
     const writes =
       stored === undefined ? [] : recordError(objectOf<Program>(stored), typeof group === "string" ? group : undefined);
     if (typeof group === "string") return writes;
-    const surplus = new Map(this.#members.get(name));
+    const surplus = new Map(this.#processesOf(name).map((object) => [object.ref.name, objectOf<Process>(object)]));
     for (const wanted of group?.processes.map((options) => this.#newProcess(group, options)) ?? []) {
       const current = surplus.get(wanted.metadata.name);
       surplus.delete(wanted.metadata.name);
@@ -141,7 +121,7 @@ class Controller {
   #planProcess(name: string): ObjectWrite[] {
     const nowMs = this.#context.clock.wallMs();
     const process = storedProcess(this.#informer.get({ group: apiGroup, kind: "Process", name }));
-    const pods = [...(this.#pods.get(name)?.values() ?? [])];
+    const pods = this.#podsOf(name).map((object) => objectOf<Pod>(object));
     const current = pods.find((pod) => controllerOf(pod)?.uid === process?.metadata.uid && !isPodFinished(pod));
     const writes = pods.flatMap((pod) => {
       const next = pod === current && process !== undefined ? withRequest(pod, process) : afterDeletion(pod, nowMs);
@@ -174,16 +154,22 @@ class Controller {
   }
 }
 
-/** Sets an entry of a group, or deletes it for `undefined`. Empty groups are dropped. */
-function setMember<Value>(
-  groups: Map<string, Map<string, Value>>,
-  group: string,
-  name: string,
-  value: Value | undefined,
-): void {
-  const members = groups.get(group) ?? new Map<string, Value>();
-  if (value !== undefined) groups.set(group, members.set(name, value));
-  else if (members.delete(name) && members.size === 0) groups.delete(group);
+/** The name of a pod's Process, if it has one. */
+function owningProcess(object: CatalogObject): readonly string[] {
+  if (object.ref.kind !== "Pod") return [];
+  try {
+    const owner = controllerOf(objectOf<Pod>(object));
+    return owner?.apiVersion === apiVersion ? [owner.name] : [];
+  } catch {
+    // A malformed pod is not one of ours.
+    return [];
+  }
+}
+
+/** The name of a valid Process's Program. */
+function owningProgram(object: CatalogObject): readonly string[] {
+  const process = storedProcess(object);
+  return process === undefined ? [] : [programRef(process.spec.group).name];
 }
 
 function recordError({ status, ...program }: Program, error: string | undefined): ObjectWrite[] {

@@ -110,8 +110,8 @@ export function storedGroup({ ref, value }: CatalogObject): ProcessGroup | strin
 
 /** Only the controller creates Processes. Objects that lack its fields are ignored. */
 export function storedProcess(object: CatalogObject | undefined): Process | undefined {
-  const process = object?.value as Partial<Process> | undefined;
-  return object?.ref.kind === "Process" && process?.spec?.options && process.status?.report
+  const process = object?.ref.kind === "Process" ? (object.value as Partial<Process>) : undefined;
+  return typeof process?.spec?.group === "string" && process.spec.options && process.status?.report
     ? (process as Process)
     : undefined;
 }

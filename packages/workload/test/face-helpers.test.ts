@@ -56,6 +56,26 @@ describe("Informer", () => {
     expect(informer.list().map(({ ref }) => ref.name)).toEqual(["listed", "watched"]);
   });
 
+  test("an index has the cached objects, and follows changed keys and deletions before listeners run", async () => {
+    const context = setUp();
+    const ref = { kind: "Pod", name: "web" };
+    const write = async (keys?: string[]) =>
+      (
+        await context.objects.write({
+          writes: [keys ? { type: "put", ref, value: { keys } } : { type: "delete", ref }],
+        })
+      ).revision;
+    const informer = new Informer(context, [{ kind: "Pod" }]);
+    await informer.synced(await write(["a", "b"]));
+    const find = informer.groupBy(({ value }) => value["keys"] as string[]);
+    const counts = () => ["a", "b", "c"].map((key) => find(key).length).join();
+    const seen = [counts()];
+    informer.onChange(() => seen.push(counts()));
+    await write(["b", "c"]);
+    await informer.synced(await write());
+    expect(seen).toEqual(["1,1,0", "0,1,1", "0,0,0"]);
+  });
+
   test("reports only the differences after an expired watch", async () => {
     const context = setUp();
     await context.put("Pod", "kept");

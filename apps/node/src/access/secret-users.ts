@@ -1,5 +1,5 @@
 import type { CatalogObject, ObjectCatalog, ResourceRef } from "@revoada/fabric";
-import { changedRef, Informer, objectOf, type Pod, referencedSources, type TaskContext } from "@revoada/workload";
+import { Informer, objectOf, type Pod, referencedSources, type TaskContext } from "@revoada/workload";
 
 const pods = { group: "", kind: "Pod" };
 
@@ -11,23 +11,12 @@ export interface SecretUsersOptions extends TaskContext {
 export class SecretUsers {
   readonly #options: SecretUsersOptions;
   readonly #informer: Informer;
-  /** Pod names by `useKey`. */
-  readonly #pods = new Map<string, Set<string>>();
+  readonly #podsByUse: (key: string) => readonly CatalogObject[];
 
   constructor(options: SecretUsersOptions) {
     this.#options = options;
     this.#informer = new Informer(options, [pods], usesOf);
-    this.#informer.onChange((changes) => {
-      for (const change of changes) {
-        const { name } = changedRef(change);
-        for (const key of usesOf(change.previous)) {
-          this.#pods.get(key)?.delete(name);
-          if (this.#pods.get(key)?.size === 0) this.#pods.delete(key);
-        }
-        if (change.type === "put")
-          for (const key of usesOf(change.object)) this.#pods.set(key, (this.#pods.get(key) ?? new Set()).add(name));
-      }
-    });
+    this.#podsByUse = this.#informer.groupBy(usesOf);
   }
 
   /** True if a pod on the node refers to the Secret. The index only finds candidates: the stored pod decides. */
@@ -36,8 +25,8 @@ export class SecretUsers {
     const { changedRevision } = await objects.list({ ...pods, namespace }, { limit: 1, count: false, signal });
     await this.#informer.synced(changedRevision);
     const key = useKey(node, namespace, secret);
-    for (const name of [...(this.#pods.get(key) ?? [])]) {
-      const pod = await objects.get({ kind: "Pod", name, ...(namespace !== "" && { namespace }) }, { signal });
+    for (const { ref } of this.#podsByUse(key)) {
+      const pod = await objects.get(ref, { signal });
       if (usesOf(pod).includes(key)) return true;
     }
     return false;

@@ -35,6 +35,7 @@ export class Informer {
   /** By kind and `refText`. */
   readonly #objects = new Map<string, Map<string, CatalogObject>>();
   readonly #listeners = new Set<InformerListener>();
+  readonly #indexes: ((change: ObjectChange) => void)[] = [];
   readonly #waiters = new Set<() => void>();
   readonly #prepare: ((object: CatalogObject) => void) | undefined;
   #revision = -1;
@@ -70,6 +71,26 @@ export class Informer {
     return kinds.flatMap((kind) =>
       [...(this.#objects.get(kind)?.values() ?? [])].filter(({ ref }) => matchesSelector(selector, ref)),
     );
+  }
+
+  /** Keeps an index, and returns its lookup. It is updated before listeners are called. `keysOf` must not throw. */
+  groupBy(keysOf: (object: CatalogObject) => readonly string[]): (key: string) => readonly CatalogObject[] {
+    const groups = new Map<string, Set<CatalogObject>>();
+    const add = (object: CatalogObject): void => {
+      for (const key of keysOf(object)) groups.set(key, (groups.get(key) ?? new Set()).add(object));
+    };
+    const remove = (object: CatalogObject): void => {
+      for (const key of keysOf(object)) {
+        const group = groups.get(key);
+        if (group?.delete(object) === true && group.size === 0) groups.delete(key);
+      }
+    };
+    this.list().forEach(add);
+    this.#indexes.push((change) => {
+      if (change.previous !== undefined) remove(change.previous);
+      if (change.type === "put") add(change.object);
+    });
+    return (key) => [...(groups.get(key) ?? [])];
   }
 
   /** Subscribes until the returned function is called. The first list arrives as puts. */
@@ -130,6 +151,7 @@ export class Informer {
       else ofKind.delete(key);
       return previous === undefined ? change : { ...change, previous };
     });
+    for (const update of this.#indexes) applied.forEach(update);
     this.#revision = revision;
     this.#wakeWaiters();
     if (applied.length === 0) return;
