@@ -27,7 +27,7 @@ import { RestoreWait } from "./restore-wait.ts";
 import { ownKey, toTransaction } from "./transaction.ts";
 import type { WorkloadDutyOptions } from "./workload-duty.ts";
 
-/** The most writes in one transaction. Halved after each conflict. */
+/** The most writes in one transaction. Halved after a conflict. */
 const maxWrites = 400;
 /** How long controllers may hold the event loop. */
 const maxTurnMs = 10;
@@ -279,7 +279,7 @@ export class WorkloadDriver implements AsyncDisposable {
       return;
     }
     engine.rollback({ isRetried: true });
-    this.#maxWrites = Math.max(1, this.#maxWrites >> 1);
+    if (!staged.isContended) this.#maxWrites = Math.max(1, this.#maxWrites >> 1);
     await inbox.wait(conflictWaitMs);
   }
 }

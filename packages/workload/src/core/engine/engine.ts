@@ -9,6 +9,7 @@ import type { KubernetesObject } from "../../types/meta.ts";
 import { Buckets } from "./buckets.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import type { Known } from "./cluster-view.ts";
+import { ContendedTasks } from "./contended-tasks.ts";
 import { controllers } from "./controllers.ts";
 import { type Indexed, kindKey, usable } from "./object-index.ts";
 import { taskKey, TaskQueue, type Task } from "./tasks.ts";
@@ -35,6 +36,8 @@ export interface Staged {
   readonly claims: readonly StagedClaim[];
   /** The expected revision of each node's session. */
   readonly sessions: ReadonlyMap<string, Revision | 0>;
+  /** True for the retry of one task that lost a race. */
+  readonly isContended: boolean;
 }
 
 /** Events that are written in one transaction. */
@@ -56,6 +59,11 @@ export interface TaskFailure {
   readonly error: unknown;
 }
 
+/** Failover and adoption precede all else, and the scheduler's two tasks must keep their order. */
+function mayWait(task: Task): boolean {
+  return controllers.get(task.controller)?.rank !== 0 && task.ref !== scheduling.ref;
+}
+
 /**
  * Runs controllers to a fixed point. Each sees the staged writes of earlier ones, so a Deployment's ReplicaSet, pods
  * and bindings commit in one transaction.
@@ -65,6 +73,10 @@ export interface TaskFailure {
 export class Engine {
   readonly #view: ClusterState;
   readonly #tasks = new TaskQueue((name) => controllers.get(name)?.rank ?? 0);
+  readonly #contended = new ContendedTasks();
+  /** A contended task runs after each commit of the others. */
+  #isContendedDue = false;
+  #isContendedTurn = false;
   /** The undo log of staged objects. */
   readonly #before = new Map<string, { readonly ref: ResourceRef; readonly item: Indexed | undefined }>();
   readonly #claimsBefore = new Map<string, Known<PodClaim> | undefined>();
@@ -99,7 +111,7 @@ export class Engine {
 
   /** True if no task waits. Events may still have to be written. */
   get isIdle(): boolean {
-    return this.#tasks.size === 0;
+    return this.#tasks.size + this.#contended.size === 0;
   }
 
   get hasEvents(): boolean {
@@ -108,10 +120,9 @@ export class Engine {
 
   add(task: Task, isResync: boolean = this.isListing): void {
     const held = this.#paused.get(task.controller);
-    const rank = controllers.get(task.controller)?.rank;
     if (held !== undefined) held.set(taskKey(task), task);
-    // Failover and adoption precede all else, and the scheduler's two tasks must keep their order.
-    else if (rank !== undefined) this.#tasks.add(task, isResync && rank > 0 && task.ref !== scheduling.ref);
+    else if (controllers.has(task.controller) && !this.#contended.has(task))
+      this.#tasks.add(task, isResync && mayWait(task));
   }
 
   /** Holds back new tasks of these controllers until the returned function is called. */
@@ -128,6 +139,11 @@ export class Engine {
 
   /** Applies a change to the index and queues the affected tasks. `after` is undefined for a deletion. */
   observe(ref: ResourceRef, after: Indexed | undefined): void {
+    for (const task of this.#contended.addWritersOf(ref)) this.#tasks.delete(task);
+    this.#change(ref, after);
+  }
+
+  #change(ref: ResourceRef, after: Indexed | undefined): void {
     const { index } = this.#view;
     const before = index.get(ref);
     if (after === undefined) index.delete(ref);
@@ -159,14 +175,18 @@ export class Engine {
   /** Runs tasks until none is left or the budget is spent, and returns the staged writes. */
   settle(moment: Moment, budget: Budget): Staged {
     const limited = { ...moment, admit: this.#admit, maxWrites: budget.maxWrites };
-    while (this.#before.size < budget.maxWrites) {
-      const task = this.#tasks.take();
+    const isContended = this.#isContendedDue && this.#contended.size > 0 && !this.#tasks.hasRankZero;
+    [this.#isContendedTurn, this.#isContendedDue] = [isContended, false];
+    this.#contended.forgetWrites();
+    while (this.#before.size < (isContended ? 1 : budget.maxWrites)) {
+      const task = (isContended ? this.#contended : this.#tasks).take();
       if (task === undefined) break;
       this.#do(task, limited);
       if (budget.isSpent()) break;
     }
     // Events have the lowest priority.
-    if (this.isIdle && this.#before.size === 0) this.#stageEvents(moment, Math.min(maxEvents, budget.maxWrites));
+    if (this.#tasks.size === 0 && this.#before.size === 0)
+      this.#stageEvents(moment, Math.min(maxEvents, budget.maxWrites));
     const writes = [...this.#before.values()].map(({ ref, item }): StagedWrite => {
       const now = this.#view.index.get(ref);
       return { ref, expected: item?.revision ?? 0, ...(now === undefined ? {} : { object: now.object }) };
@@ -177,7 +197,7 @@ export class Engine {
       const claim = this.#view.claims.get(podUid)?.value;
       return { podUid, expected: before?.revision ?? 0, ...(claim === undefined ? {} : { claim }) };
     });
-    return { writes: real, claims, sessions: this.#sessions };
+    return { writes: real, claims, sessions: this.#sessions, isContended };
   }
 
   /** Queues an event from outside a controller. */
@@ -195,6 +215,8 @@ export class Engine {
       const claim = this.#view.claims.get(podUid);
       if (claim !== undefined) this.#view.claims.set(podUid, { ...claim, revision });
     }
+    this.#isContendedDue = !this.#isContendedTurn;
+    this.#contended.forgetWrites();
     this.#events.push(...this.#stagedEvents);
     this.#eventsUnderWay = [];
     this.#clear();
@@ -252,6 +274,7 @@ export class Engine {
       if (result === undefined) return;
       const { plan, isDone } = "plan" in result ? result : { plan: result, isDone: !result.isFull };
       this.#stage(plan);
+      if (mayWait(task)) for (const { object } of plan.writes) this.#contended.recordWrite(task, refOf(object));
       if (!isDone) this.add(task);
       if (plan.againAtMs < Number.POSITIVE_INFINITY) this.#alarms.set(key, { task, atMs: plan.againAtMs });
       this.#nextAlarmMs = Math.min(this.#nextAlarmMs, plan.againAtMs);
@@ -266,7 +289,7 @@ export class Engine {
     const text = refText(ref);
     const item = this.#view.index.get(ref);
     if (!this.#before.has(text)) this.#before.set(text, { ref, item });
-    this.observe(ref, isGone ? undefined : { ref, object, revision: item?.revision ?? 0 });
+    this.#change(ref, isGone ? undefined : { ref, object, revision: item?.revision ?? 0 });
   }
 
   #stage(plan: Plan): void {

@@ -89,6 +89,10 @@ export class TaskQueue {
     return this.#changes.size + this.#resync.size;
   }
 
+  get hasRankZero(): boolean {
+    return this.#changes.hasRankZero;
+  }
+
   add(task: Task, isResync: boolean): void {
     (isResync ? this.#resync : this.#changes).add(task);
   }
@@ -99,7 +103,7 @@ export class TaskQueue {
   }
 
   take(): Task | undefined {
-    const isResyncDue = !this.#changes.hasRankZero && ++this.#taken % resyncShare === 0;
+    const isResyncDue = !this.hasRankZero && ++this.#taken % resyncShare === 0;
     return (isResyncDue ? this.#resync.take() : undefined) ?? this.#changes.take() ?? this.#resync.take();
   }
 }
