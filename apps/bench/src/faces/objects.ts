@@ -134,7 +134,11 @@ async function compareRestarts(
   baseline: Daemons,
   end: (cluster: Daemons, follower: Daemon) => Promise<unknown>,
 ): Promise<string> {
-  const restart = (cluster: Daemons): Promise<number> => restartMs(cluster.fleet, (follower) => end(cluster, follower));
+  const restart = async (cluster: Daemons): Promise<number> => {
+    // The other cluster may still be compacting the history of its turn, on the same cores.
+    await (cluster === baseline ? daemons : baseline).untilIdle(1_000);
+    return restartMs(cluster.fleet, (follower) => end(cluster, follower));
+  };
   const [expected, measured]: [number[], number[]] = [[], []];
   for (let round = 0; round < 3; round++) {
     expected.push(await restart(baseline));

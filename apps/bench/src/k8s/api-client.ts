@@ -17,7 +17,10 @@ export class ApiClient implements Disposable {
   /** Resolves when the response headers arrive. Rejects on an error status. */
   open(method: string, path: string, body?: Buffer): Promise<IncomingMessage> {
     const { hostname: host, port } = this.#server;
-    const headers = { authorization: this.#authorization };
+    const headers = {
+      authorization: this.#authorization,
+      ...(method === "PATCH" && { "content-type": "application/merge-patch+json" }),
+    };
     return new Promise((resolve, reject) => {
       request({ agent: this.#agent, host, port, method, path, headers }, (response) => {
         if ((response.statusCode ?? 0) < 300) resolve(response);
