@@ -76,13 +76,13 @@ export class NodePorts implements AdmissionPlugin {
           Promise.all(
             blocks.values().map(async (block) => {
               const ref = refOf(block);
-              return { ref, revision: await this.#store.revisionOf(ref, freshness, signal), object: untyped(block) };
+              return { ref, revision: await this.#store.revisionOf(ref, freshness, signal), block };
             }),
           ),
         async (stored) => {
           await this.#services.synced(Math.max(...stored.map(({ revision }) => revision)), signal);
           if (added.some((port) => this.#isTaken(target, port))) return undefined;
-          return commit(stored.map(({ ref, revision, object }) => ({ ref, expect: revision, object })));
+          return commit(stored.map(({ ref, revision, block }) => ({ ref, expect: revision, object: untyped(block) })));
         },
       ),
     );
