@@ -26,11 +26,7 @@ export interface Companion {
 }
 
 /** Reads a namespace or a definition. */
-export type FindContainer = (
-  name: string,
-  freshness: Freshness,
-  signal: AbortSignal,
-) => Promise<KubeObject | undefined>;
+export type FindParent = (name: string, freshness: Freshness, signal: AbortSignal) => Promise<KubeObject | undefined>;
 
 /** An admission plugin. */
 export interface AdmissionPlugin {
@@ -40,8 +36,8 @@ export interface AdmissionPlugin {
   validate?(request: AdmissionRequest): Promise<void> | void;
   /** Additional writes for the same transaction. */
   companions?(request: AdmissionRequest): readonly Companion[];
-  /** The object that contains a new one, and so must be unchanged when that commits. Throws if it is gone or terminating. */
-  container?(target: WriteTarget, freshness: Freshness): Promise<KubeObject | undefined> | undefined;
+  /** A new object's namespace or definition, which must be unchanged at the commit. Throws if it is gone or terminating. */
+  parent?(target: WriteTarget, freshness: Freshness): Promise<KubeObject | undefined> | undefined;
 }
 
 /** Runs admission plugins in order. */
@@ -93,12 +89,12 @@ export class Admission {
   async preconditions(target: WriteTarget, freshness: Freshness): Promise<readonly Precondition[]> {
     const conditions: Precondition[] = [];
     for (const rule of this.#rules) {
-      const container = rule.container && (await rule.container(target, freshness));
-      if (container !== undefined)
-        conditions.push({
-          ref: refOf(typed(container)),
-          revision: Number(container.metadata.resourceVersion) as Revision,
-        });
+      const parent = rule.parent && (await rule.parent(target, freshness));
+      if (parent === undefined) continue;
+      const { name, resourceVersion } = parent.metadata;
+      // Parents are cluster-scoped, whatever their stored metadata says.
+      const ref = refOf(typed({ ...parent, metadata: { name: name ?? "" } }));
+      conditions.push({ ref, revision: Number(resourceVersion) as Revision });
     }
     return conditions;
   }

@@ -2,11 +2,11 @@ import type { KubeObject } from "../api/object.ts";
 import { StatusError } from "../api/status.ts";
 import type { Freshness } from "../store/store.ts";
 import type { WriteTarget } from "../write/writer.ts";
-import type { AdmissionPlugin, FindContainer } from "./admission.ts";
+import type { AdmissionPlugin, FindParent } from "./admission.ts";
 
 /** Refuses new custom resources while their definition is terminating. */
-export function definitionRule(find: FindContainer): AdmissionPlugin {
-  const container = async (
+export function definitionRule(find: FindParent): AdmissionPlugin {
+  const parent = async (
     { kind: { custom }, signal }: WriteTarget,
     freshness: Freshness,
   ): Promise<KubeObject | undefined> => {
@@ -17,9 +17,9 @@ export function definitionRule(find: FindContainer): AdmissionPlugin {
     throw new StatusError(405, "MethodNotAllowed", text, {});
   };
   return {
-    container,
+    parent,
     async validate({ target, operation }) {
-      if (operation === "CREATE") await container(target, "any");
+      if (operation === "CREATE") await parent(target, "any");
     },
   };
 }

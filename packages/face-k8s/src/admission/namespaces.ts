@@ -3,13 +3,13 @@ import { forbiddenStatus, notFound } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
 import type { Freshness } from "../store/store.ts";
 import type { WriteTarget } from "../write/writer.ts";
-import type { AdmissionPlugin, FindContainer } from "./admission.ts";
+import type { AdmissionPlugin, FindParent } from "./admission.ts";
 
 const protectedNamespaces = new Set(["default", "kube-system", "kube-public"]);
 
 /** Refuses creations in missing or terminating namespaces, and the deletion of system namespaces. */
-export function namespaceRule(find: FindContainer): AdmissionPlugin {
-  const container = async (
+export function namespaceRule(find: FindParent): AdmissionPlugin {
+  const parent = async (
     { kind, namespace, name, signal }: WriteTarget,
     freshness: Freshness,
   ): Promise<KubeObject | undefined> => {
@@ -33,13 +33,12 @@ export function namespaceRule(find: FindContainer): AdmissionPlugin {
   };
   return {
     // A create without further conditions can share a log entry with others.
-    container: (target, freshness) =>
-      protectedNamespaces.has(target.namespace) ? undefined : container(target, freshness),
+    parent: (target, freshness) => (protectedNamespaces.has(target.namespace) ? undefined : parent(target, freshness)),
     async validate({ target, operation }) {
       const { kind, name, subresource } = target;
       if (operation === "DELETE" && kind.kind === "Namespace" && kind.group === "" && protectedNamespaces.has(name))
         throw forbiddenStatus(resourceName(kind), name, "this namespace may not be deleted");
-      if (operation === "CREATE" && subresource === "") await container(target, "any");
+      if (operation === "CREATE" && subresource === "") await parent(target, "any");
     },
   };
 }

@@ -6,7 +6,7 @@ import { RequestAuthorizer } from "../schema/index.ts";
 import { completed, type KindSchemas } from "../write/kind-schemas.ts";
 import { randomUid } from "../write/random-names.ts";
 import type { Informer } from "../store/informer.ts";
-import { Admission, type AdmissionPlugin, type FindContainer } from "./admission.ts";
+import { Admission, type AdmissionPlugin, type FindParent } from "./admission.ts";
 import { definitionRule } from "./definitions.ts";
 import { formationRule } from "./formation-nodes.ts";
 import type { ClusterFacts } from "./matching.ts";
@@ -94,7 +94,7 @@ export function clusterAdmission(
   const { authorizer, namespaces, addresses } = cluster;
   const facts = clusterFacts(cluster, schemas, random);
   const finder =
-    (cache: Informer): FindContainer =>
+    (cache: Informer): FindParent =>
     async (name, freshness, signal) =>
       (freshness === "any" ? cache.get("", name) : undefined) ??
       (await cluster.store.get(cache.kind, "", name, { signal }))?.object;
