@@ -40,3 +40,27 @@ test.each([1, 20])(
     expect([whileBusy, await boundPods(), cluster.errors]).toEqual([50, 50 + count, []]);
   },
 );
+
+test("a scale-down whose large transactions always conflict finishes in small ones", async () => {
+  await using cluster = new TestCluster([{ name: "a" }]);
+  const { clock, memory } = cluster;
+  await cluster.takeDuty();
+  await cluster.register();
+  await cluster.apply(deployment("web", 20, { pod: { nodeSelector: { disk: "none" } } }));
+  await clock.advanceAsync(50);
+  expect(await cluster.list("Pod")).toHaveLength(20);
+  const txn = memory.txn.bind(memory);
+  vi.spyOn(memory, "txn").mockImplementation(async (...call) => {
+    if (call[0].then.length > 8) {
+      await new Promise<void>((resolve) => clock.schedule(10, resolve));
+      for (const pod of await cluster.list("Pod")) await cluster.apply(pod);
+    }
+    return txn(...call);
+  });
+  await cluster.change<Deployment>(refOfDeployment("web"), (web) => ({ ...web, spec: { ...web.spec, replicas: 0 } }));
+  await clock.advanceAsync(300);
+  const left = await cluster.list("Pod");
+  vi.restoreAllMocks();
+  await clock.advanceAsync(50);
+  expect(left).toEqual([]);
+});

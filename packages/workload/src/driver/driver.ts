@@ -64,6 +64,8 @@ export class WorkloadDriver implements AsyncDisposable {
   #epoch: Epoch = { revision: 0, number: 0, isRestored: false };
   #restoreWait: RestoreWait | undefined;
   #maxWrites = maxWrites;
+  /** Adapts separately, so that contended tasks do not shrink the transactions of the others. */
+  #maxContendedWrites = maxWrites;
 
   constructor(context: DutyContext, options: WorkloadDutyOptions) {
     this.#context = context;
@@ -196,6 +198,7 @@ export class WorkloadDriver implements AsyncDisposable {
       const startMs = clock.monotonicMs();
       const staged = engine.settle(this.#moment(wallMs), {
         maxWrites: this.#maxWrites,
+        maxContendedWrites: this.#maxContendedWrites,
         isSpent: () => clock.monotonicMs() - startMs >= maxTurnMs,
       });
       this.#context.metrics.observe("revoada_workload_turn_ms", clock.monotonicMs() - startMs);
@@ -272,14 +275,16 @@ export class WorkloadDriver implements AsyncDisposable {
       return this.#nextTurn();
     }
     metrics.count("revoada_workload_transactions_total", 1, { result: result.succeeded ? "written" : "conflict" });
+    const adapt = (limit: number): number =>
+      result.succeeded ? Math.min(maxWrites, 2 * limit) : Math.max(1, limit >> 1);
+    if (staged.isContended) this.#maxContendedWrites = adapt(this.#maxContendedWrites);
+    else this.#maxWrites = adapt(this.#maxWrites);
     if (result.succeeded) {
       engine.commit(result.revision);
       mirror.wrote(staged, result.revision);
-      this.#maxWrites = Math.min(maxWrites, 2 * this.#maxWrites);
       return;
     }
     engine.rollback({ isRetried: true });
-    if (!staged.isContended) this.#maxWrites = Math.max(1, this.#maxWrites >> 1);
     await inbox.wait(conflictWaitMs);
   }
 }

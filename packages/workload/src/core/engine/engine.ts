@@ -49,6 +49,8 @@ const admissionKinds: ReadonlySet<string> = new Set(["/ResourceQuota", "/LimitRa
 /** Limits one call of `settle`. */
 export interface Budget {
   readonly maxWrites: number;
+  /** A lower limit for the retry of a task that lost a race. */
+  readonly maxContendedWrites?: number;
   /** Called after each task. */
   isSpent(): boolean;
 }
@@ -174,10 +176,13 @@ export class Engine {
 
   /** Runs tasks until none is left or the budget is spent, and returns the staged writes. */
   settle(moment: Moment, budget: Budget): Staged {
-    const limited = { ...moment, admit: this.#admit, maxWrites: budget.maxWrites };
     const isContended = this.#isContendedDue && this.#contended.size > 0 && !this.#tasks.hasRankZero;
     [this.#isContendedTurn, this.#isContendedDue] = [isContended, false];
     this.#contended.forgetWrites();
+    const maxWrites = isContended
+      ? Math.min(budget.maxWrites, budget.maxContendedWrites ?? Infinity)
+      : budget.maxWrites;
+    const limited = { ...moment, admit: this.#admit, maxWrites };
     while (this.#before.size < (isContended ? 1 : budget.maxWrites)) {
       const task = (isContended ? this.#contended : this.#tasks).take();
       if (task === undefined) break;
