@@ -1,4 +1,4 @@
-import type { Deployment, Pod } from "@revoada/workload";
+import { type Deployment, type Pod, singletonAnnotation } from "@revoada/workload";
 import { expect, test, vi } from "vitest";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 
@@ -63,4 +63,37 @@ test("a scale-down whose large transactions always conflict finishes in small on
   vi.restoreAllMocks();
   await clock.advanceAsync(50);
   expect(left).toEqual([]);
+});
+
+test("a singleton's successor is not bound while the deletion of the old pod keeps conflicting", async () => {
+  await using cluster = new TestCluster([{ name: "a" }]);
+  const { clock, memory } = cluster;
+  await cluster.takeDuty();
+  await cluster.register();
+  await cluster.openSession("a");
+  cluster.runAgents();
+  const singleton = (command: string) => {
+    const { spec, ...rest } = deployment("queue", 1, { command });
+    const metadata = { ...spec.template.metadata, annotations: { [singletonAnnotation]: "true" } };
+    return { ...rest, spec: { ...spec, template: { ...spec.template, metadata } } };
+  };
+  const bound = async () =>
+    (await cluster.list<Pod>("Pod")).flatMap(({ spec }) => (spec.nodeName ? spec.containers[0]?.command : []));
+  await cluster.apply(singleton("old"));
+  await clock.advanceAsync(200);
+  const [old] = await cluster.list<Pod>("Pod");
+  const txn = memory.txn.bind(memory);
+  const overtaking = vi.spyOn(memory, "txn").mockImplementation(async (...call) => {
+    if (call[0].compare.length > 1) {
+      await new Promise<void>((resolve) => clock.schedule(10, resolve));
+      await cluster.apply(old as Pod);
+    }
+    return txn(...call);
+  });
+  await cluster.apply(singleton("new"));
+  await clock.advanceAsync(200);
+  const whileBusy = await bound();
+  overtaking.mockRestore();
+  await clock.advanceAsync(300);
+  expect([whileBusy, await bound()]).toEqual([["old"], ["new"]]);
 });

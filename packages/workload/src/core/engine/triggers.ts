@@ -3,6 +3,7 @@ import { rootCertificates } from "../controllers/namespace.ts";
 import { volumeTasks } from "../controllers/persistent-volume.ts";
 import { serviceTasks } from "../controllers/service-addresses.ts";
 import { needsClaims } from "../scheduler/schedule.ts";
+import { replicaLimit } from "../scheduler/singletons.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
 import { isUntried } from "./lookups.ts";
 import { type IndexChange, type Indexed, kindKey, type SelectingKind, usable } from "./object-index.ts";
@@ -181,6 +182,12 @@ function budgetTasks({ before, after }: IndexChange, { index }: ClusterView): re
   return [...new Set(items.flatMap((pod) => index.selecting("policy/PodDisruptionBudget", pod)))].flatMap(taskOf);
 }
 
+/** True if a ReplicaSet wants a singleton again that it has not yet deleted as surplus. No pod changes then. */
+function regainsSingleton({ before, after }: IndexChange, { index }: ClusterView): boolean {
+  if (after === undefined || replicaLimit(after) <= replicaLimit(before)) return false;
+  return index.controlledBy<Pod>(after.object, "/Pod").some(isSingletonPod);
+}
+
 /** The tasks triggered by one change. */
 export function tasksAfter(change: IndexChange, view: ClusterView): readonly Task[] {
   const { before, after } = change;
@@ -200,6 +207,7 @@ export function tasksAfter(change: IndexChange, view: ClusterView): readonly Tas
   const kind = kindKey(item.ref);
   if (kind === "/PersistentVolume" || kind === "storage.k8s.io/StorageClass") tasks.push(scheduling);
   if (kind === "/Service" && after === undefined) tasks.push(...taskOf(item));
+  if (kind === "apps/ReplicaSet" && regainsSingleton(change, view)) tasks.push(scheduling);
   if (kind === "/Pod") tasks.push(...podTasks(change, view));
   if (kind === "/PersistentVolumeClaim") tasks.push(scheduling, ...setsWaitingFor(change, view));
   if (kind === "/Node") {

@@ -5,8 +5,10 @@ import type { PodClaim } from "../../contract/session.ts";
 import { untilSessionEnds } from "../controllers/nodes/lost-pods.ts";
 import type { Plan } from "../controllers/plan.ts";
 import { standingOf, type ClusterView } from "../engine/cluster-view.ts";
+import { type Indexed, kindKey } from "../engine/object-index.ts";
 import { controllerOf, refOf, refTo } from "../../helpers/objects.ts";
 import { isPodActive } from "../../helpers/pods.ts";
+import type { ReplicaSet } from "../../types/apps.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 
@@ -19,7 +21,7 @@ function rootOf(view: ClusterView, object: KubernetesObject): ResourceRef {
 }
 
 /**
- * The group within which claims may not outnumber active pods. Bare, StatefulSet and DaemonSet pods form a group by
+ * The group within which claims may not outnumber wanted pods. Bare, StatefulSet and DaemonSet pods form a group by
  * name, all others by top-level owner.
  */
 export function groupOfPod(view: ClusterView, pod: Pod): string {
@@ -30,7 +32,13 @@ export function groupOfPod(view: ClusterView, pod: Pod): string {
   return formatResourceRef(isNamed ? refOf(pod) : rootOf(view, pod));
 }
 
-/** Counts the active singleton pods and the claims of each group. */
+/** The number of pods that a ReplicaSet wants. Other owners have no limit. */
+export function replicaLimit(owner: Indexed | undefined): number {
+  if (owner === undefined || owner.ignored !== undefined || kindKey(owner.ref) !== "apps/ReplicaSet") return Infinity;
+  return (owner.object as ReplicaSet).spec.replicas ?? 1;
+}
+
+/** Counts the wanted singleton pods and the claims of each group. */
 export class SingletonGroups {
   readonly #view: ClusterView;
   readonly #wanted = new Map<string, number>();
@@ -38,10 +46,16 @@ export class SingletonGroups {
 
   constructor(view: ClusterView) {
     this.#view = view;
+    const countByOwner = new Map<string, number>();
     for (const { object } of view.index.ofKind<Pod>("Pod")) {
       if (!isSingletonPod(object) || !isPodActive(object)) continue;
       const group = groupOfPod(view, object);
-      this.#wanted.set(group, (this.#wanted.get(group) ?? 0) + 1);
+      const owner = controllerOf(object)?.uid ?? "";
+      const count = (countByOwner.get(owner) ?? 0) + 1;
+      countByOwner.set(owner, count);
+      // In a rollout, the new pod may exist before the old ReplicaSet has deleted its surplus.
+      const isSurplus = count > replicaLimit(view.index.withUid(owner));
+      this.#wanted.set(group, (this.#wanted.get(group) ?? 0) + (isSurplus ? 0 : 1));
     }
     for (const [uid, { value }] of view.claims) this.add(uid, value);
   }
