@@ -43,6 +43,18 @@ const holds: readonly string[] = [
   "cidr('10.1.2.3/8').masked() == cidr('10.0.0.0/8') && cidr('10.0.0.0/8').containsCIDR(cidr('10.1.0.0/16'))",
   "url('https://example.com:80/a?b=c').getPort() == '80' && isURL('/a') && !isURL('a')",
   "duration('90m') > duration('1h') && timestamp('2026-01-02T00:00:00Z').getFullYear() == 2026",
+  "duration('0') == duration(duration('0s')) && string(duration('1m0.5s')) == '60.5s'",
+  "string(timestamp('2020-01-01T00:00:10Z')) == '2020-01-01T00:00:10Z'",
+  "int(timestamp(timestamp('1970-01-01T00:01:00Z'))) == int(60u)",
+  "quantity('1000m') == quantity('1') && quantity('1') != quantity('2') && semver('1.0.0') == semver('v1', true)",
+  "url('https://a:443').getPort() == '443' && url('https://a').getEscapedPath() == ''",
+  "url('https://u:p@[::1]:80/').getHostname() == '::1' && url('/a b?k=1&k=2').getEscapedPath() == '/a%20b'",
+  "url('/a?k=1&k=2').getQuery() == {'k': ['1', '2']} && url('/a') != url('/b')",
+  "self.list.sort() == [1, 2, 3] && self.list.sortBy(item, -item) == [3, 2, 1]",
+  "[[1], [2, 1]].flatten().distinct().reverse() == [2, 1] && lists.range(3).slice(1, 2) == [1]",
+  "[[1], [1]].distinct().size() == 1 && self.list.first().value() == 3 && ![].last().hasValue()",
+  "!sets.contains([duration('1s')], [duration('2s')]) && sets.contains([duration('1m')], [duration('60s')])",
+  "'%.2f %X %b'.format([1.0, 255, 5]) == '1.00 FF 101' && strings.quote('a').size() == 3",
 ];
 
 describe("expressions know Kubernetes' functions", () => {

@@ -1,8 +1,6 @@
-/** Kubernetes' CEL libraries for lists, sets and strings. */
-import type { Environment } from "@marcbachmann/cel-js";
+/** Kubernetes' CEL libraries for lists and sets. */
+import { type Environment, Optional } from "@marcbachmann/cel-js";
 import { equal } from "../../api/object.ts";
-import { matchFunction } from "./macros.ts";
-import { compilePattern, matchesPattern } from "./patterns.ts";
 
 type Comparable = bigint | number | string | boolean | Date;
 
@@ -18,33 +16,9 @@ function extreme(list: readonly Comparable[], isBetter: (one: Comparable, best: 
   return rest.reduce((best, item) => (isBetter(item, best) ? item : best), first);
 }
 
-/** Equality of CEL values, in which integers are bigints. */
+/** Equality of CEL values, in which integers are bigints. Times and durations have no fields, and compare as numbers. */
 function isEqual(one: unknown, other: unknown): boolean {
-  return one === other || equal(one, other);
-}
-
-function findAll(text: string, pattern: string, limit: number): string[] {
-  const matcher = compilePattern(pattern).matcher(text);
-  const found: string[] = [];
-  while (found.length < limit && matcher.find()) found.push(matcher.group() ?? "");
-  return found;
-}
-
-/** Formats one argument of `format`. */
-function formatValue(value: unknown, verb: string): string {
-  if (Array.isArray(value)) return `[${value.map((item) => formatValue(item, verb)).join(", ")}]`;
-  if (verb === "x" && typeof value === "bigint") return value.toString(16);
-  if (verb === "f" || verb === "e") return Number(value).toFixed(6);
-  return value instanceof Date ? value.toISOString() : String(value);
-}
-
-function format(template: string, values: readonly unknown[]): string {
-  let next = 0;
-  return template.replaceAll(/%(?:(%)|(?:\.\d+)?([sdfexXbo]))/g, (_, percent: string | undefined, verb: string) => {
-    if (percent !== undefined) return "%";
-    next += 1;
-    return formatValue(values[next - 1], verb);
-  });
+  return one === other || equal(one?.valueOf(), other?.valueOf());
 }
 
 /** Holds the functions of sets: `sets.contains(a, b)`. */
@@ -54,17 +28,6 @@ class SetFunctions {
 
 function containsAll(list: readonly unknown[], wanted: readonly unknown[]): boolean {
   return wanted.every((item) => list.some((one) => isEqual(one, item)));
-}
-
-function replaceSome(text: string, from: string, to: string, limit: bigint): string {
-  if (limit < 0n) return text.split(from).join(to);
-  let [left, at, result] = [Number(limit), 0, ""];
-  for (let next = text.indexOf(from); next >= 0 && left > 0; left -= 1) {
-    result += text.slice(at, next) + to;
-    at = next + from.length;
-    next = text.indexOf(from, Math.max(at, next + 1));
-  }
-  return result + text.slice(at);
 }
 
 type Entry = Readonly<{ key: unknown; value: unknown }>;
@@ -88,7 +51,7 @@ function mergedMap(maps: readonly object[]): unknown {
 
 export function addCollections(environment: Environment): void {
   addLists(environment);
-  addTexts(environment);
+  addListExtensions(environment);
   addSets(environment);
 }
 
@@ -110,27 +73,45 @@ function addLists(environment: Environment): void {
     .registerFunction("mergedMap_(list<dyn>): dyn", mergedMap);
 }
 
-function addTexts(environment: Environment): void {
+const maxRange = 100_000n;
+
+function compare(one: Comparable, other: Comparable): number {
+  return one < other ? -1 : Number(one > other);
+}
+
+function range(length: bigint): readonly bigint[] {
+  if (length > maxRange) throw new Error(`a range of ${length} items exceeds the limit of ${maxRange}`);
+  return Array.from({ length: Number(length) }, (_, index) => BigInt(index));
+}
+
+function slice(list: readonly unknown[], start: bigint, end: bigint): readonly unknown[] {
+  if (start < 0n || start > end || end > list.length)
+    throw new Error(`cannot slice(${start}, ${end}) a list of ${list.length} items`);
+  return list.slice(Number(start), Number(end));
+}
+
+function distinct(list: readonly unknown[]): readonly unknown[] {
+  return [...new Set(list)].filter(
+    (item, index, items) => typeof item !== "object" || items.findIndex((other) => isEqual(item, other)) === index,
+  );
+}
+
+function addListExtensions(environment: Environment): void {
+  const itemAt = (index: number) => (list: unknown[]) =>
+    list.length === 0 ? Optional.none() : Optional.of(list.at(index));
   environment
-    .registerFunction(`string.${matchFunction}(string): bool`, (text: string, pattern: string) =>
-      matchesPattern(pattern, text),
-    )
-    .registerFunction(
-      "string.find(string): string",
-      (text: string, pattern: string) => findAll(text, pattern, 1)[0] ?? "",
-    )
-    .registerFunction("string.findAll(string): list<string>", (text: string, pattern: string) =>
-      findAll(text, pattern, Infinity),
-    )
-    .registerFunction("string.findAll(string, int): list<string>", (text: string, pattern: string, limit: bigint) =>
-      findAll(text, pattern, limit < 0n ? Infinity : Number(limit)),
-    )
-    .registerFunction("string.charAt(int): string", (text: string, index: bigint) => text.charAt(Number(index)))
-    .registerFunction("string.replace(string, string): string", (text: string, from: string, to: string) =>
-      text.split(from).join(to),
-    )
-    .registerFunction("string.replace(string, string, int): string", replaceSome)
-    .registerFunction("string.format(list<dyn>): string", format);
+    .registerFunction("range_(int): list<int>", range)
+    .registerFunction("list<dyn>.first(): optional<dyn>", itemAt(0))
+    .registerFunction("list<dyn>.last(): optional<dyn>", itemAt(-1))
+    .registerFunction("list<dyn>.slice(int, int): list<dyn>", slice)
+    .registerFunction("list<dyn>.distinct(): list<dyn>", distinct)
+    .registerFunction("list<dyn>.reverse(): list<dyn>", (list: unknown[]) => list.toReversed())
+    .registerFunction("list<dyn>.flatten(): list<dyn>", (list: unknown[]) => list.flat())
+    .registerFunction("list<dyn>.flatten(int): list<dyn>", (list: unknown[], depth: bigint) => list.flat(Number(depth)))
+    .registerFunction("list<dyn>.sort(): list<dyn>", (list: Comparable[]) => list.toSorted(compare))
+    .registerFunction("sortedValues_(list<dyn>): list<dyn>", (pairs: [key: Comparable, value: unknown][]) =>
+      pairs.toSorted(([one], [other]) => compare(one, other)).map(([, value]) => value),
+    );
 }
 
 function addSets(environment: Environment): void {

@@ -9,9 +9,13 @@ import {
 } from "@marcbachmann/cel-js";
 import { addAuthorizer } from "./authorizer.ts";
 import { addCollections } from "./collections.ts";
+import { addConversions } from "./conversions.ts";
 import { addFormats } from "./formats.ts";
-import { addKubernetesTypes } from "./kubernetes-types.ts";
 import { expandMacros, meterFunction, partsOf } from "./macros.ts";
+import { addNetworks } from "./networks.ts";
+import { addQuantities } from "./quantities.ts";
+import { addStrings } from "./strings.ts";
+import { addUrls } from "./urls.ts";
 
 /** An expression that was checked and can be evaluated. */
 export interface Expression {
@@ -46,7 +50,11 @@ function metered(items: unknown): unknown {
 
 const base = new Environment({ enableOptionalTypes: true, homogeneousAggregateLiterals: false });
 addCollections(base);
-addKubernetesTypes(base);
+addConversions(base);
+addStrings(base);
+addUrls(base);
+addQuantities(base);
+addNetworks(base);
 addFormats(base);
 addAuthorizer(base);
 base.registerFunction(`${meterFunction}(dyn): dyn`, metered);

@@ -126,6 +126,7 @@ function addVersions(environment: Environment): void {
     .registerFunction("semver(string, bool): Semver", (text: string, isLoose: boolean) => new Version(text, isLoose))
     .registerFunction("isSemver(string): bool", (text: string) => isVersion(text))
     .registerFunction("isSemver(string, bool): bool", isVersion)
+    .registerOperator("Semver == Semver", (own: Version, other: Version) => own.compare(other) === 0n)
     .registerFunction("Semver.major(): int", (own: Version) => own.numbers[0])
     .registerFunction("Semver.minor(): int", (own: Version) => own.numbers[1])
     .registerFunction("Semver.patch(): int", (own: Version) => own.numbers[2])

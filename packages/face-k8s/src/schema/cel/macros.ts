@@ -4,6 +4,9 @@ import type { ASTNode } from "@marcbachmann/cel-js";
 /** Replaces `matches`: the library's own cannot be overridden and may backtrack exponentially. */
 export const matchFunction = "matchesPattern";
 
+/** Replaces `duration`: the library's own rejects "0". */
+export const durationFunction = "duration_";
+
 /** Wraps what a comprehension iterates over, so that its length counts towards the cost limit. */
 export const meterFunction = "metered_";
 
@@ -44,10 +47,14 @@ const macros: ReadonlyMap<string, Macro> = new Map<string, Macro>([
   ["transformMapEntry/4", mergedMap],
   ["optMap/2", ifPresent((value) => `optional.of(${value})`)],
   ["optFlatMap/2", ifPresent((value) => value)],
+  ["sortBy/2", (receiver, [name, key]) => `sortedValues_(${receiver}.map(${name}, [dyn(${key}), dyn(${name})]))`],
   ["matches/1", (receiver, [pattern]) => `(${receiver}).${matchFunction}(${pattern})`],
 ]);
 
-const loops = /^(all|exists|exists_?one|map|filter|transform\w+)$/i;
+/** Functions with a qualified name. Each is registered under its last part and an underscore. */
+const namespaced: ReadonlySet<string> = new Set(["lists.range", "strings.quote"]);
+
+const loops = /^(all|exists|exists_?one|map|filter|sort(By)?|distinct|flatten|transform\w+)$/i;
 
 /** The child nodes, in source order. */
 export function partsOf(args: unknown): readonly ASTNode[] {
@@ -58,6 +65,7 @@ export function partsOf(args: unknown): readonly ASTNode[] {
 const listed = (nodes: readonly ASTNode[]): string => nodes.map(expandMacros).join(", ");
 
 function expandMethod(name: string, receiver: ASTNode, args: readonly ASTNode[]): string {
+  if (receiver.op === "id" && namespaced.has(`${receiver.args}.${name}`)) return `${name}_(${listed(args)})`;
   const target = loops.test(name) ? `${meterFunction}(${expandMacros(receiver)})` : expandMacros(receiver);
   const macro = macros.get(`${name}/${args.length}`);
   return macro?.(target, args.map(expandMacros)) ?? `${target}.${name}(${listed(args)})`;
@@ -71,6 +79,7 @@ function expandCall(name: string, args: readonly ASTNode[]): string {
   // The library's `has` accepts only field paths, not `has(list[0].field)`.
   if (name === "has" && rest.length === 0 && first?.op === "." && !isFieldPath(first))
     return `cel.bind(operand_, ${expandMacros(first.args[0])}, has(operand_.${first.args[1]}))`;
+  if (name === "duration") return `${durationFunction}(${listed(args)})`;
   return name === "matches" && first !== undefined ? expandMethod(name, first, rest) : `${name}(${listed(args)})`;
 }
 

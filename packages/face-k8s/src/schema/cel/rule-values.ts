@@ -1,6 +1,8 @@
 import { type CustomSchema, schemaOfField } from "../../schema/custom/custom-schema.ts";
 import { isMap, type Json } from "../../api/object.ts";
 import { normalTime } from "../../schema/times.ts";
+import { readSchemaDuration } from "../custom/formats.ts";
+import { durationOf } from "./conversions.ts";
 
 const reserved = new Set(
   "true false null in as break const continue else for function if import let loop package namespace return var void while".split(
@@ -14,14 +16,17 @@ const escapes: Readonly<Record<string, string>> = {
   "/": "__slash__",
 };
 
-/** Escapes a field name for CEL. */
-export function ruleName(name: string): string {
-  return reserved.has(name) ? `__${name}__` : name.replaceAll(/__|[.\-/]/g, (part) => escapes[part] ?? part);
+/** The names of a field in CEL. Escaping a reserved word is optional. */
+export function ruleNames(name: string): readonly string[] {
+  return reserved.has(name) ? [`__${name}__`, name] : [name.replaceAll(/__|[.\-/]/g, (part) => escapes[part] ?? part)];
 }
 
 function textValue(schema: CustomSchema | undefined, value: string): unknown {
   const format = schema?.format?.replaceAll("-", "");
   if (format === "datetime" && normalTime(value) !== undefined) return new Date(value);
+  if (format === "date" && !Number.isNaN(Date.parse(value))) return new Date(value);
+  const nanos = format === "duration" ? readSchemaDuration(value) : undefined;
+  if (nanos !== undefined) return durationOf(nanos);
   return format === "byte" ? new Uint8Array(Buffer.from(value, "base64")) : value;
 }
 
@@ -35,7 +40,10 @@ export function ruleValue(schema: CustomSchema | undefined, value: unknown): unk
   for (const [name, item] of Object.entries(value)) {
     const field = schema === undefined ? undefined : schemaOfField(schema, name);
     const isNamed = schema?.properties !== undefined && Object.hasOwn(schema.properties, name);
-    result[isNamed ? ruleName(name) : name] = ruleValue(field, item);
+    // A field that is null counts as absent.
+    if (isNamed && item === null) continue;
+    const converted = ruleValue(field, item);
+    for (const key of isNamed ? ruleNames(name) : [name]) result[key] = converted;
   }
   return result;
 }

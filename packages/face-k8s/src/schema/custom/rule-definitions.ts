@@ -8,7 +8,7 @@ import {
   type ValidationRule,
 } from "../../schema/custom/custom-schema.ts";
 import { isMap } from "../../api/object.ts";
-import { ruleName } from "../cel/rule-values.ts";
+import { ruleNames } from "../cel/rule-values.ts";
 import { ruleCompiler } from "./rules.ts";
 
 type FieldErrors = readonly FieldError[];
@@ -30,7 +30,7 @@ function readSchema(node: ASTNode, own: CustomSchema, isRoot: boolean): CustomSc
     return undefined;
   const { properties = {}, additionalProperties } = schema;
   if (additionalProperties !== undefined) return schemaOfField(schema, name);
-  const field = Object.keys(properties).find((candidate) => ruleName(candidate) === name);
+  const field = Object.keys(properties).find((candidate) => ruleNames(candidate).includes(name));
   if (field === undefined) throw new UndefinedFieldError(`undefined field '${name}'`);
   return properties[field];
 }

@@ -53,7 +53,7 @@ function messageOf(rule: ValidationRule, values: Readonly<Record<string, unknown
 }
 
 function faultFor(rule: ValidationRule, path: string, value: unknown, detail: string): FieldError {
-  const place = `${path}${rule.fieldPath ?? ""}`.replace(/^\./, "");
+  const place = `${path}${(rule.fieldPath ?? "").replaceAll(/\['(.*?)'\]/g, ".$1")}`.replace(/^\./, "");
   if (rule.reason === "FieldValueForbidden") return forbidden(place, detail);
   if (rule.reason === "FieldValueRequired") return required(place, detail);
   if (rule.reason === "FieldValueDuplicate") return duplicate(place, value);

@@ -1,7 +1,6 @@
-/** The CEL quantity and URL libraries. */
+/** The CEL quantity library. */
 import type { Environment } from "@marcbachmann/cel-js";
 import { type ExactQuantity, readQuantity } from "@revoada/workload";
-import { addNetworks } from "./networks.ts";
 
 const one = 10n ** 9n;
 
@@ -29,10 +28,11 @@ class Quantity {
   }
 }
 
-function addQuantities(environment: Environment): void {
+export function addQuantities(environment: Environment): void {
   environment
     .registerType("Quantity", { ctor: Quantity, fields: {} })
     .registerFunction("quantity(string): Quantity", (text: string) => Quantity.of(text))
+    .registerOperator("Quantity == Quantity", (own: Quantity, other: Quantity) => own.compare(other) === 0n)
     .registerFunction("isQuantity(string): bool", (text: string) => readQuantity(text) !== undefined)
     .registerFunction("Quantity.isInteger(): bool", (own: Quantity) => own.value.nano % one === 0n)
     .registerFunction("Quantity.asInteger(): int", (own: Quantity) => own.value.nano / one)
@@ -51,28 +51,4 @@ function addQuantities(environment: Environment): void {
     .registerFunction("Quantity.add(int): Quantity", (own: Quantity, other: bigint) => own.plus(other, 1n))
     .registerFunction("Quantity.sub(Quantity): Quantity", (own: Quantity, other: Quantity) => own.plus(other, -1n))
     .registerFunction("Quantity.sub(int): Quantity", (own: Quantity, other: bigint) => own.plus(other, -1n));
-}
-
-function addUrls(environment: Environment): void {
-  const isUrl = (text: string): boolean => text.startsWith("/") || URL.canParse(text);
-  environment
-    .registerType("URL", { ctor: URL, fields: {} })
-    .registerFunction("url(string): URL", (text: string) => new URL(text, text.startsWith("/") ? "path:" : undefined))
-    .registerFunction("isURL(string): bool", isUrl)
-    .registerFunction("URL.getScheme(): string", (own: URL) =>
-      own.protocol === "path:" ? "" : own.protocol.slice(0, -1),
-    )
-    .registerFunction("URL.getHost(): string", (own: URL) => own.host)
-    .registerFunction("URL.getHostname(): string", (own: URL) => own.hostname)
-    .registerFunction("URL.getPort(): string", (own: URL) => own.port)
-    .registerFunction("URL.getEscapedPath(): string", (own: URL) => own.pathname)
-    .registerFunction("URL.getQuery(): map", (own: URL) =>
-      Object.fromEntries([...new Set(own.searchParams.keys())].map((key) => [key, own.searchParams.getAll(key)])),
-    );
-}
-
-export function addKubernetesTypes(environment: Environment): void {
-  addQuantities(environment);
-  addNetworks(environment);
-  addUrls(environment);
 }
