@@ -52,6 +52,12 @@ function read(document: unknown, path: readonly string[]): unknown {
   return current;
 }
 
+/** As in Kubernetes, a missing field of an existing map tests as null. */
+function readOrNull(document: unknown, path: readonly string[]): unknown {
+  const [parent, key] = [read(document, path.slice(0, -1)), path.at(-1)];
+  return key !== undefined && isMap(parent) && !Object.hasOwn(parent, key) ? null : read(document, path);
+}
+
 function change(
   document: unknown,
   path: readonly string[],
@@ -67,7 +73,8 @@ function change(
     else if (how === "remove") parent.splice(index, 1);
     else parent[index] = value;
   } else if (isMap(parent)) {
-    if (how !== "add" && !Object.hasOwn(parent, key)) throw rejected(`there is no ${path.join("/")}`);
+    // Unlike RFC 6902, Kubernetes lets `replace` set a missing field. Clients rely on that, because empty fields are omitted.
+    if (how === "remove" && !Object.hasOwn(parent, key)) throw rejected(`there is no ${path.join("/")}`);
     if (how === "remove") delete parent[key];
     else Object.defineProperty(parent, key, { value, writable: true, enumerable: true, configurable: true });
   } else throw rejected(`${path.join("/")} is neither in a map nor in a list`);
@@ -79,7 +86,7 @@ function perform(document: unknown, operation: Json): unknown {
   switch (operation["op"]) {
     case "add":
     case "replace":
-      return change(document, path, operation["op"], copy(operation["value"]));
+      return change(document, path, operation["op"], copy(operation["value"] ?? null));
     case "remove":
       return change(document, path, "remove");
     case "move": {
@@ -90,7 +97,7 @@ function perform(document: unknown, operation: Json): unknown {
     case "copy":
       return change(document, path, "add", copy(read(document, segmentsOf(operation["from"]))));
     case "test":
-      if (equal(read(document, path), operation["value"])) return document;
+      if (equal(readOrNull(document, path), operation["value"] ?? null)) return document;
       throw rejected(`testing value ${path.join("/")} failed`);
     default:
       throw rejected(`unexpected kind ${JSON.stringify(operation["op"])}`);
