@@ -1,6 +1,7 @@
 import { invalid, required, type FieldError } from "../api/field-error.ts";
 import { type KubeObject, textAt } from "../api/object.ts";
 import { checkQualifiedName } from "../api/names.ts";
+import { inStoredVersion } from "../kinds/conversion.ts";
 import { type FieldErrors, invalidEach } from "./checks.ts";
 
 /** The length limits for events with `eventTime`. */
@@ -11,7 +12,8 @@ const texts: readonly (readonly [string, number])[] = [
 ];
 
 /** An event must be in the namespace of its object. */
-export function eventErrors(event: KubeObject): FieldErrors {
+export function eventErrors(given: KubeObject): FieldErrors {
+  const event = inStoredVersion(given);
   const { namespace = "" } = event.metadata;
   const about = textAt(event, "involvedObject", "namespace");
   const isPrecise = textAt(event, "eventTime") !== "";

@@ -15,6 +15,22 @@ afterAll(() => face[Symbol.asyncDispose]());
 const events = "namespaces/default/events";
 const autoscalers = "namespaces/default/horizontalpodautoscalers";
 
+test("an events.k8s.io Event as client-go records it is accepted outside of the default namespace", async () => {
+  const body = {
+    metadata: { name: "e" },
+    regarding: { kind: "Pod", name: "p", namespace: "kube-public" },
+    eventTime: "2026-01-01T00:00:00.000000Z",
+    reportingController: "example.org/operator",
+    reportingInstance: "a",
+    action: "Sync",
+    reason: "Synced",
+    type: "Normal",
+  };
+  expect((await ask("/apis/events.k8s.io/v1/namespaces/kube-public/events", { method: "POST", body })).status).toBe(
+    201,
+  );
+});
+
 test("an events.k8s.io Event is stored as a core Event", async () => {
   const regarding = { kind: "Pod", name: "p", namespace: "default" };
   const event = { metadata: { name: "e" }, regarding, note: "text", reason: "R", type: "Normal", deprecatedCount: 2 };
