@@ -1,7 +1,7 @@
 import type { Random, Revision } from "@revoada/fabric";
 import { nodePortBlock, nodePortRange, refOf } from "@revoada/workload";
 import { type FieldError, invalid } from "../api/field-error.ts";
-import { at, isMap, type KubeObject, listAt, textAt, untyped } from "../api/object.ts";
+import { at, isMap, type Json, type KubeObject, listAt, textAt, untyped } from "../api/object.ts";
 import { internalError, invalidObject } from "../api/status.ts";
 import type { Informer, Lookup } from "../store/informer.ts";
 import type { Store } from "../store/store.ts";
@@ -46,9 +46,8 @@ export class NodePorts implements AdmissionPlugin {
     for (const [index, port] of ports.entries()) {
       if (!isMap(port)) continue;
       const path = `spec.ports[${index}].nodePort`;
-      const old = listAt(previous, "spec", "ports").find((one) => at(one, "port") === port["port"]);
-      const wanted = port["nodePort"] ?? at(old, "nodePort");
-      if (wanted === undefined && at(object, "spec", "allocateLoadBalancerNodePorts") === false) continue;
+      if (port["nodePort"] === undefined && at(object, "spec", "allocateLoadBalancerNodePorts") === false) continue;
+      const wanted = port["nodePort"] ?? inheritedPort(port, ports, listAt(previous, "spec", "ports"));
       if (typeof wanted !== "number" || wanted === 0) port["nodePort"] = this.#choose(target, own);
       else if (!held.has(wanted) && this.#isTaken(target, wanted))
         errors.push(invalid(path, wanted, "provided port is already allocated"));
@@ -105,6 +104,17 @@ export class NodePorts implements AdmissionPlugin {
     }
     throw internalError("failed to allocate a nodePort: range is full");
   }
+}
+
+/** The node port that a Service port had before, or else that of the same port number under another protocol. */
+function inheritedPort(port: Json, ports: readonly unknown[], oldPorts: readonly unknown[]): unknown {
+  const withSame = (field: string, list: readonly unknown[]): readonly unknown[] =>
+    list.filter((other) => at(other, field) === port[field]);
+  const renamed = oldPorts.filter((old) => !ports.some((other) => at(other, "name") === at(old, "name")));
+  const taken = withSame("protocol", ports).map((other) => at(other, "nodePort"));
+  return [...withSame("name", oldPorts), ...withSame("port", withSame("protocol", renamed)), ...withSame("port", ports)]
+    .map((other) => at(other, "nodePort"))
+    .find((nodePort) => nodePort !== undefined && !taken.includes(nodePort));
 }
 
 function nodePortsOf(service: KubeObject | undefined): readonly number[] {

@@ -5,6 +5,8 @@ import type { KubeObject } from "../api/object.ts";
 export interface Behaviour {
   /** Spec changes increment `metadata.generation`. */
   readonly hasGeneration?: boolean;
+  /** So do changes of the annotations. */
+  readonly countsAnnotations?: boolean;
   /** Updates require a resource version. */
   readonly needsVersion?: boolean;
   /** An update creates a missing object. */
@@ -19,4 +21,6 @@ export interface Behaviour {
   readonly prepare?: (object: KubeObject) => void;
   /** Mutates an updated object before validation. Must not change `previous`. */
   readonly prepareUpdate?: (next: KubeObject, previous: KubeObject) => void;
+  /** The same for an update of the status, at an RFC 3339 time. */
+  readonly prepareStatus?: (next: KubeObject, previous: KubeObject, time: string) => void;
 }

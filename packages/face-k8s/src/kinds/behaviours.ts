@@ -1,5 +1,5 @@
 import { qosClassOf, withJobSelector } from "@revoada/workload";
-import { at, isMap, type Json, type KubeObject, listAt, mapAt, textAt, scalarText, typed } from "../api/object.ts";
+import { at, copy, equal, isMap, type KubeObject, listAt, mapAt, textAt, scalarText, typed } from "../api/object.ts";
 import type { FieldReader } from "../api/field-selector.ts";
 import { cleanupFinalizer } from "./custom-kinds.ts";
 import type { Behaviour } from "./behaviour.ts";
@@ -37,6 +37,14 @@ const replicaFields = {
   "status.replicas": (object: unknown): string => scalarText(at(object, "status", "replicas"), "0"),
 };
 
+/** Keeps fields that the server has set and the client has left out. */
+function keepUnset(next: KubeObject, previous: KubeObject, part: string, fields: readonly string[]): void {
+  for (const name of fields) {
+    const value = at(previous, part, name);
+    if (value !== undefined) mapAt(next, part)[name] ??= value;
+  }
+}
+
 const pod: Behaviour = {
   hasGeneration: true,
   returnsDeleted: true,
@@ -47,17 +55,9 @@ const pod: Behaviour = {
       qosClass: qosClassOf({ spec: { containers: [], ...mapAt(object, "spec") } }),
     };
   },
+  prepareUpdate: (next, previous) => keepUnset(next, previous, "spec", ["priority", "preemptionPolicy"]),
+  prepareStatus: (next, previous) => keepUnset(next, previous, "status", ["qosClass"]),
 };
-
-/** Moves `stringData` into `data`. */
-function takeStringData(object: KubeObject): void {
-  const texts = object["stringData"];
-  if (!isMap(texts)) return;
-  const data: Json = { ...mapAt(object, "data") };
-  for (const [key, value] of Object.entries(texts)) data[key] = Buffer.from(String(value)).toString("base64");
-  delete object["stringData"];
-  object["data"] = data;
-}
 
 const nameLabel = "kubernetes.io/metadata.name";
 
@@ -123,6 +123,15 @@ const definition: Behaviour = {
 
 const signingRequest: Behaviour = {
   fields: { "spec.signerName": field("spec", "signerName") },
+  // Ignored instead of refused, because a client's manifest lacks the requester that the server has added.
+  prepareUpdate: (next, previous) => void (next["spec"] = copy(previous["spec"])),
+  prepareStatus: (next, previous, time) => {
+    for (const condition of listAt(next, "status", "conditions").filter(isMap)) {
+      const old = listAt(previous, "status", "conditions").find((one) => at(one, "type") === condition["type"]);
+      condition["lastUpdateTime"] ??= time;
+      condition["lastTransitionTime"] ??= at(old, "lastTransitionTime") ?? time;
+    }
+  },
 };
 
 const behaviours: Readonly<Record<string, Behaviour>> = {
@@ -144,15 +153,14 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
   "/PodTemplate": { ...returned, ...counted },
   "/ReplicationController": { ...counted, fields: replicaFields },
   "/ResourceQuota": returned,
-  "/Secret": {
-    fields: { type: field("type") },
-    prepare: takeStringData,
-    prepareUpdate: takeStringData,
-  },
+  "/Secret": { fields: { type: field("type") } },
   "/Service": {
     ...returned,
     ...made,
     fields: { "spec.clusterIP": field("spec", "clusterIP"), "spec.type": field("spec", "type") },
+    prepareUpdate: (next) => {
+      if (textAt(next, "spec", "type") !== "LoadBalancer") mapAt(next, "status")["loadBalancer"] = {};
+    },
   },
   "/ServiceAccount": returned,
   "admissionregistration.k8s.io/MutatingAdmissionPolicy": versioned,
@@ -164,7 +172,7 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
   "apiextensions.k8s.io/CustomResourceDefinition": definition,
   "apiregistration.k8s.io/APIService": { needsVersion: true },
   "apps/DaemonSet": counted,
-  "apps/Deployment": counted,
+  "apps/Deployment": { ...counted, countsAnnotations: true },
   "apps/ReplicaSet": {
     ...counted,
     fields: replicaFields,
@@ -175,10 +183,11 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
     ...counted,
     prepare: (object) => {
       object["status"] = {};
-      if (at(object, "spec", "selector") !== undefined) return;
+      const { labels } = object.metadata;
+      const hasOwnLabels = labels !== undefined && !equal(labels, at(object, "spec", "template", "metadata", "labels"));
       const { spec } = withJobSelector(typed(object));
       object["spec"] = spec;
-      object.metadata.labels ??= { ...spec.template.metadata?.labels };
+      if (!hasOwnLabels) object.metadata.labels = { ...spec.template.metadata?.labels };
     },
     fields: { "status.successful": (object) => scalarText(at(object, "status", "succeeded"), "0") },
   },
@@ -191,7 +200,7 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
   "networking.k8s.io/IngressClass": counted,
   "networking.k8s.io/NetworkPolicy": counted,
   "networking.k8s.io/ServiceCIDR": counted,
-  "node.k8s.io/RuntimeClass": { needsVersion: true },
+  "node.k8s.io/RuntimeClass": { ...made, needsVersion: true },
   "policy/PodDisruptionBudget": versioned,
   "rbac.authorization.k8s.io/ClusterRole": made,
   "rbac.authorization.k8s.io/ClusterRoleBinding": made,

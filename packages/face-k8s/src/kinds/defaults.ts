@@ -134,9 +134,17 @@ const addressLists: Fill = (object) => {
     ["hostIP", "hostIPs"],
   ] as const) {
     const address = textAt(status, one);
-    if (address !== "") fill(status, { [list]: [{ ip: address }] });
-    else fill(status, { [one]: at(status, list, 0, "ip") });
+    const first = at(status, list, 0, "ip");
+    if (address === "") fill(status, { [one]: first });
+    else if (address !== first) mapAt(status)[list] = [{ ip: address }];
   }
+};
+
+/** Moves `stringData` into `data`, before admission and field tracking see the Secret. */
+const secret: Fill = (object) => {
+  for (const [key, value] of Object.entries(mapAt(object, "stringData")))
+    part(object, "data")[key] = Buffer.from(String(value)).toString("base64");
+  delete object["stringData"];
 };
 
 /** Defaults by `group/Kind`. Those of workload kinds are in `@revoada/workload`. */
@@ -149,7 +157,13 @@ const fills: Readonly<Record<string, Fill>> = {
   "/Pod": addressLists,
   "/PodTemplate": podTemplate,
   "/ReplicationController": replicationController,
+  "/Secret": secret,
+  "/Service": (object) => {
+    for (const ingress of listAt(object, "status", "loadBalancer", "ingress"))
+      if (textAt(ingress, "ip") !== "") fill(ingress, { ipMode: "VIP" });
+  },
   "admissionregistration.k8s.io/MutatingAdmissionPolicy": policy,
+  "admissionregistration.k8s.io/MutatingAdmissionPolicyBinding": policyBinding,
   "admissionregistration.k8s.io/MutatingWebhookConfiguration": webhooks,
   "admissionregistration.k8s.io/ValidatingAdmissionPolicy": policy,
   "admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding": policyBinding,

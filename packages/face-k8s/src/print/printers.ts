@@ -88,6 +88,12 @@ const workloads: Readonly<Record<string, Printer>> = {
     ["Name", count("Desired"), count("Current"), count("Ready"), "Age", ...ofTemplate],
     (object, age, nowMs) => [...replicas(object, age, nowMs), ...templateCells(object)],
   ),
+  "autoscaling/Scale": printer(["Name", count("Desired"), count("Available"), "Age"], (object, age) => [
+    name(object),
+    number(object, "spec", "replicas"),
+    number(object, "status", "replicas"),
+    age,
+  ]),
   "apps/Deployment": printer(["Name", "Ready", "Up-to-date", "Available", "Age", ...ofTemplate], (object, age) => [
     name(object),
     readyOf(object),

@@ -14,6 +14,7 @@ import { resourceName } from "../kinds/kind.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
 import { type ResourceCall, type ResourceDependencies, targetOf } from "./resources.ts";
 
+const evictionType = { group: "policy", version: "v1", kind: "Eviction" };
 const done = { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", code: 201 };
 
 /** Binds an unscheduled pod to a node. */
@@ -75,11 +76,7 @@ export class Evictions {
   async serve(call: ResourceCall): Promise<void> {
     const { exchange, info, kind } = call;
     const format = negotiate(exchange.header("accept"));
-    const eviction = await this.#dependencies.reader.plain(exchange, {
-      group: "policy",
-      version: "v1",
-      kind: "Eviction",
-    });
+    const eviction = await this.#dependencies.reader.plain(exchange, evictionType, "policy/v1beta1");
     const named = textAt(eviction, "metadata", "name");
     if (named !== "" && named !== info.name)
       throw badRequest(

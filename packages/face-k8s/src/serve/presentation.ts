@@ -6,16 +6,18 @@ import { customPrinter } from "../print/custom.ts";
 import { builtinPrinter } from "../print/printers.ts";
 import { type IncludeObject, includeObject, partialObject, type Printer, table, tableRow } from "../print/table.ts";
 
+export type PresentedKind = Pick<Kind, "group" | "version" | "kind" | "listKind" | "storageGroup" | "custom">;
+
 /** Transforms response objects: unchanged, to PartialObjectMetadata, or to a Table. */
 export class Presentation {
   readonly format: ResponseFormat;
-  readonly #kind: Kind;
+  readonly #kind: PresentedKind;
   readonly #nowMs: () => number;
   readonly #include: IncludeObject;
   readonly #printer: Printer | undefined;
 
   /** Throws a 400 for an invalid `includeObject`. */
-  constructor(kind: Kind, format: ResponseFormat, query: URLSearchParams, nowMs: () => number) {
+  constructor(kind: PresentedKind, format: ResponseFormat, query: URLSearchParams, nowMs: () => number) {
     this.format = format;
     this.#kind = kind;
     this.#nowMs = nowMs;

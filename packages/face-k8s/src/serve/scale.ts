@@ -3,12 +3,19 @@ import type { KubeObject } from "../api/object.ts";
 import { writeOptions } from "../api/options.ts";
 import { jsonPatch, mergePatch } from "../api/patch-json.ts";
 import { methodNotAllowed, notFound } from "../api/status.ts";
-import { resourceName, type TypeName } from "../kinds/kind.ts";
+import { resourceName } from "../kinds/kind.ts";
 import { scaled, scaleOf } from "../kinds/scale.ts";
 import { parseText } from "../write/body.ts";
+import { Presentation, type PresentedKind } from "./presentation.ts";
 import { patchType, type ResourceCall, type ResourceDependencies, targetOf } from "./resources.ts";
 
-const scaleType: TypeName = { group: "autoscaling", version: "v1", kind: "Scale" };
+const scaleKind: PresentedKind = {
+  group: "autoscaling",
+  storageGroup: "autoscaling",
+  version: "v1",
+  kind: "Scale",
+  listKind: "",
+};
 
 /** Serves the `scale` subresource. */
 export async function serveScale(call: ResourceCall, parts: ResourceDependencies): Promise<void> {
@@ -21,12 +28,13 @@ export async function serveScale(call: ResourceCall, parts: ResourceDependencies
     case "HEAD": {
       const found = await store.get(kind, info.namespace, info.name, { signal: exchange.signal });
       if (found === undefined) throw notFound(resourceName(kind), info.name);
-      exchange.send(200, scaleOf(kind, found.object), format);
+      const presentation = new Presentation(scaleKind, format, exchange.query, parts.nowMs);
+      exchange.send(200, presentation.single(scaleOf(kind, found.object)), format);
       return;
     }
     case "PUT": {
       const options = writeOptions(exchange.query, "UpdateOptions", request);
-      const scale = await reader.plain(exchange, scaleType);
+      const scale = await reader.plain(exchange, scaleKind);
       const { object } = await writer.update(targetOf(call), (current) => scaled(kind, current, scale), options);
       exchange.send(200, scaleOf(kind, object), format);
       return;

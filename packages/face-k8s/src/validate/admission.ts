@@ -372,7 +372,7 @@ export function policyBindingErrors(binding: KubeObject): FieldErrors {
   return [
     ...(name === "" ? [required("spec.policyName")] : invalidEach("spec.policyName", name, checkSubdomainName(name))),
     ...(isMap(reference) ? paramRefErrors("spec.paramRef", reference) : []),
-    ...matchErrors("spec.matchResouces", at(spec, "matchResources")),
+    ...matchErrors("spec.matchResources", at(spec, "matchResources")),
     ...errors,
   ];
 }

@@ -1,9 +1,10 @@
 import { duplicate, invalid, required, tooMany, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, copy, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkQualifiedName } from "../api/names.ts";
-import { type FieldErrors, invalidEach, notNegative, oneOf, unchanged } from "./checks.ts";
+import { type FieldErrors, invalidEach, notNegative, oneOf, unchanged, validSelector } from "./checks.ts";
 import { templateErrors } from "./pod.ts";
 import { scheduleText } from "./schedules.ts";
+import { matchErrors } from "./workloads.ts";
 
 const counts = [
   "parallelism",
@@ -122,7 +123,16 @@ function jobSpecErrors(path: string, spec: unknown): FieldErrors {
 }
 
 export function jobErrors(job: KubeObject): FieldErrors {
-  return jobSpecErrors("spec", job["spec"]);
+  const { spec } = job;
+  const selector = at(spec, "selector");
+  // A Job from another face has no selector until its controller generates one.
+  const isGeneratedLater = selector === undefined && at(spec, "manualSelector") !== true;
+  if (isGeneratedLater) return jobSpecErrors("spec", spec);
+  return [
+    ...jobSpecErrors("spec", spec),
+    ...(selector === undefined ? [required("spec.selector")] : validSelector("spec.selector", selector)),
+    ...matchErrors("spec.template", selector, at(spec, "template")),
+  ];
 }
 
 /** Removes the scheduling fields, which are mutable until the Job starts. */

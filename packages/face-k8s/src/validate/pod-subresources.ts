@@ -1,17 +1,6 @@
-import { forbidden, type FieldError } from "../api/field-error.ts";
-import { compareQuantities } from "../schema/index.ts";
-import {
-  at,
-  copy,
-  equal,
-  isMap,
-  type Json,
-  type KubeObject,
-  listAt,
-  mapAt,
-  textAt,
-  scalarText,
-} from "../api/object.ts";
+import { type Pod, qosClassOf } from "@revoada/workload";
+import { forbidden, invalid, type FieldError } from "../api/field-error.ts";
+import { at, copy, equal, type Json, type KubeObject, listAt, mapAt, textAt, typed } from "../api/object.ts";
 import type { FieldErrors } from "./checks.ts";
 import { podErrors } from "./pod.ts";
 
@@ -35,14 +24,6 @@ function resourceChangeErrors(path: string, container: unknown, old: unknown): F
     if (Object.keys(before).some((name) => now[name] === undefined))
       errors.push(forbidden(`${path}.${part}`, `resource ${part} cannot be removed`));
   }
-  const policy = listAt(container, "resizePolicy").find((one) => textAt(one, "resourceName") === "memory");
-  if (textAt(policy, "restartPolicy") === "RestartContainer") return errors;
-  const [limit, oldLimit] = [container, old].map((one) => at(one, "resources", "limits", "memory"));
-  const own = `${path}.limits[memory]`;
-  if (limit !== undefined && oldLimit === undefined)
-    errors.push(forbidden(own, "memory limits cannot be added unless resizePolicy is RestartContainer"));
-  else if (limit !== undefined && compareQuantities(scalarText(limit), scalarText(oldLimit)) < 0)
-    errors.push(forbidden(own, "memory limits cannot be decreased unless resizePolicy is RestartContainer"));
   return errors;
 }
 
@@ -51,8 +32,8 @@ function withoutSizes(spec: unknown): Json {
   const rest = copy(mapAt(spec));
   for (const container of [...listAt(rest, "containers"), ...listAt(rest, "initContainers")])
     for (const part of ["requests", "limits"]) {
-      const amounts = at(container, "resources", part);
-      if (isMap(amounts)) for (const name of ["cpu", "memory"]) delete amounts[name];
+      const resources = mapAt(container, "resources");
+      resources[part] = { ...mapAt(resources, part), cpu: undefined, memory: undefined };
     }
   return rest;
 }
@@ -60,10 +41,16 @@ function withoutSizes(spec: unknown): Json {
 /** A resize may change only CPU and memory. */
 export function resizeUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   const isSame = equal(withoutSizes(next["spec"]), withoutSizes(previous["spec"]));
+  const [qosClass, oldQosClass] = [next, previous].map((pod) => qosClassOf(typed<Pod>(pod)));
   return [
     ...podErrors(next),
-    ...listAt(next, "spec", "containers").flatMap((container, index) =>
-      resourceChangeErrors(`spec.containers[${index}].resources`, container, at(previous, "spec", "containers", index)),
+    ...(qosClass === oldQosClass
+      ? []
+      : [invalid("spec", oldQosClass, "Pod QOS Class may not change as a result of resizing")]),
+    ...["containers", "initContainers"].flatMap((list) =>
+      listAt(next, "spec", list).flatMap((container, index) =>
+        resourceChangeErrors(`spec.${list}[${index}].resources`, container, at(previous, "spec", list, index)),
+      ),
     ),
     ...(isSame ? [] : [forbidden("spec", "only cpu and memory resources are mutable")]),
   ];

@@ -13,7 +13,35 @@ function fixedPart(spec: unknown, like: unknown): Json {
     for (const [index, container] of listAt(fixed, list).entries())
       (container as Json)["image"] = textAt(like, list, index, "image");
   for (const field of ["activeDeadlineSeconds", "tolerations", "schedulingGates"]) delete fixed[field];
-  return fixed;
+  if (!isGated(like)) return fixed;
+  return { ...fixed, nodeSelector: undefined, affinity: { ...mapAt(fixed, "affinity"), nodeAffinity: undefined } };
+}
+
+function isGated(spec: unknown): boolean {
+  return listAt(spec, "schedulingGates").length > 0;
+}
+
+/** While a pod is gated, its choice of nodes can be narrowed. */
+function placementErrors(now: Json, before: Json): FieldErrors {
+  const errors: FieldError[] = [];
+  const selector = mapAt(now, "nodeSelector");
+  if (Object.entries(mapAt(before, "nodeSelector")).some(([key, value]) => selector[key] !== value))
+    errors.push(
+      invalid(
+        "spec.nodeSelector",
+        selector,
+        "only additions to spec.nodeSelector are allowed (no mutations or deletions)",
+      ),
+    );
+  const path = ["affinity", "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution", "nodeSelectorTerms"];
+  const [terms, oldTerms] = [listAt(now, ...path), listAt(before, ...path)];
+  const isExtended = (old: unknown, index: number): boolean =>
+    ["matchExpressions", "matchFields"].every((list) =>
+      listAt(old, list).every((requirement, place) => equal(requirement, at(terms, index, list, place))),
+    );
+  if (oldTerms.length > 0 && (terms.length !== oldTerms.length || !oldTerms.every(isExtended)))
+    errors.push(invalid(`spec.${path.join(".")}`, terms, "only additions to the existing terms are allowed"));
+  return errors;
 }
 
 /** `activeDeadlineSeconds` can be set or lowered. */
@@ -59,6 +87,7 @@ export function podUpdateErrors(next: KubeObject, previous: KubeObject): FieldEr
     ...deadlineErrors(at(now, "activeDeadlineSeconds"), at(before, "activeDeadlineSeconds")),
     ...tolerationChangeErrors(listAt(now, "tolerations"), listAt(before, "tolerations")),
     ...gateChangeErrors(listAt(now, "schedulingGates"), listAt(before, "schedulingGates")),
+    ...(isGated(before) ? placementErrors(now, before) : []),
   );
   if (!equal(fixedPart(now, before), fixedPart(before, before))) errors.push(forbidden("spec", changeable));
   return errors;

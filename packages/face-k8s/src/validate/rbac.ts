@@ -92,6 +92,14 @@ export function signingRequestErrors(request: KubeObject): FieldErrors {
   return errors;
 }
 
-export function signingRequestUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
-  return unchanged("spec", next["spec"], previous["spec"]).map(() => forbidden("spec", "field is immutable"));
+/** An approval, a denial or a failure is final. */
+export function signingRequestStatusErrors(next: KubeObject, previous: KubeObject): FieldErrors {
+  const path = "status.conditions";
+  const has = (request: KubeObject, type: string): boolean =>
+    listAt(request, "status", "conditions").some((condition) => textAt(condition, "type") === type);
+  if (has(next, "Approved") && has(next, "Denied"))
+    return [forbidden(path, "Approved and Denied conditions are mutually exclusive")];
+  return ["Approved", "Denied", "Failed"]
+    .filter((type) => has(previous, type) && !has(next, type))
+    .map((type) => forbidden(path, `updates may not remove a condition of type "${type}"`));
 }

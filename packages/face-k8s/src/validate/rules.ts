@@ -46,7 +46,7 @@ import {
   bindingUpdateErrors,
   roleErrors,
   signingRequestErrors,
-  signingRequestUpdateErrors,
+  signingRequestStatusErrors,
 } from "./rbac.ts";
 import { serviceErrors, serviceUpdateErrors } from "./service.ts";
 import { cronJobWarnings, podWarnings, serviceWarnings, templateWarnings } from "./warnings.ts";
@@ -132,7 +132,7 @@ const others: Readonly<Record<string, Rules>> = {
   "certificates.k8s.io/CertificateSigningRequest": {
     checkName: checkPathSegment,
     errors: signingRequestErrors,
-    updateErrors: signingRequestUpdateErrors,
+    subresourceErrors: { approval: signingRequestStatusErrors, status: signingRequestStatusErrors },
   },
   "coordination.k8s.io/Lease": { errors: leaseErrors },
   "discovery.k8s.io/EndpointSlice": { errors: endpointSliceErrors, updateErrors: endpointSliceUpdateErrors },

@@ -18,7 +18,7 @@ import {
 import { lastingTemplateErrors } from "./pod.ts";
 
 /** The selector must match the template, or the controller would create pods without end. */
-function matchErrors(path: string, selector: unknown, template: unknown): FieldErrors {
+export function matchErrors(path: string, selector: unknown, template: unknown): FieldErrors {
   const labels = at(template, "metadata", "labels");
   const isMatched = isMap(selector) && matchesLabels(selector, (labels ?? {}) as Record<string, string>);
   return isMatched ? [] : [invalid(`${path}.metadata.labels`, labels, "`selector` does not match template `labels`")];

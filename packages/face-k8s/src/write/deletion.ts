@@ -15,7 +15,8 @@ function graceSeconds(kind: Kind, object: KubeObject, options: DeleteOptions): n
   if (textAt(object, "spec", "nodeName") === "" || phase === "Failed" || phase === "Succeeded") return 0;
   const wanted =
     options.gracePeriodSeconds ?? numberAt(object, ["spec", "terminationGracePeriodSeconds"], defaultGraceSeconds);
-  return Math.max(0, wanted);
+  // Not 0, which would remove the pod before its node has stopped it.
+  return wanted < 0 ? 1 : wanted;
 }
 
 /** The finalizers after applying the propagation policy. */
@@ -46,7 +47,7 @@ export function startDeletion(
   const contentFinalizers = isNamespace(kind) ? namespaceFinalizers(object) : [];
   const holdsContent = contentFinalizers.length > 0;
   if (finalizers.length === 0 && grace === 0 && !holdsContent) return "gone";
-  const hasSameFinalizers = finalizers.length === (object.metadata.finalizers ?? []).length;
+  const hasSameFinalizers = new Set(finalizers).symmetricDifference(new Set(object.metadata.finalizers)).size === 0;
   if (deletionTimestamp !== undefined && (deletionGracePeriodSeconds ?? 0) === grace && hasSameFinalizers)
     return "unchanged";
   const next = copy(object);

@@ -40,9 +40,9 @@ export class ObjectReader {
   }
 
   /** Reads a subresource body, such as a Scale, without checking its fields. */
-  async plain(exchange: Exchange, type: TypeName): Promise<Json> {
+  async plain(exchange: Exchange, type: TypeName, oldApiVersion?: string): Promise<Json> {
     const given = mapOf((await this.#raw(exchange)).value);
-    checkTypeName(type, given);
+    checkTypeName(type, given["apiVersion"] === oldApiVersion ? { ...given, apiVersion: "" } : given);
     return given;
   }
 

@@ -4,16 +4,21 @@ import type { Kind } from "../kinds/kind.ts";
 /** Applies the fields that a subresource may change. */
 type Part = (given: KubeObject, previous: KubeObject) => KubeObject;
 
-/** In the core group, a status update may also change labels, annotations and finalizers. */
+/** The metadata that a status update may change as well. */
+function statusMetadata({ custom, group }: Kind): readonly ("labels" | "annotations" | "finalizers")[] {
+  if (custom !== undefined) return [];
+  if (group === "") return ["labels", "annotations", "finalizers"];
+  return /^(apps|autoscaling|batch|policy|(certificates|networking)\.k8s\.io)$/.test(group) ? ["annotations"] : [];
+}
+
 function statusOf(kind: Kind, given: KubeObject, previous: KubeObject): KubeObject {
   const next = copy(previous);
   if (given["status"] === undefined) delete next["status"];
   else next["status"] = given["status"];
-  if (kind.group === "" && kind.custom === undefined)
-    for (const field of ["labels", "annotations", "finalizers"] as const) {
-      if (given.metadata[field] === undefined) delete next.metadata[field];
-      else Object.assign(next.metadata, { [field]: given.metadata[field] });
-    }
+  for (const field of statusMetadata(kind)) {
+    if (given.metadata[field] === undefined) delete next.metadata[field];
+    else Object.assign(next.metadata, { [field]: given.metadata[field] });
+  }
   next.metadata.managedFields = given.metadata.managedFields ?? [];
   return next;
 }
@@ -29,8 +34,9 @@ const specPart =
 /** A resize changes only the containers' resources. */
 const resources: Part = (given, previous) => {
   const next = copy(previous);
-  for (const [index, container] of listAt(next, "spec", "containers").entries())
-    (container as Json)["resources"] = mapAt(given, "spec", "containers", index, "resources");
+  for (const list of ["containers", "initContainers"])
+    for (const [index, container] of listAt(next, "spec", list).entries())
+      (container as Json)["resources"] = mapAt(given, "spec", list, index, "resources");
   return next;
 };
 
@@ -40,6 +46,11 @@ const parts: Readonly<Record<string, Part>> = {
   resize: resources,
 };
 
+/** True for the subresources that write the status. */
+export function isStatus(subresource: string): boolean {
+  return subresource === "status" || subresource === "approval";
+}
+
 /** Keeps only the changes that the subresource allows. May mutate `given`. */
 export function restrictToSubresource(
   kind: Kind,
@@ -47,7 +58,7 @@ export function restrictToSubresource(
   given: KubeObject,
   previous: KubeObject,
 ): KubeObject {
-  if (subresource === "status" || subresource === "approval") return statusOf(kind, given, previous);
+  if (isStatus(subresource)) return statusOf(kind, given, previous);
   const part = parts[subresource];
   if (part !== undefined) return part(given, previous);
   if (subresource !== "" || !kind.subresources.some(({ name }) => name === "status")) return given;

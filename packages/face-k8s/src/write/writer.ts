@@ -17,7 +17,7 @@ import { ConflictRetries, type IsCurrent, maxAttempts } from "./conflict-retries
 import { completed, type KindSchemas } from "./kind-schemas.ts";
 import { randomName, randomUid } from "./random-names.ts";
 import { type Commit, commitWithShared } from "./shared-state.ts";
-import { restrictToSubresource } from "./subresources.ts";
+import { isStatus, restrictToSubresource } from "./subresources.ts";
 import { isReleased, startDeletion } from "./deletion.ts";
 
 /** The target and user of a write. */
@@ -133,7 +133,7 @@ export class Writer {
 
   #change(target: WriteTarget, change: Change, options: TrackedOptions, create?: () => KubeObject): Promise<Written> {
     return this.#retries.run(target, async (found, isCurrent) => {
-      if (found === undefined) return this.#createMissing(target, create, options, isCurrent);
+      if (found === undefined) return this.#createMissing(target, create, options);
       const next = await this.#prepareChanged(target, await change(found.object), found, options);
       return this.#replace(target, next, found, options, isCurrent);
     });
@@ -144,7 +144,6 @@ export class Writer {
     target: WriteTarget,
     create: (() => KubeObject) | undefined,
     options: TrackedOptions,
-    isCurrent: IsCurrent,
   ): Promise<Written | undefined> {
     const { kind, namespace, name } = target;
     if (create === undefined || target.subresource !== "") throw notFound(resourceName(kind), name);
@@ -159,9 +158,8 @@ export class Writer {
     });
     const object = create();
     checkName(target, object.metadata.name || name);
-    // A create with a resource version is a server error, which would not be repeated.
-    if (object.metadata.resourceVersion && !(await isCurrent())) return undefined;
-    return this.#create(target, object, options).catch((error: unknown) => {
+    const { resourceVersion: _, ...metadata } = object.metadata;
+    return this.#create(target, { ...object, metadata }, options).catch((error: unknown) => {
       if (error instanceof StatusError && error.reason === "AlreadyExists") return undefined;
       throw error;
     });
@@ -278,7 +276,8 @@ export class Writer {
     next = this.#track(target, previous, next, options);
     next = await this.#admission.mutate(target, next, previous, options);
     if (subresource === "") behaviour.prepareUpdate?.(next, previous);
-    if (behaviour.hasGeneration === true) next.metadata.generation = generationOf(kind, next, previous);
+    else if (isStatus(subresource)) behaviour.prepareStatus?.(next, previous, timestamp(this.#clock.wallMs()));
+    if (behaviour.hasGeneration === true) next.metadata.generation = generationOf(target, next, previous);
     const errors = [...changeErrors(kind, subresource, next, previous), ...this.#schemas.errors(kind, next, previous)];
     if (errors.length > 0) throw invalidObject(kind.group, kind.kind, target.name, errors);
     if (subresource === "") for (const text of warningsOf(kind, next)) target.warn(text);
@@ -385,12 +384,15 @@ function keepSystemFields(next: KubeObject, previous: KubeObject): void {
 }
 
 /** Any change outside of metadata and the status subresource increments the generation. */
-function generationOf(kind: Kind, next: KubeObject, previous: KubeObject): number {
-  const ignored = hasSubresource(kind, "status") ? { metadata: undefined, status: undefined } : { metadata: undefined };
-  const asked = (object: KubeObject): object => ({ ...object, ...ignored });
+function generationOf({ kind, subresource }: WriteTarget, next: KubeObject, previous: KubeObject): number {
   const { generation = 1 } = previous.metadata;
-  const isMarked = next.metadata.deletionTimestamp !== previous.metadata.deletionTimestamp;
-  return equal(asked(next), asked(previous)) && !isMarked ? generation : generation + 1;
+  if (isStatus(subresource) || subresource === "binding") return generation;
+  const counted = (object: KubeObject): object => ({
+    ...object,
+    metadata: behaviourOf(kind).countsAnnotations && object.metadata.annotations,
+    ...(hasSubresource(kind, "status") && { status: undefined }),
+  });
+  return equal(counted(next), counted(previous)) ? generation : generation + 1;
 }
 
 function withVersion(object: KubeObject, revision: Revision): KubeObject {

@@ -125,7 +125,7 @@ describe("a configuration that is applied", () => {
 
   test("with an unknown field is refused", () => {
     expect(() => apply("ci", undefined, { ...settings({}), extra: 1 })).toThrow(
-      "failed to create typed patch object (/settings; v1, Kind=ConfigMap): .extra: field not declared in schema",
+      "failed to create typed patch object (/settings; /v1, Kind=ConfigMap): .extra: field not declared in schema",
     );
   });
 

@@ -8,7 +8,8 @@ import { PatchInvalidError } from "../errors.ts";
 function checkFields(configuration: Json, { object, unknownFields }: ShapedBody): Json {
   if (unknownFields.length === 0) return object;
   const { metadata } = configuration;
-  const type = `${textAt(configuration, "apiVersion")}, Kind=${textAt(configuration, "kind")}`;
+  const apiVersion = textAt(configuration, "apiVersion");
+  const type = `${apiVersion.includes("/") ? "" : "/"}${apiVersion}, Kind=${textAt(configuration, "kind")}`;
   const about = `${textAt(metadata, "namespace")}/${textAt(metadata, "name")}; ${type}`;
   const errors = unknownFields.map((path) => `.${path}: field not declared in schema`);
   const text = errors.length === 1 ? errors[0] : `errors:${errors.map((fault) => `\n  ${fault}`).join("")}`;

@@ -1,5 +1,6 @@
 /** Tracks field ownership in `metadata.managedFields`. */
 import { isMap, type Json } from "../../api/object.ts";
+import { PatchInvalidError } from "../errors.ts";
 import { type Comparison, compareStates } from "./compare.ts";
 import { FieldSet } from "./field-set.ts";
 import {
@@ -121,7 +122,11 @@ export function trackWrite({ shape, previous, next, manager, ignored }: TrackedW
   // After a reset, tracking resumes with the next apply.
   if (owners.size === 0 && previous !== undefined) return withoutManagedFields(next);
   const before = previous === undefined ? {} : withoutManagedFields(previous);
-  const comparison = compareStates(before, withoutManagedFields(next), shape);
-  ownChanges(owners, ignoring(comparison, ignored), manager);
+  try {
+    ownChanges(owners, ignoring(compareStates(before, withoutManagedFields(next), shape), ignored), manager);
+  } catch (error) {
+    // A list item without its keys cannot be tracked. Validation decides whether the object is stored.
+    if (!(error instanceof PatchInvalidError)) throw error;
+  }
   return withOwners(next, owners);
 }

@@ -238,9 +238,21 @@ export function definitionUpdateErrors(next: Json, previous: Json): FieldErrors 
     ["group"],
     ["names", "plural"],
   ];
-  return fixed.flatMap((path) => {
+  const changed = fixed.flatMap((path) => {
     const value = at(next, "spec", ...path);
     if (equal(value, at(previous, "spec", ...path))) return [];
     return [invalid(`spec.${path.join(".")}`, value, "field is immutable")];
   });
+  const hasVersion = (definition: Json, name: unknown): boolean =>
+    listAt(definition, "spec", "versions").some((version) => at(version, "name") === name);
+  const removed = listAt(next, "status", "storedVersions").flatMap((name, index) =>
+    hasVersion(previous, name) && !hasVersion(next, name)
+      ? invalid(
+          `status.storedVersions[${index}]`,
+          name,
+          "missing from spec.versions; migrate its objects and remove it from status.storedVersions first",
+        )
+      : [],
+  );
+  return [...changed, ...removed];
 }
