@@ -106,7 +106,8 @@ describe("a call of another node's face", () => {
   test("ends its command when the caller leaves", async () => {
     const stream = await remote.open(runner, exec("echo on; exec sleep 3711.5"), { user: admin });
     expect(await firstOutput(stream)).toBe("on\n");
-    expect(processesWith("3711.5")).toBe(1);
+    // The command line of a process is empty during its exec.
+    await expect.poll(() => processesWith("3711.5")).toBe(1);
     await stream[Symbol.asyncDispose]();
     await expect.poll(() => processesWith("3711.5")).toBe(0);
   });
