@@ -143,3 +143,51 @@ test("an update whose pods never get ready leaves the old ones serving, and says
     reason: "ProgressDeadlineExceeded",
   });
 });
+
+/** Pods take five seconds to get ready. */
+async function slowCluster(): Promise<TestCluster> {
+  const cluster = new TestCluster(nodes);
+  await cluster.takeDuty();
+  await cluster.clock.advanceAsync(50);
+  await cluster.register();
+  cluster.runAgents({ startMs: () => 5_000 });
+  return cluster;
+}
+
+const { template } = deployment("web", 1).spec;
+
+test.each([
+  ["the strategy Recreate", { strategy: { type: "Recreate" as const } }],
+  [
+    "a singleton pod",
+    { template: { ...template, metadata: { ...template.metadata, annotations: { "revoada.dev/singleton": "true" } } } },
+  ],
+])("a Deployment with %s is not available before its pod is ready", async (_, spec) => {
+  await using cluster = await slowCluster();
+  await cluster.apply(deployment("web", 1, spec));
+  for (const status of ["False", "True"]) {
+    await cluster.clock.advanceAsync(4_000);
+    const found = await cluster.get<Deployment>(refOfDeployment("web"));
+    expect(found?.status?.conditions?.find(({ type }) => type === "Available")?.status).toBe(status);
+  }
+});
+
+test("a ReplicaSet beyond the history limit is kept until the rollout is complete", async () => {
+  await using cluster = await slowCluster();
+  for (const command of ["old", "new"]) {
+    await cluster.apply(deployment("web", 1, { command, revisionHistoryLimit: 0, strategy: { type: "Recreate" } }));
+    await cluster.clock.advanceAsync(4_000);
+  }
+  expect(await cluster.list("ReplicaSet")).toHaveLength(2);
+  await cluster.clock.advanceAsync(4_000);
+  expect(await cluster.list("ReplicaSet")).toHaveLength(1);
+});
+
+test("removing minReadySeconds from a Deployment removes it from its ReplicaSet", async () => {
+  await using cluster = await slowCluster();
+  for (const spec of [{ minReadySeconds: 60 }, {}]) {
+    await cluster.apply(deployment("web", 1, spec));
+    await cluster.clock.advanceAsync(1_000);
+  }
+  expect((await cluster.list<ReplicaSet>("ReplicaSet")).map(({ spec }) => spec.minReadySeconds)).toEqual([undefined]);
+});

@@ -13,7 +13,7 @@ import {
 } from "./revisions.ts";
 import { isScaled, proportionalSizes, recreateSizes, rollingSizes, type Sizes } from "./scale.ts";
 import { releaseOf, type Release } from "./state.ts";
-import { statusOf } from "./status.ts";
+import { isComplete, statusOf } from "./status.ts";
 
 const component = "deployment-controller";
 
@@ -73,11 +73,12 @@ function cleanUp(deployment: Deployment, old: readonly Release[], plan: Plan): v
 /** Gives the current ReplicaSet the highest revision and the Deployment's annotations. */
 function refreshed(deployment: Deployment, current: ReplicaSet, others: readonly ReplicaSet[], plan: Plan): ReplicaSet {
   const annotations = currentAnnotations(deployment, current, others);
-  const { minReadySeconds } = deployment.spec;
+  const { minReadySeconds = 0 } = deployment.spec;
   const isAsWanted =
-    isSame(annotations, current.metadata.annotations) && (current.spec.minReadySeconds ?? 0) === (minReadySeconds ?? 0);
+    isSame(annotations, current.metadata.annotations) && (current.spec.minReadySeconds ?? 0) === minReadySeconds;
   if (isAsWanted) return current;
-  const spec = minReadySeconds === undefined ? current.spec : { ...current.spec, minReadySeconds };
+  const { minReadySeconds: _, ...rest } = current.spec;
+  const spec = minReadySeconds === 0 ? rest : { ...rest, minReadySeconds };
   const next = { ...current, metadata: { ...current.metadata, annotations }, spec };
   plan.put(next);
   return next;
@@ -109,7 +110,9 @@ export function reconcileDeployment(view: DeploymentView, moment: Moment): Plan 
       resize(release, sizes.get(release) ?? release.wanted, deployment, plan);
     old = old.map(sized);
     if (current !== undefined) current = sized(current);
-    cleanUp(deployment, old, plan);
+    // Not during a rollout, so that a failing one can be undone.
+    if (deployment.spec.paused === true || isComplete({ deployment, current, old, isNew }))
+      cleanUp(deployment, old, plan);
   }
   writeStatus({ deployment, current, old, isNew }, plan);
   return plan;

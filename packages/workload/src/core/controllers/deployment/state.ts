@@ -56,15 +56,19 @@ export interface UpdateLimits {
   readonly maxUnavailable: number;
 }
 
-/** Singleton pods never surge: an update deletes one first. */
-export function updateLimitsOf({ spec }: Deployment): UpdateLimits {
-  const { replicas = 1, strategy = {}, template } = spec;
-  if (strategy.type === "Recreate") return { maxSurge: 0, maxUnavailable: replicas };
+/** The limits that the strategy asks for. Recreate tolerates no unavailable pod. */
+export function declaredLimitsOf({ spec }: Deployment): UpdateLimits {
+  const { replicas = 1, strategy = {} } = spec;
+  if (strategy.type === "Recreate") return { maxSurge: 0, maxUnavailable: 0 };
   const rolling = strategy.rollingUpdate ?? {};
   const maxSurge = resolveIntOrPercent(rolling.maxSurge ?? "25%", replicas, "up") ?? 0;
   const maxUnavailable = Math.min(resolveIntOrPercent(rolling.maxUnavailable ?? "25%", replicas) ?? 0, replicas);
-  const isSingleton = template.metadata?.annotations?.[singletonAnnotation] === "true";
-  if (isSingleton || (maxSurge === 0 && maxUnavailable === 0))
-    return { maxSurge: 0, maxUnavailable: Math.max(1, maxUnavailable) };
-  return { maxSurge, maxUnavailable };
+  return { maxSurge, maxUnavailable: maxSurge === 0 ? Math.max(1, maxUnavailable) : maxUnavailable };
+}
+
+/** Singleton pods never surge: an update deletes one first. */
+export function updateLimitsOf(deployment: Deployment): UpdateLimits {
+  const limits = declaredLimitsOf(deployment);
+  const isSingleton = deployment.spec.template.metadata?.annotations?.[singletonAnnotation] === "true";
+  return isSingleton ? { maxSurge: 0, maxUnavailable: Math.max(1, limits.maxUnavailable) } : limits;
 }

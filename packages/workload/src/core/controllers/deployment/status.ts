@@ -4,7 +4,7 @@ import type { Deployment, DeploymentStatus } from "../../../types/apps.ts";
 import type { Condition } from "../../../types/meta.ts";
 import type { Plan } from "../plan.ts";
 import { withReplicaFailure } from "../replica-set.ts";
-import { updateLimitsOf, sum, type Release } from "./state.ts";
+import { declaredLimitsOf, sum, type Release } from "./state.ts";
 
 /** The inputs of a Deployment's status. */
 export interface Rollout {
@@ -28,13 +28,13 @@ function countsOf({ current, old }: Rollout): Counts {
     updatedReplicas: current?.active ?? 0,
     readyReplicas: sum(all, "ready"),
     availableReplicas,
-    unavailableReplicas: replicas - availableReplicas,
+    unavailableReplicas: sum(all, "wanted") - availableReplicas,
   };
 }
 
 function availableCondition({ deployment }: Rollout, counts: Counts): Condition {
   const isAvailable =
-    counts.availableReplicas >= (deployment.spec.replicas ?? 1) - updateLimitsOf(deployment).maxUnavailable;
+    counts.availableReplicas >= (deployment.spec.replicas ?? 1) - declaredLimitsOf(deployment).maxUnavailable;
   return {
     type: "Available",
     status: isAvailable ? "True" : "False",
@@ -43,8 +43,9 @@ function availableCondition({ deployment }: Rollout, counts: Counts): Condition 
   };
 }
 
-function isComplete({ deployment }: Rollout, counts: Counts): boolean {
-  const { replicas = 1 } = deployment.spec;
+export function isComplete(rollout: Rollout): boolean {
+  const counts = countsOf(rollout);
+  const { replicas = 1 } = rollout.deployment.spec;
   return counts.updatedReplicas === replicas && counts.replicas === replicas && counts.availableReplicas >= replicas;
 }
 
@@ -77,7 +78,7 @@ function progressCondition(rollout: Rollout, counts: Counts, plan: Plan): Condit
   if (paused) return say("Unknown", "DeploymentPaused", "Deployment is paused");
   if (current === undefined) return before;
   const name = `ReplicaSet "${current.replicaSet.metadata.name}"`;
-  if (isComplete(rollout, counts)) return say("True", "NewReplicaSetAvailable", `${name} has successfully progressed.`);
+  if (isComplete(rollout)) return say("True", "NewReplicaSetAvailable", `${name} has successfully progressed.`);
   if (isNew)
     return say("True", "NewReplicaSetCreated", `Created new replica set "${current.replicaSet.metadata.name}"`);
   if (before?.reason === "DeploymentPaused") return say("Unknown", "DeploymentResumed", "Deployment is resumed");
