@@ -31,7 +31,14 @@ async function runJob(spec: Partial<JobSpec>) {
     await cluster.clock.advanceAsync(11_000);
     return (await cluster.get<Job>(refOf(job)))?.status;
   }
-  return { active, exit, [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose]() };
+  async function resize(completions: number) {
+    await cluster.change<Job>(refOf(job), (now) => ({
+      ...now,
+      spec: { ...now.spec, completions, parallelism: completions },
+    }));
+    await cluster.clock.advanceAsync(1_000);
+  }
+  return { cluster, active, exit, resize, [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose]() };
 }
 
 const indexed = { completionMode: "Indexed", completions: 2, parallelism: 2 } as const;
@@ -60,6 +67,28 @@ test("a met success policy stops the remaining pods", async () => {
     reason: "SuccessPolicy",
   });
   expect(await job.active()).toEqual([]);
+});
+
+test("an Indexed Job that shrinks stops the removed indexes and no longer counts their successes", async () => {
+  await using job = await runJob({ ...indexed, completions: 3, parallelism: 3 });
+  await job.exit(0, 2);
+  await job.resize(1);
+  expect((await job.active()).map(indexOf)).toEqual([0]);
+  expect(await job.exit(0, 0)).toMatchObject({ succeeded: 1, completedIndexes: "0" });
+});
+
+test("restarts of an init container count towards the back-off limit", async () => {
+  const containers = [{ name: "main", command: ["sum"] }];
+  await using job = await runJob({ backoffLimit: 2, template: { spec: { restartPolicy: "OnFailure", containers } } });
+  const initContainerStatuses = [{ name: "init", ready: false, restartCount: 2, image: "", imageID: "" }];
+  await job.cluster.change<Pod>(refOf((await job.active())[0]!), (pod) => ({
+    ...pod,
+    status: { ...pod.status, initContainerStatuses },
+  }));
+  await job.cluster.clock.advanceAsync(1_000);
+  expect(await job.cluster.list("Job")).toMatchObject([
+    { status: { conditions: [{ reason: "BackoffLimitExceeded" }] } },
+  ]);
 });
 
 test("a Job that another controller manages gets no pods", async () => {

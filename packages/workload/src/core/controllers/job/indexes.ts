@@ -1,3 +1,4 @@
+import type { Job } from "../../../types/batch.ts";
 import type { Pod } from "../../../types/pod.ts";
 
 /** The annotation and label with a pod's completion index. */
@@ -10,6 +11,11 @@ const maxIndex = 1_000_000;
 export function indexOf({ metadata }: Pod): number | undefined {
   const text = metadata.annotations?.[indexMark] ?? metadata.labels?.[indexMark];
   return text === undefined || !/^\d+$/.test(text) ? undefined : Number(text);
+}
+
+/** False for an index that a smaller `completions` has removed. */
+export function isWantedIndex({ spec }: Job, index: number): boolean {
+  return index < (spec.completions ?? Infinity);
 }
 
 /** Reads `0-2,5`. */

@@ -8,7 +8,7 @@ import type { Pod } from "../../../types/pod.ts";
 import { foregroundFinalizer } from "../garbage.ts";
 import { claimOwned } from "../owned.ts";
 import { Plan, type Moment } from "../plan.ts";
-import { formatIndexes, indexOf } from "./indexes.ts";
+import { formatIndexes, indexOf, isWantedIndex } from "./indexes.ts";
 import { jobPod, withJobSelector } from "./job-pod.ts";
 import { countPods, type Tally, type Verdict, verdictOf } from "./outcome.ts";
 
@@ -43,6 +43,8 @@ function retryAtMs(pods: readonly Pod[]): number {
 function scale(job: Job, pods: readonly Pod[], tally: Tally, plan: Plan): readonly Pod[] {
   const { parallelism = 1, completions, completionMode } = job.spec;
   const active = pods.filter(isPodActive);
+  const outOfRange = active.filter((pod) => !isWantedIndex(job, indexOf(pod) ?? 0));
+  if (outOfRange.length > 0) return remove(job, active, outOfRange, plan);
   const left = completions === undefined ? parallelism : completions - tally.succeeded;
   // Without a number of completions, the first success means that there is no more work.
   const wanted = completions === undefined && tally.succeeded > 0 ? active.length : Math.min(parallelism, left);
@@ -128,7 +130,7 @@ function statusOf(
   const wasSuspended = conditionOf(conditions, "Suspended") !== undefined;
   if (suspend && verdict === undefined)
     setCondition({ type: "Suspended", status: "True", reason: "JobSuspended", message: "Job suspended" });
-  else if (wasSuspended)
+  else if (wasSuspended && !suspend)
     setCondition({ type: "Suspended", status: "False", reason: "JobResumed", message: "Job resumed" });
   const isOver = verdict !== undefined && !tally.isPartial && running.length + terminating === 0;
   if (verdict !== undefined) {

@@ -5,7 +5,7 @@ import { timeOf } from "../../../helpers/time.ts";
 import type { Job, PodFailurePolicyRule } from "../../../types/batch.ts";
 import type { Pod } from "../../../types/pod.ts";
 import type { Plan } from "../plan.ts";
-import { indexOf, parseIndexes } from "./indexes.ts";
+import { indexOf, isWantedIndex, parseIndexes } from "./indexes.ts";
 
 /** Marks pods that the Job's status already counts. */
 const countedAnnotation = "revoada.dev/counted";
@@ -50,8 +50,10 @@ function failureAction({ spec }: Job, pod: Pod): PodFailurePolicyRule["action"] 
 /** Adds newly finished pods to the counts in the Job's status, and marks them as counted. */
 export function countPods(job: Job, pods: readonly Pod[], plan: Plan): Tally {
   const { status = {}, spec } = job;
-  const completed = new Set(parseIndexes(status.completedIndexes));
-  const failedIndexes = new Set(parseIndexes(status.failedIndexes));
+  const wanted = (text?: string): Set<number> =>
+    new Set([...parseIndexes(text)].filter((index) => isWantedIndex(job, index)));
+  const completed = wanted(status.completedIndexes);
+  const failedIndexes = wanted(status.failedIndexes);
   let { succeeded = 0, failed = 0 } = status;
   let fatal: Pod | undefined;
   let isPartial = false;
@@ -65,7 +67,7 @@ export function countPods(job: Job, pods: readonly Pod[], plan: Plan): Tally {
     if (action === undefined) succeeded += 1;
     else if (action !== "Ignore") failed += 1;
     if (action === "FailJob") fatal ??= pod;
-    if (index === undefined) continue;
+    if (index === undefined || !isWantedIndex(job, index)) continue;
     if (action === undefined) completed.add(index);
     else if (spec.backoffLimitPerIndex !== undefined) {
       const failures = pods.filter((other) => indexOf(other) === index && failureAction(job, other) === "Count");
@@ -97,7 +99,7 @@ function failureOf(
       message: `Pod ${fatal.metadata.namespace}/${fatal.metadata.name} failed matching a FailJob rule`,
     };
   const restarts = active
-    .flatMap((pod) => pod.status?.containerStatuses ?? [])
+    .flatMap((pod) => [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])])
     .reduce((total, { restartCount }) => total + restartCount, 0);
   const hasRestartedTooOften =
     spec.template.spec.restartPolicy === "OnFailure" && restarts > 0 && restarts >= backoffLimit;
