@@ -2,6 +2,7 @@ import type { PodNetwork } from "@revoada/fabric";
 import { type Container, type Pod, type PodSpec, withDefaults } from "@revoada/workload";
 import { describe, expect, test } from "vitest";
 import { defaultBackOff, nextPauseMs } from "../src/core/agent/back-off.ts";
+import { sandboxOf } from "../src/core/agent/container-spec.ts";
 import { environmentOf, expand, type PodSources } from "../src/core/agent/environment.ts";
 import { type ContainerProgress, noProgress, planPod } from "../src/core/agent/pod-plan.ts";
 import { podStatus } from "../src/core/agent/pod-status.ts";
@@ -189,6 +190,24 @@ describe("the plan of a pod", () => {
     expect(next.outcome).toBe(outcome);
   });
 
+  test.each([
+    [42, ["a"]],
+    [1, []],
+  ])("a restart rule for exit code 42 overrides the policy Never: after %i, %j starts", (exitCode, start) => {
+    const restartPolicyRules = [{ action: "Restart", exitCodes: { operator: "In", values: [42] } }] as const;
+    const containers = [{ name: "a", restartPolicy: "Never", restartPolicyRules }] as const;
+    for (const spec of [{ containers }, { initContainers: containers, containers: [{ name: "b" }] }])
+      expect(plan(spec, { a: run("exited", exitCode) }).start).toEqual(start);
+  });
+
+  test.each(["stopped", "session-ended"] as const)(
+    "OnFailure restarts a run that exits with 0 by cause %s",
+    (cause) => {
+      const a = { ...noProgress, run: { ...run("exited", 0).run!, cause } };
+      expect(plan({ restartPolicy: "OnFailure", containers: [{ name: "a" }] }, { a }).start).toEqual(["a"]);
+    },
+  );
+
   test("an init container that fails ends a pod that never restarts", () => {
     const spec: PodSpec = { restartPolicy: "Never", initContainers: [{ name: "init" }], containers: [{ name: "a" }] };
     expect(plan(spec, { init: run("exited", 1) })).toMatchObject({ start: [], outcome: "Failed" });
@@ -249,4 +268,10 @@ describe("users of programs", () => {
     expect(resolveUser(undefined, node, defaultUserPolicy)).toHaveProperty("refused");
     expect(resolveUser(undefined, node, { ...defaultUserPolicy, allowNodeUser: true })).toEqual({ user: undefined });
   });
+});
+
+test("hostnameOverride replaces the host name and the subdomain of a sandbox", () => {
+  const spec = { containers: [], hostname: "a", subdomain: "b", hostnameOverride: "mail.example.org" };
+  const sandbox = sandboxOf({ apiVersion: "v1", kind: "Pod", metadata: { name: "web" }, spec });
+  expect([sandbox.hostname, sandbox.subdomain]).toEqual(["mail.example.org", undefined]);
 });

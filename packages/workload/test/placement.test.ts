@@ -72,6 +72,22 @@ describe("placement", () => {
     expect(await podNames()).toEqual(["forever"]);
   });
 
+  test.each([
+    ["matchLabelKeys", "2", 2],
+    ["matchLabelKeys", "1", 1],
+    ["mismatchLabelKeys", "1", 2],
+    ["mismatchLabelKeys", "2", 1],
+  ])("with anti-affinity by %s, pods of versions 1 and %s run %i to a zone", async (field, version, count) => {
+    const topologyKey = "topology.kubernetes.io/zone";
+    const term = { topologyKey, labelSelector: {}, [field]: ["version"] };
+    const spec = {
+      nodeSelector: { [topologyKey]: "a" },
+      affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } },
+    };
+    await apply(pod("old", spec, { labels: { version: "1" } }), pod("new", spec, { labels: { version } }));
+    expect(await readyNodes()).toHaveLength(count);
+  });
+
   test("a NoSchedule taint leaves a DaemonSet's pod running", async () => {
     await apply({ ...deployment("agent", 1), kind: "DaemonSet" });
     await taint("NoSchedule");

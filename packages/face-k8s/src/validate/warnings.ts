@@ -22,6 +22,8 @@ const volumes: Readonly<Record<string, string>> = {
   rbd: "deprecated in v1.28, non-functional in v1.31+",
 };
 
+const ignoredFields = ["resources", "resourceClaims"];
+
 /** Warns of a variable that hides an earlier one without referring to it. */
 function variableWarnings(path: string, container: unknown): readonly string[] {
   const names = new Set<string>();
@@ -31,7 +33,11 @@ function variableWarnings(path: string, container: unknown): readonly string[] {
     const isHiding = isMap(at(variable, "valueFrom")) || value === own || !value.includes(own);
     const isTwice = names.has(name);
     names.add(name);
-    return isTwice && isHiding ? [`${path}.env[${index}]: hides previous definition of ${JSON.stringify(name)}`] : [];
+    return isTwice && isHiding
+      ? [
+          `${path}.env[${index}]: hides previous definition of ${JSON.stringify(name)}, which may be dropped when using apply`,
+        ]
+      : [];
   });
 }
 
@@ -101,6 +107,9 @@ function specWarnings(path: string, spec: unknown): readonly string[] {
         isMap(at(volume, type)) ? [`${path}.volumes[${index}].${type}: ${text}`] : [],
       ),
     ),
+    ...ignoredFields
+      .filter((field) => Object.keys(at(spec, field) ?? {}).length > 0)
+      .map((field) => `${path}.${field}: has no effect on this cluster`),
     ...repeated(`${path}.hostAliases`, listAt(spec, "hostAliases"), "ip"),
     ...repeated(`${path}.imagePullSecrets`, listAt(spec, "imagePullSecrets"), "name"),
     ...["initContainers", "containers"].flatMap((list) =>

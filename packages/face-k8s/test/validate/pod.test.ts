@@ -175,6 +175,11 @@ test("a shadowed environment variable causes a warning", () => {
     { name: "A", value: "$(A)3" },
   ];
   expect(warningsFor("Pod", withContainer({ env }))).toEqual([
-    'spec.containers[0].env[1]: hides previous definition of "A"',
+    'spec.containers[0].env[1]: hides previous definition of "A", which may be dropped when using apply',
   ]);
+});
+
+test("pod-level resources cause a warning", () => {
+  const spec = { containers: [{ name: "a", image: "a" }], resources: { limits: { cpu: "1" } } };
+  expect(warningsFor("Pod", { spec })).toEqual(["spec.resources: has no effect on this cluster"]);
 });

@@ -131,6 +131,11 @@ export interface Container {
   readonly resizePolicy?: readonly { readonly resourceName: string; readonly restartPolicy: string }[];
   /** `Always` makes an init container a sidecar: it keeps running beside the others. */
   readonly restartPolicy?: "Always" | "OnFailure" | "Never";
+  /** The first rule that matches an exit code takes precedence over the restart policy. */
+  readonly restartPolicyRules?: readonly {
+    readonly action: string;
+    readonly exitCodes?: { readonly operator: "In" | "NotIn"; readonly values?: readonly number[] };
+  }[];
   readonly volumeMounts?: readonly VolumeMount[];
   readonly volumeDevices?: readonly { readonly name: string; readonly devicePath: string }[];
   readonly livenessProbe?: Probe;

@@ -119,6 +119,8 @@ export interface PodSpec {
   readonly securityContext?: PodSecurityContext;
   readonly imagePullSecrets?: readonly LocalObjectReference[];
   readonly hostname?: string;
+  /** The host name inside the pod. It does not change DNS records. */
+  readonly hostnameOverride?: string;
   readonly subdomain?: string;
   readonly setHostnameAsFQDN?: boolean;
   readonly hostAliases?: readonly { readonly ip: string; readonly hostnames?: readonly string[] }[];

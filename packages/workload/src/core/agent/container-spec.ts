@@ -22,8 +22,8 @@ export function sandboxOf({ metadata, spec }: Pod): RunSandbox {
   const containers = [...(spec.initContainers ?? []), ...spec.containers];
   const ports = containers.flatMap((container) => container.ports ?? []);
   return {
-    hostname: spec.hostname ?? metadata.name.slice(0, 63).replace(/[-.]+$/, ""),
-    ...(spec.subdomain === undefined ? {} : { subdomain: spec.subdomain }),
+    hostname: spec.hostnameOverride ?? spec.hostname ?? metadata.name.slice(0, 63).replace(/[-.]+$/, ""),
+    ...(spec.subdomain === undefined || spec.hostnameOverride !== undefined ? {} : { subdomain: spec.subdomain }),
     hostnameIsFqdn: spec.setHostnameAsFQDN === true,
     hostAliases: spec.hostAliases ?? [],
     dns: dnsOf(spec),

@@ -97,7 +97,7 @@ export function environmentOf(
   const given = { ...(options.passesPorts ? portVariables(container, facts) : {}), ...tokenVariables(facts) };
   const known: Record<string, string> = {
     ...options.defaults,
-    HOSTNAME: facts.pod.spec.hostname ?? facts.pod.metadata.name ?? "",
+    HOSTNAME: facts.pod.spec.hostnameOverride ?? facts.pod.spec.hostname ?? facts.pod.metadata.name ?? "",
     ...given,
   };
   for (const { prefix = "", configMapRef, secretRef } of container.envFrom ?? []) {

@@ -43,10 +43,16 @@ export function isSidecar({ restartPolicy }: Container): boolean {
   return restartPolicy === "Always";
 }
 
-/** Applies the restart policy to an exit code. */
-export function runsAgain(container: Container, spec: PodSpec, exitCode: number): boolean {
+/** Applies the restart rules and the restart policy to a run that has exited. */
+export function runsAgain(container: Container, spec: PodSpec, { exitCode = 1, cause }: RunStatus): boolean {
+  const rule = container.restartPolicyRules?.find(
+    ({ exitCodes }) => exitCodes && (exitCodes.values ?? []).includes(exitCode) === (exitCodes.operator === "In"),
+  );
+  if (rule?.action === "Restart") return true;
   const policy = container.restartPolicy ?? spec.restartPolicy ?? "Always";
-  return policy === "Always" || (policy === "OnFailure" && exitCode !== 0);
+  // A program that was stopped, as after a failed probe, has not finished its work even if it exits with 0.
+  const hasFailed = exitCode !== 0 || cause === "stopped" || cause === "session-ended";
+  return policy === "Always" || (policy === "OnFailure" && hasFailed);
 }
 
 /** The final phase; undefined while a container runs or will restart. */
@@ -57,7 +63,7 @@ function outcomeOf(
   const codes: number[] = [];
   for (const container of spec.containers) {
     const { run } = progress(container.name);
-    if (run?.state !== "exited" || runsAgain(container, spec, run.exitCode ?? 1)) return undefined;
+    if (run?.state !== "exited" || runsAgain(container, spec, run)) return undefined;
     codes.push(run.exitCode ?? 1);
   }
   return codes.every((code) => code === 0) ? "Succeeded" : "Failed";
@@ -92,15 +98,14 @@ export function planPod(
     }
     if (hasBegun) continue;
     if (run?.state === "exited" && run.exitCode === 0) continue;
-    if (run?.state === "exited" && spec.restartPolicy === "Never")
+    if (run?.state === "exited" && !runsAgain(container, spec, run))
       return { start, wakeAtMs, isInitialized: false, outcome: "Failed" };
     if (run?.state !== "running") offer(container);
     return { start, wakeAtMs, isInitialized: false };
   }
   for (const container of spec.containers) {
     const { run } = progress(container.name);
-    if (run === undefined || (run.state === "exited" && runsAgain(container, spec, run.exitCode ?? 1)))
-      offer(container);
+    if (run === undefined || (run.state === "exited" && runsAgain(container, spec, run))) offer(container);
   }
   return { start, wakeAtMs, isInitialized: true };
 }

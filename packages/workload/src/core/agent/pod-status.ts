@@ -71,9 +71,7 @@ function stateOf(container: Container, facts: StatusFacts): ContainerState {
   if (obstacle !== undefined && facts.verdict === undefined) return { waiting: obstacle };
   if (run !== undefined) {
     const isInit = pod.spec.initContainers?.includes(container) === true && !isSidecar(container);
-    const again = isInit
-      ? run.exitCode !== 0 && pod.spec.restartPolicy !== "Never"
-      : runsAgain(container, pod.spec, run.exitCode ?? 1);
+    const again = !(isInit && run.exitCode === 0) && runsAgain(container, pod.spec, run);
     if (!again || notBeforeMs <= monotonicMs || plan.outcome !== undefined || facts.verdict !== undefined)
       return terminated(run, facts);
     const { name, namespace = "default", uid = "" } = pod.metadata;

@@ -42,6 +42,7 @@ const container = record(
     ports: listOf(record({ containerPort: count }, { name: text, hostPort: count }, "hostIP protocol")),
     resources: record({}, { limits: mapOf(quantity), requests: mapOf(quantity) }, "claims"),
     volumeMounts: listOf(record({ name: text, mountPath: text })),
+    restartPolicyRules: listOf(record({}, { exitCodes: record({}, { values: listOf(count) }) })),
     livenessProbe: probe,
     readinessProbe: probe,
     startupProbe: probe,
@@ -60,7 +61,10 @@ function affinity(required: Shape, preferred: Readonly<Record<string, Shape>>): 
 }
 
 const nodeTerm = record({}, { matchExpressions: requirements, matchFields: requirements });
-const podTerm = record({ topologyKey: text }, { labelSelector: selector, namespaces: texts, matchLabelKeys: texts });
+const podTerm = record(
+  { topologyKey: text },
+  { labelSelector: selector, namespaces: texts, matchLabelKeys: texts, mismatchLabelKeys: texts },
+);
 const nodeAffinity = affinity(record({ nodeSelectorTerms: listOf(nodeTerm) }), { preference: nodeTerm });
 const podAffinity = affinity(listOf(podTerm), { podAffinityTerm: podTerm });
 
@@ -73,6 +77,7 @@ const podSpec = record(
     restartPolicy: oneOf("Always", "OnFailure", "Never"),
     terminationGracePeriodSeconds: count,
     activeDeadlineSeconds: count,
+    hostnameOverride: text,
     nodeName: text,
     nodeSelector: labels,
     affinity: record({}, { nodeAffinity, podAffinity, podAntiAffinity: podAffinity }, ""),

@@ -35,13 +35,19 @@ export function matchesNode(node: Node, { matchExpressions = [], matchFields = [
 
 /** True if `pod` matches an affinity term of the pod `of`. */
 export function matchesPod(term: PodAffinityTerm, of: Pod, pod: Pod): boolean {
-  const { namespaces = [], namespaceSelector, labelSelector } = term;
+  const { namespaces = [], namespaceSelector, labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = term;
   const namespace = pod.metadata.namespace ?? "";
   // Any `namespaceSelector` matches all namespaces.
   const isInside =
     namespaceSelector !== undefined ||
     (namespaces.length === 0 ? namespace === (of.metadata.namespace ?? "") : namespaces.includes(namespace));
-  return isInside && matchesLabels(labelSelector, pod.metadata.labels);
+  const [own, labels] = [of.metadata.labels, pod.metadata.labels];
+  return (
+    isInside &&
+    matchesLabels(labelSelector, labels) &&
+    matchLabelKeys.every((key) => own?.[key] === undefined || own[key] === labels?.[key]) &&
+    mismatchLabelKeys.every((key) => own?.[key] === undefined || own[key] !== labels?.[key])
+  );
 }
 
 /** The value that nodes of one domain share, such as a zone. */
