@@ -1,5 +1,5 @@
 import { mkdirSync } from "node:fs";
-import { arch, availableParallelism, release, totalmem, type as systemName } from "node:os";
+import { availableParallelism, totalmem } from "node:os";
 import { join } from "node:path";
 import {
   type AgentCall,
@@ -27,6 +27,7 @@ import type { Pod } from "../types/pod.ts";
 import { BoundPods } from "./bound-pods.ts";
 import { AgentError } from "./call-errors.ts";
 import { EventWriter } from "./event-writer.ts";
+import { hostInfo } from "./host-info.ts";
 import { NodeSession } from "./node-session.ts";
 import { callPod, podStatistics } from "./pod-calls.ts";
 import type { PodDependencies, SingletonGuard } from "./pod-dependencies.ts";
@@ -83,9 +84,6 @@ export interface NodeAgent extends AsyncDisposable {
   /** Extends the node's session to two minutes, so that its pods stay in place during a planned restart. */
   prepareRestart(): Promise<void>;
 }
-
-/** Node selectors use Go's architecture names. */
-const architectures: Readonly<Record<string, string>> = { x64: "amd64", ia32: "386" };
 
 const noSessions: SingletonGuard = {
   admit: async () => ({ obstacle: "this node has no sessions, which singleton pods need" }),
@@ -230,12 +228,7 @@ class RunningAgent implements NodeAgent {
         { type: "InternalIP", address: node.address },
         { type: "Hostname", address: node.name },
       ],
-      nodeInfo: {
-        kernelVersion: release(),
-        operatingSystem: systemName().toLowerCase(),
-        architecture: architectures[arch()] ?? arch(),
-        ...nodeInfo,
-      },
+      nodeInfo: { ...hostInfo(), ...nodeInfo },
     };
     return updateObject(
       objects,
