@@ -1,6 +1,8 @@
 import { setImmediate } from "node:timers/promises";
 import type { ObjectTransaction } from "@revoada/fabric";
+import { virtualClock } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";
+import { BurstLimit } from "../src/state/burst-limit.ts";
 import { plain } from "../src/state/plain.ts";
 import { Store } from "../src/state/store.ts";
 import type { Transaction } from "../src/state/transaction.ts";
@@ -21,7 +23,7 @@ async function heldStore({ context } = new Cluster()) {
       return context.objects.write(transaction);
     },
   };
-  const store = new Store({ ...context, objects }, ["allocations"]);
+  const store = new Store({ ...context, objects }, ["allocations"], new BurstLimit(context));
   await store.synced();
   /** Releases writes, the newest first, until the updates have ended. Returns how many were pending in each round. */
   const rounds = async (...changes: ((tx: Transaction) => unknown)[]) => {
@@ -95,6 +97,20 @@ test("a failed write releases the update that waits for it", async () => {
   first?.reject(new Error("no leader"));
   await second;
   expect([await failure, idsOf(store)]).toEqual(["Error: no leader", ["b"]]);
+});
+
+test("a long series of updates of one row pauses, so that other stores can write it", async () => {
+  const clock = virtualClock();
+  const { store, held } = await heldStore(new Cluster(clock));
+  for (let serial = 0; serial < 35; serial++) void store.update("", put("a", `n${serial}`));
+  let timeline = "";
+  for (let ms = 0; ms < 45; ms++) {
+    await setImmediate();
+    timeline += held.length === 0 ? "." : "w";
+    clock.advance(1);
+    held.pop()?.resolve();
+  }
+  expect(timeline).toMatch(/^w{33}\.{8}ww/);
 });
 
 test("two stores that change one row lose no update", async () => {

@@ -12,6 +12,7 @@ import { hostAndPort, splitAddress } from "../names.ts";
 import { syncNodes } from "../scheduler/nodes.ts";
 import type { NomadSettings } from "../settings.ts";
 import { createDefaults } from "../state/defaults.ts";
+import { BurstLimit } from "../state/burst-limit.ts";
 import { Store } from "../state/store.ts";
 import { tableNames } from "../state/tables.ts";
 import { type Api, Request } from "./request.ts";
@@ -91,7 +92,7 @@ export async function startServer(given: ServedFaceContext, settings: NomadSetti
   const stop = new AbortController();
   const context = { ...given, signal: AbortSignal.any([given.signal, stop.signal]) };
   setMaxListeners(0, context.signal);
-  const api = { context, settings, store: new Store(context, tableNames) };
+  const api = { context, settings, store: new Store(context, tableNames, new BurstLimit(context)) };
   try {
     await api.store.synced();
     // The first of these records also makes the cluster start the controller.

@@ -1,3 +1,4 @@
+import type { Burst, BurstLimit } from "./burst-limit.ts";
 import { observedState, scopesOf, type State } from "./state.ts";
 import { schemas, type TableName } from "./tables.ts";
 import type { Operation } from "./transaction.ts";
@@ -8,6 +9,7 @@ interface Pending {
   readonly reads: ReadonlySet<string>;
   readonly writes: ReadonlySet<string>;
   readonly done: Promise<void>;
+  readonly burst: Burst | undefined;
 }
 
 /** A transaction that may be sent. Dispose of it once its writes are visible, or have failed. */
@@ -23,10 +25,12 @@ const staleRead = new Error("a pending commit changes these rows");
  */
 export class PendingCommits {
   readonly #state: State;
+  readonly #limit: BurstLimit | undefined;
   readonly #pending = new Set<Pending>();
   #lastAdmission: Promise<unknown> = Promise.resolve();
 
-  constructor(state: State) {
+  constructor(state: State, limit?: BurstLimit) {
+    this.#limit = limit;
     this.#state = state;
   }
 
@@ -35,10 +39,12 @@ export class PendingCommits {
     plan: (state: State) => Draft,
   ): Promise<Admission<Draft>> {
     const admission = this.#lastAdmission.then(async () => {
-      for (;;) {
-        const outcome = this.#attempt(plan);
+      if (this.#pending.size >= maxPending) await this.#pending.values().next().value?.done;
+      for (let burst: Burst | undefined; ;) {
+        const outcome = this.#attempt(plan, burst);
         if ("draft" in outcome) return outcome;
         await outcome.done;
+        burst = await this.#limit?.extend(outcome.burst);
       }
     });
     this.#lastAdmission = admission.catch(() => undefined);
@@ -48,9 +54,9 @@ export class PendingCommits {
   /** Returns the admission, or the commit to wait for. */
   #attempt<Draft extends { readonly operations: readonly Operation[] }>(
     plan: (state: State) => Draft,
+    burst: Burst | undefined,
   ): Admission<Draft> | Pending {
     const pending = [...this.#pending];
-    if (pending.length >= maxPending) return pending[0] as Pending;
     const reads = new Set<string>();
     let writer: Pending | undefined;
     const state = observedState(this.#state, (scope) => {
@@ -62,7 +68,7 @@ export class PendingCommits {
       const draft = plan(state);
       const writes = new Set(draft.operations.flatMap((operation) => this.#changedScopes(operation)));
       const conflict = writer ?? pending.find((other) => !other.reads.isDisjointFrom(writes));
-      return conflict ?? { draft, [Symbol.dispose]: this.#add(reads, writes) };
+      return conflict ?? { draft, [Symbol.dispose]: this.#add({ reads, writes, burst }) };
     } catch (error) {
       if (writer === undefined) throw error;
       return writer;
@@ -75,10 +81,10 @@ export class PendingCommits {
     return [...scopesOf(table, row), ...(previous === undefined ? [] : scopesOf(table, previous))];
   }
 
-  #add(reads: Pending["reads"], writes: Pending["writes"]): () => void {
+  #add(fields: Omit<Pending, "done">): () => void {
     const { promise: done, resolve } = Promise.withResolvers<void>();
-    const commit = { reads, writes, done };
-    if (writes.size > 0) this.#pending.add(commit);
+    const commit = { ...fields, done };
+    if (commit.writes.size > 0) this.#pending.add(commit);
     return () => {
       this.#pending.delete(commit);
       resolve();

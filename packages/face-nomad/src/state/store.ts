@@ -2,6 +2,7 @@ import type { ObjectCatalog, ObjectTransaction, ObjectWrite, Random, Revision } 
 import { sleep, type TaskContext } from "@revoada/workload";
 import { fail } from "../errors.ts";
 import { apiVersion } from "../names.ts";
+import type { BurstLimit } from "./burst-limit.ts";
 import { deriveJobRows } from "./derive.ts";
 import { Mirror } from "./mirror.ts";
 import { PendingCommits } from "./pending-commits.ts";
@@ -26,11 +27,12 @@ const maxAttempts = 32;
 /** A mirror that can be written to, with optimistic transactions. */
 export class Store extends Mirror {
   readonly #context: StoreContext;
-  readonly #pending = new PendingCommits(this.state);
+  readonly #pending: PendingCommits;
 
-  constructor(context: StoreContext, tables: readonly TableName[]) {
+  constructor(context: StoreContext, tables: readonly TableName[], limit?: BurstLimit) {
     super(context, tables);
     this.#context = context;
+    this.#pending = new PendingCommits(this.state, limit);
   }
 
   /** Resolves once every transaction that was committed before the call, on any node, is visible. */
