@@ -45,6 +45,8 @@ test.each([
     '{{ with nomadVar "nomad/jobs/j" }}{{ .user }} {{ .pass.Value | toUpper }} {{ toJSON . }} {{ .Keys }}{{ end }}',
     'u P {"pass":"p","user":"u"} [pass user]',
   ],
+  ['{{ with nomadVar "nomad/jobs/j" }}[{{ .none }}{{ .none.Value }}]{{ or .none "default" }}{{ end }}', "[]default"],
+  ['{{ "a:1,b:2" | splitToMap "," ":" }} {{ printf "%+03d" 1 }}', "map[a:1 b:2] +01"],
   ['{{ range nomadVarList "nomad" }}{{ .Path }}{{ end }} {{ nomadVarExists "x" }}', "nomad/jobs/j false"],
   ['{{ if and false (nomadVar "x") }}a{{ else if eq 2 1 2 }}b{{ else }}c{{ end }}', "b"],
   [

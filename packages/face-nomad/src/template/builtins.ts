@@ -71,11 +71,13 @@ function printf(format: string, values: readonly unknown[]): string {
       if (verb === "%") return "%";
       position = Number(index ?? position + 1);
       if (position > values.length) return `%!${verb}(MISSING)`;
-      const text = formatVerb(verb, values[position - 1], precision === undefined ? undefined : Number(precision));
+      const value = values[position - 1];
+      const sign = flags.includes("+") && /[df]/.test(verb) && numberOf(value) >= 0 ? "+" : "";
+      const text = sign + formatVerb(verb, value, precision === undefined ? undefined : Number(precision));
       checkSize((size += text.length + Number(width)));
       if (flags.includes("-")) return text.padEnd(Number(width));
       return flags.includes("0")
-        ? text.padStart(Number(width), "0").replace(/^(0+)-/, "-$1")
+        ? text.padStart(Number(width), "0").replace(/^(0+)([-+])/, "$2$1")
         : text.padStart(Number(width));
     },
   );

@@ -144,7 +144,8 @@ export class Execution {
   }
 
   #field(target: unknown, name: string): unknown {
-    if (target instanceof Typed) return ownField(target.members, name) ?? this.#field(target.value, name);
+    if (target instanceof Typed)
+      return ownField(target.members, name) ?? this.#field(target.value, name) ?? target.zero;
     if (typeof (target ?? {}) !== "object" || Array.isArray(target))
       throw new Error(`can't evaluate field ${name} in a value that is not a map`);
     const value = ownField(target, name);

@@ -81,6 +81,17 @@ const consulTemplate = {
   regexReplaceAll: onText((pattern, replacement, text) => regexReplace(text, pattern, replacement)),
   replaceAll: onText((from, to, text) => join(text.split(from), to)),
   split: onText((separator, text) => (text.trim() === "" ? [] : text.trim().split(separator))),
+  splitToMap: onText((outer, inner, text) =>
+    Object.fromEntries(
+      text
+        .trim()
+        .split(outer)
+        .flatMap((pair) => {
+          const [key, ...value] = pair.split(inner);
+          return value.length === 0 ? [] : [[key, value.join(inner)]];
+        }),
+    ),
+  ),
   toJSON: (value) => escapeHtml(JSON.stringify(jsonOf(value))),
   toJSONPretty: (value) => escapeHtml(JSON.stringify(jsonOf(value), null, 2)),
   toUnescapedJSON: (value) => JSON.stringify(jsonOf(value)),

@@ -119,13 +119,14 @@ function itemsOf(variable: TemplateVariable): Typed {
   const Tuples = entriesOf(variable.Items).map(([K, V]) => ({ K, V }));
   const owner = { Metadata: metadataOf(variable), Parent: variable };
   const items = Tuples.map(({ K, V }) => [K, new Typed(V, { Key: K, Value: V, String: V, ...owner })]);
-  return new Typed(Object.fromEntries(items), {
+  const members = {
     Keys: Tuples.map(({ K }) => K),
     Values: listOf(variable.Items),
     Tuples,
     ItemsMap: variable.Items,
     ...owner,
-  });
+  };
+  return new Typed(Object.fromEntries(items), members, new Typed("", { Key: "", Value: "", String: "" }));
 }
 
 function scratchPad(): Typed {

@@ -9,8 +9,11 @@ const maxSize = 4 * 1024 * 1024;
 export class Typed {
   readonly value: unknown;
   readonly members: Readonly<Record<string, unknown>>;
+  /** What a missing key of a map yields. */
+  readonly zero: unknown;
 
-  constructor(value: unknown, members: Readonly<Record<string, unknown>>) {
+  constructor(value: unknown, members: Readonly<Record<string, unknown>>, zero?: unknown) {
+    this.zero = zero;
     this.value = value;
     this.members = members;
   }
