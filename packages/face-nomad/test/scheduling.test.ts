@@ -88,6 +88,27 @@ test("canaries run beside the old version and can be promoted only when healthy"
   expect(await nomad.liveValues("JobVersion")).toBe("011");
 });
 
+test("a deployment without canaries can be promoted", async () => {
+  const nomad = await cluster();
+  await nomad.run(changed({ Canary: 1 }));
+  const { ID } = await nomad.get("job/web/deployment");
+  await nomad.put(`deployment/promote/${ID}`, { DeploymentID: ID, All: true });
+  expect((await nomad.get("job/web/deployment")).TaskGroups.g).toMatchObject({ DesiredCanaries: 0, Promoted: true });
+});
+
+test("with manual health checks, a failed task makes its allocation unhealthy", async () => {
+  const nomad = await cluster("a", changed({ HealthCheck: "manual" }));
+  await nomad.report((await nomad.live())[0].ID, "dead", true);
+  expect((await nomad.get("job/web/deployment")).TaskGroups.g).toMatchObject({ HealthyAllocs: 0, UnhealthyAllocs: 1 });
+});
+
+test("a revert to a stable version is stable at once", async () => {
+  const nomad = await cluster("a", job());
+  await nomad.run(changed({}));
+  await nomad.put("job/web/revert", { JobID: "web", JobVersion: 0 });
+  expect(await nomad.get("job/web")).toMatchObject({ Version: 2, Stable: true });
+});
+
 test("allocations lost before the promotion are replaced by their own version", async () => {
   const nomad = await cluster("ab", job({}, { Count: 3 }));
   await nomad.run(changed({ Canary: 1 }));

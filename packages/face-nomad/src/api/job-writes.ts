@@ -268,7 +268,9 @@ async function revert(request: Request): Promise<object> {
     checkRegistrationEnabled(request, tx);
     authorizeSubmission(request, target);
     admit(tx, target);
-    return register(tx, specOf(target));
+    const registration = register(tx, specOf(target));
+    if (target.Stable) markStable(tx, registration.job, true);
+    return registration;
   });
   return registered(committed);
 }

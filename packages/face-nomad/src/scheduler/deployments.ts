@@ -176,7 +176,6 @@ export function promote(tx: Transaction, deployment: Deployment, names: readonly
       : [];
   });
   if (errors.length > 0) fail(500, errorList(errors));
-  if (groups.length === 0) fail(500, "no canaries to promote");
   for (const allocation of groups.flatMap(([name]) => deploymentAllocations(tx, deployment, name)))
     if (allocation.DeploymentStatus !== null && isLive(allocation))
       tx.patch("allocations", allocation, { DeploymentStatus: { ...allocation.DeploymentStatus, Canary: false } });
@@ -208,7 +207,7 @@ export function failDeployment(
   if (isDeepStrictEqual(specOf(stable), specOf(job)))
     return finish(` - not rolling back to stable job version ${stable.Version} as current job has same specification`);
   finish(` - rolling back to job version ${stable.Version}`);
-  addVersion(tx, specOf(stable));
+  markStable(tx, addVersion(tx, specOf(stable)), true);
   return stable.Version;
 }
 

@@ -53,7 +53,7 @@ export function setHealth(tx: Transaction, allocation: Allocation, Healthy: bool
 /** Decides once whether an allocation is healthy: by `update` within a deployment, else by `migrate`. */
 function judgeHealth(tx: Transaction, before: Allocation, group: TaskGroup, report: Report | undefined): void {
   const strategy = before.DeploymentID === "" ? group.Migrate : group.Update;
-  if (strategy === null || strategy.HealthCheck === "manual" || before.DesiredStatus === "stop") return;
+  if (strategy === null || before.DesiredStatus === "stop") return;
   const hasFailed = Object.values(report?.tasks ?? {}).some(({ Failed }) => Failed);
   if (typeof before.DeploymentStatus?.Healthy === "boolean") {
     const deployment = tx.get("deployments", before.DeploymentID);
@@ -61,6 +61,7 @@ function judgeHealth(tx: Transaction, before: Allocation, group: TaskGroup, repo
       setHealth(tx, before, false);
     return;
   }
+  if (strategy.HealthCheck === "manual") return hasFailed ? setHealth(tx, before, false) : undefined;
   let upSinceMs: number | null = null;
   if (report !== undefined && isUp(group, strategy, report))
     upSinceMs = restartsOf(report.tasks) === restartsOf(before.TaskStates) ? (before.upSinceMs ?? tx.nowMs) : tx.nowMs;
