@@ -48,7 +48,11 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
   },
   units: table("units", () => import("./units.ts")),
   supervisor: table("supervisor", () => import("./supervisor.ts")),
-  k8s: { ...table("k8s", () => import("./k8s/suite.ts")), ...table("k8s-writes", () => import("./k8s/writes.ts")) },
+  k8s: {
+    ...table("k8s", () => import("./k8s/suite.ts")),
+    ...table("k8s-writes", () => import("./k8s/writes.ts")),
+    ...table("k8s-upstream", () => import("./k8s/upstream.ts")),
+  },
   groups: { groups: async (scope) => ({ groups: await measureGroups(scope) }) },
   snapshots: { snapshots: async (scope) => ({ snapshots: await measureSnapshots(scope) }) },
   losses: {
