@@ -212,6 +212,17 @@ test("only the latest missed schedule time starts a job", async () => {
   expect(await servedTimes(cluster)).toEqual(["2026-01-01T00:15:00Z", "2026-01-01T00:20:00Z"]);
 });
 
+test("a schedule that missed thousands of times starts one job", async () => {
+  await using cluster = await started();
+  const resumed: CronJob = {
+    ...cronJob({ schedule: "17 * * * *" }),
+    status: { lastScheduleTime: "2025-06-01T00:17:00Z" },
+  };
+  await cluster.apply(resumed);
+  await cluster.clock.advanceAsync(1_000);
+  expect(await servedTimes(cluster)).toEqual(["2025-12-31T23:17:00Z"]);
+});
+
 test("a time beyond the starting deadline starts no job", async () => {
   await using cluster = new TestCluster(nodes);
   const duty = await cluster.takeDuty();
@@ -247,6 +258,10 @@ describe("the time after", () => {
       "2026-03-29T01:00:00.000Z",
     ],
     ["a time that it repeats", "30 2 * * *", "Europe/Berlin", "2026-10-25T00:30:00Z", "2026-10-26T01:30:00.000Z"],
+    ["a step from a value", "5/10 * * * *", undefined, "2026-01-01T00:30:00Z", "2026-01-01T00:35:00.000Z"],
+    ["a step from a name", "0 0 1 FEB/3 *", undefined, "2026-03-01T00:00:00Z", "2026-05-01T00:00:00.000Z"],
+    ["a step beyond its field", "*/90 * * * *", undefined, "2026-01-01T00:30:00Z", "2026-01-01T01:00:00.000Z"],
+    ["a weekday and a step of one", "0 0 */1 * 1", undefined, "2026-01-01T00:30:00Z", "2026-01-05T00:00:00.000Z"],
     ["a macro", "@daily", undefined, "2026-01-01T00:30:00Z", "2026-01-02T00:00:00.000Z"],
     ["an interval", "@every 1h30m", undefined, "2026-01-01T00:30:00Z", "2026-01-01T02:00:00.000Z"],
   ])("%s", (_title, schedule, zone, after, expected) => {

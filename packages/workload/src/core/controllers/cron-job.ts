@@ -12,6 +12,18 @@ const scheduledAnnotation = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 /** The most missed runs that are enumerated. */
 const maxMissed = 100;
 
+/** Bisects for the last schedule time up to `untilMs`. `knownMs` is an earlier one. */
+function latestTime(after: (ms: number) => number | undefined, knownMs: number, untilMs: number): number {
+  let latestMs = knownMs;
+  for (let endMs = untilMs; latestMs < endMs;) {
+    const middleMs = Math.floor((latestMs + endMs) / 2);
+    const foundMs = after(middleMs) ?? Infinity;
+    if (foundMs > middleMs && foundMs <= untilMs) latestMs = foundMs;
+    else endMs = middleMs;
+  }
+  return latestMs;
+}
+
 /** The latest missed schedule time and the next one. */
 function dueTimes(
   cronJob: CronJob,
@@ -23,13 +35,12 @@ function dueTimes(
   const earliestMs = startingDeadlineSeconds === undefined ? 0 : wallMs - startingDeadlineSeconds * 1000;
   let missed = 0;
   let dueMs: number | undefined;
-  let nextMs = nextTime(schedule, timeZone, Math.max(servedMs, earliestMs));
+  const after = (ms: number): number | undefined => nextTime(schedule, timeZone, ms);
+  let nextMs = after(Math.max(servedMs, earliestMs));
   while (nextMs !== undefined && nextMs <= wallMs) {
     missed += 1;
-    dueMs = nextMs;
-    // After a long pause only the latest times matter.
-    const fromMs = missed > maxMissed ? Math.max(nextMs, wallMs - 60_000) : nextMs;
-    nextMs = nextTime(schedule, timeZone, fromMs);
+    dueMs = missed > maxMissed ? latestTime(after, nextMs, wallMs) : nextMs;
+    nextMs = after(dueMs);
   }
   return { missed, ...(dueMs === undefined ? {} : { dueMs }), ...(nextMs === undefined ? {} : { nextMs }) };
 }
