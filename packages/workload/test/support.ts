@@ -418,3 +418,15 @@ export function statefulSet(
     },
   };
 }
+
+/** Two nodes with agents, after the controllers have acted on `objects`. */
+export async function startedCluster(...objects: readonly KubernetesObject[]): Promise<TestCluster> {
+  const cluster = new TestCluster([{ name: "one" }, { name: "two" }]);
+  await cluster.takeDuty();
+  await cluster.clock.advanceAsync(50);
+  await cluster.register();
+  cluster.runAgents();
+  for (const object of objects) await cluster.apply(object);
+  await cluster.clock.advanceAsync(500);
+  return cluster;
+}

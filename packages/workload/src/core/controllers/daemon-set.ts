@@ -2,6 +2,7 @@ import { runtimeOfPod } from "../../contract/pod-marks.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { resolveIntOrPercent } from "../../helpers/int-or-string.ts";
 import { availableFromMs, isPodActive, isPodFinished, isPodReady } from "../../helpers/pods.ts";
+import { timeOf } from "../../helpers/time.ts";
 import type { ControllerRevision, DaemonSet, DaemonSetStatus } from "../../types/apps.ts";
 import type { Node } from "../../types/core.ts";
 import type { Pod, PodSpec, Toleration } from "../../types/pod.ts";
@@ -36,7 +37,7 @@ export interface DaemonSetView {
 function nodeOf({ spec }: Pod): string | undefined {
   const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   const field = required?.nodeSelectorTerms[0]?.matchFields?.find(({ key }) => key === "metadata.name");
-  return spec.nodeName ?? field?.values?.[0];
+  return spec.nodeName || field?.values?.[0];
 }
 
 function specFor(set: DaemonSet, node: string): PodSpec {
@@ -66,6 +67,7 @@ function isWanted({ spec }: DaemonSet, node: Node, hasPod: boolean): boolean {
   const tolerations = [...(template.spec.tolerations ?? []), ...ownTolerations];
   const runtimes = (node.status?.runtimeHandlers ?? []).map(({ name }) => name);
   return (
+    (template.spec.nodeName || node.metadata.name) === node.metadata.name &&
     isNodeSelected(template.spec, node) &&
     (node.spec?.taints ?? []).every((taint) => !effects.includes(taint.effect) || tolerates(tolerations, taint)) &&
     runtimes.includes(runtimeOfPod(template))
@@ -102,9 +104,13 @@ function nextOfUpdate(
     const replaced = nodes.filter(({ current }) => current.some((pod) => isAvailable(pod, set, plan)));
     const underWay = nodes.filter(({ old, current }) => old.length > 0 && current.length > 0).length;
     const next = nodes.filter(({ old, current }) => old.length > 0 && current.length === 0);
+    const isUp = (pod: Pod): boolean => isAvailable(pod, set, plan);
+    const [up, down] = [next.filter(({ old }) => old.some(isUp)), next.filter(({ old }) => !old.some(isUp))];
+    // An old pod that is not ready, such as that of a failed update, must not pile up beside its successors.
+    const broken = nodes.flatMap(({ old }) => old.filter((pod) => !isPodReady(pod)));
     return {
-      removed: replaced.flatMap(({ old }) => old),
-      surged: next.slice(0, Math.max(0, surge - underWay)).map(({ node }) => node),
+      removed: [...new Set([...replaced.flatMap(({ old }) => old), ...broken])],
+      surged: [...down, ...up.slice(0, Math.max(0, surge - underWay))].map(({ node }) => node),
     };
   }
   const isServed = (pods: readonly Pod[]): boolean => pods.some((pod) => isAvailable(pod, set, plan));
@@ -113,6 +119,14 @@ function nextOfUpdate(
   const idle = nodes.flatMap(({ old }) => old.filter((pod) => !isAvailable(pod, set, plan)));
   const serving = nodes.flatMap(({ old }) => old.filter((pod) => isAvailable(pod, set, plan)));
   return { removed: [...idle, ...serving.slice(0, Math.max(0, room))], surged: [] };
+}
+
+/** All but the oldest of a node's pods of each revision. They come from adoption. */
+function duplicatesAmong(pods: readonly Pod[]): readonly Pod[] {
+  const createdMs = ({ metadata }: Pod): number => timeOf(metadata.creationTimestamp) ?? 0;
+  const oldestFirst = pods.filter(isPodActive).toSorted((one, other) => createdMs(one) - createdMs(other));
+  const byRevision = Map.groupBy(oldestFirst, ({ metadata }) => metadata.labels?.[revisionLabel]);
+  return [...byRevision.values()].flatMap((same) => same.slice(1));
 }
 
 function statusOf(set: DaemonSet, wanted: PodsByNode, misplaced: number, hash: string, plan: Plan): DaemonSetStatus {
@@ -154,7 +168,7 @@ export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
   }
   if (set.metadata.deletionTimestamp === undefined) {
     const { removed, surged } = nextOfUpdate(set, wanted, hash, plan);
-    for (const pod of [...misplaced, ...removed]) {
+    for (const pod of new Set([...misplaced, ...removed, ...wanted.values().flatMap(duplicatesAmong)])) {
       if (plan.isFull) break;
       if (pod.metadata.deletionTimestamp !== undefined) continue;
       plan.remove(pod);

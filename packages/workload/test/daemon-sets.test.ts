@@ -1,0 +1,43 @@
+import { type DaemonSet, type Pod, refOf } from "@revoada/workload";
+import { expect, test } from "vitest";
+import { deployment, startedCluster, type TestCluster } from "./support.ts";
+
+function daemonSet(command: string, pod = {}): DaemonSet {
+  const { metadata, spec } = deployment("logs", 1, { command, pod });
+  const updateStrategy = { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
+  return {
+    apiVersion: "apps/v1",
+    kind: "DaemonSet",
+    metadata,
+    spec: { selector: spec.selector, template: spec.template, updateStrategy },
+  };
+}
+
+async function commands(cluster: TestCluster) {
+  await cluster.clock.advanceAsync(500);
+  return (await cluster.list<Pod>("Pod")).flatMap(({ spec }) => spec.containers[0]?.command ?? []).toSorted();
+}
+
+test("a template with a node name gets one pod", async () => {
+  await using cluster = await startedCluster(daemonSet("v1", { nodeName: "two" }));
+  expect(await cluster.list("Pod")).toMatchObject([{ spec: { nodeName: "two" } }]);
+});
+
+test("a pod that is adopted again after it was replaced leaves one pod on its node", async () => {
+  await using cluster = await startedCluster(daemonSet("v1"));
+  const [pod] = (await cluster.list<Pod>("Pod")) as [Pod];
+  const label = (labels = {}) =>
+    cluster.change(refOf(pod), (now) => ({ ...now, metadata: { ...now.metadata, labels } }));
+  await label({});
+  expect(await commands(cluster)).toHaveLength(3);
+  await label(pod.metadata.labels);
+  expect(await commands(cluster)).toHaveLength(2);
+});
+
+test("failed updates keep the working pods and stay within maxSurge", async () => {
+  await using cluster = await startedCluster(daemonSet("v1"));
+  for (const command of ["v2", "v3"]) {
+    await cluster.apply(daemonSet(command, { schedulerName: "absent" }));
+    expect(await commands(cluster)).toEqual(["v1", "v1", command]);
+  }
+});
