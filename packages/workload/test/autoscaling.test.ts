@@ -94,3 +94,10 @@ test("a target of size 0 is left alone", () => {
   const decision = autoscale({ spec: half, replicas: 0, loads: [], memory: nothing, wallMs: 0 });
   expect(decision).toMatchObject({ replicas: 0, conditions: [{ type: "ScalingActive", reason: "ScalingDisabled" }] });
 });
+
+test("the request of a sidecar counts like its usage", () => {
+  const { pod } = load(0.5);
+  const initContainers = [{ name: "proxy", restartPolicy: "Always", resources: { requests: { cpu: "1" } } }] as const;
+  const usage = { main: { cpu: 0.5 }, proxy: { cpu: 0.5 } };
+  expect(sizeOf([{ pod: { ...pod, spec: { ...pod.spec, initContainers } }, usage }])).toBe(1);
+});

@@ -38,9 +38,15 @@ function usedBy({ usage = {} }: PodLoad, { resource, container }: Measured): num
   return amounts.reduce<number>((sum, amount) => sum + (amount ?? 0), 0);
 }
 
-/** The pod's total request; undefined if a container has none. */
+/** The pod's total request; undefined if a container other than a sidecar has none. */
 function requestedBy({ pod }: PodLoad, { resource, container }: Measured): number | undefined {
-  const containers = pod.spec.containers.filter(({ name }) => container === undefined || name === container);
+  const sidecars = (pod.spec.initContainers ?? []).filter(
+    ({ restartPolicy, resources }) =>
+      restartPolicy === "Always" && (resources?.requests?.[resource] ?? resources?.limits?.[resource]) !== undefined,
+  );
+  const containers = [...pod.spec.containers, ...sidecars].filter(
+    ({ name }) => container === undefined || name === container,
+  );
   const requests = containers.map(({ resources }) =>
     parseQuantity(resources?.requests?.[resource] ?? resources?.limits?.[resource]),
   );
