@@ -9,14 +9,13 @@ import {
   storageClassRef,
 } from "../../contract/local-volume.ts";
 import { isSame } from "../../helpers/canonical.ts";
-import { referenceTo } from "../../helpers/objects.ts";
 import { timestamp } from "../../helpers/time.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
 import { claimsByVolume, nameKey, volumesByClaim } from "../engine/lookups.ts";
 import { type IndexChange, type Indexed, usable } from "../engine/object-index.ts";
 import type { Controller, Task } from "../engine/tasks.ts";
-import { boundClaim, isReservedFor, satisfies, volumeFor } from "../scheduler/volumes.ts";
+import { bindVolume, isReservedFor, satisfies, volumeFor } from "../scheduler/volumes.ts";
 import { withoutFinalizer } from "./lifecycle.ts";
 import { Plan } from "./plan.ts";
 
@@ -46,18 +45,7 @@ function publishLocalClass(claim: PersistentVolumeClaim, { index }: ClusterView,
 
 function bind(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void {
   const volume = claim.metadata.uid === undefined ? undefined : volumeFor(view, claim);
-  if (volume === undefined) return;
-  const { accessModes = [], capacity = {}, storageClassName = "" } = volume.spec ?? {};
-  const node = nodeOfVolume(volume);
-  const next: PersistentVolumeClaim = {
-    ...(node === undefined ? claim : boundClaim(claim, node)),
-    spec: { storageClassName, ...claim.spec, volumeName: volume.metadata.name },
-    status: { ...claim.status, phase: "Bound", accessModes, capacity },
-  };
-  const reserved: PersistentVolume = { ...volume, spec: { ...volume.spec, claimRef: referenceTo(claim) } };
-  if (!isSame(next, claim)) plan.put(next);
-  if (volume.spec?.claimRef?.uid === undefined) plan.put(reserved);
-  publishLocalClass(next, view, plan);
+  if (volume !== undefined) publishLocalClass(bindVolume(claim, volume, plan), view, plan);
 }
 
 function phaseOf(volume: PersistentVolume, { index }: ClusterView): string {
@@ -113,6 +101,9 @@ export function volumeTasks({ before, after }: IndexChange, { index }: ClusterVi
   const { ref } = after ?? before;
   const withOwn = (others: readonly Indexed[]): readonly Task[] =>
     [{ ref }, ...others].map((one) => ({ controller: volumeBinder.name, ref: one.ref }));
+  // Without its class, a claim no longer waits for a pod.
+  if (ref.kind === "StorageClass" && before !== undefined)
+    return index.find(claimsByVolume).map((one) => ({ controller: volumeBinder.name, ref: one.ref }));
   if (ref.group !== undefined) return [];
   if (ref.kind === "PersistentVolumeClaim")
     return withOwn(index.find(volumesByClaim, nameKey(ref.namespace ?? "default", ref.name)));

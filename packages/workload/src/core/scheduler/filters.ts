@@ -11,8 +11,8 @@ type Filter = (pod: Pod, state: NodeState, all: readonly NodeState[]) => string 
 
 /** True if a toleration lets a pod onto a node with this taint. */
 export function tolerates(tolerations: readonly Toleration[] | undefined, taint: Taint): boolean {
-  return (tolerations ?? []).some(({ key = "", operator = "Equal", value = "", effect }) => {
-    if (effect !== undefined && effect !== taint.effect) return false;
+  return (tolerations ?? []).some(({ key = "", operator = "Equal", value = "", effect = "" }) => {
+    if (effect !== "" && effect !== taint.effect) return false;
     if (key !== "" && key !== taint.key) return false;
     return operator === "Exists" || (key !== "" && value === (taint.value ?? ""));
   });

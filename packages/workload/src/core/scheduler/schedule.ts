@@ -12,9 +12,10 @@ import { refusalsOf } from "./filters.ts";
 import { nodeStates, type NodeState } from "./node-state.ts";
 import { compareCosts, costsOf } from "./scores.ts";
 import { groupOfPod, SingletonGroups } from "./singletons.ts";
-import { boundClaim, claimsOfPod, nodeOfClaim } from "./volumes.ts";
+import { bindVolume, boundClaim, chooseVolumes, claimsOfPod, isExclusive, nodeOfClaim } from "./volumes.ts";
 
 const component = "default-scheduler";
+const noVolumes = "node(s) didn't find available persistent volumes to bind";
 
 /** The most pods placed in one pass, to bound the transaction and the event loop turn. */
 const maxPlacements = 50;
@@ -76,6 +77,8 @@ class Placement {
   #groups: SingletonGroups | undefined;
   /** Claims that got their node in this call, by namespace and name. */
   readonly #claimed = new Map<string, string>();
+  /** True once a placement has taken a volume that the view still shows as free. That ends the pass. */
+  hasTakenVolume = false;
 
   constructor(view: ClusterView, plan: Plan) {
     this.#view = view;
@@ -137,10 +140,7 @@ class Placement {
     const refusals: (readonly string[])[] = [];
     let best: { readonly state: NodeState; readonly costs: readonly number[] } | undefined;
     for (const state of this.#states) {
-      const isElsewhere = claims.some((claim) => (this.#nodeOf(claim) ?? state.name) !== state.name);
-      const refusal = isElsewhere
-        ? ["node(s) didn't match PersistentVolume's node affinity"]
-        : refusalsOf(pod, state, this.#states);
+      const refusal = this.#volumeRefusals(claims, state.name) ?? refusalsOf(pod, state, this.#states);
       if (refusal.length > 0) {
         refusals.push(refusal);
         continue;
@@ -151,11 +151,21 @@ class Placement {
     return best ?? { refusals };
   }
 
+  #volumeRefusals(claims: readonly PersistentVolumeClaim[], node: string): readonly string[] | undefined {
+    if (claims.length === 0) return undefined;
+    if (claims.some((claim) => (this.#nodeOf(claim) ?? node) !== node))
+      return ["node(s) didn't match PersistentVolume's node affinity"];
+    return chooseVolumes(this.#view, claims, node) === undefined ? [noVolumes] : undefined;
+  }
+
   #nodeOf(claim: PersistentVolumeClaim): string | undefined {
     return nodeOfClaim(claim) ?? this.#claimed.get(`${claim.metadata.namespace}/${claim.metadata.name}`);
   }
 
-  #bind(pod: Pod, state: NodeState, claims: readonly PersistentVolumeClaim[]): undefined {
+  #bind(pod: Pod, state: NodeState, claims: readonly PersistentVolumeClaim[]): Refusal | undefined {
+    const volumes = chooseVolumes(this.#view, claims, state.name);
+    if (volumes === undefined) return { reason: "Unschedulable", message: noVolumes };
+    this.hasTakenVolume = volumes.size > 0 || claims.some(isExclusive);
     const plan = this.#plan;
     const { namespace = "", name, uid = "" } = pod.metadata;
     const condition: Condition = { type: "PodScheduled", status: "True" };
@@ -169,7 +179,9 @@ class Placement {
     if (!isBound(pod)) state.add(bound);
     for (const claim of claims) {
       if (this.#nodeOf(claim) !== undefined) continue;
-      plan.put(boundClaim(claim, state.name));
+      const [pinned, volume] = [boundClaim(claim, state.name), volumes.get(claim)];
+      if (volume === undefined) plan.put(pinned);
+      else bindVolume(pinned, volume, plan);
       this.#claimed.set(`${claim.metadata.namespace}/${claim.metadata.name}`, state.name);
     }
     if (isSingletonPod(pod)) {
@@ -179,6 +191,7 @@ class Placement {
     }
     const message = `Successfully assigned ${namespace}/${name} to ${state.name}`;
     plan.event({ about: pod, type: "Normal", reason: "Scheduled", message, component });
+    return undefined;
   }
 }
 
@@ -208,7 +221,7 @@ export function schedule(
   let placed = 0;
   const refused: (readonly [Pod, Refusal])[] = [];
   for (const pod of pods) {
-    if (placed >= maxPlacements || plan.isFull) return { plan, isDone: false };
+    if (placed >= maxPlacements || plan.isFull || placement.hasTakenVolume) return { plan, isDone: false };
     const refusal = placement.place(pod);
     if (refusal === undefined) placed += 1;
     else if (!isBound(pod)) refused.push([pod, refusal]);

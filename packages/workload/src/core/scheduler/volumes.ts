@@ -9,12 +9,16 @@ import {
   type StorageClass,
   storageClassRef,
 } from "../../contract/local-volume.ts";
+import { isSame } from "../../helpers/canonical.ts";
+import { referenceTo } from "../../helpers/objects.ts";
+import { isPodFinished } from "../../helpers/pods.ts";
 import { parseQuantity } from "../../helpers/quantity.ts";
 import { matchesLabels } from "../../helpers/selectors.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
+import type { Plan } from "../controllers/plan.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
-import { nameKey, volumesByClaim } from "../engine/lookups.ts";
+import { nameKey, podsByClaim, volumesByClaim } from "../engine/lookups.ts";
 import { usable } from "../engine/object-index.ts";
 import { claimRefsOf } from "../engine/pod-claims.ts";
 
@@ -52,7 +56,8 @@ export function satisfies(volume: PersistentVolume, claim: PersistentVolumeClaim
 }
 
 /** The volume that is bound to a claim, or else the smallest available one that satisfies it. */
-export function volumeFor({ index }: ClusterView, claim: PersistentVolumeClaim): PersistentVolume | undefined {
+export function volumeFor(view: ClusterView, claim: PersistentVolumeClaim): PersistentVolume | undefined {
+  const { index } = view;
   const name = claim.spec?.volumeName;
   const volumesOf = (key: string): readonly PersistentVolume[] => {
     const items =
@@ -62,10 +67,61 @@ export function volumeFor({ index }: ClusterView, claim: PersistentVolumeClaim):
   const own = volumesOf(nameKey(claim.metadata.namespace ?? "default", claim.metadata.name));
   const reserved = own.find((volume) => isReservedFor(volume, claim));
   const isBeingProvisioned = name === undefined && nodeOfClaim(claim) !== undefined;
-  if (reserved !== undefined || isBeingProvisioned) return reserved;
-  return volumesOf("")
-    .filter((volume) => satisfies(volume, claim))
-    .toSorted((a, b) => bytesOf(a) - bytesOf(b))[0];
+  if (reserved !== undefined || isBeingProvisioned || waitsForPod(view, claim)) return reserved;
+  return smallestFirst(volumesOf(""), claim)[0];
+}
+
+function smallestFirst(
+  volumes: readonly PersistentVolume[],
+  claim: PersistentVolumeClaim,
+): readonly PersistentVolume[] {
+  return volumes.filter((volume) => satisfies(volume, claim)).toSorted((a, b) => bytesOf(a) - bytesOf(b));
+}
+
+/** True if the scheduler chooses among existing volumes, so that the claim gets one on a node where its pod can run. */
+function waitsForPod({ index }: ClusterView, claim: PersistentVolumeClaim): boolean {
+  if (claim.spec?.volumeName !== undefined || nodeOfClaim(claim) !== undefined) return false;
+  const storageClass: StorageClass | undefined = index.get(storageClassRef(claim))?.object;
+  return (
+    storageClass?.volumeBindingMode === "WaitForFirstConsumer" && !localProvisioners.has(storageClass.provisioner ?? "")
+  );
+}
+
+/** The available volumes that satisfy a claim and that a node can mount, smallest first. */
+function candidatesFor({ index }: ClusterView, claim: PersistentVolumeClaim): readonly PersistentVolume[] {
+  const available = index.find(volumesByClaim).map(({ object }) => object);
+  return smallestFirst(available, claim).filter((volume) => whyUnmountable(volume) === undefined);
+}
+
+/** Chooses a volume on this node for each claim that waits for its pod. Undefined if the node has too few. */
+export function chooseVolumes(
+  view: ClusterView,
+  claims: readonly PersistentVolumeClaim[],
+  node: string,
+): ReadonlyMap<PersistentVolumeClaim, PersistentVolume> | undefined {
+  const chosen = new Map<PersistentVolumeClaim, PersistentVolume>();
+  for (const claim of new Set(claims.filter((one) => waitsForPod(view, one)))) {
+    const taken = new Set(chosen.values());
+    const volume = candidatesFor(view, claim).find((one) => (nodeOfVolume(one) ?? node) === node && !taken.has(one));
+    if (volume === undefined) return undefined;
+    chosen.set(claim, volume);
+  }
+  return chosen;
+}
+
+/** Makes a claim and a volume refer to each other. Returns the bound claim. */
+export function bindVolume(claim: PersistentVolumeClaim, volume: PersistentVolume, plan: Plan): PersistentVolumeClaim {
+  const { accessModes = [], capacity = {}, storageClassName = "" } = volume.spec ?? {};
+  const node = nodeOfVolume(volume);
+  const next: PersistentVolumeClaim = {
+    ...(node === undefined ? claim : boundClaim(claim, node)),
+    spec: { storageClassName, ...claim.spec, volumeName: volume.metadata.name },
+    status: { ...claim.status, phase: "Bound", accessModes, capacity },
+  };
+  const reserved: PersistentVolume = { ...volume, spec: { ...volume.spec, claimRef: referenceTo(claim) } };
+  if (!isSame(next, claim)) plan.put(next);
+  if (volume.spec?.claimRef?.uid === undefined) plan.put(reserved);
+  return next;
 }
 
 function whyNotProvisioned({ index }: ClusterView, claim: PersistentVolumeClaim): string | undefined {
@@ -83,18 +139,34 @@ function whyNotProvisioned({ index }: ClusterView, claim: PersistentVolumeClaim)
   return `matches no available persistentvolume, and the provisioner ${storageClass.provisioner} is not built in (CSI is not supported)`;
 }
 
+function whyUnmountable(volume: PersistentVolume): string | undefined {
+  if (pathOfVolume(volume) === undefined)
+    return "has a volume that is neither local nor hostPath (CSI is not supported)";
+  if (nodeOfVolume(volume) === undefined && volume.spec?.nodeAffinity !== undefined)
+    return "has a volume whose node affinity names no kubernetes.io/hostname";
+  return undefined;
+}
+
+/** True if only one pod may use the claim. */
+export function isExclusive({ spec }: PersistentVolumeClaim): boolean {
+  return Array.isArray(spec?.accessModes) && spec.accessModes.includes("ReadWriteOncePod");
+}
+
+function isUsedByAnother({ index }: ClusterView, { metadata }: PersistentVolumeClaim, pod: Pod): boolean {
+  return index
+    .find(podsByClaim, nameKey(metadata.namespace, metadata.name))
+    .some(({ object }) => object.metadata.name !== pod.metadata.name && object.spec.nodeName && !isPodFinished(object));
+}
+
 function whyUnusable(view: ClusterView, claim: PersistentVolumeClaim): string | undefined {
   if (claim.metadata.deletionTimestamp !== undefined) return "is being deleted";
   if (claim.spec?.volumeMode === "Block") return "needs a block device, which is not supported";
   const volume = volumeFor(view, claim);
+  if (volume === undefined && waitsForPod(view, claim) && candidatesFor(view, claim).length > 0) return undefined;
   if (volume === undefined) return nodeOfClaim(claim) === undefined ? whyNotProvisioned(view, claim) : undefined;
   const node = nodeOfVolume(volume);
-  if (pathOfVolume(volume) === undefined)
-    return "has a volume that is neither local nor hostPath (CSI is not supported)";
-  if (node === undefined && volume.spec?.nodeAffinity !== undefined)
-    return "has a volume whose node affinity names no kubernetes.io/hostname";
   const isBound = node === undefined ? claim.spec?.volumeName !== undefined : nodeOfClaim(claim) === node;
-  return isBound ? undefined : "is not bound yet";
+  return whyUnmountable(volume) ?? (isBound ? undefined : "is not bound yet");
 }
 
 /** The claims of a pod, or why it has to wait for one of them. */
@@ -105,6 +177,8 @@ export function claimsOfPod(view: ClusterView, pod: Pod): readonly PersistentVol
     if (claim === undefined) return `persistentvolumeclaim "${ref.name}" not found`;
     const problem = whyUnusable(view, claim);
     if (problem !== undefined) return `persistentvolumeclaim "${ref.name}" ${problem}`;
+    if (isExclusive(claim) && isUsedByAnother(view, claim, pod))
+      return `persistentvolumeclaim "${ref.name}" is ReadWriteOncePod and used by another pod`;
     claims.push(claim);
   }
   return claims;
