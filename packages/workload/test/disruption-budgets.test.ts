@@ -1,6 +1,6 @@
-import { judgeEviction, refOf, type Pod, type PodDisruptionBudget } from "@revoada/workload";
+import { controllerReference, judgeEviction, refOf, type Pod, type PodDisruptionBudget } from "@revoada/workload";
 import { expect, test } from "vitest";
-import { deployment, TestCluster } from "./support.ts";
+import { deployment, startedCluster } from "./support.ts";
 
 const ref = { group: "policy", kind: "PodDisruptionBudget", namespace: "default", name: "web" };
 
@@ -14,17 +14,7 @@ function budget(spec: PodDisruptionBudget["spec"]): PodDisruptionBudget {
   };
 }
 
-async function running(spec: PodDisruptionBudget["spec"]): Promise<TestCluster> {
-  const cluster = new TestCluster([{ name: "one" }, { name: "two" }]);
-  await cluster.takeDuty();
-  await cluster.clock.advanceAsync(50);
-  await cluster.register();
-  cluster.runAgents();
-  await cluster.apply(deployment("web", 4));
-  await cluster.apply(budget(spec));
-  await cluster.clock.advanceAsync(500);
-  return cluster;
-}
+const running = (spec: PodDisruptionBudget["spec"]) => startedCluster(deployment("web", 4), budget(spec));
 
 test.each([
   [{ maxUnavailable: 1 }, 3, 1],
@@ -77,4 +67,37 @@ test("a pod that is not ready may be evicted while the others suffice", async ()
   expect(judgeEviction(changed, unready, 0)).toMatchObject({
     message: expect.stringContaining("still being processed"),
   });
+});
+
+test("pods of a custom resource count by its scale subresource, or else one each", async () => {
+  const metadata = { name: "db", namespace: "default" };
+  const owner = (size: number) => ({
+    apiVersion: "example.com/v1",
+    kind: "Database",
+    metadata: { ...metadata, uid: "uid-db" },
+    spec: { size },
+  });
+  const pods = ["a", "b", "c"].map((name) => ({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { ...metadata, name, labels: { app: "web" }, ownerReferences: [controllerReference(owner(4))] },
+    spec: deployment("web", 1).spec.template.spec,
+  }));
+  const versions = [{ storage: true, subresources: { scale: { specReplicasPath: ".spec.size" } } }];
+  const definition = {
+    apiVersion: "apiextensions.k8s.io/v1",
+    kind: "CustomResourceDefinition",
+    metadata: { name: "databases.example.com" },
+    spec: { group: "example.com", names: { kind: "Database" }, versions },
+  };
+  await using cluster = await startedCluster(owner(4), ...pods);
+  for (const [object, expectedPods, disruptionsAllowed] of [
+    [budget({ maxUnavailable: 1 }), 3, 1],
+    [definition, 4, 0],
+    [owner(2), 2, 2],
+  ] as const) {
+    await cluster.apply(object);
+    await cluster.clock.advanceAsync(100);
+    expect(await cluster.get(ref)).toMatchObject({ status: { expectedPods, disruptionsAllowed } });
+  }
 });

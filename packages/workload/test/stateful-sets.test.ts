@@ -8,7 +8,7 @@ import {
   type StatefulSet,
 } from "@revoada/workload";
 import { describe, expect, test } from "vitest";
-import { statefulSet, TestCluster } from "./support.ts";
+import { startedCluster, statefulSet, TestCluster } from "./support.ts";
 
 const nodes = [{ name: "one" }, { name: "two" }, { name: "three" }];
 const setRef = { group: "apps", kind: "StatefulSet", namespace: "default", name: "db" };
@@ -233,4 +233,27 @@ describe("volumes", () => {
     expect(next.metadata.uid).not.toBe(claim.metadata.uid);
     expect(next.metadata.deletionTimestamp).toBeUndefined();
   });
+});
+
+test.each([
+  [
+    {
+      kind: "ResourceQuota",
+      spec: { hard: { "requests.storage": "2Gi" } },
+      status: { used: { "requests.storage": "0" } },
+    },
+    2,
+  ],
+  [{ kind: "LimitRange", spec: { limits: [{ type: "PersistentVolumeClaim", max: { storage: "1Mi" } }] } }, 0],
+])("a $kind holds back claims and their pods until it is deleted", async (fields, allowed) => {
+  const limit = { apiVersion: "v1", metadata: { name: "limit", namespace: "default" }, ...fields };
+  await using cluster = await startedCluster(
+    limit,
+    statefulSet(3, { podManagementPolicy: "Parallel", volumeClaimTemplates }),
+  );
+  expect(await cluster.list("PersistentVolumeClaim")).toHaveLength(allowed);
+  expect(await cluster.list("Pod")).toHaveLength(allowed);
+  await cluster.change(refOf(limit), () => undefined);
+  await cluster.clock.advanceAsync(100);
+  expect(await cluster.list("Pod")).toHaveLength(3);
 });

@@ -13,9 +13,10 @@ import { parseClaim, parseSession, subjectOfKey } from "../contract/session.ts";
 import type { ClusterState } from "../core/engine/cluster-state.ts";
 import type { Engine, Staged } from "../core/engine/engine.ts";
 import { readObject } from "../core/engine/indexed.ts";
+import { definesKinds } from "../core/engine/known-kinds.ts";
 import { isPassive, isPassiveKind } from "../core/engine/passive.ts";
 import { scheduling } from "../core/engine/triggers.ts";
-import { refText, refTo } from "../helpers/objects.ts";
+import { objectOf, refText, refTo } from "../helpers/objects.ts";
 import type { ObjectMeta } from "../types/meta.ts";
 import { derivedUid } from "./derived-uid.ts";
 
@@ -58,11 +59,16 @@ export class Mirror {
   put(source: CatalogObject): void {
     const { ref } = source;
     if (ref.kind === "Namespace") this.#changedNamespaces.add(ref.name);
-    if (!this.ignores(source)) this.#index(source);
+    if (definesKinds(ref)) this.#define(source);
+    if (!this.#staysUnindexed(source)) this.#index(source);
   }
 
   /** True if no controller needs this object in the current state. */
   ignores(source: CatalogObject): boolean {
+    return !definesKinds(source.ref) && this.#staysUnindexed(source);
+  }
+
+  #staysUnindexed(source: CatalogObject): boolean {
     const { ref } = source;
     const { index, loadedNamespaces } = this.#state;
     return isPassive(source) && index.get(ref) === undefined && !loadedNamespaces.has(ref.namespace ?? "");
@@ -110,6 +116,18 @@ export class Mirror {
     if (!this.#cursors.has(name)) loadedNamespaces.set(name, "fully");
   }
 
+  /** Keeps a summary of a definition, whose schemas are too large for the index. */
+  #define(source: CatalogObject): void {
+    const { index, kinds } = this.#state;
+    try {
+      if (!kinds.define(objectOf(source))) return;
+      for (const { ref } of index.ofKind("PodDisruptionBudget", "policy"))
+        this.#engine.add({ controller: "disruption-budget", ref });
+    } catch (error) {
+      this.#logger.warn("ignoring an invalid object", { object: refText(source.ref), fault: String(error) });
+    }
+  }
+
   #wantOwners({ ownerReferences = [], namespace }: ObjectMeta): void {
     for (const owner of ownerReferences) {
       if (this.#state.index.withUid(owner.uid) !== undefined) continue;
@@ -124,6 +142,7 @@ export class Mirror {
     const known = this.#state.index.get(ref);
     if (revision <= (known?.revision ?? 0) || revision <= (this.#deleted.get(text) ?? 0)) return;
     const { item, fault } = readObject(source, this.#mayBeDormant);
+    if (known === undefined) this.#state.kinds.addStored(ref);
     const isComplete = item.object.metadata.uid !== undefined;
     if (isComplete) this.#state.overwritten.delete(text);
     else if (known?.object.metadata.uid !== undefined) this.#state.overwritten.set(text, known.object);

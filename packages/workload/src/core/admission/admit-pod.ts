@@ -4,6 +4,7 @@ import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod, PodSpec } from "../../types/pod.ts";
 import type { Volume } from "../../types/volume.ts";
 import { qosClassOf } from "../controllers/new-pod.ts";
+import { admissionGate } from "./gate.ts";
 import { limitRangeRefusal, mapContainers, withDefaultResources } from "./limit-range.ts";
 import { podSecurityViolation } from "./pod-security.ts";
 import { chargeQuotas, type Refusal, type ResourceQuota } from "./quota.ts";
@@ -15,9 +16,6 @@ export type ObjectLister = (
   namespace: string | undefined,
   name?: string,
 ) => Iterable<KubernetesObject>;
-
-/** The scheduling gate that holds a controller's pod until the Kubernetes API has run admission webhooks and policies on it. */
-export const admissionGate = "revoada.dev/admission";
 
 /** The objects that complete a new pod. */
 export interface PodDefaults {
@@ -160,8 +158,8 @@ export function admitPod(
   const violation = podSecurityViolation(pod.spec, namespaceObject, "enforce");
   const refusal = violation === undefined ? limitRangeRefusal(pod, limitRanges) : `violates ${violation}`;
   if (refusal !== undefined && !isGated) return refuse(refusal);
-  const charged = chargeQuotas([...list("ResourceQuota", undefined, namespace)], "pods", pod);
-  if ("refusal" in charged) return refuse(charged.refusal);
   const schedulingGates = [...(pod.spec.schedulingGates ?? []), { name: admissionGate }];
-  return { pod: isGated ? { ...pod, spec: { ...pod.spec, schedulingGates } } : pod, quotas: charged.quotas };
+  const admitted = isGated ? { ...pod, spec: { ...pod.spec, schedulingGates } } : pod;
+  const charged = chargeQuotas([...list("ResourceQuota", undefined, namespace)], "pods", admitted);
+  return "refusal" in charged ? refuse(charged.refusal) : { pod: admitted, quotas: charged.quotas };
 }

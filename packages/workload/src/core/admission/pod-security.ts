@@ -109,7 +109,14 @@ const restricted: Readonly<Record<string, Check>> = {
   ),
 };
 
-/** Checks a pod against the level in its namespace's `pod-security.kubernetes.io/MODE` label. An unknown level counts as `restricted`. */
+/** The minor version of Kubernetes that added a check to its level. */
+const addedIn: Readonly<Record<string, number>> = {
+  "unrestricted capabilities": 22,
+  "runAsUser=0": 23,
+  "probe or lifecycle host": 34,
+};
+
+/** Checks a pod against the level in its namespace's `pod-security.kubernetes.io/MODE` label, as of `MODE-version`. An unknown level counts as `restricted`. */
 export function podSecurityViolation(
   spec: PodSpec,
   namespace: KubernetesObject | undefined,
@@ -117,9 +124,11 @@ export function podSecurityViolation(
 ): string | undefined {
   const level = namespace?.metadata.labels?.[`pod-security.kubernetes.io/${mode}`] ?? "privileged";
   if (level === "privileged") return undefined;
+  const version = namespace?.metadata.labels?.[`pod-security.kubernetes.io/${mode}-version`] ?? "latest";
+  const minor = Number(/^v1\.(\d+)$/.exec(version)?.[1] ?? Infinity);
   const violations = Object.entries(level === "baseline" ? baseline : restricted).flatMap(([name, check]) => {
-    const details = check(spec);
+    const details = minor < (addedIn[name] ?? 0) ? "" : check(spec);
     return details === "" ? [] : [`${name} (${details})`];
   });
-  return violations.length === 0 ? undefined : `PodSecurity "${level}:latest": ${violations.join(", ")}`;
+  return violations.length === 0 ? undefined : `PodSecurity "${level}:${version}": ${violations.join(", ")}`;
 }

@@ -7,6 +7,7 @@ import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { qosClassOf } from "../controllers/new-pod.ts";
 import { add, type Amounts, parseAmounts, podAmounts, type ResourceList, sum, zero } from "./amounts.ts";
 import { writeQuantity } from "./exact-quantity.ts";
+import { hasAdmissionGate } from "./gate.ts";
 
 /** Restricts a quota to some pods. */
 export interface QuotaScope {
@@ -199,13 +200,18 @@ export function chargeQuotas(
   previous?: KubernetesObject,
 ): { readonly quotas: readonly ResourceQuota[] } | Refusal {
   const charged: ResourceQuota[] = [];
+  // A webhook may still add the resources of a gated pod.
+  const mustDeclare =
+    resource === "pods" &&
+    !hasAdmissionGate(object as Pod) &&
+    (previous === undefined || hasAdmissionGate(previous as Pod));
   for (const quota of quotas) {
     const usage = usageOf(quota, resource, object);
     if (usage.size === 0) continue;
     const quotaName = quota.metadata.name;
     const [hard, used] = [parseAmounts(quota.spec?.hard), parseAmounts(quota.status?.used)];
     const names = [...hard.keys()].toSorted();
-    const undeclared = resource === "pods" && previous === undefined ? undeclaredResources(object as Pod, names) : [];
+    const undeclared = mustDeclare ? undeclaredResources(object as Pod, names) : [];
     if (undeclared.length > 0) return { refusal: `failed quota: ${quotaName}: must specify ${undeclared.join("; ")}` };
     const requested = difference(usage, previous && usageOf(quota, resource, previous));
     const growing = names.filter((name) => (requested.get(name) ?? zero).nano > 0n);

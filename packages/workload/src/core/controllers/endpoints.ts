@@ -2,8 +2,9 @@ import { reachedPort } from "../../contract/pod-marks.ts";
 import { isSame, nameHash } from "../../helpers/canonical.ts";
 import { controllerReference, referenceTo } from "../../helpers/objects.ts";
 import { isPodFinished, isPodReady } from "../../helpers/pods.ts";
+import type { Labels } from "../../helpers/selectors.ts";
 import { timestamp } from "../../helpers/time.ts";
-import type { ObjectMeta } from "../../types/meta.ts";
+import type { KubernetesObject, ObjectMeta } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import type {
   EndpointAddress,
@@ -20,6 +21,7 @@ import { Plan, type Moment } from "./plan.ts";
 export const serviceLabel = "kubernetes.io/service-name";
 const managerLabel = "endpointslice.kubernetes.io/managed-by";
 const manager = "endpointslice-controller.k8s.io";
+const mirroringManager = "endpointslicemirroring-controller.k8s.io";
 /** The maximum number of endpoints in a slice. */
 const sliceSize = 100;
 
@@ -38,6 +40,12 @@ export interface ServiceView {
 interface Group {
   readonly ports: readonly EndpointPort[];
   readonly pods: readonly Pod[];
+}
+
+/** Endpoints with the same ports. */
+interface SliceContent {
+  readonly ports: readonly EndpointPort[];
+  readonly endpoints: readonly EndpointSliceEndpoint[];
 }
 
 /** Resolves a target port; undefined if the pod has no port of that name. */
@@ -128,56 +136,95 @@ function metadataOf(service: Service, name: string, moment: Moment): ObjectMeta 
     ...(namespace === undefined ? {} : { namespace }),
     uid: moment.uid(),
     creationTimestamp: timestamp(moment.wallMs),
-    labels: { ...service.metadata.labels, [serviceLabel]: service.metadata.name, [managerLabel]: manager },
     ...(uid === undefined ? {} : { ownerReferences: [controllerReference(service)] }),
   };
 }
 
 /** Users and other controllers may add slices of their own. */
 function isManaged({ metadata }: EndpointSlice): boolean {
-  return metadata.labels?.[managerLabel] === manager;
+  return [manager, mirroringManager].includes(metadata.labels?.[managerLabel] ?? "");
 }
 
-function writeSlices(view: ServiceView, groups: readonly Group[], plan: Plan): void {
-  const { service, slices } = view;
+/** A terminating Service gets no new objects. The garbage collector or the namespace controller would delete them again, without end. */
+function write(service: Service, next: KubernetesObject, before: KubernetesObject | undefined, plan: Plan): void {
+  if (before === undefined ? service.metadata.deletionTimestamp === undefined : !isSame(next, before)) plan.put(next);
+}
+
+function writeSlices(
+  { service, slices }: ServiceView,
+  contents: readonly SliceContent[],
+  labels: Labels,
+  plan: Plan,
+): void {
   const wanted = new Set<string>();
-  for (const { ports, pods } of groups) {
-    for (let start = 0; start < pods.length; start += sliceSize) {
-      const name = `${service.metadata.name}-${nameHash(JSON.stringify([ports, start]))}`;
-      wanted.add(name);
-      const before = slices.find((slice) => slice.metadata.name === name);
-      const part = pods.slice(start, start + sliceSize);
-      const next: EndpointSlice = {
-        apiVersion: "discovery.k8s.io/v1",
-        kind: "EndpointSlice",
-        metadata: before?.metadata ?? metadataOf(service, name, plan.moment),
-        addressType: part[0]?.status?.podIP?.includes(":") === true ? "IPv6" : "IPv4",
-        endpoints: part.map((pod) => endpointOf(pod, view)),
-        // Kubernetes always sets the name, and clients such as Traefik dereference it.
-        ports: ports.map((port) => ({ name: "", ...port })),
-      };
-      if (!isSame(next, before)) plan.put(next);
+  for (const { ports, endpoints } of contents) {
+    const families = Map.groupBy(endpoints, ({ addresses }) => (addresses[0]?.includes(":") ? "IPv6" : "IPv4"));
+    let position = 0;
+    for (const [addressType, family] of families) {
+      for (let start = 0; start < family.length; start += sliceSize, position += sliceSize) {
+        const name = `${service.metadata.name}-${nameHash(JSON.stringify([ports, position]))}`;
+        wanted.add(name);
+        const before = slices.find((slice) => slice.metadata.name === name);
+        const next: EndpointSlice = {
+          apiVersion: "discovery.k8s.io/v1",
+          kind: "EndpointSlice",
+          metadata: {
+            ...(before?.metadata ?? metadataOf(service, name, plan.moment)),
+            labels: { ...labels, [serviceLabel]: service.metadata.name },
+          },
+          addressType,
+          endpoints: family.slice(start, start + sliceSize),
+          // Kubernetes always sets the name and protocol, and clients such as Traefik dereference them.
+          ports: ports.map((port) => ({ name: "", protocol: "TCP", ...port })),
+        };
+        write(service, next, before, plan);
+      }
     }
   }
   for (const slice of slices) if (!wanted.has(slice.metadata.name) && isManaged(slice)) plan.drop(slice);
+}
+
+/** Converts a user's Endpoints, for clients that read only EndpointSlices. */
+function mirrored(endpoints: Endpoints | undefined): readonly SliceContent[] {
+  if (endpoints?.metadata.labels?.["endpointslice.kubernetes.io/skip-mirror"] === "true") return [];
+  const convert = (addresses: readonly EndpointAddress[], ready: boolean): readonly EndpointSliceEndpoint[] =>
+    addresses.map(({ ip, ...rest }) => ({ addresses: [ip], conditions: { ready }, ...rest }));
+  const byPorts = Map.groupBy(endpoints?.subsets ?? [], ({ ports = [] }) => JSON.stringify(ports));
+  return [...byPorts.values()].map((subsets) => ({
+    ports: subsets[0]?.ports ?? [],
+    endpoints: subsets.flatMap(({ addresses = [], notReadyAddresses = [] }) => [
+      ...convert(addresses, true),
+      ...convert(notReadyAddresses, false),
+    ]),
+  }));
+}
+
+/** False if the Service's user manages its endpoints. */
+export function selectsPods({ spec }: Service): boolean {
+  return Object.keys(spec?.selector ?? {}).length > 0;
 }
 
 /** Writes a Service's Endpoints and EndpointSlices. Pods with different target ports go into different subsets and slices. */
 export function reconcileService(view: ServiceView, moment: Moment): Plan {
   const plan = new Plan(moment);
   const { service, endpoints } = view;
-  // The endpoints of a Service without a selector are managed by its user.
-  if (Object.keys(service.spec?.selector ?? {}).length === 0 || service.spec?.type === "ExternalName") return plan;
+  if (service.spec?.type === "ExternalName") return plan;
+  if (!selectsPods(service)) {
+    writeSlices(view, mirrored(endpoints), { ...endpoints?.metadata.labels, [managerLabel]: mirroringManager }, plan);
+    return plan;
+  }
   const groups = groupsOf(view);
-  const { labels = {} } = service.metadata;
+  const isHeadless = service.spec?.clusterIP === "None";
+  const labels = { ...service.metadata.labels, ...(isHeadless && { "service.kubernetes.io/headless": "" }) };
   const next: Endpoints = {
     apiVersion: "v1",
     kind: "Endpoints",
     metadata: { ...(endpoints?.metadata ?? metadataOf(service, service.metadata.name, moment)), labels },
     subsets: subsetsOf(groups, service),
   };
-  if (!isSame(next, endpoints)) plan.put(next);
-  writeSlices(view, groups, plan);
+  write(service, next, endpoints, plan);
+  const contents = groups.map(({ ports, pods }) => ({ ports, endpoints: pods.map((pod) => endpointOf(pod, view)) }));
+  writeSlices(view, contents, { ...labels, [managerLabel]: manager }, plan);
   return plan;
 }
 

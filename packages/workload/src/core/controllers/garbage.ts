@@ -1,13 +1,15 @@
-import { groupOf } from "../../helpers/objects.ts";
+import { groupOf, refOf } from "../../helpers/objects.ts";
 import type { KubernetesObject, OwnerReference } from "../../types/meta.ts";
+import type { ClusterView } from "../engine/cluster-view.ts";
 import type { ObjectIndex } from "../engine/object-index.ts";
-import { withoutFinalizer } from "./lifecycle.ts";
+import { isNamespace, withoutFinalizer } from "./lifecycle.ts";
 import { Plan, type Moment } from "./plan.ts";
 
 /** Holds an object until its dependents have gone. */
 export const foregroundFinalizer = "foregroundDeletion";
 /** Holds an object until its dependents have no owner reference to it any more. */
 const orphanFinalizer = "orphan";
+const component = "garbage-collector-controller";
 
 /** Resolves an owner reference in the dependent's namespace or at cluster scope. */
 function ownerOf(
@@ -40,14 +42,44 @@ function release(object: KubernetesObject, finalizer: string, plan: Plan): void 
 
 /** Deletes a dependent after its own dependents. */
 function removeInForeground(object: KubernetesObject, index: ObjectIndex, plan: Plan): void {
-  const hasDependents = [...index.ownedBy(object.metadata.uid ?? "")].length > 0;
-  const { finalizers = [] } = object.metadata;
-  if (!hasDependents || finalizers.includes(foregroundFinalizer)) return plan.remove(object);
-  plan.remove({ ...object, metadata: { ...object.metadata, finalizers: [...finalizers, foregroundFinalizer] } });
+  const { uid = "", finalizers = [], ownerReferences = [] } = object.metadata;
+  const dependents = [...index.ownedBy(uid)];
+  if (dependents.length === 0 || finalizers.includes(foregroundFinalizer)) return plan.remove(object);
+  // A dependent that is already waiting may be an owner too. Both would then wait forever.
+  const mayBeCycle = dependents.some((one) => isWaiting(one.object));
+  const owners = ownerReferences.map((one) => (mayBeCycle ? { ...one, blockOwnerDeletion: false } : one));
+  const metadata = { ...object.metadata, ownerReferences: owners, finalizers: [...finalizers, foregroundFinalizer] };
+  plan.remove({ ...object, metadata });
+}
+
+/** Drops the references to owners that are gone or in foreground deletion, and deletes the object if those are all. */
+function collect(object: KubernetesObject, { index, kinds }: ClusterView, plan: Plan): void {
+  const { ownerReferences = [], namespace } = object.metadata;
+  const live: OwnerReference[] = [];
+  let isAwaited = false;
+  for (const reference of ownerReferences) {
+    const owner = ownerOf(reference, namespace, index);
+    if (owner === undefined) {
+      if (kinds.canResolve(reference, refOf(object))) continue;
+      const message = `cannot look up the owner ${reference.apiVersion} ${reference.kind} ${reference.name} from this object, so it will not be garbage collected`;
+      plan.event({ about: object, type: "Warning", reason: "UnresolvableOwner", message, component });
+      live.push(reference);
+    } else if (isWaiting(owner)) isAwaited = true;
+    else live.push(reference);
+  }
+  if (live.length === ownerReferences.length) return;
+  if (live.length > 0 || isSystemNamespace(object)) plan.put(withOwners(object, live));
+  else if (isAwaited) removeInForeground(object, index, plan);
+  else plan.remove(object);
+}
+
+function isSystemNamespace(object: KubernetesObject): boolean {
+  return isNamespace(object) && ["default", "kube-system", "kube-public"].includes(object.metadata.name);
 }
 
 /** Handles the orphan and foreground finalizers. */
-function finalize(object: KubernetesObject, index: ObjectIndex, plan: Plan): void {
+function finalize(object: KubernetesObject, view: ClusterView, plan: Plan): void {
+  const { index } = view;
   const { uid = "", finalizers = [] } = object.metadata;
   const dependents = [...index.ownedBy(uid)].map((one) => one.object);
   if (finalizers.includes(orphanFinalizer)) {
@@ -59,43 +91,21 @@ function finalize(object: KubernetesObject, index: ObjectIndex, plan: Plan): voi
     return release(object, orphanFinalizer, plan);
   }
   if (!finalizers.includes(foregroundFinalizer)) return;
-  const isBlocking = ({ metadata }: KubernetesObject): boolean =>
-    (metadata.ownerReferences ?? []).some((one) => one.uid === uid && one.blockOwnerDeletion === true);
-  if (!dependents.some(isBlocking)) return release(object, foregroundFinalizer, plan);
   for (const dependent of dependents) {
     if (plan.isFull) return;
-    const { ownerReferences = [], namespace, deletionTimestamp } = dependent.metadata;
-    if (deletionTimestamp !== undefined) continue;
-    const live = ownerReferences.filter((reference) => {
-      const owner = ownerOf(reference, namespace, index);
-      return owner !== undefined && !isWaiting(owner);
-    });
-    if (live.length > 0) plan.put(withOwners(dependent, live));
-    else removeInForeground(dependent, index, plan);
+    if (dependent.metadata.deletionTimestamp === undefined) collect(dependent, view, plan);
   }
+  const isBlocking = ({ metadata }: KubernetesObject): boolean =>
+    (metadata.ownerReferences ?? []).some(
+      (one) => one.uid === uid && one.blockOwnerDeletion === true && ownerOf(one, metadata.namespace, index) === object,
+    );
+  if (!dependents.some(isBlocking)) release(object, foregroundFinalizer, plan);
 }
 
 /** Deletes an object whose owners are all gone, or advances the deletion of an object with finalizers. */
-export function reconcileGarbage(object: KubernetesObject, index: ObjectIndex, moment: Moment): Plan {
+export function reconcileGarbage(object: KubernetesObject, view: ClusterView, moment: Moment): Plan {
   const plan = new Plan(moment);
-  const { metadata } = object;
-  if (metadata.deletionTimestamp !== undefined) {
-    finalize(object, index, plan);
-    return plan;
-  }
-  const { ownerReferences = [], namespace } = metadata;
-  const owners = ownerReferences.map((reference) => ({ reference, owner: ownerOf(reference, namespace, index) }));
-  const there = owners.filter(({ owner }) => owner !== undefined);
-  if (owners.length === 0 || there.length === owners.length) return plan;
-  // Drops references to owners in foreground deletion, which would otherwise wait forever.
-  const staying = there.filter(({ owner }) => !isWaiting(owner as KubernetesObject));
-  if (there.length === 0) plan.remove(object);
-  else if (staying.length > 0)
-    plan.put(
-      withOwners(
-        object,
-        staying.map(({ reference }) => reference),
-      ),
-    );
+  if (object.metadata.deletionTimestamp === undefined) collect(object, view, plan);
+  else finalize(object, view, plan);
   return plan;
 }

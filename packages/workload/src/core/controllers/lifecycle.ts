@@ -3,6 +3,21 @@ import type { Pod } from "../../types/pod.ts";
 import { timeOf, timestamp } from "../../helpers/time.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
 
+const definitionFinalizer = "customresourcecleanup.apiextensions.k8s.io";
+
+/** Only the namespace controller removes a namespace, after its content. */
+export function isNamespace({ apiVersion, kind }: KubernetesObject): boolean {
+  return apiVersion === "v1" && kind === "Namespace";
+}
+
+/** Adds the finalizer with which the Kubernetes API deletes the objects of a definition that it has served. */
+function metadataForDeletion(object: KubernetesObject): ObjectMeta {
+  const { apiVersion, metadata } = object;
+  const isServedDefinition = apiVersion === "apiextensions.k8s.io/v1" && "status" in object;
+  if (!isServedDefinition) return metadata;
+  return { ...metadata, finalizers: [...new Set(metadata.finalizers).add(definitionFinalizer)] };
+}
+
 /** Only unfinished pods on a node have a grace period. */
 function graceSecondsOf(object: KubernetesObject, asked: number | undefined): number {
   if (object.kind !== "Pod") return 0;
@@ -22,9 +37,9 @@ export function afterDeletion<Type extends KubernetesObject>(
   wallMs: number,
   gracePeriodSeconds?: number,
 ): Type | undefined {
-  const { metadata } = object;
+  const metadata = metadataForDeletion(object);
   const graceSeconds = graceSecondsOf(object, gracePeriodSeconds);
-  if ((metadata.finalizers ?? []).length === 0 && graceSeconds === 0) return undefined;
+  if ((metadata.finalizers ?? []).length === 0 && graceSeconds === 0 && !isNamespace(object)) return undefined;
   const before = metadata.deletionGracePeriodSeconds;
   if (metadata.deletionTimestamp !== undefined && (before === undefined || before <= graceSeconds)) return object;
   // A period that is shortened counts from the first request.
@@ -43,6 +58,6 @@ export function withoutFinalizer<Type extends KubernetesObject>(object: Type, fi
   const rest = finalizers.filter((one) => one !== finalizer);
   const isHeld =
     rest.length > 0 || metadata.deletionTimestamp === undefined || (metadata.deletionGracePeriodSeconds ?? 0) > 0;
-  if (!isHeld) return undefined;
+  if (!isHeld && !isNamespace(object)) return undefined;
   return { ...object, metadata: { ...metadata, ...(rest.length === 0 ? {} : { finalizers: rest }) } };
 }

@@ -5,6 +5,7 @@ import type { Known } from "../engine/cluster-view.ts";
 import { refOf, refText } from "../../helpers/objects.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
+import { admitPod, chargeQuotas, limitRangeRefusal, type ObjectLister } from "../admission/index.ts";
 import { afterDeletion } from "./lifecycle.ts";
 
 /** The first scheduled time after `afterMs`, if any. Throws for an invalid schedule or time zone. */
@@ -21,11 +22,8 @@ export interface Moment {
   readonly nextTime: NextTime;
   /** Lowers the number of writes at which a plan is full. */
   readonly maxWrites?: number;
-  /** Applies service accounts, limit ranges and quotas to a new pod. `planned` maps an object to its version in the plan. Default: admit unchanged. */
-  readonly admit?: (
-    pod: Pod,
-    planned: (object: KubernetesObject) => KubernetesObject,
-  ) => { readonly pod: Pod; readonly quotas: readonly KubernetesObject[] } | { readonly refusal: string };
+  /** Finds the objects that admission reads. */
+  readonly list?: ObjectLister;
 }
 
 const admissionRetryMs = 10_000;
@@ -41,9 +39,12 @@ export class Plan {
   readonly claims: Map<string, PodClaim | undefined> = new Map();
   /** Preconditions: the revision of each node's session, or 0 if it must not exist. */
   readonly sessions: Map<string, Revision | 0> = new Map();
-  /** Why admission refused a pod of this plan. */
+  /** Why admission refused an object of this plan. */
   createFailure: string | undefined;
   #againAtMs = Number.POSITIVE_INFINITY;
+  /** Includes the quota charges of this plan. */
+  readonly #list: ObjectLister = (...selector) =>
+    Array.from(this.moment.list?.(...selector) ?? [], (one) => this.#writes.get(refText(refOf(one)))?.object ?? one);
 
   constructor(moment: Moment) {
     this.moment = moment;
@@ -76,20 +77,34 @@ export class Plan {
 
   /** Creates a pod through admission. If it is refused, records an event on `owner`, schedules a retry and returns undefined. */
   createPod(pod: Pod, owner: KubernetesObject, component: string): Pod | undefined {
-    const planned = (object: KubernetesObject): KubernetesObject =>
-      this.#writes.get(refText(refOf(object)))?.object ?? object;
-    const result = this.moment.admit?.(pod, planned) ?? { pod, quotas: [] };
+    const result = admitPod(pod, this.#list);
     if ("pod" in result) {
       for (const object of [result.pod, ...result.quotas]) this.put(object);
       return result.pod;
     }
     // A random name would change the owner's status on each attempt, and so trigger the next one.
     const { name, generateName = name } = pod.metadata;
-    this.createFailure = result.refusal.replaceAll(name, generateName);
-    const message = `Error creating: ${this.createFailure}`;
+    this.#refuse(result.refusal.replaceAll(name, generateName), owner, component);
+    return undefined;
+  }
+
+  /** Like {@link createPod}, for a PersistentVolumeClaim. Returns false if it is refused. */
+  createVolumeClaim(claim: KubernetesObject, owner: KubernetesObject, component: string): boolean {
+    const { name, namespace = "" } = claim.metadata;
+    const resource = "persistentvolumeclaims";
+    const refusal = limitRangeRefusal(claim, [...this.#list("LimitRange", undefined, namespace)]);
+    const quotas = [...this.#list("ResourceQuota", undefined, namespace)];
+    const result = refusal === undefined ? chargeQuotas(quotas, resource, claim) : { refusal };
+    if ("quotas" in result) for (const object of [claim, ...result.quotas]) this.put(object);
+    else this.#refuse(`${resource} "${name}" is forbidden: ${result.refusal}`, owner, component);
+    return "quotas" in result;
+  }
+
+  #refuse(refusal: string, owner: KubernetesObject, component: string): void {
+    this.createFailure = refusal;
+    const message = `Error creating: ${refusal}`;
     this.event({ about: owner, type: "Warning", reason: "FailedCreate", message, component });
     this.again(this.moment.wallMs + admissionRetryMs);
-    return undefined;
   }
 
   /** Deletes an object at once, ignoring finalizers and grace periods. */

@@ -66,7 +66,8 @@ export function revisionHistory(
     data,
     revision: newest + 1,
   };
-  plan.put(current);
+  // The garbage collector would delete the revision of a terminating set again, without end.
+  if (metadata.deletionTimestamp === undefined) plan.put(current);
   return { current, all: [...revisions, current] };
 }
 

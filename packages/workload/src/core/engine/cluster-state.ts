@@ -2,11 +2,13 @@ import type { PlacementStrategy } from "@revoada/fabric";
 import type { NodeSession, PodClaim } from "../../contract/session.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { ClusterMember, ClusterView, Known } from "./cluster-view.ts";
+import { KnownKinds } from "./known-kinds.ts";
 import { ObjectIndex } from "./object-index.ts";
 
 /** The mutable state behind a {@link ClusterView}. */
 export class ClusterState implements ClusterView {
   readonly index: ObjectIndex = new ObjectIndex();
+  readonly kinds: KnownKinds = new KnownKinds();
   members: ReadonlyMap<string, ClusterMember> = new Map();
   readonly silentSinceMs: Map<string, number> = new Map();
   readonly sessions: Map<string, Known<NodeSession>> = new Map();

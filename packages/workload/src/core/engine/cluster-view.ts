@@ -1,6 +1,7 @@
 import type { NodeId, NodeRecord, PlacementStrategy, Revision } from "@revoada/fabric";
 import type { NodeSession, PodClaim } from "../../contract/session.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
+import type { KnownKinds } from "./known-kinds.ts";
 import type { ObjectIndex } from "./object-index.ts";
 
 /** A member of the formation, with its liveness. */
@@ -24,6 +25,7 @@ export interface Known<Value> {
 /** The input of all controllers. */
 export interface ClusterView {
   readonly index: ObjectIndex;
+  readonly kinds: KnownKinds;
   /** By name. */
   readonly members: ReadonlyMap<string, ClusterMember>;
   /** The wall time at which this process saw each node become unreachable or removed. */

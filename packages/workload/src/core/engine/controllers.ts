@@ -1,4 +1,5 @@
 import type { ResourceRef } from "@revoada/fabric";
+import { admitPod } from "../admission/index.ts";
 import { reconcileCronJob } from "../controllers/cron-job.ts";
 import { reconcileDaemonSet } from "../controllers/daemon-set.ts";
 import { forgetService, reconcileService } from "../controllers/endpoints.ts";
@@ -36,10 +37,6 @@ import { unknownFields } from "./check-object.ts";
 import { nameKey, podsByClaim, slicesByService, untriedPods } from "./lookups.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
 import type { Controller } from "./tasks.ts";
-
-interface Scaled extends KubernetesObject {
-  readonly spec?: { readonly replicas?: number };
-}
 
 /** A controller that is only called for existing, valid objects with a uid. */
 function ofObject<Type extends KubernetesObject>(
@@ -92,7 +89,7 @@ const adoption: Controller = {
     const object = adopted(awakened(item.object), before, knownUidOf(view, ref), moment);
     // A pod that is already stored cannot be refused any more.
     const admitted =
-      ref.kind === "Pod" && ref.group === undefined ? moment.admit?.(object as Pod, (same) => same) : undefined;
+      ref.kind === "Pod" && ref.group === undefined ? moment.list && admitPod(object as Pod, moment.list) : undefined;
     plan.put(admitted !== undefined && "pod" in admitted ? admitted.pod : object);
     for (const path of unknownFields(ref, valueOf(item.object))) {
       const message = `unknown field "${path}" is ignored`;
@@ -156,13 +153,16 @@ const volumeClaim = ofObject<PersistentVolumeClaim>("volume-claim", (claim, { in
   return reconcileVolumeClaim(claim, isUsed, moment);
 });
 
-/** The desired replicas of these pods' top-level owners. An unowned pod counts as one. */
-function wantedBy(pods: readonly Pod[], { index }: ClusterView): number {
-  const owners = new Map<string, number>();
+/** The desired replicas of these pods' top-level owners. A pod whose owner states none counts as one. */
+function wantedBy(pods: readonly Pod[], { index, kinds }: ClusterView): number {
+  const owners = new Map<KubernetesObject, number>();
   for (const pod of pods) {
-    let owner: Scaled | undefined = index.withUid(controllerOf(pod)?.uid ?? "")?.object;
-    if (owner?.kind === "ReplicaSet") owner = index.withUid(controllerOf(owner)?.uid ?? "")?.object ?? owner;
-    owners.set(owner?.metadata.uid ?? pod.metadata.uid ?? pod.metadata.name, owner?.spec?.replicas ?? 1);
+    let owner = index.withUid(controllerOf(pod)?.uid ?? "")?.object;
+    const parent = owner?.kind === "ReplicaSet" ? index.withUid(controllerOf(owner)?.uid ?? "")?.object : undefined;
+    if (parent !== undefined && kinds.replicasOf(parent) !== undefined) owner = parent;
+    const replicas = owner && kinds.replicasOf(owner);
+    if (owner === undefined || replicas === undefined) owners.set(pod, 1);
+    else owners.set(owner, replicas);
   }
   return [...owners.values()].reduce((sum, replicas) => sum + replicas, 0);
 }
@@ -177,9 +177,9 @@ const disruptionBudget = ofObject<PodDisruptionBudget>("disruption-budget", (bud
 const garbage: Controller = {
   name: "garbage",
   rank: 4,
-  reconcile({ index }, ref, moment) {
-    const item = index.get(ref);
-    return item === undefined || item.ignored !== undefined ? undefined : reconcileGarbage(item.object, index, moment);
+  reconcile(view, ref, moment) {
+    const item = view.index.get(ref);
+    return item === undefined || item.ignored !== undefined ? undefined : reconcileGarbage(item.object, view, moment);
   },
 };
 

@@ -1,6 +1,6 @@
 import type { ResourceRef, Revision } from "@revoada/fabric";
 import type { PodClaim } from "../../contract/session.ts";
-import { admitPod } from "../admission/index.ts";
+import type { ObjectLister } from "../admission/index.ts";
 import type { Moment, Plan } from "../controllers/plan.ts";
 import { countedEvent, eventName, eventNamespace, type EventRecord } from "../../events/event-record.ts";
 import { refOf, refText } from "../../helpers/objects.ts";
@@ -98,14 +98,13 @@ export class Engine {
   /** True while the observed objects come from the initial list. */
   isListing = false;
   readonly failures: TaskFailure[] = [];
-  readonly #admit: NonNullable<Moment["admit"]> = (pod, planned) =>
-    admitPod(pod, (kind, group, namespace, name) => {
-      const { index } = this.#view;
-      const ref = { kind, ...(group && { group }), ...(namespace && { namespace }) };
-      const items =
-        name === undefined ? [...index.ofKind(kind, group, namespace)] : usable([index.get({ ...ref, name })]);
-      return items.map(({ object }) => planned(object));
-    });
+  readonly #list: ObjectLister = (kind, group, namespace, name) => {
+    const { index } = this.#view;
+    const ref = { kind, ...(group && { group }), ...(namespace && { namespace }) };
+    const items =
+      name === undefined ? [...index.ofKind(kind, group, namespace)] : usable([index.get({ ...ref, name })]);
+    return items.map(({ object }) => object);
+  };
 
   constructor(view: ClusterState) {
     this.#view = view;
@@ -182,7 +181,7 @@ export class Engine {
     const maxWrites = isContended
       ? Math.min(budget.maxWrites, budget.maxContendedWrites ?? Infinity)
       : budget.maxWrites;
-    const limited = { ...moment, admit: this.#admit, maxWrites };
+    const limited = { ...moment, list: this.#list, maxWrites };
     while (this.#before.size < (isContended ? 1 : budget.maxWrites)) {
       const task = (isContended ? this.#contended : this.#tasks).take();
       if (task === undefined) break;

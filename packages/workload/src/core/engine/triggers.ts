@@ -1,10 +1,12 @@
 import type { ResourceRef } from "@revoada/fabric";
+import { selectsPods } from "../controllers/endpoints.ts";
 import { rootCertificates } from "../controllers/namespace.ts";
 import { volumeTasks } from "../controllers/persistent-volume.ts";
 import { serviceTasks } from "../controllers/service-addresses.ts";
 import { needsClaims } from "../scheduler/schedule.ts";
 import { replicaLimit } from "../scheduler/singletons.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
+import type { KnownKinds } from "./known-kinds.ts";
 import { isUntried } from "./lookups.ts";
 import { type IndexChange, type Indexed, kindKey, type SelectingKind, usable } from "./object-index.ts";
 import { claimRefsOf } from "./pod-claims.ts";
@@ -14,6 +16,7 @@ import { controllerOf, refText } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
 import { isSingletonPod } from "../../contract/pod-marks.ts";
 import type { Pod } from "../../types/pod.ts";
+import type { Service } from "../../types/service.ts";
 
 /** Tries all pending pods. */
 export const scheduling: Task = { controller: "scheduler", ref: { kind: "Pod", name: "all" } };
@@ -161,23 +164,21 @@ function isIncomplete(item: Indexed, { overwritten }: ClusterView): boolean {
 }
 
 /** What a disruption budget reads from the owners of its pods. */
-function scaleOf({ object }: Indexed): object {
-  const { spec } = object as { readonly spec?: { readonly replicas?: number } };
-  return { uid: object.metadata.uid, controller: controllerOf(object)?.uid, replicas: spec?.replicas ?? 1 };
+function scaleOf({ object }: Indexed, kinds: KnownKinds): object {
+  return { uid: object.metadata.uid, controller: controllerOf(object)?.uid, replicas: kinds.replicasOf(object) };
 }
 
 /** The disruption budgets affected by a change of a pod or of a replica count. */
-function budgetTasks({ before, after }: IndexChange, { index }: ClusterView): readonly Task[] {
+function budgetTasks({ before, after }: IndexChange, { index, kinds }: ClusterView): readonly Task[] {
   const { ref } = after ?? before;
-  if (!isRunningKind(ref) || index.ofKind("PodDisruptionBudget", "policy", ref.namespace ?? "").next().done === true)
-    return [];
+  if (index.ofKind("PodDisruptionBudget", "policy", ref.namespace ?? "").next().done === true) return [];
   let items = usable([before, after]);
   if (ref.kind !== "Pod") {
-    const [first, second] = items.map(scaleOf);
+    const [first, second] = items.map((item) => scaleOf(item, kinds));
     if (isSame(first, second)) return [];
     const dependents = (owners: readonly Indexed[]): readonly Indexed[] =>
       owners.flatMap(({ object }) => [...index.ownedBy(object.metadata.uid ?? "")]);
-    items = ref.kind === "Deployment" ? dependents(dependents(items)) : dependents(items);
+    items = dependents(items).flatMap((item) => (item.ref.kind === "ReplicaSet" ? dependents([item]) : item));
   }
   return [...new Set(items.flatMap((pod) => index.selecting("policy/PodDisruptionBudget", pod)))].flatMap(taskOf);
 }
@@ -186,6 +187,12 @@ function budgetTasks({ before, after }: IndexChange, { index }: ClusterView): re
 function regainsSingleton({ before, after }: IndexChange, { index }: ClusterView): boolean {
   if (after === undefined || replicaLimit(after) <= replicaLimit(before)) return false;
   return index.controlledBy<Pod>(after.object, "/Pod").some(isSingletonPod);
+}
+
+/** The Service that mirrors these Endpoints to EndpointSlices. */
+function mirroringTasks({ ref }: Indexed, { index }: ClusterView): readonly Task[] {
+  const services = usable<Service>([index.get({ ...ref, kind: "Service" })]);
+  return services.filter(({ object }) => !selectsPods(object)).flatMap(taskOf);
 }
 
 /** The tasks triggered by one change. */
@@ -208,6 +215,7 @@ export function tasksAfter(change: IndexChange, view: ClusterView): readonly Tas
   if (kind === "/PersistentVolume" || kind === "storage.k8s.io/StorageClass") tasks.push(scheduling);
   if (kind === "/Service" && after === undefined) tasks.push(...taskOf(item));
   if (kind === "apps/ReplicaSet" && regainsSingleton(change, view)) tasks.push(scheduling);
+  if (kind === "/Endpoints") tasks.push(...mirroringTasks(item, view));
   if (kind === "/Pod") tasks.push(...podTasks(change, view));
   if (kind === "/PersistentVolumeClaim") tasks.push(scheduling, ...setsWaitingFor(change, view));
   if (kind === "/Node") {

@@ -135,7 +135,7 @@ class Step {
     if (claims.some(({ found }) => found !== undefined && isBeingDeleted(found))) return;
     for (const { claim, found } of claims) {
       if (found !== undefined) continue;
-      plan.put(claim);
+      if (!plan.createVolumeClaim(claim, set, component)) return;
       this.#notify(`create Claim ${claim.metadata.name} Pod ${name} in StatefulSet ${set.metadata.name} success`);
     }
     const created = plan.createPod(pod, set, component);
