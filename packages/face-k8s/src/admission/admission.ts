@@ -1,6 +1,6 @@
 import type { ResourceRef, Revision } from "@revoada/fabric";
 import { refOf } from "@revoada/workload";
-import { type KubeObject, typed } from "../api/object.ts";
+import { type Json, type KubeObject, mapAt, typed } from "../api/object.ts";
 import type { WriteOptions } from "../api/options.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Freshness, Precondition } from "../store/store.ts";
@@ -99,7 +99,17 @@ export class Admission {
     return conditions;
   }
 
-  /** Runs the validating plugins. Deletions, evictions and connections have no other phase. */
+  /** Reviews an object that is posted to a subresource and not stored, such as an Eviction. */
+  reviewCreation(
+    target: WriteTarget,
+    body: Json & Pick<KubeObject, "apiVersion" | "kind">,
+    isDryRun: boolean,
+  ): Promise<void> {
+    const metadata = { ...mapAt(body, "metadata"), name: target.name, namespace: target.namespace };
+    return this.review({ target, operation: "CREATE", object: { ...body, metadata }, isDryRun });
+  }
+
+  /** Runs the validating plugins. Deletions and connections have no other phase. */
   async review(request: AdmissionRequest): Promise<void> {
     for (const rule of this.#rules) await rule.validate?.(request);
   }

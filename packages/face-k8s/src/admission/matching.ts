@@ -62,7 +62,9 @@ export function matchedKind(
   request: AdmissionRequest,
   facts: ClusterFacts,
 ): Kind | undefined {
-  const { kind } = request.target;
+  const { kind, subresource } = request.target;
+  // These are admitted as creations. The update or deletion of the pod that follows is not a request.
+  if ((subresource === "binding" || subresource === "eviction") && request.operation !== "CREATE") return undefined;
   const versions = textAt(criteria, "matchPolicy") === "Exact" ? [kind] : [kind, ...facts.equivalents(kind)];
   const found = versions.find((version) => rules.some((rule) => coversKind(rule, version, request)));
   if (found === undefined) return undefined;
@@ -107,7 +109,8 @@ const resourceOf = ({ group, version, plural }: Kind): object => ({ group, versi
 /** Builds the `AdmissionRequest` of `admission.k8s.io`, without its objects. */
 export function describeRequest(request: AdmissionRequest, kind: Kind, uid: string): Readonly<Record<string, unknown>> {
   const { target, operation, isDryRun } = request;
-  const { user, subresource, namespace } = target;
+  const { user, subresource } = target;
+  const namespace = kind.type === "core.v1.Namespace" ? target.name : target.namespace;
   const options = { CREATE: "CreateOptions", UPDATE: "UpdateOptions", DELETE: "DeleteOptions", CONNECT: "" }[operation];
   const part = subresource === "" ? {} : { subResource: subresource, requestSubResource: subresource };
   return {

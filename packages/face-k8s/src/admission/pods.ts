@@ -4,21 +4,19 @@ import {
   defaultAccount,
   limitRangeRefusal,
   type Pod,
-  podSecurityViolation,
-  type PodSpec,
   serviceAccountNameOf,
 } from "@revoada/workload";
-import { at, copy, equal, isMap, type KubeObject, listAt, mapAt, textAt, typed, untyped } from "../api/object.ts";
+import { at, copy, equal, type KubeObject, listAt, mapAt, textAt, typed, untyped } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import type { Cluster } from "../cluster.ts";
 import { resourceName } from "../kinds/kind.ts";
 import type { WriteTarget } from "../write/writer.ts";
 import type { AdmissionPlugin } from "./admission.ts";
 
-const podType = "core.v1.Pod";
+export const podType = "core.v1.Pod";
 const claimType = "core.v1.PersistentVolumeClaim";
 
-function refuse({ kind, name }: WriteTarget, reason: string | undefined): void {
+export function refuse({ kind, name }: WriteTarget, reason: string | undefined): void {
   if (reason !== undefined) throw forbiddenStatus(resourceName(kind), name, reason);
 }
 
@@ -57,32 +55,6 @@ export function limitRangeRule({ limitRanges }: Cluster): AdmissionPlugin {
         (kind.type === claimType && !equal(at(object, "spec", "resources"), at(previous, "spec", "resources")));
       if (isSized && object !== undefined)
         refuse(target, limitRangeRefusal(typed(object), limitRanges.inNamespace(namespace).map(typed)));
-    },
-  };
-}
-
-/** Enforces the namespace's Pod Security level on pods, and warns about pod templates. */
-export function podSecurityRule({ namespaces }: Cluster): AdmissionPlugin {
-  return {
-    validate({ target, operation, object, previous }) {
-      const { kind, subresource } = target;
-      if (object === undefined || kind.custom !== undefined || operation === "CONNECT") return;
-      const isPod = kind.type === podType;
-      if (isPod && awaitsAdmission(previous) && !awaitsAdmission(object))
-        refuse(target, `only the API server may remove the scheduling gate ${admissionGate}`);
-      const hasSameImages = ["containers", "initContainers", "ephemeralContainers"].every((list) =>
-        equal(at(object, "spec", list), at(previous, "spec", list)),
-      );
-      if (isPod ? hasSameImages : subresource !== "") return;
-      const spec = isPod ? object["spec"] : at(at(object, "spec", "jobTemplate") ?? object, "spec", "template", "spec");
-      const namespace = namespaces.get("", target.namespace);
-      if (!isMap(spec) || namespace === undefined) return;
-      const [enforced, warned] = (["enforce", "warn"] as const).map((mode) =>
-        podSecurityViolation(spec as unknown as PodSpec, typed(namespace), mode),
-      );
-      if (isPod) refuse(target, enforced && `violates ${enforced}`);
-      const warning = warned ?? enforced;
-      if (warning !== undefined) target.warn(`would violate ${warning}`);
     },
   };
 }

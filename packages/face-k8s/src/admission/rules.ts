@@ -11,7 +11,8 @@ import { definitionRule } from "./definitions.ts";
 import { formationRule } from "./formation-nodes.ts";
 import type { ClusterFacts } from "./matching.ts";
 import { namespaceRule } from "./namespaces.ts";
-import { defaultClassRule, limitRangeRule, podDefaultsRule, podSecurityRule } from "./pods.ts";
+import { defaultClassRule, limitRangeRule, podDefaultsRule } from "./pods.ts";
+import { podSecurityRule, securityLevelRule } from "./pod-security.ts";
 import { AdmissionPolicies } from "./policies.ts";
 import { roleGrantRule } from "./role-grants.ts";
 import { signingRequestRule } from "./signing-requests.ts";
@@ -105,15 +106,9 @@ export function clusterAdmission(
     defaultClassRule(cluster),
     limitRangeRule(cluster),
     podSecurityRule(cluster),
+    securityLevelRule(cluster),
     roleGrantRule(authorizer),
     signingRequestRule(authorizer),
-    new ServiceAddresses({
-      range: serviceRange,
-      random,
-      addresses: addresses.kind,
-      isTaken: (address) => addresses.get("", address) !== undefined,
-    }),
-    nodePorts,
     admissionPolicies(cluster, facts, schemas),
     new Webhooks({
       ...facts,
@@ -124,6 +119,14 @@ export function clusterAdmission(
     }),
     // Again, for containers that were injected above.
     podDefaultsRule(cluster),
+    // After webhooks, which may change the type or address of a Service.
+    new ServiceAddresses({
+      range: serviceRange,
+      random,
+      addresses: addresses.kind,
+      isTaken: (address) => addresses.get("", address) !== undefined,
+    }),
+    nodePorts,
     // Last, because a change of the formation cannot be undone if a later plugin denies the request.
     formationRule(nodes),
   ]);

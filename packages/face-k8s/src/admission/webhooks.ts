@@ -1,5 +1,5 @@
 import type { Logger } from "@revoada/fabric";
-import { isMap, type Json, type KubeObject, listAt, mapAt, numberAt, textAt } from "../api/object.ts";
+import { equal, isMap, type Json, type KubeObject, listAt, mapAt, numberAt, textAt } from "../api/object.ts";
 import { jsonPatch } from "../api/patch-json.ts";
 import { badRequest, internalError, StatusError } from "../api/status.ts";
 import { callWebhook, type ServiceDialer } from "../http/backend.ts";
@@ -79,8 +79,9 @@ export class Webhooks implements AdmissionPlugin {
 
   async validate(request: AdmissionRequest): Promise<void> {
     if (isExempt(request)) return;
-    // Mutating webhooks see deletions and connections too, and can deny them.
-    const isUnmutated = request.operation === "DELETE" || request.operation === "CONNECT";
+    // Mutating webhooks also see the requests that store no object, such as deletions and evictions, and can deny them.
+    const { operation, target } = request;
+    const isUnmutated = operation === "CREATE" ? target.subresource !== "" : operation !== "UPDATE";
     const webhooks = [
       ...(isUnmutated ? webhooksOf(this.#dependencies.mutating()) : []),
       ...webhooksOf(this.#dependencies.validating()),
@@ -95,11 +96,17 @@ export class Webhooks implements AdmissionPlugin {
     webhook: unknown,
     request: AdmissionRequest & { readonly object: KubeObject },
   ): Promise<KubeObject | undefined> {
-    const asked = await this.#call(webhook, request);
+    // As in Kubernetes, a new object has no identity yet. Some webhooks recognize a creation by that.
+    const { uid: _, creationTimestamp: __, ...metadata } = request.object.metadata;
+    const object = request.operation === "CREATE" ? { ...request.object, metadata } : request.object;
+    const asked = await this.#call(webhook, { ...request, object });
     const patch = textAt(asked?.response, "patch");
     if (asked === undefined || patch === "") return undefined;
     try {
-      const changed = jsonPatch(asked.object, JSON.parse(Buffer.from(patch, "base64").toString())) as KubeObject;
+      // Go encodes a list that was never appended to as null.
+      const operations: unknown = JSON.parse(Buffer.from(patch, "base64").toString()) ?? [];
+      if (equal(operations, [])) return undefined;
+      const changed = jsonPatch(asked.object, operations) as KubeObject;
       return await unmatchedObject(request, changed, this.#dependencies);
     } catch (error) {
       throw internalError(error instanceof Error ? error.message : String(error), error);

@@ -59,7 +59,9 @@ export async function bindPod(
     if (Object.keys(next.metadata.annotations).length === 0) delete next.metadata.annotations;
     return next;
   };
-  await parts.writer.update({ ...targetOf(call), name, subresource: "binding" }, bind, options);
+  const target = { ...targetOf(call), name, subresource: "binding" };
+  await parts.admission.reviewCreation(target, { ...binding, apiVersion: "v1", kind: "Binding" }, options.isDryRun);
+  await parts.writer.update(target, bind, options);
   exchange.send(201, done, format);
 }
 
@@ -87,23 +89,13 @@ export class Evictions {
     const given = isMap(eviction["deleteOptions"]) ? eviction["deleteOptions"] : {};
     const dryRun = [...exchange.query.getAll("dryRun"), ...listAt(given, "dryRun").map(String)];
     const options = deleteOptions(new URLSearchParams(), { ...given, dryRun });
-    const object = {
-      apiVersion: "policy/v1",
-      kind: "Eviction",
-      metadata: { name: info.name, namespace: info.namespace },
-      deleteOptions: given,
-    };
-    await this.#dependencies.admission.review({
-      target: targetOf(call),
-      operation: "CREATE",
-      object,
-      isDryRun: options.isDryRun,
-    });
+    const object = { apiVersion: "policy/v1", kind: "Eviction", deleteOptions: given };
+    await this.#dependencies.admission.reviewCreation(targetOf(call), object, options.isDryRun);
     const phase = textAt(found.object, "status", "phase");
     const isRunning = phase !== "Succeeded" && phase !== "Failed" && phase !== "Pending";
     if (isRunning && found.object.metadata.deletionTimestamp === undefined)
       await this.#takeFromBudget(call, found.object, options.isDryRun);
-    await this.#dependencies.writer.delete({ ...targetOf(call), subresource: "" }, options);
+    await this.#dependencies.writer.delete(targetOf(call), options);
     exchange.send(201, done, format);
   }
 

@@ -8,7 +8,7 @@ import { apiAudience } from "../access/authenticator.ts";
 import { serviceAccountUser } from "../access/user.ts";
 import { resourceName } from "../kinds/kind.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
-import type { ResourceCall, ResourceDependencies } from "./resources.ts";
+import { type ResourceCall, type ResourceDependencies, targetOf } from "./resources.ts";
 
 /** The `iss` claim. */
 export const tokenIssuer = "https://kubernetes.default.svc.cluster.local";
@@ -53,15 +53,19 @@ export class ServiceAccountTokens {
       },
     };
     const isDryRun = exchange.query.has("dryRun");
+    const object = {
+      kind: "TokenRequest",
+      apiVersion: "authentication.k8s.io/v1",
+      spec: { audiences: claims.aud, expirationSeconds: seconds, boundObjectRef: bound ?? null },
+    };
+    await this.#dependencies.admission.reviewCreation(targetOf(call), object, isDryRun);
     const issued = isDryRun ? undefined : await this.#access.issueToken(claims, { ttlMs: seconds * 1000 });
     const nowMs = this.#dependencies.nowMs();
     exchange.send(
       201,
       {
-        kind: "TokenRequest",
-        apiVersion: "authentication.k8s.io/v1",
+        ...object,
         metadata: { name, namespace: info.namespace, creationTimestamp: timestamp(nowMs) },
-        spec: { audiences: claims.aud, expirationSeconds: seconds, boundObjectRef: bound ?? null },
         status: {
           token: issued?.token ?? "",
           expirationTimestamp: timestamp(issued?.expiresMs ?? nowMs + seconds * 1000),

@@ -215,7 +215,12 @@ export class Writer {
     const behaviour = behaviourOf(kind);
     let next = completed(this.#schemas, kind, object);
     next = this.#track(target, undefined, next, options);
-    next = await this.#admission.mutate(target, next, undefined, options);
+    const submitted = next;
+    next = await this.#admission.mutate(target, submitted, undefined, options);
+    if (next !== submitted) {
+      checkNamespace(target, next);
+      keepSystemFields(next, submitted);
+    }
     if (kind.subresources.some(({ name }) => name === "status") && behaviour.prepare === undefined)
       delete next["status"];
     behaviour.prepare?.(next);

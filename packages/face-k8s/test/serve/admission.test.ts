@@ -181,3 +181,48 @@ test("a policy that does not compile is refused", async () => {
     `ValidatingAdmissionPolicy.admissionregistration.k8s.io "bad" is invalid: spec.validations[0].expression: Invalid value: "object.a == b": compilation failed: ERROR: <input>:1:13: undeclared reference to 'b' (in container '')\n | object.a == b\n | ............^`,
   );
 });
+
+const patching = (patch: unknown) => () => ({
+  allowed: true,
+  patchType: "JSONPatch",
+  patch: btoa(JSON.stringify(patch)),
+});
+
+test("a webhook's patch of null changes nothing", async () => {
+  await using _ = await withWebhook("mutating", "nil");
+  respond = patching(null);
+  expect(await create(configMaps, labelled("nil"))).toMatchObject({ status: 201, json: { data: { a: "1" } } });
+});
+
+test("a mutating webhook neither sees nor changes the identity of a new object", async () => {
+  await using _ = await withWebhook("mutating", "identity");
+  respond = patching([{ op: "add", path: "/metadata/namespace", value: "other" }]);
+  expect((await create(configMaps, labelled("identity"))).status).toBe(400);
+  expect(asked).not.toHaveProperty("0.object.metadata.creationTimestamp");
+  respond = patching([{ op: "add", path: "/metadata", value: { name: "identity" } }]);
+  const { json: made } = await create(configMaps, labelled("identity"));
+  for (const field of ["namespace", "uid", "creationTimestamp"]) expect(made).toHaveProperty(["metadata", field]);
+});
+
+test("a Service that a webhook exposes gets a node port", async () => {
+  await using _ = await withWebhook("mutating", "expose", { rules: [{ ...rules[0], resources: ["services"] }] });
+  respond = patching([{ op: "add", path: "/spec/type", value: "NodePort" }]);
+  const service = { ...labelled("expose"), spec: { ports: [{ port: 80 }] } };
+  expect((await create("/api/v1/namespaces/default/services", service)).json).toHaveProperty("spec.ports.0.nodePort");
+});
+
+test.each([
+  ["pods", "binding", "Binding", { target: { name: "one" } }],
+  ["pods", "eviction", "Eviction", {}],
+  ["serviceaccounts", "token", "TokenRequest", {}],
+])("a webhook reviews %s/%s once, as the creation of a %s", async (resource, name, kind, body) => {
+  const path = `/api/v1/namespaces/default/${resource}`;
+  await create(path, { metadata: { name }, spec: { containers: [{ name: "main", image: "app" }] } });
+  const own = [{ ...rules[0], operations: ["*"], resources: [resource, `${resource}/${name}`] }];
+  await using _ = await withWebhook("mutating", name, { rules: own, objectSelector: {} });
+  for (const allowed of [false, true]) {
+    respond = () => ({ allowed });
+    expect((await create(`${path}/${name}/${name}`, body)).status).toBe(allowed ? 201 : 400);
+    expect(asked.splice(0)).toMatchObject([{ operation: "CREATE", subResource: name, object: { kind } }]);
+  }
+});

@@ -163,3 +163,33 @@ test("an autoscaler raises its target to the minimum and reports missing metrics
   await eventually(ask, "/api/v1/namespaces/scaled/pods").toHaveProperty("items.length", 2);
   await eventually(ask, `${path}/web`).toHaveProperty("status.conditions.1.reason", "FailedGetResourceMetric");
 });
+
+test("a quota requires the requests of a controller's pod only after policies have run", async () => {
+  const scope = await namespace("sized");
+  const expression = `[JSONPatch{op: "add", path: "/spec/containers/0/resources", value: {"requests": {"cpu": "1"}}}]`;
+  const mutations = [{ patchType: "JSONPatch", jsonPatch: { expression } }];
+  await podPolicy("mutating", "sized", { mutations, reinvocationPolicy: "Never" });
+  const unsized = await namespace("unsized");
+  for (const path of [scope, unsized])
+    await created(ask, `${path}/resourcequotas`, { metadata: { name: "q" }, spec: { hard: { cpu: "4" } } });
+  await Promise.all([deploy("sized", 2), deploy("unsized", 1)]);
+  await eventually(ask, `${scope}/resourcequotas/q`).toMatchObject({ status: { used: { cpu: "2" } } });
+  await eventually(ask, `${unsized}/events?fieldSelector=reason=FailedCreate`).toMatchObject({
+    items: [{ message: expect.stringContaining("must specify cpu") }],
+  });
+});
+
+test("a Pod Security version leaves out later checks", async () => {
+  const label = "pod-security.kubernetes.io/enforce";
+  const pods = `${await namespace("pinned", { [label]: "baseline", [`${label}-version`]: "v1.33" })}/pods`;
+  await created(ask, pods, pod("a", { livenessProbe: { tcpSocket: { host: "127.0.0.1", port: 80 } } }));
+  expect(await refusal(pods, pod("b", {}, { hostPID: true }))).toContain('"baseline:v1.33": host namespaces');
+});
+
+test("raising the Pod Security level warns about existing pods", async () => {
+  const scope = await namespace("raised");
+  await created(ask, `${scope}/pods`, pod("debug", {}, { hostPID: true }));
+  const labels = { "pod-security.kubernetes.io/enforce": "baseline" };
+  const { headers } = await ask(`${scope}?dryRun=All`, mergePatch({ metadata: { labels } }));
+  expect(headers["warning"]).toMatch(/debug: .*host namespaces/);
+});
