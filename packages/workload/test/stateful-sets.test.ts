@@ -257,3 +257,18 @@ test.each([
   await cluster.clock.advanceAsync(100);
   expect(await cluster.list("Pod")).toHaveLength(3);
 });
+
+test("a set waits for a pod of the same name that it does not own", async () => {
+  const set = statefulSet(1);
+  const other = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "db-0", namespace: "default", uid: "other" },
+    spec: set.spec.template.spec,
+  };
+  await using cluster = await startedCluster(other, set);
+  expect(await cluster.list("Pod")).toMatchObject([{ metadata: { uid: "other" } }]);
+  await cluster.change(refOf(other), () => undefined);
+  await cluster.clock.advanceAsync(100);
+  expect(await cluster.list("Pod")).toMatchObject([{ metadata: { ownerReferences: [{ name: "db" }] } }]);
+});

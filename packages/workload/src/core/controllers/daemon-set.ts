@@ -31,6 +31,8 @@ export interface DaemonSetView {
   /** Its own pods and the unowned pods of its namespace. */
   readonly pods: readonly Pod[];
   readonly revisions: readonly ControllerRevision[];
+  /** True if a StatefulSet has the same name. With equal templates, the two would keep overwriting one revision. */
+  readonly sharesName: boolean;
 }
 
 /** The node that a pod is bound or pinned to. */
@@ -150,7 +152,7 @@ function statusOf(set: DaemonSet, wanted: PodsByNode, misplaced: number, hash: s
 export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
   const plan = new Plan(moment);
   const { set, nodes, revisions } = view;
-  const history = revisionHistory(set, revisions, plan);
+  const history = revisionHistory(set, revisions, plan, set.metadata.name + (view.sharesName ? "-daemon" : ""));
   const hash = markOf(set, history.current);
   const owned = claimOwned(set, set.spec.selector, view.pods, plan);
   const occupied = new Set(owned.map(({ spec }) => spec.nodeName));

@@ -38,6 +38,7 @@ export function revisionHistory(
   owner: StatefulSet | DaemonSet,
   revisions: readonly ControllerRevision[],
   plan: Plan,
+  namePrefix: string = owner.metadata.name,
 ): RevisionHistory {
   const { metadata, spec } = owner;
   const template = withTemplateDefaults(spec.template);
@@ -56,7 +57,7 @@ export function revisionHistory(
     apiVersion: "apps/v1",
     kind: "ControllerRevision",
     metadata: {
-      name: `${metadata.name}-${hash}`,
+      name: `${namePrefix}-${hash}`,
       ...(metadata.namespace === undefined ? {} : { namespace: metadata.namespace }),
       uid: plan.moment.uid(),
       creationTimestamp: timestamp(plan.moment.wallMs),

@@ -22,7 +22,7 @@ import { Plan, type Moment } from "../controllers/plan.ts";
 import { isMemberNode } from "../../contract/registered-node.ts";
 import { awakened } from "../../contract/dormant.ts";
 import { adopted } from "../controllers/adoption.ts";
-import { controllerOf, refText, refTo, valueOf } from "../../helpers/objects.ts";
+import { controllerOf, refOf, refText, refTo, valueOf } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
 import { schedule } from "../scheduler/schedule.ts";
 import type { ControllerRevision, DaemonSet, Deployment, ReplicaSet, StatefulSet } from "../../types/apps.ts";
@@ -59,7 +59,7 @@ const deployment = ofObject<Deployment>("deployment", (object, { index }, moment
   const view = {
     deployment: object,
     replicaSets: index.candidates<ReplicaSet>(object, "apps/ReplicaSet", object.spec.selector),
-    podsOf: (owner: ReplicaSet) => [...index.ownedBy(owner.metadata.uid ?? "")].map((one) => one.object as Pod),
+    podsOf: (owner: ReplicaSet) => index.controlledBy<Pod>(owner, "/Pod"),
     isTaken: (name: string) =>
       index.get(refTo({ apiVersion: "apps/v1", kind: "ReplicaSet" }, name, namespace)) !== undefined,
   };
@@ -127,6 +127,7 @@ const statefulSet = ofObject<StatefulSet>("stateful-set", (set, view, moment) =>
       set,
       pods: index.candidates<Pod>(set, "/Pod", set.spec.selector),
       revisions: revisionsOf(set, view),
+      hasPod: (name) => index.get(refTo({ apiVersion: "v1", kind: "Pod" }, name, namespace)) !== undefined,
       claimNamed: (name) => index.get(refTo(claimKind, name, namespace))?.object,
     },
     moment,
@@ -136,7 +137,8 @@ const statefulSet = ofObject<StatefulSet>("stateful-set", (set, view, moment) =>
 const daemonSet = ofObject<DaemonSet>("daemon-set", (set, view, moment) => {
   const nodes = [...view.index.ofKind<Node>("Node")].map(({ object }) => object);
   const pods = view.index.candidates<Pod>(set, "/Pod", set.spec.selector);
-  return reconcileDaemonSet({ set, nodes, pods, revisions: revisionsOf(set, view) }, moment);
+  const sharesName = view.index.get({ ...refOf(set), kind: "StatefulSet" }) !== undefined;
+  return reconcileDaemonSet({ set, nodes, pods, sharesName, revisions: revisionsOf(set, view) }, moment);
 });
 
 const job = ofObject<Job>("job", (object, { index }, moment) =>

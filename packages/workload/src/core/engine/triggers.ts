@@ -139,11 +139,11 @@ function namespaceTasks({ before, after }: IndexChange, { index }: ClusterView):
   return namespace !== undefined && isConcerned ? taskOf(namespace) : [];
 }
 
-/** StatefulSets that may be waiting for a claim to be deleted. */
+/** StatefulSets that may be waiting for a claim or pod to be deleted. */
 function setsWaitingFor({ before, after }: IndexChange, { index }: ClusterView): readonly Task[] {
   if (after !== undefined) return [];
-  // A claim is named `<template>-<set>-<ordinal>`, and both names may contain dashes.
-  const parts = before.ref.name.split("-").slice(1, -1);
+  // A pod is named `<set>-<ordinal>` and a claim `<template>-<set>-<ordinal>`. Both names may contain dashes.
+  const parts = before.ref.name.split("-").slice(0, -1);
   return parts
     .flatMap(
       (_, at) =>
@@ -189,10 +189,11 @@ function regainsSingleton({ before, after }: IndexChange, { index }: ClusterView
   return index.controlledBy<Pod>(after.object, "/Pod").some(isSingletonPod);
 }
 
-/** The Service that mirrors these Endpoints to EndpointSlices. */
-function mirroringTasks({ ref }: Indexed, { index }: ClusterView): readonly Task[] {
+/** The Service that must restore these Endpoints, or mirror them to EndpointSlices. */
+function endpointsTasks({ before, after }: IndexChange, { index }: ClusterView): readonly Task[] {
+  const { ref } = after ?? before;
   const services = usable<Service>([index.get({ ...ref, kind: "Service" })]);
-  return services.filter(({ object }) => !selectsPods(object)).flatMap(taskOf);
+  return services.filter(({ object }) => after === undefined || !selectsPods(object)).flatMap(taskOf);
 }
 
 /** The tasks triggered by one change. */
@@ -215,8 +216,8 @@ export function tasksAfter(change: IndexChange, view: ClusterView): readonly Tas
   if (kind === "/PersistentVolume" || kind === "storage.k8s.io/StorageClass") tasks.push(scheduling);
   if (kind === "/Service" && after === undefined) tasks.push(...taskOf(item));
   if (kind === "apps/ReplicaSet" && regainsSingleton(change, view)) tasks.push(scheduling);
-  if (kind === "/Endpoints") tasks.push(...mirroringTasks(item, view));
-  if (kind === "/Pod") tasks.push(...podTasks(change, view));
+  if (kind === "/Endpoints") tasks.push(...endpointsTasks(change, view));
+  if (kind === "/Pod") tasks.push(...podTasks(change, view), ...setsWaitingFor(change, view));
   if (kind === "/PersistentVolumeClaim") tasks.push(scheduling, ...setsWaitingFor(change, view));
   if (kind === "/Node") {
     const { ref } = item;

@@ -12,12 +12,17 @@ import type { ReplicaSet } from "../../types/apps.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 
+/** Owner references can form a cycle. */
+const maxOwnerDepth = 32;
+
 /** The top-level owner, such as the Deployment of a pod's ReplicaSet. A deleted owner is identified by name. */
-function rootOf(view: ClusterView, object: KubernetesObject): ResourceRef {
+function rootOf(view: ClusterView, object: KubernetesObject, depth = 0): ResourceRef {
   const controller = controllerOf(object);
-  if (controller === undefined) return refOf(object);
+  if (controller === undefined || depth === maxOwnerDepth) return refOf(object);
   const owner = view.index.withUid(controller.uid)?.object;
-  return owner === undefined ? refTo(controller, controller.name, object.metadata.namespace) : rootOf(view, owner);
+  return owner === undefined
+    ? refTo(controller, controller.name, object.metadata.namespace)
+    : rootOf(view, owner, depth + 1);
 }
 
 /**

@@ -2,7 +2,7 @@ import { isSingletonPod } from "../../../contract/pod-marks.ts";
 import { isMemberNode } from "../../../contract/registered-node.ts";
 import { sessionTtlMs } from "../../../contract/session.ts";
 import { hasSessionEnded, standingOf, type ClusterView } from "../../engine/cluster-view.ts";
-import { withCondition } from "../../../helpers/conditions.ts";
+import { conditionOf, withCondition } from "../../../helpers/conditions.ts";
 import { controllerOf } from "../../../helpers/objects.ts";
 import { timeOf, timestamp } from "../../../helpers/time.ts";
 import { isPodFinished } from "../../../helpers/pods.ts";
@@ -11,7 +11,7 @@ import type { Pod } from "../../../types/pod.ts";
 import { Plan, type Moment } from "../plan.ts";
 
 const component = "node-controller";
-/** How long a pod bound to an unknown node waits for that node to join, as in Kubernetes. */
+/** How long a pod that was created for an absent node waits for it, as in Kubernetes. */
 const unknownNodeWaitMs = 40_000;
 
 /** Describes when an unreachable node's session expires. This is an estimate: a new leader restarts every lease. */
@@ -38,6 +38,17 @@ function replace(pod: Pod, node: string, plan: Plan): void {
   plan.drop(pod);
   const message = `node ${node} was lost, so the pod was deleted`;
   plan.event({ about: pod, type: "Warning", reason: "NodeLost", message, component });
+}
+
+/** True for a pod that got its node from a template and has not started. Its controller would create the same pod again at once. */
+function isPinnedReplacement(pod: Pod): boolean {
+  const { phase, conditions } = pod.status ?? {};
+  return (
+    ["v1", "apps/v1", "batch/v1"].includes(controllerOf(pod)?.apiVersion ?? "") &&
+    pod.metadata.deletionTimestamp === undefined &&
+    phase === "Pending" &&
+    conditionOf(conditions, "PodScheduled") === undefined
+  );
 }
 
 /** Releases the claims of force-deleted pods once the node's session has ended. */
@@ -69,7 +80,8 @@ export function reconcileLostPods(view: ClusterView, node: string, moment: Momen
   for (const { object } of view.index.podsOnNode(node)) {
     if (plan.isFull) break;
     const pod = object as Pod;
-    const waitUntilMs = isUnknown ? (timeOf(pod.metadata.creationTimestamp) ?? 0) + unknownNodeWaitMs : 0;
+    const waitUntilMs =
+      isUnknown || isPinnedReplacement(pod) ? (timeOf(pod.metadata.creationTimestamp) ?? 0) + unknownNodeWaitMs : 0;
     plan.again(waitUntilMs);
     if (waitUntilMs > moment.wallMs) continue;
     const controller = controllerOf(pod);

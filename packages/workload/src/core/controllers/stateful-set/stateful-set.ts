@@ -1,12 +1,13 @@
 import { isSame } from "../../../helpers/canonical.ts";
 import { resolveIntOrPercent } from "../../../helpers/int-or-string.ts";
 import { availableFromMs, isPodActive, isPodFinished, isPodReady } from "../../../helpers/pods.ts";
+import { matchesLabels } from "../../../helpers/selectors.ts";
 import type { ControllerRevision, StatefulSet, StatefulSetStatus } from "../../../types/apps.ts";
 import type { Pod } from "../../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../../types/volume.ts";
 import { claimOwned } from "../owned.ts";
 import { Plan, type Moment } from "../plan.ts";
-import { markOf, revisionHistory, revisionLabel, trimHistory, type RevisionHistory } from "../revisions.ts";
+import { markOf, revisionHistory, revisionLabel, templateOf, trimHistory, type RevisionHistory } from "../revisions.ts";
 import { claimName, isBeingDeleted, newClaims, retained } from "./retention.ts";
 import { ordinalOf, statefulPod } from "./stateful-pod.ts";
 
@@ -21,6 +22,8 @@ export interface StatefulSetView {
   readonly revisions: readonly ControllerRevision[];
   /** The claim of this name in its namespace. */
   readonly claimNamed: (name: string) => PersistentVolumeClaim | undefined;
+  /** True if its namespace has a pod of this name. */
+  readonly hasPod: (name: string) => boolean;
 }
 
 /** One reconcile of a StatefulSet. */
@@ -39,12 +42,9 @@ class Step {
     this.plan = plan;
     this.#isOrdered = set.spec.podManagementPolicy !== "Parallel";
     this.history = revisionHistory(set, view.revisions, plan);
-    const owned = claimOwned(set, set.spec.selector, view.pods, plan);
-    const placed = owned.flatMap((pod): readonly [number, Pod][] => {
-      const ordinal = ordinalOf(set, pod.metadata.name);
-      return ordinal === undefined ? [] : [[ordinal, pod]];
-    });
-    this.pods = new Map(placed);
+    const named = view.pods.filter((pod) => ordinalOf(set, pod.metadata.name) !== undefined);
+    const owned = claimOwned(set, set.spec.selector, named, plan);
+    this.pods = new Map(owned.map((pod) => [ordinalOf(set, pod.metadata.name) as number, pod]));
   }
 
   get #first(): number {
@@ -64,7 +64,11 @@ class Step {
   /** The revision of pods that are not updated yet. */
   get former(): ControllerRevision {
     const name = this.set.status?.currentRevision;
-    return this.history.all.find(({ metadata }) => metadata.name === name) ?? this.history.current;
+    const found = this.history.all.find(({ metadata }) => metadata.name === name);
+    // `revoada apply` can change the selector. The set would then release each pod that it creates.
+    return found && matchesLabels(this.set.spec.selector, templateOf(found).metadata?.labels)
+      ? found
+      : this.history.current;
   }
 
   /** True for an ordinal below the partition. */
@@ -128,6 +132,11 @@ class Step {
     const revision = this.#isBelowPartition(ordinal) ? this.former : this.history.current;
     const pod = statefulPod(set, ordinal, revision, plan.moment);
     const { name } = pod.metadata;
+    // For example, the pod of a deleted set of the same name may still be stopping.
+    if (this.#view.hasPod(name)) {
+      const message = `create Pod ${name} in StatefulSet ${set.metadata.name} failed: a pod that the set does not own has this name`;
+      return plan.event({ about: set, type: "Warning", reason: "FailedCreate", message, component });
+    }
     const claims = newClaims(set, name, plan.moment).map((claim) => ({
       claim,
       found: this.#view.claimNamed(claim.metadata.name),
