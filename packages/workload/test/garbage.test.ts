@@ -29,6 +29,7 @@ const shop = object("example.com/v1", "Shop", "default/shop");
 const settings = object("v1", "ConfigMap", "default/settings");
 const secret = object("v1", "Secret", "default/secret");
 const role = object("rbac.authorization.k8s.io/v1", "ClusterRole", "role");
+const node = object("v1", "Node", "gone");
 const namespace = object("v1", "Namespace", "team", { spec: { finalizers: ["kubernetes"] } });
 
 async function deleteInForeground(cluster: TestCluster, owner: KubernetesObject, ...finalizers: string[]) {
@@ -42,6 +43,7 @@ test.each([
   ["is a namespaced custom resource", [definition("Namespaced"), shop], ownedBy(shop, role)],
   ["is stored by an extension server", [extension], ownedBy(shop, secret)],
   ["is named with the wrong group", [shop], ownedBy(shop, secret, { apiVersion: "v1" })],
+  ["has an unknown kind and the object is a namespace", [], ownedBy(shop, namespace)],
   ["is named in lower case", [settings], ownedBy(settings, secret, { kind: "configmap" })],
 ])("an object is kept, also after a failover, if its owner %s", async (_, others, dependent) => {
   await using cluster = await startedCluster(...others, dependent);
@@ -64,7 +66,7 @@ test.each([
 });
 
 test("a namespace whose owner is gone is deleted with its content, unless it is a system namespace", async () => {
-  const namespaces = [namespace, object("v1", "Namespace", "default")].map((one) => ownedBy(role, one));
+  const namespaces = [namespace, object("v1", "Namespace", "default")].map((one) => ownedBy(node, one));
   await using cluster = await startedCluster(object("v1", "Secret", "team/inside"), secret, ...namespaces);
   expect(await cluster.list("Namespace")).toMatchObject([{ metadata: { name: "default" } }]);
   expect(await cluster.list("Secret")).toEqual([secret]);
@@ -81,7 +83,7 @@ test("a namespace that is deleted in the foreground waits for its content", asyn
 });
 
 test("a definition whose owner is gone waits for the API to delete its objects", async () => {
-  await using cluster = await startedCluster(ownedBy(role, definition("Cluster")));
+  await using cluster = await startedCluster(ownedBy(node, definition("Cluster")));
   expect(await cluster.list("CustomResourceDefinition")).toMatchObject([
     { metadata: { finalizers: ["customresourcecleanup.apiextensions.k8s.io"] } },
   ]);

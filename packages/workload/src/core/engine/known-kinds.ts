@@ -74,7 +74,10 @@ export class KnownKinds {
     const key = kindKey({ group, kind: reference.kind });
     // A cluster-scoped object cannot name its owner's namespace.
     if (this.#isNamespaced(key)) return dependent.namespace !== undefined || this.#isNamespaced(kindKey(dependent));
-    return this.#stored.has(key) || !(reservedGroups.has(group) || this.#aggregated.has(group));
+    if (this.#stored.has(key) || this.#custom.has(key)) return true;
+    // These take their content with them, which a mistyped reference must not cause.
+    const hasContent = kindKey(dependent) === "/Namespace" || definesKinds(dependent);
+    return !(hasContent || reservedGroups.has(group) || this.#aggregated.has(group));
   }
 
   /** The desired replicas of an owner; undefined if it does not state them. */
