@@ -1,8 +1,10 @@
+import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { AgentFrame, RunPod, RunSpec, RunStatus } from "@revoada/fabric";
 import type { ProcessRuntime } from "@revoada/workload/agent";
 import { afterAll, describe, expect, test } from "vitest";
+import { startTicksOf } from "../src/supervisor/process-table.ts";
 import { isRoot, processesWith, SharedRuntime, shell } from "./support/process-fixture.ts";
 
 const pod: RunPod = { id: "host-pod", namespace: "default", name: "host", ports: [], hostNetwork: false };
@@ -106,7 +108,7 @@ describe("the supervisor", () => {
     await runtime.extendSession(process.hrtime.bigint() + 60_000_000_000n);
     await runtime.prepare(pod);
     await runtime.start(pod.id, { ...shell("main", "exec sleep 3608.5"), exclusive: true });
-    expect(processesWith("3608.5")).toBe(1);
+    await expect.poll(() => processesWith("3608.5")).toBe(1);
     await runtime[Symbol.asyncDispose]();
     process.kill(await supervisorPid(shared.directory), "SIGKILL");
     await expect.poll(() => processesWith("3608.5")).toBe(0);
@@ -137,6 +139,35 @@ describe("the supervisor", () => {
     await missed;
     expect((await runtime.pods())[0]?.runs).toEqual([]);
     expect(processesWith("3601.5")).toBe(0);
+  });
+
+  test("a supervisor without free descriptors refuses a start and keeps its programs", async () => {
+    await using shared = new SharedRuntime();
+    const runtime = await shared.open();
+    await runtime.prepare(pod);
+    const first = await runtime.start(pod.id, shell("first", "exec sleep 60"));
+    const pid = await supervisorPid(shared.directory);
+    const limitTo = (count: number) => execFileSync("prlimit", [`--pid=${pid}`, `--nofile=${count}:`]);
+    limitTo(readdirSync(`/proc/${pid}/fd`).length + 2);
+    await expect(runtime.start(pod.id, shell("second", "exec sleep 60"))).rejects.toThrow("too many open files");
+    limitTo(1_024);
+    await runtime.start(pod.id, shell("second", "exec sleep 60"));
+    expect((await runtime.pods())[0]?.runs).toMatchObject([{ pid: first.pid, state: "running" }, { state: "running" }]);
+  });
+
+  test.for([false, true])("without cgroups, a singleton dies with its supervisor (volumes: %s)", async (hasVolume) => {
+    await using shared = new SharedRuntime({ controlGroups: false });
+    const runtime = await shared.open();
+    await runtime.extendSession(process.hrtime.bigint() + 60_000_000_000n);
+    await runtime.prepare(pod);
+    const supervisor = await supervisorPid(shared.directory);
+    const mounts = hasVolume ? [{ source: shared.directory, path: "/mnt", readOnly: true, isOfHost: false }] : [];
+    const { pid = 0 } = await runtime.start(pod.id, { ...shell("main", "exec sleep 60"), mounts, exclusive: true });
+    expect(startTicksOf(pid)).toBeDefined();
+    await runtime[Symbol.asyncDispose]();
+    process.kill(supervisor, "SIGKILL");
+    await expect.poll(() => startTicksOf(pid)).toBeUndefined();
+    await shared.open();
   });
 
   test("kill ends every program and the supervisor at once", async () => {

@@ -121,7 +121,7 @@ const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
     await fixture.runtime.extendSession(untilNs);
     await fixture.runtime[Symbol.asyncDispose]();
     using frozen = freezeContainerd();
-    assert.ok(fixture.processes("3601") > 0);
+    await fixture.time.until(() => fixture.processes("3601") > 0);
     await fixture.time.until(() => fixture.processes("3601") === 0);
     assert.ok(process.hrtime.bigint() < untilNs);
     frozen[Symbol.dispose]();

@@ -54,17 +54,17 @@ export function execBeside(
   const environment = group === undefined ? { ...command.environment, [runMark]: mark } : command.environment;
   const run = tty ? withTerminal({ ...command, environment }) : { ...command, environment };
   const { child } = launch(run, { group, stdin, besidePid: record.pid });
-  const family = new ProcessFamily(group, mark, child.pid ?? 0);
+  const family = new ProcessFamily(group, mark, child.pid);
   const queue = new FrameQueue();
   void copyOutput(child, queue, () => {
-    family.kill();
+    void family.kill();
     group?.remove();
   });
   return queuedStream({
     queue,
     send: (frame) => sendTo(child, family, frame),
     async close() {
-      if (child.exitCode === null && child.signalCode === null) family.kill();
+      if (child.exitCode === null && child.signalCode === null) await family.kill();
     },
   });
 }

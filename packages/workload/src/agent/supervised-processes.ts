@@ -342,7 +342,7 @@ export class SupervisedProcesses implements ProcessRuntime {
     sendSignal(pid, "SIGKILL");
     for (const record of records.filter(({ state }) => state === "running")) {
       const group = record.groups.length === 0 ? undefined : new ControlGroup(record.groups);
-      new ProcessFamily(group, markOf(this.#instance, record), record.pid).kill();
+      await new ProcessFamily(group, markOf(this.#instance, record), record.pid).kill();
     }
     // A power loss leaves no cgroups either. The kernel keeps one until its processes have exited.
     const root = new ControlGroup(groups);

@@ -62,13 +62,21 @@ function environmentScript({ environment, workingDirectory }: LaunchCommand): st
 }
 
 /** The final command line. Variables that shells drop, such as `my.name`, are set through `env`. */
-function programArguments({ file, args, environment, endsWithParent }: LaunchCommand): readonly string[] {
+function programArguments({ file, args, environment }: LaunchCommand): readonly string[] {
   const dropped = Object.entries(environment).filter(([name]) => !identifier.test(name));
   const withEnvironment =
     dropped.length === 0 ? [] : ["/usr/bin/env", ...dropped.map(([name, value]) => `${name}=${value}`)];
-  const setpriv = endsWithParent === true ? findTool("setpriv") : undefined;
+  return [...withEnvironment, file, ...args];
+}
+
+/**
+ * The shell that runs `setup`, reports success and execs the program. The parent-death signal is set before the report:
+ * if the supervisor died earlier, the report ends the shell with SIGPIPE.
+ */
+function lastShell(setup: string, command: LaunchCommand): readonly string[] {
+  const setpriv = command.endsWithParent === true ? findTool("setpriv") : undefined;
   const withParent = setpriv === undefined ? [] : [setpriv, "--pdeathsig", "KILL"];
-  return [...withParent, ...withEnvironment, file, ...args];
+  return [...withParent, ...shell(`${setup}; ${enter(command)}`), ...programArguments(command)];
 }
 
 function findTool(name: string): string | undefined {
@@ -112,11 +120,7 @@ const shell = (script: string): readonly string[] => ["/bin/sh", "-c", script, "
 /** The chain of setup commands, each of which execs the next and finally the program. */
 function preparedChain(command: LaunchCommand, besidePid: number | undefined): readonly string[] {
   const isRoot = process.getuid?.() === 0;
-  const last = [
-    ...becomeUser(command.user),
-    ...shell(`${takeEnvironment}; ${enter(command)}`),
-    ...programArguments(command),
-  ];
+  const last = [...becomeUser(command.user), ...lastShell(takeEnvironment, command)];
   if (command.mounts.length === 0) {
     requireTools(["setpriv"], "supplementary groups");
     return last;
@@ -161,20 +165,21 @@ export function launch(
 ): Launched {
   const { environment, workingDirectory, user, mounts } = command;
   const isPrepared = mounts.length > 0 || (user?.groups.length ?? 0) > 0;
-  const child = isPrepared
-    ? spawn("/bin/sh", ["-c", `${gate}; exec "$@"`, "sh", ...preparedChain(command, options.besidePid)], {
-        env: { PATH: toolPath },
-        cwd: "/",
-        detached: true,
-        stdio: [options.stdin ? "pipe" : "ignore", "pipe", "pipe", "pipe"],
-      })
-    : spawn("/bin/sh", ["-c", `${gate}; ${enter(command)}`, "sh", ...programArguments(command)], {
-        env: environment,
-        cwd: workingDirectory,
-        detached: true,
-        stdio: [options.stdin ? "pipe" : "ignore", "pipe", "pipe", "pipe"],
-        ...(user === undefined ? {} : { uid: user.uid, gid: user.gid }),
-      });
+  const [file = "", ...args] = isPrepared
+    ? [...shell(`${gate}; exec "$@"`), ...preparedChain(command, options.besidePid)]
+    : lastShell(gate, command);
+  const child = spawn(file, args, {
+    ...(isPrepared
+      ? { env: { PATH: toolPath }, cwd: "/" }
+      : { env: environment, cwd: workingDirectory, uid: user?.uid, gid: user?.gid }),
+    detached: true,
+    stdio: [options.stdin ? "pipe" : "ignore", "pipe", "pipe", "pipe"],
+  });
+  // After EMFILE or ENFILE, Node sets up no streams and emits an error that would end this process.
+  if (!Array.isArray(child.stdio)) {
+    child.on("error", () => undefined);
+    throw new Error(`failed to start ${command.file}: too many open files`);
+  }
   const gateway = child.stdio[3] as Duplex;
   // The shell may exit before the write; `entered` reports that.
   gateway.on("error", () => undefined);

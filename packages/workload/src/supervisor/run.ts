@@ -1,6 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import { constants } from "node:os";
 import type { Readable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type ControlGroup, type ControlGroups, sendSignal } from "./control-groups.ts";
 import { launch } from "./launch.ts";
 import { LogFile, type LogLimits, type LogStream } from "./log-file.ts";
@@ -115,8 +116,8 @@ export class ProgramRun implements SupervisedRun {
     if (killAtMs < this.#killAtMs) {
       this.#killAtMs = killAtMs;
       clearTimeout(this.#killTimer);
-      if (graceMs > 0) this.#killTimer = setTimeout(() => this.#family.kill(), graceMs);
-      else this.#family.kill();
+      if (graceMs > 0) this.#killTimer = setTimeout(() => void this.#family.kill(), graceMs);
+      else void this.#family.kill();
     }
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
@@ -146,6 +147,7 @@ export class ProgramRun implements SupervisedRun {
 
   #fail(error: Error): void {
     if (this.#child.pid !== undefined) return;
+    this.#setupError = error.message;
     this.#log.write(Buffer.from(`${error.message}\n`), "stderr", () => undefined);
     this.#onMainExit(128, null);
   }
@@ -160,7 +162,7 @@ export class ProgramRun implements SupervisedRun {
       (stream) =>
         new Promise<void>((resolve) => (stream === null || stream.closed ? resolve() : stream.once("close", resolve))),
     );
-    this.#untilEmpty(1, () => {
+    void this.#killUntilEmpty().then(() => {
       const giveUp = setTimeout(() => {
         this.#child.stdout?.destroy();
         this.#child.stderr?.destroy();
@@ -172,10 +174,8 @@ export class ProgramRun implements SupervisedRun {
     });
   }
 
-  #untilEmpty(waitMs: number, done: () => void): void {
-    if (this.#family.list().length === 0) return done();
-    this.#family.kill();
-    setTimeout(() => this.#untilEmpty(Math.min(2 * waitMs, 100), done), waitMs);
+  async #killUntilEmpty(): Promise<void> {
+    for (let waitMs = 1; await this.#family.kill(); waitMs = Math.min(2 * waitMs, 100)) await sleep(waitMs);
   }
 
   #finish(code: number | null, signal: NodeJS.Signals | null): void {

@@ -3,7 +3,7 @@ import { machineTime } from "@revoada/fabric/runtime";
 import { parseHierarchies } from "../core/agent/control-group-files.ts";
 import { ControlGroups, sendSignal } from "./control-groups.ts";
 import type { LogLimits } from "./log-file.ts";
-import { markedProcesses } from "./process-table.ts";
+import { ProcessFamily } from "./process-table.ts";
 import {
   protocolVersion,
   type RunRecord,
@@ -47,14 +47,13 @@ export class Supervisor {
   /** Kills the programs of a previous supervisor, whose output and exit codes can no longer be collected. */
   async killLeftovers(): Promise<void> {
     for (let tries = 0; tries < leftoverTries; tries += 1) {
-      const marked = this.#groups === undefined ? markedProcesses(`${this.#instance}/`) : [];
-      for (const pid of marked) sendSignal(pid, "SIGKILL");
+      const hasMarked = this.#groups === undefined && (await new ProcessFamily(undefined, `${this.#instance}/`).kill());
       const left = (this.#groups?.names() ?? []).filter((name) => {
         const group = this.#groups?.group(name);
         group?.kill();
         return group?.remove() === false;
       });
-      if (left.length === 0 && marked.length === 0) return;
+      if (left.length === 0 && !hasMarked) return;
       await new Promise((resolve) => setTimeout(resolve, 10));
     }
   }

@@ -30,7 +30,7 @@ export function shell(name: string, script: string): RunSpec {
   };
 }
 
-/** Processes of the machine that have `text` in their command line. */
+/** Processes of the machine that have `text` in their command line. That is empty during `execve`, so poll for a process that has just started. */
 export function processesWith(text: string): number {
   return readdirSync("/proc").filter((name) => /^\d+$/.test(name) && commandLineOf(name).includes(text)).length;
 }
