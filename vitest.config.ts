@@ -39,6 +39,8 @@ function project(
       setupFiles: [join(root, "tools/properties.ts")],
       testTimeout: 60_000,
       hookTimeout: 20_000,
+      // Polls wait for real processes, which can take longer than the default second on a busy machine.
+      expect: { poll: { timeout: 15_000 } },
       ...test,
     },
   };
