@@ -1,4 +1,4 @@
-import { type Deployment, type Pod, singletonAnnotation } from "@revoada/workload";
+import { type Deployment, type Pod, type Service, singletonAnnotation } from "@revoada/workload";
 import { expect, test, vi } from "vitest";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 
@@ -96,4 +96,30 @@ test("a singleton's successor is not bound while the deletion of the old pod kee
   overtaking.mockRestore();
   await clock.advanceAsync(300);
   expect([whileBusy, await bound()]).toEqual([["old"], ["new"]]);
+});
+
+test("a large scale-up does not delay the binding or the Endpoints of another Deployment", async () => {
+  await using cluster = new TestCluster([{ name: "a" }]);
+  await cluster.takeDuty();
+  await cluster.register();
+  await cluster.clock.advanceAsync(50);
+  await cluster.apply(deployment("large", 3_000, { pod: { nodeSelector: { disk: "none" } } }));
+  await cluster.apply(deployment("web", 1));
+  const spec = { selector: { app: "web" }, ports: [{ port: 80 }] };
+  await cluster.apply({
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name: "web", namespace: "default" },
+    spec,
+  } as Service);
+  await cluster.clock.advanceAsync(500);
+  let podsMeanwhile = Infinity;
+  await cluster.replay((objects) => {
+    const all = [...objects.values()];
+    const pods = all.filter(({ kind }) => kind === "Pod") as Pod[];
+    if (pods.some((pod) => pod.spec.nodeName === "a") && all.some(({ kind }) => kind === "Endpoints"))
+      podsMeanwhile = Math.min(podsMeanwhile, pods.length);
+  });
+  expect(podsMeanwhile).toBeLessThan(1_500);
+  expect(await cluster.list("Pod")).toHaveLength(3_001);
 });

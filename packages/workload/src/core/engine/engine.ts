@@ -66,6 +66,12 @@ function mayWait(task: Task): boolean {
   return controllers.get(task.controller)?.rank !== 0 && task.ref !== scheduling.ref;
 }
 
+/** The scheduler's two tasks share a counter, so that they are postponed together. */
+function counterOf(task: Task): string | undefined {
+  if (task.ref === scheduling.ref) return scheduling.controller;
+  return mayWait(task) ? taskKey(task) : undefined;
+}
+
 /**
  * Runs controllers to a fixed point. Each sees the staged writes of earlier ones, so a Deployment's ReplicaSet, pods
  * and bindings commit in one transaction.
@@ -74,7 +80,7 @@ function mayWait(task: Task): boolean {
  */
 export class Engine {
   readonly #view: ClusterState;
-  readonly #tasks = new TaskQueue((name) => controllers.get(name)?.rank ?? 0);
+  readonly #tasks = new TaskQueue((name) => controllers.get(name)?.rank ?? 0, counterOf);
   readonly #contended = new ContendedTasks();
   /** A contended task runs after each commit of the others. */
   #isContendedDue = false;
@@ -175,6 +181,7 @@ export class Engine {
 
   /** Runs tasks until none is left or the budget is spent, and returns the staged writes. */
   settle(moment: Moment, budget: Budget): Staged {
+    this.#tasks.startTurn();
     const isContended = this.#isContendedDue && this.#contended.size > 0 && !this.#tasks.hasRankZero;
     [this.#isContendedTurn, this.#isContendedDue] = [isContended, false];
     this.#contended.forgetWrites();

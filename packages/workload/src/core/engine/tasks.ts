@@ -71,22 +71,35 @@ class RankedQueue {
 /** While both kinds of tasks wait, one in this many is a resync, so that constant changes cannot starve it. */
 const resyncShare = 4;
 
+/** How often a task runs in one round. */
+const maxRunsPerRound = 4;
+/** A round ends when no other change waits, or once a task has been postponed for this many turns of the engine. */
+const maxPostponedTurns = 20;
+
 /**
  * Prefers tasks that a change triggered to those of the initial list. Most of those find nothing to do, and would delay the replacement of the pods of
  * the master that has just failed.
+ *
+ * A task that is triggered again and again, such as a large scale-up, is postponed to the next round so that it cannot starve higher ranks.
  */
 export class TaskQueue {
   readonly #changes: RankedQueue;
   readonly #resync: RankedQueue;
+  readonly #counterOf: (task: Task) => string | undefined;
+  readonly #runs = new Map<string, number>();
+  readonly #postponed = new Map<string, Task>();
+  #turns = 0;
   #taken = 0;
 
-  constructor(rankOf: (controller: string) => number) {
+  /** `counterOf` names the counter of a task's runs in a round. A task without one is never postponed. */
+  constructor(rankOf: (controller: string) => number, counterOf: (task: Task) => string | undefined) {
+    this.#counterOf = counterOf;
     this.#changes = new RankedQueue(rankOf);
     this.#resync = new RankedQueue(rankOf);
   }
 
   get size(): number {
-    return this.#changes.size + this.#resync.size;
+    return this.#changes.size + this.#resync.size + this.#postponed.size;
   }
 
   get hasRankZero(): boolean {
@@ -100,11 +113,36 @@ export class TaskQueue {
   delete(task: Task): void {
     this.#changes.delete(task);
     this.#resync.delete(task);
+    this.#postponed.delete(taskKey(task));
+  }
+
+  startTurn(): void {
+    if (this.#postponed.size > 0 && ++this.#turns > maxPostponedTurns) this.#startRound();
   }
 
   take(): Task | undefined {
     const isResyncDue = !this.hasRankZero && ++this.#taken % resyncShare === 0;
-    return (isResyncDue ? this.#resync.take() : undefined) ?? this.#changes.take() ?? this.#resync.take();
+    return (isResyncDue ? this.#resync.take() : undefined) ?? this.#takeChange() ?? this.#resync.take();
+  }
+
+  #takeChange(): Task | undefined {
+    for (;;) {
+      if (this.#changes.size === 0) this.#startRound();
+      const task = this.#changes.take();
+      const counter = task && this.#counterOf(task);
+      if (task === undefined || counter === undefined) return task;
+      const runs = (this.#runs.get(counter) ?? 0) + 1;
+      this.#runs.set(counter, runs);
+      if (runs <= maxRunsPerRound) return task;
+      this.#postponed.set(taskKey(task), task);
+    }
+  }
+
+  #startRound(): void {
+    for (const task of this.#postponed.values()) this.#changes.add(task);
+    this.#postponed.clear();
+    this.#runs.clear();
+    this.#turns = 0;
   }
 }
 
