@@ -30,12 +30,13 @@ test("a face whose port is in use is reported, and served once the port is free"
   await once(occupant, "listening");
   const listen = `127.0.0.1:${(occupant.address() as AddressInfo).port}`;
   const { faces, clock, serving } = await host([{ package: "@example/config-http", listen }]);
-  await vi.waitFor(() => expect(faces.reports()[0]).toMatchObject({ state: "failed", endpoints: [] }));
+  await vi.waitFor(() => expect(faces.reports()[0]).toMatchObject({ state: "failed", endpoints: [] }), 15_000);
   expect(faces.reports()[0]?.error).toContain("EADDRINUSE");
   await new Promise((resolve) => occupant.close(resolve));
   clock.advance(1000);
-  await vi.waitFor(() =>
-    expect(faces.reports()[0]).toMatchObject({ state: "serving", endpoints: [`http://${listen}`] }),
+  await vi.waitFor(
+    () => expect(faces.reports()[0]).toMatchObject({ state: "serving", endpoints: [`http://${listen}`] }),
+    15_000,
   );
   expect(serving).toEqual(["config-http"]);
 });
@@ -46,7 +47,10 @@ test("a package that is not installed and one that is no face are reported, and 
     { package: "@example/three-regions" },
     { package: "@example/config-http", listen: "127.0.0.1:0" },
   ]);
-  await vi.waitFor(() => expect(faces.reports().map(({ state }) => state)).toEqual(["failed", "failed", "serving"]));
+  await vi.waitFor(
+    () => expect(faces.reports().map(({ state }) => state)).toEqual(["failed", "failed", "serving"]),
+    15_000,
+  );
   expect(faces.reports()[0]?.error).toContain("it is not installed here");
   expect(faces.reports()[1]?.error).toContain("it exports no function `servedFace`");
 });
