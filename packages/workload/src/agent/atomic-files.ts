@@ -1,5 +1,5 @@
-import { chmod, chown, lstat, mkdir, readdir, readlink, rename, rm, symlink, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { chmod, chown, mkdir, readdir, readlink, rename, rm, symlink, writeFile } from "node:fs/promises";
+import { dirname, join, normalize } from "node:path";
 import type { VolumeFile } from "../core/agent/volume-files.ts";
 
 /** The symlink to the current version of the files, named as in Kubernetes. */
@@ -17,7 +17,8 @@ export async function writeFilesAtomically(
   const { version, group } = options;
   const name = `..${version}`;
   const previous = await readlink(join(directory, current)).catch(() => undefined);
-  if (previous === name) return;
+  // The daemon may have stopped between the swap and the links.
+  if (previous === name) return updateLinks(directory, files);
   const next = join(directory, name);
   await rm(next, { recursive: true, force: true });
   await makeReadableDirectory(next, directory);
@@ -32,7 +33,7 @@ export async function writeFilesAtomically(
   await rm(join(directory, `${current}.new`), { force: true });
   await symlink(name, join(directory, `${current}.new`));
   await rename(join(directory, `${current}.new`), join(directory, current));
-  await updateLinks(directory, new Set(files.map(({ path }) => path.split("/")[0] as string)));
+  await updateLinks(directory, files);
   if (previous !== undefined) await rm(join(directory, previous), { recursive: true, force: true });
 }
 
@@ -42,12 +43,12 @@ async function makeReadableDirectory(directory: string, root: string): Promise<v
   for (let path = directory; path.length >= root.length; path = dirname(path)) await chmod(path, 0o755);
 }
 
-async function updateLinks(directory: string, wanted: ReadonlySet<string>): Promise<void> {
-  for (const name of await readdir(directory)) {
-    if (!name.startsWith("..") && !wanted.has(name)) await rm(join(directory, name), { force: true });
+async function updateLinks(directory: string, files: readonly VolumeFile[]): Promise<void> {
+  const missing = new Set(files.map(({ path }) => normalize(path).split("/")[0] as string));
+  for (const entry of await readdir(directory, { withFileTypes: true })) {
+    // Entries that are not links are the mount points of other volumes, or were created for a `subPath`.
+    const isStale = !missing.delete(entry.name) && entry.isSymbolicLink() && !entry.name.startsWith("..");
+    if (isStale) await rm(join(directory, entry.name), { force: true });
   }
-  for (const name of wanted) {
-    const link = join(directory, name);
-    if ((await lstat(link).catch(() => undefined)) === undefined) await symlink(join(current, name), link);
-  }
+  for (const name of missing) await symlink(join(current, name), join(directory, name));
 }

@@ -10,6 +10,7 @@ import type { Container } from "../types/container.ts";
 import type { Pod } from "../types/pod.ts";
 import type { Volume } from "../types/volume.ts";
 import { writeFilesAtomically } from "./atomic-files.ts";
+import { resolveSubPath } from "./sub-path.ts";
 
 export interface VolumeDependencies {
   readonly directory: string;
@@ -110,8 +111,9 @@ export class PodVolumes {
       const volume = this.#sources.get(mount.name);
       if (volume === undefined) return { problem: `volume "${mount.name}" is not one of the pod's volumes` };
       const subPath = mount.subPathExpr === undefined ? (mount.subPath ?? "") : expand(mount.subPathExpr, environment);
-      const source = subPath === "" ? volume.source : insideOf(volume.source, subPath);
-      if (source === undefined) return { problem: `subPath ${subPath} leads out of volume "${mount.name}"` };
+      const isRestricted = volume.isOfHost && !this.#isIsolated;
+      const source = subPath === "" ? volume.source : resolveSubPath(volume.source, subPath, isRestricted);
+      if (isUnresolved(source)) return { problem: `subPath ${subPath} of volume "${mount.name}" ${source.problem}` };
       const path = normalize(mount.mountPath).replace(/(?<=.)\/$/, "");
       mounts.push({ source, path, readOnly: volume.readOnly || mount.readOnly === true, isOfHost: volume.isOfHost });
     }
@@ -175,23 +177,6 @@ async function openDirectory(directory: string, group: number | undefined): Prom
   await chmod(directory, group === undefined ? 0o777 : 0o2777);
   if (group !== undefined) await chown(directory, -1, group).catch(() => undefined);
   return directory;
-}
-
-/** Resolves a `subPath`, creating missing directories. Returns undefined if it escapes the volume. */
-function insideOf(volume: string, subPath: string): string | undefined {
-  if (subPath.startsWith("/") || subPath.split("/").includes("..")) return undefined;
-  const root = realpathSync(volume);
-  let path = root;
-  for (const part of subPath.split("/").filter((one) => one !== "" && one !== ".")) {
-    path = join(path, part);
-    if (statOrUndefined(path) === undefined) {
-      mkdirSync(path);
-      chmodSync(path, 0o777);
-    }
-    path = realpathSync(path);
-    if (path !== root && !path.startsWith(`${root}/`)) return undefined;
-  }
-  return path;
 }
 
 function digestOf(files: readonly VolumeFile[]): string {

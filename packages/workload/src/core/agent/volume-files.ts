@@ -48,10 +48,10 @@ function filesOf(
   },
   mode: number,
 ): readonly VolumeFile[] | Unresolved {
-  const { name, kind, items, optional = false } = wanted;
+  const { name, kind, items = [], optional = false } = wanted;
   if (source === undefined) return optional ? [] : { problem: `${kind} "${name}" not found` };
   const content = contentOf(source);
-  if (items === undefined) return [...content].map(([path, bytes]) => ({ path, bytes, mode }));
+  if (items.length === 0) return [...content].map(([path, bytes]) => ({ path, bytes, mode }));
   const files: VolumeFile[] = [];
   for (const item of items) {
     const bytes = content.get(item.key);
