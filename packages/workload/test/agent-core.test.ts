@@ -7,6 +7,8 @@ import { environmentOf, expand, type PodSources } from "../src/core/agent/enviro
 import { type ContainerProgress, noProgress, planPod } from "../src/core/agent/pod-plan.ts";
 import { podStatus } from "../src/core/agent/pod-status.ts";
 import { afterProbe, demandsRestart, firstProbeState } from "../src/core/agent/probe.ts";
+import { resourceText } from "../src/core/agent/fields.ts";
+import { runSpecOf } from "../src/core/agent/run-spec.ts";
 import { defaultUserPolicy, resolveUser } from "../src/core/agent/user-policy.ts";
 import { volumeFiles } from "../src/core/agent/volume-files.ts";
 
@@ -274,4 +276,25 @@ test("hostnameOverride replaces the host name and the subdomain of a sandbox", (
   const spec = { containers: [], hostname: "a", subdomain: "b", hostnameOverride: "mail.example.org" };
   const sandbox = sandboxOf({ apiVersion: "v1", kind: "Pod", metadata: { name: "web" }, spec });
   expect([sandbox.hostname, sandbox.subdomain]).toEqual(["mail.example.org", undefined]);
+});
+
+describe("resource limits", () => {
+  function limited(limits: Record<string, string>) {
+    const container = { name: "a", resources: { limits } };
+    const pod: Pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "a" }, spec: { containers: [container] } };
+    const selector = { resource: "limits.cpu", divisor: "1m" };
+    return [
+      runSpecOf(pod, container, { run: 0, environment: {}, mounts: [] }).limits,
+      resourceText(selector, { pod, network, allocatable: { cpu: "8" } }, "a"),
+    ];
+  }
+
+  test("a limit of 0 is no limit", () => {
+    expect(limited({ cpu: "0", memory: "0" })).toEqual([{}, "8000"]);
+  });
+
+  test("millicores reach the runtime and the downward API exactly", () => {
+    for (let cpuMillis = 1; cpuMillis <= 4_200; cpuMillis += 1)
+      expect(limited({ cpu: `${cpuMillis}m` })).toEqual([{ cpuMillis }, `${cpuMillis}`]);
+  });
 });

@@ -1,5 +1,5 @@
 import type { PodNetwork } from "@revoada/fabric";
-import { parseQuantity } from "../../helpers/quantity.ts";
+import { parseQuantity, roundUp } from "../../helpers/quantity.ts";
 import type { ObjectFieldSelector, ResourceFieldSelector } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";
 
@@ -60,11 +60,13 @@ export function resourceText(selector: ResourceFieldSelector, facts: PodFacts, c
   const [kind = "", name = ""] = splitOnce(resource, ".");
   const resources = found.resources ?? {};
   const set =
-    kind === "limits" ? (resources.limits?.[name] ?? facts.allocatable[name]) : (resources.requests?.[name] ?? 0);
+    kind === "limits"
+      ? parseQuantity(resources.limits?.[name]) || (facts.allocatable[name] ?? resources.limits?.[name])
+      : (resources.requests?.[name] ?? 0);
   const [value, unit] = [parseQuantity(set), parseQuantity(divisor)];
   if ((kind !== "limits" && kind !== "requests") || value === undefined || unit === undefined)
     return { problem: `unsupported container resource: ${resource}` };
-  return String(Math.ceil(value / (unit === 0 ? 1 : unit)));
+  return String(roundUp(value / (unit === 0 ? 1 : unit)));
 }
 
 function splitOnce(text: string, separator: string): readonly string[] {

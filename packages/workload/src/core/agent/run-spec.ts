@@ -1,6 +1,6 @@
 import type { RequestedUser, RunLimits, RunMount, RunPort, RunSpec } from "@revoada/fabric";
 import { isSingletonPod } from "../../contract/pod-marks.ts";
-import { parseQuantity } from "../../helpers/quantity.ts";
+import { parseQuantity, roundUp } from "../../helpers/quantity.ts";
 import type { Container } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";
 import { expand } from "./environment.ts";
@@ -29,13 +29,14 @@ function requestedUser(pod: Pod, { securityContext = {} }: Container): Requested
 
 function limitsOf({ resources = {} }: Container): RunLimits {
   const { limits, requests } = resources;
-  const memoryBytes = parseQuantity(limits?.["memory"]);
-  const cpu = parseQuantity(limits?.["cpu"]);
+  // A limit of 0 means no limit.
+  const memoryBytes = parseQuantity(limits?.["memory"]) || undefined;
+  const cpu = parseQuantity(limits?.["cpu"]) || undefined;
   const cpuRequest = parseQuantity(requests?.["cpu"]);
   return {
     ...(memoryBytes === undefined ? {} : { memoryBytes: Math.ceil(memoryBytes) }),
-    ...(cpu === undefined ? {} : { cpuMillis: Math.ceil(cpu * 1000) }),
-    ...(cpuRequest === undefined ? {} : { cpuRequestMillis: Math.ceil(cpuRequest * 1000) }),
+    ...(cpu === undefined ? {} : { cpuMillis: roundUp(cpu * 1000) }),
+    ...(cpuRequest === undefined ? {} : { cpuRequestMillis: roundUp(cpuRequest * 1000) }),
   };
 }
 
