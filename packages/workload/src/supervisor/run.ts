@@ -116,10 +116,16 @@ export class ProgramRun implements SupervisedRun {
     if (killAtMs < this.#killAtMs) {
       this.#killAtMs = killAtMs;
       clearTimeout(this.#killTimer);
-      if (graceMs > 0) this.#killTimer = setTimeout(() => void this.#family.kill(), graceMs);
-      else void this.#family.kill();
+      if (graceMs > 0) this.#killTimer = setTimeout(() => this.#kill(), graceMs);
+      else this.#kill();
     }
     return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
+  #kill(): void {
+    void this.#family.kill();
+    // Finding the family takes a file descriptor, and there may be none left.
+    if (!this.#isMainOver) sendSignal(this.#record.pid, "SIGKILL");
   }
 
   input(data: Buffer | undefined): Promise<void> {
