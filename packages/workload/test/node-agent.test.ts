@@ -70,6 +70,18 @@ describe("a pod that is bound to the node", () => {
     expect(conditionOf(status?.conditions, "Ready")).toMatchObject({ status: "False", reason: "PodCompleted" });
   });
 
+  test.each(["Never", "Always"] as const)(
+    "can take its termination message from its log (restart: %s)",
+    async (restartPolicy) => {
+      const failing = script("a", "seq 100; exit 1", { terminationMessagePolicy: "FallbackToLogsOnError" });
+      await fixture.create("tail", { restartPolicy, containers: [failing] });
+      const messageOf = ({ status }: Pod) =>
+        status?.containerStatuses?.[0]?.[restartPolicy === "Never" ? "state" : "lastState"]?.terminated?.message;
+      const pod = await fixture.pod("tail", (one) => messageOf(one) !== undefined);
+      expect(messageOf(pod)).toBe(Array.from({ length: 80 }, (_, index) => `${index + 21}\n`).join(""));
+    },
+  );
+
   test("that keeps exiting backs off and reports it", async () => {
     await fixture.create("crash", { containers: [script("web", "exit 1")] });
     const { status } = await fixture.pod(

@@ -19,7 +19,7 @@ export interface ContainerHealth {
 export interface ProbeListener {
   onHealth(health: ContainerHealth): void;
   /** `isFatal`: the container has to be restarted. */
-  onFailure(kind: ProbeKind, message: string, isFatal: boolean): void;
+  onFailure(kind: ProbeKind, result: ActionResult, isFatal: boolean): void;
 }
 
 /** A container that is not ready yet is probed again after this delay, which doubles up to the probe's period. */
@@ -33,7 +33,7 @@ export class ContainerProbes implements Disposable {
   readonly #listener: ProbeListener;
   readonly #timers = new Map<ProbeKind, () => void>();
   #health: ContainerHealth;
-  #isOver = false;
+  readonly #stopped = new Set<ProbeKind>();
 
   /** `before`: the stored health of a container that kept running while the daemon restarted. */
   constructor(
@@ -61,8 +61,14 @@ export class ContainerProbes implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#isOver = true;
-    for (const cancel of this.#timers.values()) cancel();
+    this.stop(["startup", "liveness", "readiness"]);
+  }
+
+  stop(kinds: readonly ProbeKind[]): void {
+    for (const kind of kinds) {
+      this.#stopped.add(kind);
+      this.#timers.get(kind)?.();
+    }
   }
 
   #watchStarted(): void {
@@ -71,7 +77,7 @@ export class ContainerProbes implements Disposable {
   }
 
   #begin(kind: ProbeKind, probe: Probe | undefined): void {
-    if (probe === undefined || this.#isOver) return;
+    if (probe === undefined || this.#stopped.has(kind)) return;
     const isHealthy = kind === "readiness" ? this.#health.isReady : kind === "liveness";
     const state = { ...firstProbeState(kind), isHealthy };
     this.#wait(kind, probe, state, probeTimes(probe).delayMs, firstEagerMs, Number.NEGATIVE_INFINITY);
@@ -79,20 +85,21 @@ export class ContainerProbes implements Disposable {
 
   /**
    * `countedMs`: when a result was last counted. The extra probes during startup do not count towards
-   * `failureThreshold`.
+   * `failureThreshold`, and neither does a probe that the node could not run.
    */
   #wait(kind: ProbeKind, probe: Probe, state: ProbeState, delayMs: number, eagerMs: number, countedMs: number): void {
     const { periodMs, timeoutMs } = probeTimes(probe);
     const look = async (): Promise<void> => {
       const startedMs = this.#clock.monotonicMs();
-      const { isSuccess, message } = await this.#run(probe, timeoutMs);
-      if (this.#isOver) return;
+      const result = await this.#run(probe, timeoutMs);
+      const { isSuccess, isError = false } = result;
+      if (this.#stopped.has(kind)) return;
       const isEager = !isSuccess && !state.isHealthy && kind !== "liveness";
-      const counts = isSuccess || startedMs - countedMs >= periodMs;
-      const next = counts ? afterProbe(probe, state, isSuccess) : state;
-      if (counts && !isSuccess) this.#listener.onFailure(kind, message, demandsRestart(probe, kind, next));
+      const counts = !isEager || startedMs - countedMs >= periodMs;
+      const next = counts && !isError ? afterProbe(probe, state, isSuccess) : state;
+      if (counts && !isSuccess) this.#listener.onFailure(kind, result, demandsRestart(probe, kind, next));
       if (next.isHealthy !== state.isHealthy) this.#turn(kind, next.isHealthy);
-      if (this.#isOver || (kind === "startup" && next.isHealthy)) return;
+      if (this.#stopped.has(kind) || (kind === "startup" && next.isHealthy)) return;
       const spentMs = this.#clock.monotonicMs() - startedMs;
       const pauseMs = isEager ? Math.min(eagerMs, periodMs) : Math.max(0, periodMs - spentMs);
       this.#wait(kind, probe, next, pauseMs, 2 * eagerMs, counts ? startedMs : countedMs);

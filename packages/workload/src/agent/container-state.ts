@@ -49,6 +49,16 @@ export class ContainerState {
     if (this.progress.obstacle !== undefined) this.progress = { ...this.progress, notBeforeMs: 0 };
   }
 
+  /** Adds a termination message to the newest run. */
+  setMessage(message: string): void {
+    const { run } = this.progress;
+    if (run !== undefined) this.progress = { ...this.progress, run: { ...run, message } };
+  }
+
+  setInPostStart(isInPostStart: boolean): void {
+    this.progress = { ...this.progress, isInPostStart };
+  }
+
   setHealth(health: ContainerHealth): void {
     this.progress = { ...this.progress, ...health };
   }

@@ -7,9 +7,12 @@ import type { Container } from "../types/container.ts";
 import { type Action, type ActionResult, runAction } from "./container-actions.ts";
 import { type ContainerHealth, ContainerProbes } from "./container-probes.ts";
 import { ContainerState } from "./container-state.ts";
+import { logTail } from "./log-tail.ts";
 import { type PodWorker, retryMs } from "./pod-worker.ts";
 
 const postStartTimeoutMs = 120_000;
+/** The time between the stop signal and the kill when a hook or other containers have used up the grace period. */
+const minGraceMs = 2_000;
 
 /** Kubelet's reasons for starts that fail because of the pod's spec, by error code. */
 const failureReasons: Readonly<Record<string, string>> = {
@@ -24,6 +27,8 @@ const failureReasons: Readonly<Record<string, string>> = {
 /** Starts, probes and stops one container, and runs its lifecycle hooks. */
 export class ContainerWorker {
   readonly state: ContainerState;
+  /** A restart waits for this, because it replaces the log that the termination message is read from. */
+  exitRecorded: Promise<void> = Promise.resolve();
   readonly #pod: PodWorker;
   #spec: Container;
   #probes: ContainerProbes | undefined;
@@ -75,19 +80,28 @@ export class ContainerWorker {
     void this.#afterStart();
   }
 
+  /** Stops the container for good. Its stop signal also waits for `turn`. */
+  stop(graceMs: number, turn?: Promise<unknown>): Promise<void> {
+    this.stopProbes();
+    return this.#stopRun(graceMs, `Stopping container ${this.#spec.name}`, turn);
+  }
+
   /** Runs the preStop hook, sends the stop signal, and kills the container once `graceMs` has passed. */
-  async stop(graceMs: number, event = `Stopping container ${this.#spec.name}`): Promise<void> {
+  async #stopRun(graceMs: number, event: string, turn?: Promise<unknown>): Promise<void> {
     if (!this.state.isRunning) return;
     const { clock } = this.#pod.dependencies;
     const { name, lifecycle: { preStop, stopSignal } = {} } = this.#spec;
+    const { nextRun } = this.state;
     const untilMs = clock.monotonicMs() + graceMs;
-    this.stopProbes();
     this.#pod.event("Normal", "Killing", event, name);
     if (preStop !== undefined && graceMs > 0) {
-      const { isSuccess, message } = await this.#run(preStop, graceMs);
+      const { isSuccess, message } = await this.#run("hook", preStop, graceMs);
       if (!isSuccess) this.#warn("FailedPreStopHook", `PreStopHook failed: ${message}`);
     }
-    const leftMs = Math.max(0, untilMs - clock.monotonicMs());
+    await turn;
+    // The container exited and was restarted meanwhile.
+    if (this.state.nextRun !== nextRun) return;
+    const leftMs = Math.max(Math.min(minGraceMs, graceMs), untilMs - clock.monotonicMs());
     const signal = stopSignal === undefined ? {} : { signal: stopSignal };
     await this.#pod.requireRuntime().stop(this.#pod.uid, name, { graceMs: leftMs, ...signal });
     const { run } = this.state.progress;
@@ -118,6 +132,17 @@ export class ContainerWorker {
       );
     this.stopProbes();
     this.state.end(run, clock.monotonicMs(), backOff);
+    if (this.#spec.terminationMessagePolicy === "FallbackToLogsOnError") this.exitRecorded = this.#addLogTail(run);
+  }
+
+  /** Gives a failed run without a termination message the end of its log. */
+  async #addLogTail(run: RunStatus): Promise<void> {
+    const { runtime, closed } = this.#pod;
+    if (runtime === undefined || run.exitCode === 0 || run.message !== undefined) return;
+    const message = await logTail(runtime, run, closed).catch(() => "");
+    if (message === "" || closed.aborted) return;
+    this.state.setMessage(message);
+    this.#pod.changed();
   }
 
   #onStartFailure(error: unknown): void {
@@ -154,8 +179,10 @@ export class ContainerWorker {
   async #afterStart(): Promise<void> {
     const { postStart } = this.#spec.lifecycle ?? {};
     const { run } = this.state.progress;
-    const hook = postStart === undefined ? undefined : await this.#run(postStart, postStartTimeoutMs);
+    this.state.setInPostStart(postStart !== undefined);
+    const hook = postStart === undefined ? undefined : await this.#run("hook", postStart, postStartTimeoutMs);
     if (this.state.progress.run !== run || this.#pod.closed.aborted) return;
+    this.state.setInPostStart(false);
     if (hook?.isSuccess === false) {
       this.#warn("FailedPostStartHook", `PostStartHook failed: ${hook.message}`);
       return this.#restart("failed its postStart hook");
@@ -165,17 +192,18 @@ export class ContainerWorker {
   }
 
   #startProbes(recovered?: ContainerHealth): void {
+    this.stopProbes();
     this.#probes = new ContainerProbes(
       this.#spec,
       {
         clock: this.#pod.dependencies.clock,
-        run: (probe, timeoutMs) => this.#run(probe, timeoutMs),
+        run: (probe, timeoutMs) => this.#run("probe", probe, timeoutMs),
         listener: {
           onHealth: (health) => {
             this.state.setHealth(health);
             this.#pod.changed();
           },
-          onFailure: (kind, message, isFatal) => this.#onProbeFailure(kind, message, isFatal),
+          onFailure: (kind, result, isFatal) => this.#onProbeFailure(kind, result, isFatal),
         },
       },
       recovered,
@@ -183,8 +211,9 @@ export class ContainerWorker {
     this.state.setHealth(this.#probes.health);
   }
 
-  #onProbeFailure(kind: ProbeKind, message: string, isFatal: boolean): void {
-    this.#warn("Unhealthy", `${kind[0]?.toUpperCase()}${kind.slice(1)} probe failed: ${message}`);
+  #onProbeFailure(kind: ProbeKind, { message, isError }: ActionResult, isFatal: boolean): void {
+    const outcome = isError === true ? "errored" : "failed";
+    this.#warn("Unhealthy", `${kind[0]?.toUpperCase()}${kind.slice(1)} probe ${outcome}: ${message}`);
     if (!isFatal) return;
     const seconds = this.#spec[`${kind}Probe`]?.terminationGracePeriodSeconds;
     this.#restart(`failed ${kind} probe`, seconds === undefined ? undefined : seconds * 1000);
@@ -192,18 +221,20 @@ export class ContainerWorker {
 
   /** Stops the current run. The restart policy decides whether another follows. */
   #restart(cause: string, graceMs = this.#pod.graceMs): void {
-    this.stop(graceMs, `Container ${this.#spec.name} ${cause}, will be restarted`).catch((error: unknown) => {
+    // The readiness probe goes on, so that a hung container loses its traffic during the grace period.
+    this.#probes?.stop(["startup", "liveness"]);
+    this.#stopRun(graceMs, `Container ${this.#spec.name} ${cause}, will be restarted`).catch((error: unknown) => {
       this.#warn("FailedKillPod", messageOf(error));
       if (this.state.isRunning && !this.#pod.closed.aborted) this.#startProbes(this.state.progress);
     });
   }
 
-  async #run(action: Action, timeoutMs: number): Promise<ActionResult> {
+  async #run(use: "probe" | "hook", action: Action, timeoutMs: number): Promise<ActionResult> {
     const { runtime, network, uid, dependencies } = this.#pod;
     if (runtime === undefined || network === undefined)
       return { isSuccess: false, message: "the container is not running" };
     const target = { runtime, pod: uid, container: this.#spec, network, clock: dependencies.clock };
-    return runAction(action, target, timeoutMs);
+    return runAction(use, action, target, timeoutMs);
   }
 
   #warn(reason: string, message: string): void {

@@ -65,6 +65,7 @@ export class KubernetesPod extends PodWorker {
     const { clock } = this.dependencies;
     const plan = this.#plan();
     const isSuccess = this.pod.spec.containers.every(({ name }) => this.runs.latest.get(name)?.exitCode === 0);
+    const hasEnded = plan.outcome !== undefined || this.runs.running().length === 0;
     return podStatus({
       pod,
       plan: this.isRemoved ? { outcome: isSuccess ? "Succeeded" : "Failed", ...plan } : plan,
@@ -73,7 +74,7 @@ export class KubernetesPod extends PodWorker {
       runtime: this.runtime?.manifest.name ?? "none",
       nowMs: clock.wallMs(),
       monotonicMs: clock.monotonicMs(),
-      ...(this.#isPastDeadline ? { verdict: deadlineExceeded } : {}),
+      ...(this.#isPastDeadline && hasEnded ? { verdict: deadlineExceeded } : {}),
     });
   }
 
@@ -93,8 +94,8 @@ export class KubernetesPod extends PodWorker {
     const isFinished = isPodFinished(this.pod) || plan.outcome !== undefined;
     if (isFinished || this.#untilDeadlineMs() <= 0) {
       if (!isFinished) this.event("Normal", deadlineExceeded.reason, deadlineExceeded.message);
-      await this.terminate(this.graceMs);
       this.#isPastDeadline ||= !isFinished;
+      await this.terminate(this.graceMs);
       await this.release();
       report(this.uid);
       return Number.POSITIVE_INFINITY;
@@ -109,14 +110,15 @@ export class KubernetesPod extends PodWorker {
 
   protected async terminate(graceMs: number): Promise<void> {
     const { clock } = this.dependencies;
-    const untilMs = clock.monotonicMs() + graceMs;
     const isServing = this.deleted.aborted && this.runs.running().length > 0;
     const drainMs = isServing ? Math.min(this.dependencies.drainMs?.(this.pod) ?? 0, graceMs / 2) : 0;
     if (drainMs > 0) await sleep(drainMs, { clock, signal: this.closed });
     const sidecars = (this.pod.spec.initContainers ?? []).filter(isSidecar).map(({ name }) => this.#container(name));
     const others = [...this.#containers.values()].filter((container) => !sidecars.includes(container));
-    await Promise.all(others.map((container) => container.stop(graceMs - drainMs)));
-    for (const sidecar of sidecars.toReversed()) await sidecar.stop(Math.max(0, untilMs - clock.monotonicMs()));
+    // All preStop hooks start at once. Sidecars get their signal last, in reverse order.
+    const stops = others.map((container) => container.stop(graceMs - drainMs));
+    for (const sidecar of sidecars.toReversed()) stops.push(sidecar.stop(graceMs - drainMs, Promise.allSettled(stops)));
+    await Promise.all(stops);
   }
 
   #trackContainers(pod: Pod): void {
@@ -135,6 +137,7 @@ export class KubernetesPod extends PodWorker {
       const runtime = this.requireRuntime();
       // An image pull can take minutes. Processes start at once, which saves this write.
       if (runtime.manifest.images) this.dependencies.report(this.uid);
+      await Promise.all(containers.map(({ exitRecorded }) => exitRecorded));
       const assertAdmitted = await this.prepare(runtime);
       const sources = await this.#updateVolumes();
       if (isUnresolved(sources)) return block("ContainerCreating", sources.problem);

@@ -16,6 +16,8 @@ export interface ContainerProgress {
   /** Its startup probe has passed, or it has none. */
   readonly isStarted: boolean;
   readonly isReady: boolean;
+  /** The postStart hook of the newest run has not returned. */
+  readonly isInPostStart?: boolean;
   /** The current back-off. `notBeforeMs` is its end, on the monotonic clock. */
   readonly pauseMs?: number;
   readonly notBeforeMs: number;
@@ -103,9 +105,13 @@ export function planPod(
     if (run?.state !== "running") offer(container);
     return { start, wakeAtMs, isInitialized: false };
   }
+  // A postStart hook delays the first start of later containers. Service meshes rely on this to start their proxy first.
+  let isHeld = false;
   for (const container of spec.containers) {
-    const { run } = progress(container.name);
-    if (run === undefined || (run.state === "exited" && runsAgain(container, spec, run))) offer(container);
+    const { run, isInPostStart = false } = progress(container.name);
+    if (run === undefined ? !isHeld : run.state === "exited" && runsAgain(container, spec, run)) offer(container);
+    if (container.lifecycle?.postStart !== undefined)
+      isHeld ||= run === undefined ? start.includes(container.name) : run.state === "running" && isInPostStart;
   }
   return { start, wakeAtMs, isInitialized: true };
 }

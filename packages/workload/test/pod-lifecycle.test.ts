@@ -1,0 +1,135 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { virtualClock } from "@revoada/fabric/memory";
+import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";
+import { type Container, isPodReady, type PodSpec } from "@revoada/workload";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { AgentFixture } from "./support/agent-fixture.ts";
+import { VirtualRuntime } from "./support/virtual-runtime.ts";
+
+const container = (name: string, more: Partial<Container> = {}): Container => ({ name, command: ["serve"], ...more });
+const check = { exec: { command: ["check"] }, periodSeconds: 1 };
+
+/** Runs a pod in virtual time. Its programs ignore SIGTERM, and its commands exit as `commands.exit` says. */
+async function run(spec: PodSpec) {
+  const clock = virtualClock();
+  const directory = mkdtempSync(join(tmpdir(), "revoada-lifecycle-"));
+  const runtime = new VirtualRuntime("one", clock, { ignoresTerm: () => true, onRun: () => undefined });
+  const commands = { exit: (): Parameters<typeof exitFrame>[0] => ({ code: 0 }), seen: [] as string[] };
+  runtime.exec = (async (_pod: string, _name: string, { command }: { command: string[] }) => {
+    const queue = new FrameQueue();
+    commands.seen.push(command.join(" "));
+    void queue.push(exitFrame(commands.exit()));
+    return queuedStream({ queue, send: async () => undefined, close: async () => undefined });
+  }) as never;
+  const [start, stop] = [vi.spyOn(runtime, "start"), vi.spyOn(runtime, "stop")];
+  const fixture = new AgentFixture(directory, [runtime], { clock });
+  onTestFinished(async () => {
+    await Promise.all([fixture[Symbol.asyncDispose](), clock.advanceAsync(1_000)]);
+    rmSync(directory, { recursive: true });
+  });
+  await fixture.create("web", spec);
+  // The agent reads its directory first, which takes real time.
+  while (start.mock.calls.length === 0) await clock.advanceAsync(1);
+  const after = async (ms: number) => clock.advanceAsync(ms).then(() => fixture.pod("web", () => true));
+  return {
+    runtime,
+    commands,
+    fixture,
+    after,
+    started: () => start.mock.calls.map(([, { name }]) => name),
+    stopped: () => stop.mock.calls.map(([, name, { graceMs }]) => `${name} ${graceMs}`),
+    async remove() {
+      const pod = await after(500);
+      await fixture.put({ ...pod, metadata: { ...pod.metadata, deletionTimestamp: "2026-01-01T00:00:00Z" } });
+    },
+  };
+}
+
+test.each([
+  [
+    "refuses",
+    () => {
+      throw new Error("no runtime");
+    },
+  ],
+  ["loses", () => ({ error: "no runtime" })],
+])("while the runtime %s the commands of probes, the container keeps running and stays ready", async (_, exit) => {
+  const pod = await run({ containers: [container("a", { livenessProbe: check, readinessProbe: check })] });
+  await pod.after(500);
+  pod.commands.exit = exit;
+  expect([isPodReady(await pod.after(10_000)), pod.stopped()]).toEqual([true, []]);
+  expect((await pod.fixture.event("Unhealthy", "web")).message).toContain("probe errored: no runtime");
+});
+
+test("a container that failed its liveness probe turns unready during its grace period", async () => {
+  const pod = await run({
+    containers: [container("a", { livenessProbe: check, readinessProbe: { ...check, failureThreshold: 5 } })],
+  });
+  expect(isPodReady(await pod.after(500))).toBe(true);
+  pod.commands.exit = () => ({ code: 1 });
+  expect([isPodReady(await pod.after(10_000)), pod.stopped()]).toEqual([false, ["a 30000"]]);
+});
+
+test("variables are expanded in the command of a probe, but not in that of a hook", async () => {
+  const action = { exec: { command: ["ping", "$(USER)", "$(hostname)"] } };
+  const env = [{ name: "USER", value: "app" }];
+  const pod = await run({
+    containers: [container("a", { env, readinessProbe: action, lifecycle: { postStart: action } })],
+  });
+  await pod.after(500);
+  expect(pod.commands.seen).toEqual(["ping $(USER) $(hostname)", "ping app $(hostname)"]);
+});
+
+test("a postStart hook delays the containers after its own", async () => {
+  const proxy = container("proxy", { lifecycle: { postStart: { sleep: { seconds: 5 } } } });
+  const pod = await run({ containers: [container("first"), proxy, container("app")] });
+  await pod.after(4_000);
+  expect(pod.started()).toEqual(["first", "proxy"]);
+  expect(isPodReady(await pod.after(2_000))).toBe(true);
+});
+
+test("a preStop hook that takes the whole grace period leaves two seconds for the stop signal", async () => {
+  const pod = await run({ containers: [container("a", { lifecycle: { preStop: { sleep: { seconds: 30 } } } })] });
+  await pod.remove();
+  await pod.after(31_000);
+  expect(pod.stopped()).toEqual(["a 2000"]);
+});
+
+test("a sidecar runs its preStop hook at once, and gets its signal after the other containers", async () => {
+  const sidecar = container("proxy", {
+    restartPolicy: "Always",
+    lifecycle: { preStop: { exec: { command: ["drain"] } } },
+  });
+  const pod = await run({ initContainers: [sidecar], containers: [container("a")] });
+  await pod.remove();
+  await pod.after(1_000);
+  expect([pod.commands.seen, pod.stopped()]).toEqual([["drain"], ["a 30000"]]);
+  await pod.after(30_000);
+  expect(pod.stopped()).toEqual(["a 30000", "proxy 2000"]);
+});
+
+test("if a container restarts during its preStop hook, the new run is not stopped", async () => {
+  const lifecycle = { preStop: { sleep: { seconds: 10 } } };
+  const pod = await run({ containers: [container("a", { livenessProbe: check, lifecycle })] });
+  pod.commands.exit = () => ({ code: 1 });
+  await pod.after(5_000);
+  pod.commands.exit = () => ({ code: 0 });
+  pod.runtime.kill();
+  await pod.after(15_000);
+  expect([pod.started(), pod.stopped()]).toEqual([["a", "a"], []]);
+});
+
+test("a pod past its deadline has that reason as soon as it has a final phase", async () => {
+  const initContainers = [container("proxy", { restartPolicy: "Always" })];
+  const pod = await run({
+    activeDeadlineSeconds: 5,
+    restartPolicy: "Never",
+    initContainers,
+    containers: [container("a")],
+  });
+  expect((await pod.after(10_000)).status?.phase).toBe("Running");
+  void pod.runtime.stop("web-1", "a", { graceMs: 0 });
+  expect((await pod.after(1_000)).status).toMatchObject({ phase: "Failed", reason: "DeadlineExceeded" });
+});
