@@ -7,7 +7,6 @@ import {
   mkdirSync,
   openSync,
   realpathSync,
-  type Stats,
   statSync,
 } from "node:fs";
 import { join } from "node:path";
@@ -15,17 +14,24 @@ import type { Unresolved } from "../core/agent/fields.ts";
 
 const outside: Unresolved = { problem: "leads out of the volume" };
 
-/** Creates a directory with its parent's owner and mode, which includes the setgid bit of an `fsGroup`. */
-function makeDirectory(path: string, parent: Stats): void {
-  mkdirSync(path);
-  // Another container of the pod could have replaced it with a link.
-  const directory = openSync(path, constants.O_DIRECTORY | constants.O_NOFOLLOW);
-  try {
-    if (process.getuid?.() === 0) fchownSync(directory, parent.uid, parent.gid);
-    fchmodSync(directory, parent.mode & 0o7777);
-  } finally {
-    closeSync(directory);
-  }
+/** An open directory, with a path that no later rename or link can redirect. */
+function pin(path: string): Disposable & { readonly descriptor: number; readonly path: string } {
+  const descriptor = openSync(path, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+  return { descriptor, path: `/proc/self/fd/${descriptor}`, [Symbol.dispose]: () => closeSync(descriptor) };
+}
+
+/** Creates a directory with its parent's owner and mode, which includes the setgid bit of an `fsGroup`. The pod may be changing the volume meanwhile. */
+function makeDirectory(realParent: string, name: string, isRestricted: boolean): Unresolved | undefined {
+  using parent = pin(realParent);
+  if (realpathSync(parent.path) !== realParent) return outside;
+  const { uid, gid, mode } = statSync(parent.path);
+  const isRootOnly = uid === 0 && (mode & (gid === 0 ? 0o002 : 0o022)) === 0;
+  if (isRestricted && isRootOnly) return { problem: "does not exist: create it on the node, for the user of the pod" };
+  mkdirSync(join(parent.path, name));
+  using child = pin(join(parent.path, name));
+  if (process.getuid?.() === 0) fchownSync(child.descriptor, uid, gid);
+  fchmodSync(child.descriptor, mode & 0o7777);
+  return undefined;
 }
 
 /** Resolves a `subPath` and creates missing directories. `isRestricted`: creates none where only root may write. */
@@ -34,15 +40,9 @@ export function resolveSubPath(volume: string, subPath: string, isRestricted: bo
   const root = realpathSync(volume);
   let path = root;
   for (const part of subPath.split("/").filter((one) => one !== "" && one !== ".")) {
-    const parent = statSync(path);
-    path = join(path, part);
-    if (!existsSync(path)) {
-      const isRootOnly = parent.uid === 0 && (parent.mode & (parent.gid === 0 ? 0o002 : 0o022)) === 0;
-      if (isRestricted && isRootOnly)
-        return { problem: "does not exist: create it on the node, for the user of the pod" };
-      makeDirectory(path, parent);
-    }
-    path = realpathSync(path);
+    const refusal = existsSync(join(path, part)) ? undefined : makeDirectory(path, part, isRestricted);
+    if (refusal !== undefined) return refusal;
+    path = realpathSync(join(path, part));
     if (path !== root && !path.startsWith(join(root, "/"))) return outside;
   }
   return path;
