@@ -28,8 +28,3 @@ export function parseQuantity(quantity: Quantity | undefined): number | undefine
   if (digits === undefined) return undefined;
   return exponent === undefined ? Number(digits) * (factors[suffix] as number) : Number(`${digits}${exponent}`);
 }
-
-/** Rounds up to a whole number, without the error that makes `700m` slightly more than 0.7. */
-export function roundUp(value: number): number {
-  return Number.isInteger(value) ? value : Math.ceil(Number(value.toPrecision(14)));
-}

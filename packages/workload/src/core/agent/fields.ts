@@ -1,5 +1,5 @@
 import type { PodNetwork } from "@revoada/fabric";
-import { parseQuantity, roundUp } from "../../helpers/quantity.ts";
+import { parseQuantity } from "../../helpers/quantity.ts";
 import type { ObjectFieldSelector, ResourceFieldSelector } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";
 
@@ -72,4 +72,9 @@ export function resourceText(selector: ResourceFieldSelector, facts: PodFacts, c
 function splitOnce(text: string, separator: string): readonly string[] {
   const at = text.indexOf(separator);
   return at < 0 ? [text] : [text.slice(0, at), text.slice(at + 1)];
+}
+
+/** Rounds up to a whole number, without the error that makes `700m` slightly more than 0.7. */
+export function roundUp(value: number): number {
+  return Number.isInteger(value) ? value : Math.ceil(Number(value.toPrecision(14)));
 }

@@ -1,9 +1,10 @@
 import type { RequestedUser, RunLimits, RunMount, RunPort, RunSpec } from "@revoada/fabric";
 import { isSingletonPod } from "../../contract/pod-marks.ts";
-import { parseQuantity, roundUp } from "../../helpers/quantity.ts";
+import { parseQuantity } from "../../helpers/quantity.ts";
 import type { Container } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";
 import { expand } from "./environment.ts";
+import { roundUp } from "./fields.ts";
 
 /** The declared ports of a pod, except SCTP, which is not supported. */
 export function portsOfPod({ spec }: Pod): readonly RunPort[] {
