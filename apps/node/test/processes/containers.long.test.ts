@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import type { Node, PersistentVolume, Pod, Service } from "@revoada/workload";
+import type { Event, Node, PersistentVolume, Pod, Service } from "@revoada/workload";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { addresses, ContainerCluster, type NodeName, patienceMs, routerAddress } from "./container-cluster.ts";
 import { patientStrategy } from "./revoada.ts";
@@ -184,6 +184,37 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     await cluster.delete("PersistentVolumeClaim", "data");
     await eventually(async () => expect(await cluster.list("PersistentVolume")).toEqual([]));
     expect(existsSync(path)).toBe(false);
+  });
+
+  test("a container with exec probes stays ready while containerd is down, and restarts once they fail", async () => {
+    const probe = { exec: { command: ["test", "!", "-e", "$(FLAG)"] }, periodSeconds: 1, timeoutSeconds: 10 };
+    const probed = { livenessProbe: probe, readinessProbe: probe, env: [{ name: "FLAG", value: "/tmp/sick" }] };
+    await cluster.apply(pod("probed", "b", { containers: [container(server, probed)] }));
+    const [before] = await cluster.readyPods("probed", 1);
+    await cluster.b.signalService("containerd", "KILL");
+    await eventually(async () => {
+      const errors = (await cluster.list<Event>("Event")).filter(({ message }) => message?.includes("probe errored"));
+      expect(Math.max(...errors.map(({ count = 1 }) => count))).toBeGreaterThan(3);
+    });
+    await cluster.b.startContainerd();
+    expect((await cluster.readyPods("probed", 1))[0]?.status).toEqual(before?.status);
+    await eventually(() => cluster.exec("probed", "touch $FLAG", "b"));
+    await cluster.readyPods("probed", 1, ({ status }) => status?.containerStatuses?.[0]?.restartCount === 1);
+    await cluster.delete("Pod", "probed");
+  });
+
+  test("files in a new subPath belong to the fsGroup, and a failed container reports its log", async () => {
+    const main = container("touch /data/file; stat -c %u:%g /data/file; exit 1", {
+      volumeMounts: [{ name: "data", mountPath: "/data", subPath: "a/b" }],
+      terminationMessagePolicy: "FallbackToLogsOnError",
+    });
+    const spec = { restartPolicy: "Never", securityContext: { runAsUser: 1000, fsGroup: 2000 }, containers: [main] };
+    await cluster.apply(pod("failing", "b", { ...spec, volumes: [{ name: "data", emptyDir: {} }] }));
+    await eventually(async () => {
+      const found = (await cluster.list<Pod>("Pod")).find((one) => one.metadata.name === "failing");
+      expect(found?.status?.containerStatuses?.[0]?.state?.terminated?.message).toBe("1000:2000\n");
+    });
+    await cluster.delete("Pod", "failing");
   });
 
   test("no request fails during a rolling update", async () => {
