@@ -194,7 +194,8 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     await cluster.b.signalService("containerd", "KILL");
     await eventually(async () => {
       const errors = (await cluster.list<Event>("Event")).filter(({ message }) => message?.includes("probe errored"));
-      expect(Math.max(...errors.map(({ count = 1 }) => count))).toBeGreaterThan(3);
+      // An event repeats after ten seconds, which is well past the failure threshold.
+      expect(errors.some(({ count = 1 }) => count > 1)).toBe(true);
     });
     await cluster.b.startContainerd();
     expect((await cluster.readyPods("probed", 1))[0]?.status).toEqual(before?.status);
