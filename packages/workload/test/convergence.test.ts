@@ -194,3 +194,10 @@ test("a Recreate rollout does not wait for a ConfigMap that the old ReplicaSet o
   await cluster.clock.advanceAsync(500);
   expect(await cluster.list("Pod")).toMatchObject([{ spec: { containers: [{ command: ["next"] }] } }]);
 });
+
+test("pods of an old ReplicaSet stay available when the Deployment raises minReadySeconds", async () => {
+  await using cluster = await startedCluster(deployment("web", 2));
+  await cluster.apply(deployment("web", 2, { command: "next", paused: true, minReadySeconds: 5 }));
+  await cluster.clock.advanceAsync(10_000);
+  expect(await cluster.list("Deployment")).toMatchObject([{ status: { availableReplicas: 2 } }]);
+});

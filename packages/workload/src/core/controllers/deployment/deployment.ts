@@ -93,7 +93,7 @@ export function reconcileDeployment(view: DeploymentView, moment: Moment): Plan 
   const others = owned.filter((one) => one !== found);
   const isDeleted = deployment.metadata.deletionTimestamp !== undefined;
   const toRelease = (replicaSet: ReplicaSet): Release =>
-    releaseOf(replicaSet, view.podsOf(replicaSet), deployment.spec.minReadySeconds ?? 0, moment.wallMs);
+    releaseOf(replicaSet, view.podsOf(replicaSet), replicaSet.spec.minReadySeconds ?? 0, moment.wallMs);
   let old = others.map(toRelease);
   // No new ReplicaSet while paused, or with Recreate before the old pods have terminated.
   const isRecreating =
