@@ -61,6 +61,11 @@ export interface RunMount {
   readonly readOnly: boolean;
   /** True for a `hostPath`. The process runtime mounts it only if the program's user can reach it. */
   readonly isOfHost: boolean;
+  /**
+   * The real path of a directory that contains `source` and that programs can write to. The runtime must not mount
+   * anything outside it, even if `source` becomes a symbolic link during the start.
+   */
+  readonly within?: string;
 }
 
 /** Settings that only the process runtime uses. */

@@ -1,0 +1,34 @@
+import { constants } from "node:fs";
+import { open, readdir, rm, rmdir, unlink } from "node:fs/promises";
+
+/** Each level holds a descriptor. */
+const maxDepth = 2_048;
+
+function ignoreMissing(error: NodeJS.ErrnoException): void {
+  if (error.code !== "ENOENT") throw error;
+}
+
+async function remove(path: Buffer, depth: number): Promise<void> {
+  try {
+    return await unlink(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EISDIR") throw error;
+  }
+  if (depth > maxDepth) throw new RangeError(`directories are nested deeper than ${maxDepth} levels`);
+  await using directory = await open(path, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+  // Go's module cache, for one, has read-only directories.
+  if (process.getuid?.() !== 0) await directory.chmod(0o700).catch(() => undefined);
+  const pinned = Buffer.from(`/proc/self/fd/${directory.fd}/`);
+  for (const name of await readdir(pinned, "buffer"))
+    await remove(Buffer.concat([pinned, name]), depth + 1).catch(ignoreMissing);
+  await rmdir(path);
+}
+
+/**
+ * Deletes a directory that programs could write to, if it exists. Unlike Node's `rm`, on Linux it follows no link that
+ * appears meanwhile, and leaves room in the thread pool for other work.
+ */
+export async function removeTree(path: string): Promise<void> {
+  if (process.platform === "linux") await remove(Buffer.from(path), 0).catch(ignoreMissing);
+  else await rm(path, { recursive: true, force: true });
+}
