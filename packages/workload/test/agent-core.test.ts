@@ -152,7 +152,7 @@ describe("volumes of files", () => {
 
   test("a path that leads out of the volume is refused", () => {
     const volume = { name: "out", configMap: { name: "app", items: [{ key: "colour", path: "../colour" }] } };
-    expect(volumeFiles(volume, facts, sources)).toEqual({ problem: "../colour is no path inside the volume" });
+    expect(volumeFiles(volume, facts, sources)).toEqual({ problem: 'the path "../colour" is not inside the volume' });
   });
 });
 

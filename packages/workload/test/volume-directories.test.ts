@@ -82,3 +82,17 @@ test.each([[[]], [[{ key: "key", path: "./key" }]]])("a ConfigMap with the items
   await mount({ configMap: { name: "app", items } }, { data: { key: "1" } });
   expect(readFileSync(join(directory, "v/key"), "utf8")).toBe("1");
 });
+
+test("a subPath tells the runtime which volume it must stay in", async () => {
+  expect(await mount({ emptyDir: {} }, { subPath: "a" })).toMatchObject([{ within: join(directory, "v") }]);
+});
+
+test("a ConfigMap with a key that leaves the volume writes no file", async () => {
+  await mount({ configMap: { name: "app" } }, { data: { "../../outside": "1" } });
+  expect(readdirSync(directory)).toEqual([]);
+});
+
+test("the files of a ConfigMap are never setuid or setgid", async () => {
+  await mount({ configMap: { name: "app", defaultMode: 0o6755 } }, { data: { key: "1" } });
+  expect(statSync(join(directory, "v/key")).mode & 0o7777).toBe(0o755);
+});

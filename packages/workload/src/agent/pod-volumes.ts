@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
 import { chmodSync, mkdirSync, realpathSync, statSync, type Stats, writeFileSync } from "node:fs";
-import { chmod, chown, mkdir, rm } from "node:fs/promises";
+import { chmod, chown, mkdir } from "node:fs/promises";
 import { dirname, join, normalize } from "node:path";
 import type { RunMount } from "@revoada/fabric";
+import { removeTree } from "@revoada/fabric/runtime";
 import { expand, type PodSources } from "../core/agent/environment.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../core/agent/fields.ts";
 import { type VolumeFile, volumeFiles } from "../core/agent/volume-files.ts";
@@ -112,10 +113,12 @@ export class PodVolumes {
       if (volume === undefined) return { problem: `volume "${mount.name}" is not one of the pod's volumes` };
       const subPath = mount.subPathExpr === undefined ? (mount.subPath ?? "") : expand(mount.subPathExpr, environment);
       const isRestricted = volume.isOfHost && !this.#isIsolated;
-      const source = subPath === "" ? volume.source : resolveSubPath(volume.source, subPath, isRestricted);
+      const within = subPath === "" ? undefined : realpathSync(volume.source);
+      const source = within === undefined ? volume.source : resolveSubPath(within, subPath, isRestricted);
       if (isUnresolved(source)) return { problem: `subPath ${subPath} of volume "${mount.name}" ${source.problem}` };
       const path = normalize(mount.mountPath).replace(/(?<=.)\/$/, "");
-      mounts.push({ source, path, readOnly: volume.readOnly || mount.readOnly === true, isOfHost: volume.isOfHost });
+      const readOnly = volume.readOnly || mount.readOnly === true;
+      mounts.push({ source, path, readOnly, isOfHost: volume.isOfHost, ...(within === undefined ? {} : { within }) });
     }
     return mounts;
   }
@@ -167,7 +170,7 @@ export class PodVolumes {
 
 /** Deletes a pod's directory. Most pods have none, which is checked without a round trip to the thread pool. */
 export async function removeDirectory(directory: string): Promise<void> {
-  if (statOrUndefined(directory) !== undefined) await rm(directory, { recursive: true, force: true });
+  if (statOrUndefined(directory) !== undefined) await removeTree(directory);
 }
 
 /** A directory that every user of the pod can write to, as an `emptyDir` is. */

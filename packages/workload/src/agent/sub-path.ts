@@ -34,10 +34,9 @@ function makeDirectory(realParent: string, name: string, isRestricted: boolean):
   return undefined;
 }
 
-/** Resolves a `subPath` and creates missing directories. `isRestricted`: creates none where only root may write. */
-export function resolveSubPath(volume: string, subPath: string, isRestricted: boolean): string | Unresolved {
+/** Resolves a `subPath` below the real path `root`, and creates missing directories. `isRestricted`: creates none where only root may write. */
+export function resolveSubPath(root: string, subPath: string, isRestricted: boolean): string | Unresolved {
   if (subPath.startsWith("/") || subPath.split("/").includes("..")) return outside;
-  const root = realpathSync(volume);
   let path = root;
   for (const part of subPath.split("/").filter((one) => one !== "" && one !== ".")) {
     const refusal = existsSync(join(path, part)) ? undefined : makeDirectory(path, part, isRestricted);

@@ -55,7 +55,6 @@ function filesOf(
   const files: VolumeFile[] = [];
   for (const item of items) {
     const bytes = content.get(item.key);
-    if (!isInside(item.path)) return { problem: `${item.path} is no path inside the volume` };
     if (bytes === undefined && !optional) return { problem: `${kind} "${name}" has no key ${item.key}` };
     if (bytes !== undefined) files.push({ path: item.path, bytes, mode: item.mode ?? mode });
   }
@@ -90,7 +89,6 @@ function projectionFiles(
         ? fieldText(item.fieldRef ?? { fieldPath: "" }, facts)
         : resourceText(item.resourceFieldRef, facts, "");
     if (isUnresolved(text)) return text;
-    if (!isInside(item.path)) return { problem: `${item.path} is no path inside the volume` };
     files.push({ path: item.path, bytes: encoder.encode(text), mode: item.mode ?? mode });
   }
   return files;
@@ -133,7 +131,11 @@ export function volumeFiles(
   for (const projection of projections.sources) {
     const found = projectionFiles(projection, projections.mode, facts, sources, tokens);
     if (isUnresolved(found)) return found;
-    for (const file of found) files.set(file.path, file);
+    // The daemon writes these files as root, and not every face validates keys and modes.
+    for (const file of found) {
+      if (!isInside(file.path)) return { problem: `the path ${JSON.stringify(file.path)} is not inside the volume` };
+      files.set(file.path, { ...file, mode: file.mode & 0o777 });
+    }
   }
   return [...files.values()];
 }
