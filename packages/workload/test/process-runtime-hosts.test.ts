@@ -155,6 +155,19 @@ describe("the supervisor", () => {
     expect((await runtime.pods())[0]?.runs).toMatchObject([{ pid: first.pid, state: "running" }, { state: "running" }]);
   });
 
+  test("a burst of starts with new mount points does not use up the supervisor's descriptors", async () => {
+    await using shared = new SharedRuntime();
+    const runtime = await shared.open();
+    await runtime.prepare(pod);
+    const source = join(shared.directory, "many");
+    for (let index = 0; index < 128; index += 1) mkdirSync(join(source, String(index)), { recursive: true });
+    execFileSync("prlimit", [`--pid=${await supervisorPid(shared.directory)}`, "--nofile=1500:"]);
+    const mounts = [{ source, path: join(source, "new"), readOnly: false, isOfHost: false }];
+    const specs = Array.from({ length: 20 }, (_, index) => ({ ...shell(`p${index}`, "exec sleep 60"), mounts }));
+    const runs = await Promise.all(specs.map((spec) => runtime.start(pod.id, spec)));
+    expect(new Set(runs.map(({ state }) => state))).toEqual(new Set(["running"]));
+  });
+
   test.for([false, true])("without cgroups, a singleton dies with its supervisor (volumes: %s)", async (hasVolume) => {
     await using shared = new SharedRuntime({ controlGroups: false });
     const runtime = await shared.open();

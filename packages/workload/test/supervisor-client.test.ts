@@ -3,9 +3,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { silentLogger } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { expect, onTestFinished, test } from "vitest";
+import { processRuntime } from "@revoada/workload/agent";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { SupervisorClient } from "../src/agent/supervisor-client.ts";
+import { protocolVersion } from "../src/supervisor/protocol.ts";
 
 function setUp() {
   const directory = mkdtempSync(join(tmpdir(), "revoada-client-"));
@@ -42,6 +45,21 @@ test("the first client notices when the supervisor drops it, and reconnects to t
   const oversized = client.request({ verb: "remove", pod: "x".repeat(5 * 1024 * 1024) });
   await expect(oversized).rejects.toMatchObject({ code: "RUNTIME_UNAVAILABLE" });
   expect(await client.hello()).toMatchObject({ pid });
+});
+
+test.each([
+  [1, [{ remedy: "drain the node, then run: kill 4711" }]],
+  [protocolVersion, []],
+])("a supervisor of version %i causes the warnings %j", async (version, expected) => {
+  const directory = mkdtempSync(join(tmpdir(), "revoada-client-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const hello = `${JSON.stringify({ id: 1, result: { version, pid: 4711, limits: [] } })}\n`;
+  await using server = createServer((socket) => socket.on("data", () => socket.write(hello)));
+  await once(server.listen(join(directory, "supervisor.sock")), "listening");
+  const warn = vi.fn();
+  const runtime = await processRuntime({ directory, address: "127.0.0.1", logger: { ...silentLogger, warn } });
+  await runtime[Symbol.asyncDispose]();
+  expect(warn.mock.calls.map(([, fields]) => fields)).toEqual(expected);
 });
 
 test("lists that are asked for during another share one new request", async () => {

@@ -1,6 +1,6 @@
-import { rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import type { CatalogObject, ObjectCatalog, Random } from "@revoada/fabric";
+import { removeTree } from "@revoada/fabric/runtime";
 import {
   isReclaimable,
   keepWatching,
@@ -71,7 +71,7 @@ async function reclaim({ node, objects, directory }: LocalVolumeOptions, stored:
   const path = resolve(pathOfVolume(volume) ?? "/");
   // The path comes from the catalog: delete only what this node can have provisioned.
   if (dirname(path) !== resolve(directory)) return;
-  await rm(path, { recursive: true, force: true });
+  await removeTree(path);
   await objects.write({
     expect: [{ ref: stored.ref, revision: stored.revision }],
     writes: [{ type: "delete", ref: stored.ref }],

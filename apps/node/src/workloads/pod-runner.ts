@@ -1,6 +1,5 @@
 import { lookup } from "node:dns/promises";
 import { existsSync } from "node:fs";
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import {
   privateCatalog,
@@ -16,6 +15,7 @@ import {
   type Random,
   type Transport,
 } from "@revoada/fabric";
+import { removeTree } from "@revoada/fabric/runtime";
 import type { CriRuntime } from "@revoada/runtime-cri";
 import { retry, sleep, workloadKeys, type TaskContext } from "@revoada/workload";
 import {
@@ -154,7 +154,7 @@ export class PodRunner implements AsyncDisposable {
       removeContainers(directory, leaveGraceMs).catch(report),
     ]);
     await removePodNetwork(directory).catch(report);
-    await rm(join(directory, "pods", "volumes", "pods"), { recursive: true, force: true }).catch(report);
+    await removeTree(join(directory, "pods", "volumes", "pods")).catch(report);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -214,6 +214,7 @@ export class PodRunner implements AsyncDisposable {
       address: this.#address,
       clock,
       random,
+      logger: this.#options.logger,
     });
     return { state: "running" };
   }

@@ -4,7 +4,7 @@ import type { Readable } from "node:stream";
 import type { AgentFrame, AgentStream, RunExecOptions } from "@revoada/fabric";
 import { ControlGroup } from "../supervisor/control-groups.ts";
 import { launch, type LaunchCommand } from "../supervisor/launch.ts";
-import { quote } from "../supervisor/mounts.ts";
+import { quote } from "../supervisor/setup-tools.ts";
 import { ProcessFamily, runMark } from "../supervisor/process-table.ts";
 import type { RunRecord } from "../supervisor/protocol.ts";
 import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";

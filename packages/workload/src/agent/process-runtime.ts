@@ -1,6 +1,6 @@
 import { mkdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import type { Clock, PodRuntime, Random } from "@revoada/fabric";
+import type { Clock, Logger, PodRuntime, Random } from "@revoada/fabric";
 import type { UserPolicy } from "../core/agent/user-policy.ts";
 import type { LogLimits } from "../supervisor/log-file.ts";
 import type { PortRange } from "./host-ports.ts";
@@ -20,6 +20,7 @@ export interface ProcessRuntimeOptions {
   readonly controlGroups?: boolean;
   readonly clock?: Clock;
   readonly random?: Random;
+  readonly logger?: Logger;
 }
 
 /** The process runtime, with ways to stop its supervisor. */

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { existsSync, lstatSync, mkdirSync, realpathSync } from "node:fs";
+import { existsSync, lstatSync, mkdirSync } from "node:fs";
 import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,13 +20,13 @@ import {
   type RunUsage,
 } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
-import { countLines, forwardTo, readLog, type RunEnd } from "@revoada/fabric/runtime";
+import { countLines, forwardTo, readLog, resolveMountSource, type RunEnd } from "@revoada/fabric/runtime";
 import { defaultUserPolicy, resolveUser, type UserPolicy } from "../core/agent/user-policy.ts";
 import { ControlGroup, sendSignal } from "../supervisor/control-groups.ts";
 import type { LaunchCommand } from "../supervisor/launch.ts";
 import { defaultLogLimits } from "../supervisor/log-file.ts";
 import { ProcessFamily } from "../supervisor/process-table.ts";
-import type { RunRecord, StartRun } from "../supervisor/protocol.ts";
+import { protocolVersion, type RunRecord, type StartRun } from "../supervisor/protocol.ts";
 import { markOf } from "../supervisor/run.ts";
 import { isReachable } from "./access-rights.ts";
 import { defaultPath, findCommand, hostPathOf } from "./find-command.ts";
@@ -118,7 +118,11 @@ export class SupervisedProcesses implements ProcessRuntime {
   }
 
   async open(): Promise<void> {
-    const { tracking, limits } = await this.#client.hello();
+    const { tracking, limits, version, pid } = await this.#client.hello();
+    if (version < protocolVersion)
+      this.#options.logger?.warn("the supervisor is from an older release and lacks its fixes", {
+        remedy: `drain the node, then run: kill ${pid}`,
+      });
     const containment = tracking === "control-group";
     this.#manifest = { ...this.#manifest, containment, memoryLimits: limits.includes("memory") };
     for (const id of await readdir(join(this.#options.directory, "pods"))) {
@@ -388,7 +392,8 @@ export class SupervisedProcesses implements ProcessRuntime {
   #commandOf(id: string, spec: RunSpec): LaunchCommand {
     const refused = this.refusal(spec);
     if (refused !== undefined) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", refused);
-    const { name: program, mounts, workingDirectory = "/" } = spec;
+    const { name: program, workingDirectory = "/" } = spec;
+    const mounts = spec.mounts.map((mount) => ({ ...mount, source: resolveMountSource(mount) }));
     const own = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
     const resolved = resolveUser(spec.user, own, this.#users);
     if ("refused" in resolved) throw new PodRuntimeError("RUNTIME_FORBIDDEN_USER", resolved.refused);
@@ -409,7 +414,7 @@ export class SupervisedProcesses implements ProcessRuntime {
       args,
       environment,
       workingDirectory,
-      mounts: mounts.map((mount) => ({ ...mount, source: realPathOf(mount.source) })),
+      mounts,
       umask: spec.process?.umask,
       mergeStderr: spec.process?.mergeStderr,
       scratch: this.#path(id, "scratch", program),
@@ -426,14 +431,6 @@ export class SupervisedProcesses implements ProcessRuntime {
     const record = await this.#record(id, program);
     if (record?.state === "running") return record;
     throw new PodRuntimeError("RUNTIME_NOT_RUNNING", `${program} of pod ${id} is not running`);
-  }
-}
-
-function realPathOf(source: string): string {
-  try {
-    return realpathSync(source);
-  } catch {
-    throw new PodRuntimeError("RUNTIME_START_FAILED", `the source ${source} of a volume does not exist`);
   }
 }
 

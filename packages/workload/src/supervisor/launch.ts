@@ -1,15 +1,12 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import { accessSync, constants, realpathSync, statSync } from "node:fs";
-import { join } from "node:path";
+import type { ChildProcess } from "node:child_process";
 import type { Duplex } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { RunUser } from "@revoada/fabric";
 import type { ControlGroup } from "./control-groups.ts";
-import { type HostEntry, type LaunchMount, mountScript, quote } from "./mounts.ts";
-
-export interface LaunchUser {
-  readonly uid: number;
-  readonly gid: number;
-  readonly groups: readonly number[];
-}
+import { MountNamespace } from "./mount-namespace.ts";
+import { altersHostDirectories, type LaunchMount, planMounts } from "./mount-plan.ts";
+import { buildRoot } from "./program-root.ts";
+import { asUser, findTool, isRoot, quote, requireTools, spawnDetached, withGroupsOf } from "./setup-tools.ts";
 
 /** A fully resolved command. */
 export interface LaunchCommand {
@@ -19,7 +16,7 @@ export interface LaunchCommand {
   readonly environment: Readonly<Record<string, string>>;
   readonly workingDirectory: string;
   /** Absent: the user of this process. */
-  readonly user?: LaunchUser;
+  readonly user?: RunUser;
   readonly mounts: readonly LaunchMount[];
   /** An empty directory that the mounts may need. */
   readonly scratch: string;
@@ -28,11 +25,6 @@ export interface LaunchCommand {
   readonly umask?: number | undefined;
   readonly mergeStderr?: boolean | undefined;
 }
-
-/**
- * The `PATH` of setup tools. The program's own `PATH` must not affect anything that runs before privileges are dropped.
- */
-const toolPath = "/usr/sbin:/usr/bin:/sbin:/bin";
 
 /** Makes the OOM killer prefer pods to the supervisor and to system services. */
 const endFirst = "echo 500 2>/dev/null >/proc/$$/oom_score_adj";
@@ -79,118 +71,116 @@ function lastShell(setup: string, command: LaunchCommand): readonly string[] {
   return [...withParent, ...shell(`${setup}; ${enter(command)}`), ...programArguments(command)];
 }
 
-function findTool(name: string): string | undefined {
-  return toolPath
-    .split(":")
-    .map((directory) => join(directory, name))
-    .find(isExecutable);
-}
-
-function requireTools(names: readonly string[], why: string): void {
-  const missing = names.filter((name) => findTool(name) === undefined);
-  if (missing.length > 0) throw new Error(`${why} need the programs ${missing.join(", ")} (package util-linux)`);
-}
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-function lookAt(path: string): HostEntry | undefined {
-  try {
-    return { real: realpathSync(path), isDirectory: statSync(path).isDirectory() };
-  } catch {
-    return undefined;
-  }
-}
-
-/** The command that switches to `user` and drops capabilities. */
-function becomeUser(user: LaunchUser | undefined): readonly string[] {
-  if (user === undefined) return process.getuid?.() === 0 ? [] : ["setpriv", "--inh-caps=-all", "--ambient-caps=-all"];
-  const groups = user.groups.length === 0 ? "--clear-groups" : `--groups=${user.groups.join(",")}`;
-  return ["setpriv", `--reuid=${user.uid}`, `--regid=${user.gid}`, groups, "--inh-caps=-all"];
-}
-
 const shell = (script: string): readonly string[] => ["/bin/sh", "-c", script, "sh"];
 
-/** The chain of setup commands, each of which execs the next and finally the program. */
-function preparedChain(command: LaunchCommand, besidePid: number | undefined): readonly string[] {
-  const isRoot = process.getuid?.() === 0;
-  const last = [...becomeUser(command.user), ...lastShell(takeEnvironment, command)];
-  if (command.mounts.length === 0) {
-    requireTools(["setpriv"], "supplementary groups");
-    return last;
-  }
-  requireTools(["mount", "unshare", "nsenter", "setpriv"], "volumes");
-  if (besidePid !== undefined) {
-    const user = isRoot ? [] : ["--user", "--preserve-credentials"];
-    return [
-      "nsenter",
-      `--target=${besidePid}`,
-      ...user,
-      "--mount",
-      ...["root", "wd"].map((one) => `--${one}=/proc/${besidePid}/root`),
-      ...last,
-    ];
-  }
-  const user = isRoot ? [] : ["--user", "--map-current-user", "--keep-caps"];
-  const script = `set -e\nscratch=${quote(command.scratch)}\n${mountScript(command.mounts, lookAt)}
-[ -z "$root" ] || set -- chroot "$root" "$@"\nexec "$@"`;
-  return ["unshare", ...user, "--mount", "--propagation=slave", ...shell(script), ...last];
+/**
+ * The command prefix that joins the mount namespace of `pid`. The pod controls every file in there, so `nsenter` itself
+ * switches the user before it runs the next command.
+ */
+function joinNamespace(
+  pid: number,
+  root: "root" | "cwd",
+  user: RunUser | undefined,
+  allowsSetuid: boolean,
+): readonly string[] {
+  const nsenter = ["nsenter", `--target=${pid}`, "--mount", `--root=/proc/${pid}/${root}`, `--wd=/proc/${pid}/${root}`];
+  if (user === undefined) return isRoot ? nsenter : [...nsenter, "--user", "--preserve-credentials"];
+  return [...withGroupsOf(user), ...(allowsSetuid ? [] : ["--no-new-privs"]), ...nsenter, `--setuid=${user.uid}`];
 }
 
 export interface Launched {
   readonly child: ChildProcess;
-  /** Resolves with true once setup has succeeded, and with false if the process exited during setup. */
+  /** Resolves with true once setup has succeeded, and with false if the process exited during setup. Rejects if a mount failed. */
   readonly entered: Promise<boolean>;
 }
 
-/**
- * Starts a program in a cgroup and in a new session, or throws without leaving a process. Privileges are dropped before
- * the program's environment takes effect.
- *
- * `besidePid`: a process whose mount namespace to join.
- */
-export function launch(
+interface LaunchOptions {
+  readonly group: ControlGroup | undefined;
+  readonly stdin: boolean;
+  /** A process whose mount namespace to join. */
+  readonly besidePid?: number;
+}
+
+/** Starts a process that waits in its cgroup for `prepare`, and then execs `prefix` and the program. */
+function startProcess(
   command: LaunchCommand,
-  options: {
-    readonly group: ControlGroup | undefined;
-    readonly stdin: boolean;
-    readonly besidePid?: number;
-  },
+  prefix: readonly string[],
+  options: LaunchOptions,
+  prepare?: () => Promise<void>,
 ): Launched {
-  const { environment, workingDirectory, user, mounts } = command;
-  const isPrepared = mounts.length > 0 || (user?.groups.length ?? 0) > 0;
-  const [file = "", ...args] = isPrepared
-    ? [...shell(`${gate}; exec "$@"`), ...preparedChain(command, options.besidePid)]
-    : lastShell(gate, command);
-  const child = spawn(file, args, {
-    ...(isPrepared
-      ? { env: { PATH: toolPath }, cwd: "/" }
-      : { env: environment, cwd: workingDirectory, uid: user?.uid, gid: user?.gid }),
-    detached: true,
-    stdio: [options.stdin ? "pipe" : "ignore", "pipe", "pipe", "pipe"],
-  });
-  // After EMFILE or ENFILE, Node sets up no streams and emits an error that would end this process.
-  if (!Array.isArray(child.stdio)) {
-    child.on("error", () => undefined);
-    throw new Error(`failed to start ${command.file}: too many open files`);
-  }
+  const { environment, workingDirectory, user } = command;
+  const isDirect = prefix.length === 0;
+  const child = spawnDetached(
+    isDirect
+      ? lastShell(gate, command)
+      : [...shell(`${gate}; exec "$@"`), ...prefix, ...lastShell(takeEnvironment, command)],
+    {
+      ...(isDirect ? { env: environment, cwd: workingDirectory, uid: user?.uid, gid: user?.gid } : {}),
+      stdio: [options.stdin ? "pipe" : "ignore", "pipe", "pipe", "pipe"],
+    },
+  );
   const gateway = child.stdio[3] as Duplex;
   // The shell may exit before the write; `entered` reports that.
   gateway.on("error", () => undefined);
-  const entered = new Promise<boolean>((resolve) => {
-    gateway.once("data", () => resolve(true));
-    gateway.once("close", () => resolve(false));
-  });
+  const { promise: entered, resolve, reject } = Promise.withResolvers<boolean>();
+  gateway.once("data", () => resolve(true));
+  gateway.once("close", () => resolve(false));
   if (child.pid !== undefined && options.group?.add(child.pid) === false) {
     child.kill("SIGKILL");
     throw new Error(`process ${child.pid} cannot be moved into ${options.group.directories.join(", ")}`);
   }
-  gateway.end(isPrepared ? `\n${environmentScript(command)}\n` : "\n");
+  const proceed = (): void => void gateway.end(isDirect ? "\n" : `\n${environmentScript(command)}\n`);
+  if (prepare === undefined) proceed();
+  else
+    prepare().then(proceed, (error: unknown) => {
+      reject(error);
+      gateway.end();
+    });
   return { child, entered };
+}
+
+/** Four roots are built at a time, because each can take over a hundred descriptors. */
+const buildSlots: Promise<unknown>[] = Array.from({ length: 4 }, () => Promise.resolve());
+/** A build that hangs, as on a dead NFS server, gives up its slot after this long. */
+const maxSlotMs = 2_000;
+
+function inBuildSlot(build: () => Promise<void>): Promise<void> {
+  const free = buildSlots.shift() as Promise<unknown>;
+  const built = free.then(build);
+  buildSlots.push(free.then(() => Promise.race([built.catch(() => undefined), sleep(maxSlotMs, 0, { ref: false })])));
+  return built;
+}
+
+function startInNewNamespace(command: LaunchCommand, options: LaunchOptions): Launched {
+  const mounts = planMounts(command.mounts);
+  const namespace = new MountNamespace();
+  const release = (): void => namespace[Symbol.dispose]();
+  try {
+    const prefix = joinNamespace(namespace.pid, "cwd", command.user, !altersHostDirectories(mounts));
+    const launched = startProcess(command, prefix, options, () =>
+      inBuildSlot(() => buildRoot(namespace, mounts, command)),
+    );
+    launched.entered.then(release, release);
+    return launched;
+  } catch (error) {
+    release();
+    throw error;
+  }
+}
+
+/**
+ * Starts a program in a cgroup and in a new session, or throws without leaving a process. Privileges are dropped before
+ * the program's environment and volumes take effect.
+ */
+export function launch(command: LaunchCommand, options: LaunchOptions): Launched {
+  const { user, mounts } = command;
+  if (mounts.length > 0) {
+    requireTools(["mount", "unshare", "nsenter", "setpriv"], "volumes");
+    if (options.besidePid === undefined) return startInNewNamespace(command, options);
+    // The program may have moved to a namespace with mounts of its own choice.
+    return startProcess(command, joinNamespace(options.besidePid, "root", user, false), options);
+  }
+  if ((user?.groups.length ?? 0) === 0) return startProcess(command, [], options);
+  requireTools(["setpriv"], "supplementary groups");
+  return startProcess(command, asUser(user), options);
 }

@@ -5,9 +5,9 @@ import type { LaunchCommand } from "./launch.ts";
  * The protocol between daemon and supervisor: JSON lines over a Unix socket.
  *
  * A supervisor outlives upgrades of the daemon, so both sides ignore unknown fields and no field may change its
- * meaning.
+ * meaning. Raise the version for a fix that is worth restarting the programs: the daemon warns about older supervisors.
  */
-export const protocolVersion: number = 1;
+export const protocolVersion: number = 2;
 
 const maxLineBytes: number = 4 * 1024 * 1024;
 

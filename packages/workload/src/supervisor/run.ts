@@ -99,7 +99,7 @@ export class ProgramRun implements SupervisedRun {
   }
 
   async begun(): Promise<void> {
-    if (await this.#entered) return;
+    if (await this.#entered.catch((error: Error) => void (this.#setupError = error.message))) return;
     await this.stop(0, "SIGKILL");
     throw new Error(this.#setupError || `setup exited with code ${this.#record.exitCode}`);
   }
