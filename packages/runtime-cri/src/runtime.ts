@@ -1,4 +1,4 @@
-import { mkdir, rm } from "node:fs/promises";
+import { mkdir, readdir, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -27,6 +27,7 @@ import { type ImageRetention, Images } from "./images.ts";
 import { inspectRuntime, type RuntimeInfo } from "./inspect.ts";
 import { cgroupOf, ownerOf, removeCgroups } from "./owner.ts";
 import { Sandbox, type SandboxContext } from "./sandbox.ts";
+import { unstageMounts } from "./staged-mounts.ts";
 import { signalProcess } from "./watchdog/cgroup.ts";
 import { Watchdog } from "./watchdog/watchdog.ts";
 
@@ -123,7 +124,9 @@ class Runtime implements CriRuntime {
   }
 
   async open(): Promise<void> {
-    const { client, watchdog } = this.#context;
+    const { client, watchdog, directory } = this.#context;
+    const stages = join(directory, "mounts");
+    for (const pod of await readdir(stages).catch(() => [])) await unstageMounts(join(stages, pod));
     const containers = (await client.call("ListContainers")).items;
     for (const item of await this.#listSandboxes()) {
       const sandbox = new Sandbox(this.#context, JSON.parse(item.annotations[podAnnotation] ?? "") as RunPod);

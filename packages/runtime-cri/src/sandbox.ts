@@ -8,6 +8,7 @@ import { type ContainerItem, type Message, type SandboxItem, sandboxReady } from
 import { hostsFile, ownerLabel, type PodDns, sandboxConfig } from "./core/sandbox-config.ts";
 import { ignoreNotFound } from "./cri/client.ts";
 import type { Images } from "./images.ts";
+import { stageMounts, unstageMounts } from "./staged-mounts.ts";
 import { killContainer, readIfPresent } from "./watchdog/cgroup.ts";
 
 export interface SandboxContext extends ContainerContext {
@@ -47,6 +48,8 @@ export class Sandbox {
   isStopped = false;
   readonly #context: SandboxContext;
   readonly #directory: string;
+  /** Outside the pod's directory, which is deleted recursively. */
+  readonly #stage: string;
   #attempt = -1;
   /** A start failed midway, so the runtime may have a container that is not tracked here. */
   #isUncertain = false;
@@ -57,6 +60,7 @@ export class Sandbox {
     this.pod = pod;
     this.#context = context;
     this.#directory = join(context.directory, "pods", pod.id);
+    this.#stage = join(context.directory, "mounts", pod.id);
   }
 
   held(): HeldPod {
@@ -94,18 +98,19 @@ export class Sandbox {
     if (spec.exclusive) watchdog.assertSession();
     const session = watchdog.session;
     const image = await images.ensure(spec.image ?? "", spec.container ?? {}, options);
-    const config = containerConfig(this.pod, spec, image, {
+    const files = {
       hosts: join(this.#directory, "hosts"),
       terminationMessage: terminationMessagePath(this.#logDirectory(spec.name), spec.run),
       seccompProfiles: "/var/lib/kubelet/seccomp",
-    });
+    };
     return this.#serialize(async () => {
       options.signal?.throwIfAborted();
       if (this.#isUncertain) await this.#recoverContainers((await client.call("ListContainers")).items);
       const recovered = this.#existingRun(spec);
       if (recovered !== undefined) return recovered;
       try {
-        const id = await this.#create(spec, config);
+        const mounts = await stageMounts(this.#stage, spec.mounts);
+        const id = await this.#create(spec, containerConfig(this.pod, { ...spec, mounts }, image, files));
         options.onEvent?.("Created", `Created container: ${spec.name}`);
         if (spec.exclusive) await watchdog.guard(id, session);
         await client.call("StartContainer", { id });
@@ -114,6 +119,8 @@ export class Sandbox {
       } catch (error) {
         this.#isUncertain = true;
         throw startError(error);
+      } finally {
+        await unstageMounts(this.#stage);
       }
     });
   }
@@ -131,6 +138,7 @@ export class Sandbox {
     for (const container of this.running()) killContainer(container.id);
     return this.#serialize(async () => {
       await this.#removeSandboxes(await this.#list());
+      await unstageMounts(this.#stage);
       await rm(this.#directory, { recursive: true, force: true });
     });
   }

@@ -1,9 +1,20 @@
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { podRuntimeContract } from "@revoada/fabric/contract/pod-runtime";
 import { CriClient } from "@revoada/runtime-cri/unstable/testing";
 import { ExecSessions } from "../../src/exec-sessions.ts";
+import { stageMounts } from "../../src/staged-mounts.ts";
 import { Fixture, pod, textOf } from "./fixture.ts";
 import { startRegistry } from "./registry.ts";
 
@@ -15,6 +26,20 @@ function freezeContainerd(): Disposable {
   assert.ok(pid > 1);
   process.kill(pid, "SIGSTOP");
   return { [Symbol.dispose]: () => void process.kill(pid, "SIGCONT") };
+}
+
+/** A volume with the file `part/key`. `swap` replaces `part` with a link to a directory outside it. */
+function volumeOn({ machine }: Fixture) {
+  const base = mkdtempSync(join(machine.directory, "volume-"));
+  const [within, source] = [join(base, "volume"), join(base, "volume/part")];
+  mkdirSync(source, { recursive: true });
+  writeFileSync(join(source, "key"), "inside\n");
+  writeFileSync(join(base, "key"), "outside\n");
+  const swap = () => {
+    renameSync(source, `${source}.old`);
+    symlinkSync(base, source);
+  };
+  return { mount: { source, within, path: "/data", readOnly: false, isOfHost: false }, swap };
 }
 
 const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
@@ -70,6 +95,39 @@ const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
       /75000/,
     ])
       assert.match(text, expected);
+  },
+
+  async "a subPath that becomes a link while its container starts stays inside the volume"(fixture) {
+    const { runtime, machine } = fixture;
+    const { mount, swap } = volumeOn(fixture);
+    const mounts = [mount, { ...mount, source: join(mount.source, "key"), path: "/key" }];
+    await runtime.prepare(pod);
+    const spec = { ...fixture.shell("main", "exec sleep 60"), mounts };
+    await runtime.start(pod.id, spec, { onEvent: (reason) => void (reason === "Created" && swap()) });
+    assert.deepEqual(readdirSync(join(machine.runtimeDirectory, "mounts")), []);
+    await using cat = await runtime.exec(pod.id, "main", {
+      command: ["cat", "/data/key", "/key"],
+      stdin: false,
+      tty: false,
+    });
+    assert.match(await textOf(cat.receive()), /^inside\ninside\n/);
+  },
+
+  async "a subPath that has become a link before the start is refused"(fixture) {
+    const { mount, swap } = volumeOn(fixture);
+    swap();
+    await assert.rejects(fixture.start("true", { mounts: [mount] }), /leads out of the volume/);
+  },
+
+  async "mounts left by a crash are removed, and the volume keeps its files and mounts"(fixture) {
+    const { mount } = volumeOn(fixture);
+    const [inner, stage] = [join(mount.source, "inner"), join(fixture.machine.runtimeDirectory, "mounts/crashed")];
+    execFileSync("mount", ["--mkdir", "-t", "tmpfs", "tmpfs", inner]);
+    writeFileSync(join(inner, "key"), "mounted\n");
+    await stageMounts(stage, [mount]);
+    await fixture.reopen();
+    assert.equal(existsSync(stage), false);
+    assert.equal(await fixture.output("cat /data/key /data/inner/key", { mounts: [mount] }), "inside\nmounted\n");
   },
 
   async "an exit carries the termination message"(fixture) {

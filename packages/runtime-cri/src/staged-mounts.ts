@@ -1,0 +1,59 @@
+import { execFile } from "node:child_process";
+import { mkdir, readdir, rmdir, stat, symlink, unlink, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { PodRuntimeError, type RunMount } from "@revoada/fabric";
+import { pinPath, resolveMountSource } from "@revoada/fabric/runtime";
+
+const toolTimeoutMs = 30_000;
+
+/** Without `--no-canonicalize`, the tool would turn a pinned path back into a name. */
+async function run(tool: "mount" | "umount", ...args: readonly string[]): Promise<void> {
+  try {
+    await promisify(execFile)(tool, ["--no-mtab", "--no-canonicalize", ...args], { timeout: toolTimeoutMs });
+  } catch (cause) {
+    const { stderr, message } = cause as Error & { readonly stderr?: string };
+    throw new PodRuntimeError(
+      "RUNTIME_START_FAILED",
+      `failed to stage a volume: ${stderr?.split("\n")[0] || message}`,
+      { cause },
+    );
+  }
+}
+
+/**
+ * Binds the sources that other containers could replace into `directory`, and returns the mounts to give to the runtime.
+ * CRI takes only paths, and follows their links some time later.
+ */
+export async function stageMounts(directory: string, mounts: readonly RunMount[]): Promise<readonly RunMount[]> {
+  const targetOf = (index: number): string => join(directory, String(index));
+  const binds = mounts.flatMap((mount, index) =>
+    mount.within === undefined ? [] : [{ source: resolveMountSource(mount), target: targetOf(index) }],
+  );
+  if (binds.length === 0 || process.getuid?.() !== 0) return mounts;
+  await unstageMounts(directory);
+  await mkdir(directory, { recursive: true });
+  // A runtime that does not see this process's mounts finds these links. It would otherwise create empty directories.
+  for (const { source, target } of binds) await symlink(source, target);
+  await run("mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", directory);
+  for (const { source, target } of binds) {
+    await using pinned = await pinPath("/", source);
+    await (pinned.stats.isDirectory() ? mkdir(target) : writeFile(target, ""));
+    await run("mount", "--rbind", pinned.path, target);
+  }
+  return mounts.map((mount, index) => (mount.within === undefined ? mount : { ...mount, source: targetOf(index) }));
+}
+
+/** Undoes {@link stageMounts}, even an interrupted one. Started containers keep their mounts. */
+export async function unstageMounts(directory: string): Promise<void> {
+  const stats = await stat(directory).catch(() => undefined);
+  if (stats === undefined) return;
+  if (stats.dev !== (await stat(dirname(directory))).dev) {
+    // Otherwise the unmount would propagate to the mounts below a source.
+    await run("mount", "--make-rprivate", directory);
+    await run("umount", "--lazy", directory);
+  }
+  // Never recursive: a remaining mount leads into a volume.
+  for (const name of await readdir(directory)) await unlink(join(directory, name));
+  await rmdir(directory);
+}
