@@ -1,12 +1,13 @@
 // What a worker reads from the cluster before it starts an allocation.
 import { existsSync, renameSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { type FaceWorkerContext, sleep } from "@revoada/workload";
 import { findGroup } from "../job/spec.ts";
 import { objectName } from "../names.ts";
 import type { Assignment } from "../scheduler/environment.ts";
 import { hasEnded } from "../state/records.ts";
 import { type Rows, schemas } from "../state/tables.ts";
+import { AllocationDirectory } from "./directory.ts";
 import type { AllocationContext } from "./sandbox.ts";
 
 const pollMs = 200;
@@ -60,8 +61,10 @@ export async function succeedPrevious(
   if (!group.EphemeralDisk.Sticky && !group.EphemeralDisk.Migrate) return;
   for (const path of ["alloc/data", ...group.Tasks.map(({ Name }) => `${Name}/local`)]) {
     if (!existsSync(join(root, path))) continue;
-    directory.makeDirectory(dirname(path), 0o1777);
-    // Tasks cannot replace the parents of these paths, and a rename does not follow a link in the last part.
-    renameSync(join(root, path), join(directory.root, path));
+    const [parent, name] = [dirname(path), basename(path)];
+    // A container's root may have replaced the parent with a link. A rename follows none in the last part.
+    new AllocationDirectory(root).visit(parent, (from) =>
+      directory.inDirectory(parent, (to) => renameSync(join(from, name), join(to, name)), 0o1777),
+    );
   }
 }

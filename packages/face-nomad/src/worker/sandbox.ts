@@ -181,6 +181,7 @@ export class Sandbox {
       path,
       readOnly,
       isOfHost: false,
+      within: directory.root,
     };
   }
 
