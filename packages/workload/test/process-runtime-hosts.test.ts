@@ -49,6 +49,12 @@ describe("programs of the process runtime", () => {
     expect(lines).toEqual(Array.from({ length: 30_001 - first }, (_, index) => `line ${first + index}`));
   });
 
+  test("a program can open /dev/stdout and /dev/stderr", async () => {
+    await using fixture = await shared.fixture();
+    await run(fixture.runtime, shell("main", "echo one; echo error > /dev/stderr && echo two > /dev/stdout"));
+    expect(await output(fixture.runtime, "main")).toBe("one\ntwo\n");
+  });
+
   test("variables whose names a shell does not know reach the program", async () => {
     await using fixture = await shared.fixture();
     await run(fixture.runtime, { ...shell("main", ""), command: ["env"], environment: { "my.name": "a b" } });

@@ -48,7 +48,7 @@ test("the first client notices when the supervisor drops it, and reconnects to t
 });
 
 test.each([
-  [1, [{ remedy: "drain the node, then run: kill 4711" }]],
+  [1, [{ remedy: "follow the release notes, drain the node, then run: kill 4711" }]],
   [protocolVersion, []],
 ])("a supervisor of version %i causes the warnings %j", async (version, expected) => {
   const directory = mkdtempSync(join(tmpdir(), "revoada-client-"));

@@ -121,7 +121,7 @@ export class SupervisedProcesses implements ProcessRuntime {
     const { tracking, limits, version, pid } = await this.#client.hello();
     if (version < protocolVersion)
       this.#options.logger?.warn("the supervisor is from an older release and lacks its fixes", {
-        remedy: `drain the node, then run: kill ${pid}`,
+        remedy: `follow the release notes, drain the node, then run: kill ${pid}`,
       });
     const containment = tracking === "control-group";
     this.#manifest = { ...this.#manifest, containment, memoryLimits: limits.includes("memory") };

@@ -5,6 +5,7 @@ import type { RunUser } from "@revoada/fabric";
 import type { ControlGroup } from "./control-groups.ts";
 import { MountNamespace } from "./mount-namespace.ts";
 import { altersHostDirectories, type LaunchMount, planMounts } from "./mount-plan.ts";
+import { outputPipe } from "./output-pipe.ts";
 import { buildRoot } from "./program-root.ts";
 import { asUser, findTool, isRoot, quote, requireTools, spawnDetached, withGroupsOf } from "./setup-tools.ts";
 
@@ -110,15 +111,19 @@ function startProcess(
 ): Launched {
   const { environment, workingDirectory, user } = command;
   const isDirect = prefix.length === 0;
+  using stdout = outputPipe(user);
+  using stderr = outputPipe(user);
   const child = spawnDetached(
     isDirect
       ? lastShell(gate, command)
       : [...shell(`${gate}; exec "$@"`), ...prefix, ...lastShell(takeEnvironment, command)],
     {
       ...(isDirect ? { env: environment, cwd: workingDirectory, uid: user?.uid, gid: user?.gid } : {}),
-      stdio: [options.stdin ? "pipe" : "ignore", "pipe", "pipe", "pipe"],
+      stdio: [options.stdin ? "pipe" : "ignore", stdout?.writer ?? "pipe", stderr?.writer ?? "pipe", "pipe"],
     },
   );
+  child.stdout ??= stdout?.reader ?? null;
+  child.stderr ??= stderr?.reader ?? null;
   const gateway = child.stdio[3] as Duplex;
   // The shell may exit before the write; `entered` reports that.
   gateway.on("error", () => undefined);
