@@ -1,4 +1,4 @@
-import { chmod, chown, mkdir, readdir, readlink, rename, rm, symlink, writeFile } from "node:fs/promises";
+import { chmod, chown, mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, join, normalize } from "node:path";
 import type { VolumeFile } from "../core/agent/volume-files.ts";
 
@@ -17,9 +17,9 @@ export async function writeFilesAtomically(
   const { version, group } = options;
   const name = `..${version}`;
   const previous = await readlink(join(directory, current)).catch(() => undefined);
-  // The daemon may have stopped between the swap and the links.
-  if (previous === name) return updateLinks(directory, files);
   const next = join(directory, name);
+  // The daemon may have stopped between the swap and the links.
+  if (previous === name && (await isIntact(next, files))) return updateLinks(directory, files);
   await rm(next, { recursive: true, force: true });
   await makeReadableDirectory(next, directory);
   for (const { path, bytes, mode } of files) {
@@ -34,7 +34,21 @@ export async function writeFilesAtomically(
   await symlink(name, join(directory, `${current}.new`));
   await rename(join(directory, `${current}.new`), join(directory, current));
   await updateLinks(directory, files);
-  if (previous !== undefined) await rm(join(directory, previous), { recursive: true, force: true });
+  if (previous !== undefined && previous !== name)
+    await rm(join(directory, previous), { recursive: true, force: true });
+}
+
+/** The files are not synced, so a power loss can leave them empty or missing. */
+async function isIntact(directory: string, files: readonly VolumeFile[]): Promise<boolean> {
+  for (const { path, bytes } of files) {
+    const isSame = await readFile(join(directory, path)).then(
+      (found) => found.equals(bytes),
+      // A file's mode may forbid reading it.
+      (error: NodeJS.ErrnoException) => error.code !== "ENOENT",
+    );
+    if (!isSame) return false;
+  }
+  return true;
 }
 
 /** Creates a directory and opens it and its parents up to `root` to the pod's users, whatever the daemon's umask. */

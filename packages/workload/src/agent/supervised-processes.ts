@@ -125,9 +125,18 @@ export class SupervisedProcesses implements ProcessRuntime {
       });
     const containment = tracking === "control-group";
     this.#manifest = { ...this.#manifest, containment, memoryLimits: limits.includes("memory") };
-    for (const id of await readdir(join(this.#options.directory, "pods"))) {
-      const text = await readFile(this.#path(id, "pod.json"), "utf8").catch(() => undefined);
+    for (const id of await readdir(join(this.#options.directory, "pods"))) await this.#recover(id);
+  }
+
+  async #recover(id: string): Promise<void> {
+    const text = await readFile(this.#path(id, "pod.json"), "utf8").catch(() => undefined);
+    try {
       if (text !== undefined) this.#pods.set(id, JSON.parse(text) as { pod: RunPod; network: PodNetwork });
+    } catch {
+      // The file is not synced, so a power loss can empty it. The agent prepares the pod again.
+      this.#options.logger?.warn("discarding the damaged record of a pod", { uid: id });
+      await this.#client.request({ verb: "remove", pod: id });
+      await rm(this.#path(id), { recursive: true, force: true });
     }
   }
 
