@@ -24,7 +24,7 @@ function bootstrapFile({ context }: Api): string {
 /** Writes the secret that `nomad acl bootstrap` must present, so that only the node's user can claim the cluster. */
 export function prepareBootstrap(api: Api): void {
   if (api.store.state.get("bootstrap", onlyRow) === undefined && !existsSync(bootstrapFile(api)))
-    writeFileSync(bootstrapFile(api), `${uuidOf(api.context.random.bytes(16))}\n`, { mode: 0o600 });
+    writeFileSync(bootstrapFile(api), `${uuidOf(api.context.random.bytes(16))}\n`, { mode: 0o600, flush: true });
 }
 
 function newToken(tx: Transaction): AclToken {

@@ -69,7 +69,7 @@ export async function fetchArtifact(sandbox: Sandbox, artifact: Artifact, signal
   if (isFile && files.length !== 1) throw new Error(`expected a single file, but the archive has ${files.length}`);
   const destination = sandbox.resolve(artifact.RelativeDest);
   for (const file of files)
-    sandbox.context.directory.write(
+    await sandbox.context.directory.write(
       isFile ? destination : join(destination, join("/", file.path)),
       file.bytes,
       file.mode,

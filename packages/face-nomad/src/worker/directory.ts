@@ -5,6 +5,7 @@ import {
   fchmodSync,
   fchownSync,
   fstatSync,
+  fsync,
   mkdirSync,
   openSync,
   readFileSync,
@@ -14,6 +15,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
+import { promisify } from "node:util";
 
 const { O_RDONLY, O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK } = constants;
 /** Linux's flag to get a handle without opening the file, which for a device could have effects. */
@@ -76,17 +78,19 @@ export class AllocationDirectory {
     this.inDirectory(path, () => undefined, mode);
   }
 
-  /** Replaces a file atomically. */
-  write(path: string, content: string | Uint8Array, mode: number, owner?: FileOwner): void {
-    this.inDirectory(dirname(path), (parent) => {
+  /** Replaces a file atomically, before it returns. Resolves once the content would survive a power loss. */
+  async write(path: string, content: string | Uint8Array, mode: number, owner?: FileOwner): Promise<void> {
+    using open = new DisposableStack();
+    const written = this.inDirectory(dirname(path), (parent) => {
       const temporary = join(parent, `.${randomUUID()}`);
-      closing(openSync(temporary, "wx", 0o600), (descriptor) => {
-        writeFileSync(descriptor, content);
-        if (owner !== undefined) fchownSync(descriptor, owner.uid, owner.gid);
-        fchmodSync(descriptor, mode & 0o777);
-      });
+      const descriptor = open.adopt(openSync(temporary, "wx", 0o600), closeSync);
+      writeFileSync(descriptor, content);
+      if (owner !== undefined) fchownSync(descriptor, owner.uid, owner.gid);
+      fchmodSync(descriptor, mode & 0o777);
       renameSync(temporary, join(parent, basename(path)));
+      return descriptor;
     });
+    await promisify(fsync)(written);
   }
 
   readText(path: string): string {

@@ -172,7 +172,7 @@ export class TaskRunner {
     const sandbox = this.#sandbox;
     const { Payload } = sandbox.context.assignment.job;
     if (Payload && task.DispatchPayload?.File)
-      sandbox.context.directory.write(
+      await sandbox.context.directory.write(
         sandbox.resolve(`local/${task.DispatchPayload.File}`),
         Buffer.from(Payload, "base64"),
         0o755,

@@ -55,6 +55,11 @@ function parseEnvironment(text: string): (readonly [string, string])[] {
   });
 }
 
+interface Output {
+  readonly template: Template;
+  readonly text: string;
+}
+
 /** Renders the templates of a task, and again when a service or variable that they read changes. */
 export class Templates {
   readonly #sandbox: Sandbox;
@@ -87,9 +92,9 @@ export class Templates {
       if (variables.isStale()) continue;
       const query = this.#mirror.query();
       try {
-        const changed = this.#render(query);
+        const outputs = this.#render(query);
         this.#changed = this.#awaitChange(query);
-        return changed;
+        return await this.#write(outputs);
       } catch (error) {
         if (!(error instanceof MissingDependency)) throw error;
         onMissing(error.message);
@@ -120,7 +125,7 @@ export class Templates {
     await sleep(toMs(waitNs), { clock: this.#sandbox.context.agent.clock, signal: this.#signal });
   }
 
-  #render(query: Query): readonly Template[] {
+  #render(query: Query): readonly Output[] {
     const sandbox = this.#sandbox;
     const {
       directory,
@@ -157,10 +162,16 @@ export class Templates {
     sandbox.templateEnvironment = Object.fromEntries(
       outputs.flatMap(({ template, text }) => (template.Envvars ? parseEnvironment(text) : [])),
     );
+    return outputs;
+  }
+
+  async #write(outputs: readonly Output[]): Promise<readonly Template[]> {
+    const sandbox = this.#sandbox;
+    const { directory } = sandbox.context;
     const changed = outputs.filter(({ template, text }) => this.#digests[template.DestPath] !== digest(text));
     for (const { template, text } of changed) {
       const owner = { uid: template.Uid ?? sandbox.owner?.uid ?? -1, gid: template.Gid ?? sandbox.owner?.gid ?? -1 };
-      directory.write(sandbox.resolve(template.DestPath), text, Number.parseInt(template.Perms, 8), owner);
+      await directory.write(sandbox.resolve(template.DestPath), text, Number.parseInt(template.Perms, 8), owner);
       this.#digests[template.DestPath] = digest(text);
     }
     return changed.map(({ template }) => template);
