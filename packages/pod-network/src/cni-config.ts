@@ -1,15 +1,26 @@
-import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
+import { isIPv4 } from "node:net";
 import { join } from "node:path";
 import { formatCidr } from "./core/ipv4.ts";
 import { bridgeName, type Topology } from "./links.ts";
 
 /** Runtimes use the first configuration in lexical order. */
 export const cniFileName = "00-revoada.conflist";
+const networkName = "revoada";
 
 /** The network configurations in a directory that this package did not write. */
 export async function foreignCniConfigs(directory: string): Promise<readonly string[]> {
   const names = await readdir(directory).catch(() => []);
   return names.filter((name) => /\.(conf|conflist|json)$/.test(name) && name !== cniFileName);
+}
+
+/** The `host-local` plugin does not sync its leases. One that a power loss has emptied names no container, and would never be released. */
+export async function removeEmptyLeases(leaseDirectory: string): Promise<void> {
+  const directory = join(leaseDirectory, networkName);
+  for (const name of await readdir(directory).catch(() => [])) {
+    const stats = isIPv4(name) ? await stat(join(directory, name)).catch(() => undefined) : undefined;
+    if (stats?.size === 0) await rm(join(directory, name), { force: true });
+  }
 }
 
 /** Masquerading and host ports are in the nftables table, so no plugin needs iptables. */
@@ -20,7 +31,7 @@ export async function writeCniConfig(
 ): Promise<void> {
   const ipam = { type: "host-local", ranges: [[{ subnet: formatCidr(self.pods) }]], dataDir: leaseDirectory };
   const plugins = [{ type: "bridge", bridge: bridgeName, isDefaultGateway: true, hairpinMode: true, mtu, ipam }];
-  const config = `${JSON.stringify({ cniVersion: "0.4.0", name: "revoada", plugins }, undefined, 2)}\n`;
+  const config = `${JSON.stringify({ cniVersion: "0.4.0", name: networkName, plugins }, undefined, 2)}\n`;
   const path = join(directory, cniFileName);
   if ((await readFile(path, "utf8").catch(() => "")) === config) return;
   await mkdir(directory, { recursive: true });

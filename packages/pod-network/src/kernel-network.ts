@@ -4,7 +4,7 @@ import { isIPv4 } from "node:net";
 import { join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { InvalidValueError, type ObjectCatalog } from "@revoada/fabric";
-import { cniFileName, writeCniConfig } from "./cni-config.ts";
+import { cniFileName, removeEmptyLeases, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
 import { type Cidr, formatCidr, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
 import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core/nodes.ts";
@@ -173,6 +173,7 @@ export class KernelNetwork implements AsyncDisposable {
         join(directory, receiptName),
         cniDirectory === undefined ? "" : resolve(cniDirectory, cniFileName),
       );
+      await removeEmptyLeases(resolve(directory, "leases"));
     }
     await syncBridge(topology);
     if (cniDirectory !== undefined) await writeCniConfig(cniDirectory, topology, resolve(directory, "leases"));

@@ -1,0 +1,16 @@
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { removeEmptyLeases } from "../src/cni-config.ts";
+
+test("leases that a power loss emptied are removed, and other leases and the lock stay", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "revoada-leases-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const leases = join(directory, "revoada");
+  mkdirSync(leases);
+  for (const [name, text] of Object.entries({ "10.244.0.2": "", "10.244.0.3": "container", lock: "" }))
+    writeFileSync(join(leases, name), text);
+  await removeEmptyLeases(directory);
+  expect(readdirSync(leases)).toEqual(["10.244.0.3", "lock"]);
+});
