@@ -9,6 +9,8 @@ import {
   type Pod,
   type PodSpec,
   refOf,
+  valueOf,
+  withRuntimeProblem,
 } from "@revoada/workload";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
@@ -105,6 +107,23 @@ describe("placement", () => {
     cluster.nodes.set("one", { isAlive: false });
     await apply();
     expect(await readyNodes()).toEqual(["two", "two"]);
+  });
+
+  test("a live node whose runtime does not start loses its pods, until its agent registers", async () => {
+    const node = async () => (await cluster.list<Node>("Node"))[0] as Node;
+    const ready = async () => (await node()).status?.conditions?.find(({ type }) => type === "Ready");
+    await apply(deployment("web", 2));
+    const marked = withRuntimeProblem(await node(), "no containerd", "2026-01-01T00:00:00Z");
+    await cluster.objects.write({ writes: [{ type: "put", ref: refOf(marked), value: valueOf(marked) }] });
+    await apply();
+    expect([await readyNodes(), await ready()]).toMatchObject([
+      ["two", "two"],
+      { status: "False", message: "no containerd" },
+    ]);
+    await cluster.register();
+    await apply();
+    await apply(deployment("web", 3));
+    expect([await readyNodes(), await ready()]).toMatchObject([["one", "two", "two"], { status: "True" }]);
   });
 
   test("a singleton created with a nodeName gets a claim", async () => {

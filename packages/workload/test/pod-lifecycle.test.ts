@@ -133,3 +133,22 @@ test("a pod past its deadline has that reason as soon as it has a final phase", 
   void pod.runtime.stop("web-1", "a", { graceMs: 0 });
   expect((await pod.after(1_000)).status).toMatchObject({ phase: "Failed", reason: "DeadlineExceeded" });
 });
+
+test("a shutdown runs hooks, stops sidecars last, and neither restarts nor finishes a pod", async () => {
+  const pod = await run({
+    restartPolicy: "OnFailure",
+    initContainers: [container("proxy", { restartPolicy: "Always" })],
+    containers: [container("a", { lifecycle: { preStop: { exec: { command: ["flush"] } } } })],
+  });
+  expect(isPodReady(await pod.after(500))).toBe(true);
+  const stopped = pod.fixture.agent.prepareShutdown({ graceMs: 5_000 });
+  await pod.fixture.create("late", { containers: [container("late")] });
+  expect([isPodReady(await pod.after(100)), pod.commands.seen, pod.stopped()]).toEqual([false, ["flush"], ["a 5000"]]);
+  const { status } = await pod.after(20_000);
+  await stopped;
+  expect([pod.started(), pod.stopped()]).toEqual([
+    ["proxy", "a"],
+    ["a 5000", "proxy 2000"],
+  ]);
+  expect(status?.containerStatuses?.[0]?.state).toHaveProperty("running");
+});

@@ -48,6 +48,12 @@ export class FacePod extends PodWorker {
     return this.#worker.call(request, signal);
   }
 
+  /** `terminate` would end the pod for good, so the face's worker is left out. */
+  shutDown(graceMs: number): Promise<void> {
+    this.close();
+    return this.runs.stopAll(graceMs);
+  }
+
   protected async sync(): Promise<number> {
     const worker = await this.#load();
     const { pod } = this;

@@ -16,9 +16,19 @@ function distribution(releaseFile: string): string | undefined {
 /** This machine's part of a Node's `status.nodeInfo`. */
 export function hostInfo(releaseFile = "/etc/os-release"): Readonly<Record<string, string>> {
   return {
+    bootID: bootId(),
     kernelVersion: release(),
     operatingSystem: type().toLowerCase(),
     osImage: distribution(releaseFile) ?? type(),
     architecture: architectures[arch()] ?? arch(),
   };
+}
+
+/** Changes with every boot. Empty on systems other than Linux. */
+export function bootId(): string {
+  try {
+    return readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
+  } catch {
+    return "";
+  }
 }

@@ -12,6 +12,7 @@ import { containersOf, isPodFinished } from "../helpers/pods.ts";
 import { sleep } from "../helpers/retry.ts";
 import { timeOf } from "../helpers/time.ts";
 import type { Pod, PodStatus } from "../types/pod.ts";
+import { type RunsBeforeBoot, runsBeforeBoot } from "./boot-record.ts";
 import { ContainerWorker } from "./container-worker.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import type { RecoveredPod } from "./pod-runs.ts";
@@ -30,6 +31,7 @@ const deadlineExceeded = {
 export class KubernetesPod extends PodWorker {
   readonly #containers = new Map<string, ContainerWorker>();
   readonly #volumes: PodVolumes;
+  readonly #runsBeforeBoot: RunsBeforeBoot;
   #isPastDeadline = false;
   /** When the volumes must next be updated, on the monotonic clock. Their sources may have changed while the daemon was down. */
   #volumesDueMs = 0;
@@ -38,6 +40,7 @@ export class KubernetesPod extends PodWorker {
     super(pod, recovered, dependencies);
     this.#volumes = new PodVolumes(this.directory, this.runtime?.manifest.images === true, dependencies.volumes);
     this.#trackContainers(pod);
+    this.#runsBeforeBoot = this.#findRunsBeforeBoot();
   }
 
   override update(pod: Pod): void {
@@ -78,6 +81,17 @@ export class KubernetesPod extends PodWorker {
     });
   }
 
+  async shutDown(graceMs: number): Promise<void> {
+    for (const container of this.#containers.values()) {
+      container.stopProbes();
+      container.state.setHealth({ isStarted: container.state.progress.isStarted, isReady: false });
+    }
+    this.dependencies.report(this.uid);
+    // A deleted pod is already terminating, and its hooks must not run twice.
+    if (!this.deleted.aborted) await this.terminate(graceMs);
+    await this.runs.stopAll(graceMs);
+  }
+
   protected onRun(run: RunStatus): void {
     const container = this.#containers.get(run.program);
     container?.onRun(run);
@@ -109,8 +123,8 @@ export class KubernetesPod extends PodWorker {
   }
 
   protected async terminate(graceMs: number): Promise<void> {
-    const { clock } = this.dependencies;
-    const isServing = this.deleted.aborted && this.runs.running().length > 0;
+    const { clock, shutdown } = this.dependencies;
+    const isServing = (this.deleted.aborted || shutdown.aborted) && this.runs.running().length > 0;
     const drainMs = isServing ? Math.min(this.dependencies.drainMs?.(this.pod) ?? 0, graceMs / 2) : 0;
     if (drainMs > 0) await sleep(drainMs, { clock, signal: this.closed });
     const sidecars = (this.pod.spec.initContainers ?? []).filter(isSidecar).map(({ name }) => this.#container(name));
@@ -119,6 +133,15 @@ export class KubernetesPod extends PodWorker {
     const stops = others.map((container) => container.stop(graceMs - drainMs));
     for (const sidecar of sidecars.toReversed()) stops.push(sidecar.stop(graceMs - drainMs, Promise.allSettled(stops)));
     await Promise.all(stops);
+  }
+
+  #findRunsBeforeBoot(): RunsBeforeBoot {
+    const { initContainers = [], restartPolicy } = this.pod.spec;
+    if (initContainers.length === 0 || restartPolicy === "Never") return {};
+    // Pods of older releases have no record. One that still runs has not seen a reboot.
+    const containers = this.runs.running().length > 0 ? [] : [...this.#containers];
+    const latest = Object.fromEntries(containers.map(([name, { state }]) => [name, state.nextRun - 1]));
+    return runsBeforeBoot(this.directory, this.dependencies.bootId, latest);
   }
 
   #trackContainers(pod: Pod): void {
@@ -141,7 +164,7 @@ export class KubernetesPod extends PodWorker {
       const assertAdmitted = await this.prepare(runtime);
       const sources = await this.#updateVolumes();
       if (isUnresolved(sources)) return block("ContainerCreating", sources.problem);
-      if (this.deleted.aborted) return;
+      if (this.deleted.aborted || this.dependencies.shutdown.aborted) return;
       const specs = containers.map((container) => ({ container, spec: this.#runSpec(container, sources) }));
       assertAdmitted();
       await Promise.all(specs.map(({ container, spec }) => container.start(spec)));
@@ -195,7 +218,8 @@ export class KubernetesPod extends PodWorker {
 
   #plan(): PodPlan {
     const nowMs = this.dependencies.clock.monotonicMs();
-    return planPod(this.pod.spec, (name) => this.#container(name).state.progress, nowMs);
+    const isBeforeBoot = ({ program, run }: RunStatus): boolean => run <= (this.#runsBeforeBoot[program] ?? -1);
+    return planPod(this.pod.spec, (name) => this.#container(name).state.progress, nowMs, isBeforeBoot);
   }
 
   #container(name: string): ContainerWorker {

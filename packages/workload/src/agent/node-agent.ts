@@ -17,7 +17,7 @@ import {
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { isSingletonPod } from "../contract/pod-marks.ts";
-import { type NodeRegistration, registeredNode } from "../contract/registered-node.ts";
+import { type NodeRegistration, registeredNode, runtimeProblemOf } from "../contract/registered-node.ts";
 import { type BackOffLimits, defaultBackOff } from "../core/agent/back-off.ts";
 import type { FaceWorkerModule } from "../faces/worker.ts";
 import { objectOf, refOf, valueOf } from "../helpers/objects.ts";
@@ -27,7 +27,7 @@ import type { Pod } from "../types/pod.ts";
 import { BoundPods } from "./bound-pods.ts";
 import { AgentError } from "./call-errors.ts";
 import { EventWriter } from "./event-writer.ts";
-import { hostInfo } from "./host-info.ts";
+import { bootId, hostInfo } from "./host-info.ts";
 import { NodeSession } from "./node-session.ts";
 import { callPod, podStatistics } from "./pod-calls.ts";
 import type { PodDependencies, SingletonGuard } from "./pod-dependencies.ts";
@@ -83,6 +83,8 @@ export interface NodeAgent extends AsyncDisposable {
   open(call: AgentCall): Promise<AgentStream>;
   /** Extends the node's session to two minutes, so that its pods stay in place during a planned restart. */
   prepareRestart(): Promise<void>;
+  /** Stops all programs, and starts no more, because the machine shuts down. Grace periods are capped at `graceMs`. */
+  prepareShutdown(options: { readonly graceMs: number }): Promise<void>;
 }
 
 const noSessions: SingletonGuard = {
@@ -108,6 +110,7 @@ export function nodeAgent(options: NodeAgentOptions): NodeAgent {
 class RunningAgent implements NodeAgent {
   readonly #options: NodeAgentOptions;
   readonly #stop = new AbortController();
+  readonly #shutdown = new AbortController();
   readonly #context: TaskContext;
   readonly #workers: PodWorkers;
   readonly #staticPods: StaticPods;
@@ -161,6 +164,16 @@ class RunningAgent implements NodeAgent {
     await this.#session?.prepareRestart();
   }
 
+  async prepareShutdown({ graceMs }: { readonly graceMs: number }): Promise<void> {
+    this.#shutdown.abort();
+    const stops = this.#workers.all().map((worker) =>
+      worker.shutDown(Math.min(worker.graceMs, graceMs)).catch((error: unknown) => {
+        this.#context.logger.warn("failed to stop a pod", { pod: worker.pod.metadata.name, error });
+      }),
+    );
+    await Promise.all(stops);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort();
     this.#listed.resolve();
@@ -191,6 +204,8 @@ class RunningAgent implements NodeAgent {
       ...{ runtimes, runsAsNodeUser, objects, serviceEnvironment, loadWorker },
       drainMs: this.#options.drainMs,
       nodeName: node.name,
+      shutdown: this.#shutdown.signal,
+      bootId: this.#options.nodeInfo?.["bootID"] ?? bootId(),
       allocatable: this.#capacity(),
       volumes: { directory: join(directory, "pods"), issueToken, claimDirectory },
       sources: new SourceReader(objects, this.#context),
@@ -207,13 +222,15 @@ class RunningAgent implements NodeAgent {
     if (worker !== undefined) this.#staticPods.syncMirror(refOf(worker.pod));
   }
 
-  /** Registers the node, and returns when its object is deleted, as by `kubectl delete node`. */
+  /** Registers the node, and returns when its object is deleted, as by `kubectl delete node`, or has an outdated runtime problem. */
   async #stayRegistered(): Promise<void> {
     const { objects, node } = this.#options;
     const fromRevision = (((await this.#register()) ?? 0) + 1) as Revision;
     for await (const batch of objects.watch({ group: "", kind: "Node" }, { fromRevision, signal: this.#stop.signal })) {
       const changes = batch.type === "changes" ? batch.changes : [];
       if (changes.some((change) => change.type === "delete" && change.ref.name === node.name)) return;
+      const own = changes.flatMap((one) => (one.type === "put" && one.object.ref.name === node.name ? one.object : []));
+      if (own.some((object) => runtimeProblemOf(objectOf<Node>(object)) !== undefined)) return;
     }
   }
 

@@ -29,6 +29,9 @@ export interface SingletonGuard {
 /** The node agent's services, shared by all pod workers. */
 export interface PodDependencies {
   readonly nodeName: string;
+  readonly bootId: string;
+  /** Aborts when the machine begins to shut down. */
+  readonly shutdown: AbortSignal;
   readonly allocatable: Readonly<Record<string, string | number>>;
   readonly runtimes: readonly PodRuntime[];
   readonly runsAsNodeUser: boolean;

@@ -62,7 +62,8 @@ export abstract class PodWorker {
     this.runtime = dependencies.runtimes.find(({ manifest }) => manifest.name === runtimeOfPod(pod));
     this.#network = recovered.find(({ runtime }) => runtime === this.runtime)?.network;
     this.runs = new PodRuns(this.uid, recovered, dependencies.clock, (run) => {
-      if (this.closed.aborted) return;
+      // A program that exits with 0 because of a shutdown has not finished its work.
+      if (this.closed.aborted || dependencies.shutdown.aborted) return;
       this.onRun(run);
       this.changed();
     });
@@ -73,6 +74,8 @@ export abstract class PodWorker {
   /** Stops the programs of a deleted pod within `graceMs`. */
   protected abstract terminate(graceMs: number): Promise<void>;
   protected abstract onRun(run: RunStatus): void;
+  /** Stops the programs because the machine shuts down. The pod stays, and continues after the boot. */
+  abstract shutDown(graceMs: number): Promise<void>;
   /** The current status, merged into that of the stored `pod`. */
   abstract status(pod: Pod): PodStatus;
 
@@ -259,7 +262,7 @@ export abstract class PodWorker {
       this.#cancelWake();
       try {
         if (this.deleted.aborted) await this.#remove();
-        else this.#wakeIn(await this.sync());
+        else if (!this.dependencies.shutdown.aborted) this.#wakeIn(await this.sync());
       } catch (error) {
         const { namespace, name } = this.#pod.metadata;
         this.dependencies.logger.warn("failed to sync pod", { namespace, pod: name, error });

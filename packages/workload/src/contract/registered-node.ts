@@ -1,4 +1,5 @@
 import type { NodeId } from "@revoada/fabric";
+import { conditionOf, withCondition } from "../helpers/conditions.ts";
 import type { Node, NodeStatus } from "../types/core.ts";
 import type { Quantity } from "../types/meta.ts";
 
@@ -20,6 +21,23 @@ export interface NodeRegistration {
 /** The prefix of `spec.providerID`; the node's id follows. */
 export const providerPrefix: string = "revoada://";
 
+const runtimeCondition = "RuntimeUnavailable";
+
+/** Marks a node whose agent cannot start. Controllers treat it as lost until an agent registers it. */
+export function withRuntimeProblem(node: Node, message: string, now: string): Node {
+  const condition = { type: runtimeCondition, status: "True", reason: runtimeCondition, message } as const;
+  return { ...node, status: { ...node.status, conditions: withCondition(node.status?.conditions, condition, now) } };
+}
+
+/** The message given to {@link withRuntimeProblem}; undefined if there is none. */
+export function runtimeProblemOf(node: Node | undefined): string | undefined {
+  const conditions = node?.status?.conditions;
+  // The status of a Node that was applied without the Kubernetes API is not validated.
+  return Array.isArray(conditions) && !conditions.includes(null)
+    ? conditionOf(conditions, runtimeCondition)?.message
+    : undefined;
+}
+
 /**
  * The Node object after an agent registered: what the agent knows is replaced, all else stays as it is. Controllers add conditions, labels and taints.
  *
@@ -31,6 +49,7 @@ export const providerPrefix: string = "revoada://";
  */
 export function registeredNode(current: Node | undefined, registration: NodeRegistration): Node {
   const { id, name, capacity, allocatable = capacity, runtimes, addresses, nodeInfo = {} } = registration;
+  const conditions = runtimeProblemOf(current) === undefined ? undefined : current?.status?.conditions;
   return {
     apiVersion: "v1",
     kind: "Node",
@@ -39,6 +58,7 @@ export function registeredNode(current: Node | undefined, registration: NodeRegi
     spec: { ...current?.spec, providerID: `${providerPrefix}${id}` },
     status: {
       ...current?.status,
+      ...(conditions && { conditions: conditions.filter(({ type }) => type !== runtimeCondition) }),
       capacity,
       allocatable,
       addresses,

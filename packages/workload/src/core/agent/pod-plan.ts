@@ -71,11 +71,15 @@ function outcomeOf(
   return codes.every((code) => code === 0) ? "Succeeded" : "Failed";
 }
 
-/** Decides what to start, as kubelet does: init containers one after the other, then all others. */
+/**
+ * Decides what to start, as kubelet does: init containers one after the other, then all others. A reboot undoes the work of
+ * init containers, so runs for which `isBeforeBoot` holds do not count as initialization.
+ */
 export function planPod(
   spec: PodSpec,
   progress: (container: string) => ContainerProgress,
   monotonicMs: number,
+  isBeforeBoot: (run: RunStatus) => boolean = () => false,
 ): PodPlan {
   const start: string[] = [];
   let wakeAtMs = Number.POSITIVE_INFINITY;
@@ -89,8 +93,9 @@ export function planPod(
   if (outcome !== undefined) return { start, wakeAtMs, isInitialized: true, outcome };
   for (const container of spec.ephemeralContainers ?? [])
     if (progress(container.name).run === undefined) offer(container);
+  const isOfThisBoot = (run: RunStatus | undefined): boolean => run !== undefined && !isBeforeBoot(run);
   // After the first regular container has started, init containers are not rerun and an exited sidecar blocks nothing.
-  const hasBegun = spec.containers.some(({ name }) => progress(name).run !== undefined);
+  const hasBegun = spec.containers.some(({ name }) => isOfThisBoot(progress(name).run));
   for (const container of spec.initContainers ?? []) {
     const { run, isStarted } = progress(container.name);
     if (isSidecar(container)) {
@@ -99,8 +104,8 @@ export function planPod(
       continue;
     }
     if (hasBegun) continue;
-    if (run?.state === "exited" && run.exitCode === 0) continue;
-    if (run?.state === "exited" && !runsAgain(container, spec, run))
+    if (run?.state === "exited" && run.exitCode === 0 && isOfThisBoot(run)) continue;
+    if (run?.state === "exited" && run.exitCode !== 0 && !runsAgain(container, spec, run))
       return { start, wakeAtMs, isInitialized: false, outcome: "Failed" };
     if (run?.state !== "running") offer(container);
     return { start, wakeAtMs, isInitialized: false };

@@ -149,7 +149,7 @@ function phaseOf({ plan, pod, progress, verdict }: StatusFacts): NonNullable<Pod
   if (verdict !== undefined) return "Failed";
   if (plan.outcome !== undefined) return plan.outcome;
   const hasRun = pod.spec.containers.every(({ name }) => progress(name).run !== undefined);
-  return plan.isInitialized && hasRun ? "Running" : "Pending";
+  return hasRun ? "Running" : "Pending";
 }
 
 function addressesOf({ address, hostAddress = address }: PodNetwork): PodStatus {

@@ -1,4 +1,5 @@
 import type { NodeId, NodeRecord, PlacementStrategy, Revision } from "@revoada/fabric";
+import { runtimeProblemOf } from "../../contract/registered-node.ts";
 import type { NodeSession, PodClaim } from "../../contract/session.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { KnownKinds } from "./known-kinds.ts";
@@ -46,7 +47,8 @@ export interface ClusterView {
 }
 
 /**
- * `restarting`: in a planned restart, with its pods running. `lost`: dead, but still a member. `removed`: not a member.
+ * `restarting`: in a planned restart, with its pods running. `lost`: a member that is dead or cannot manage its pods.
+ * `removed`: not a member.
  */
 export type NodeStanding = "alive" | "restarting" | "lost" | "removed";
 
@@ -54,6 +56,7 @@ export type NodeStanding = "alive" | "restarting" | "lost" | "removed";
 export function standingOf(view: ClusterView, node: string, wallMs: number): NodeStanding {
   const member = view.members.get(node);
   if (member === undefined) return "removed";
+  if (runtimeProblemOf(view.index.get({ kind: "Node", name: node })?.object) !== undefined) return "lost";
   if (member.isAlive) return "alive";
   const session = view.sessions.get(node);
   return session !== undefined && (session.value.backByMs ?? 0) > wallMs ? "restarting" : "lost";

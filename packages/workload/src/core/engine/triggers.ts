@@ -221,8 +221,10 @@ export function tasksAfter(change: IndexChange, view: ClusterView): readonly Tas
   if (kind === "/PersistentVolumeClaim") tasks.push(scheduling, ...setsWaitingFor(change, view));
   if (kind === "/Node") {
     const { ref } = item;
-    const controller = view.members.has(ref.name) ? "node" : "lost-pods";
-    tasks.push(scheduling, { controller, ref }, { controller: "taint-eviction", ref });
+    tasks.push(scheduling);
+    if (view.members.has(ref.name)) tasks.push({ controller: "node", ref });
+    if (standingOf(view, ref.name, 0) !== "alive") tasks.push({ controller: "lost-pods", ref });
+    tasks.push({ controller: "taint-eviction", ref });
     for (const one of view.index.ofKind("DaemonSet", "apps")) tasks.push(...taskOf(one));
   }
   return tasks;

@@ -1,4 +1,4 @@
-import { providerPrefix } from "../../../contract/registered-node.ts";
+import { providerPrefix, runtimeProblemOf } from "../../../contract/registered-node.ts";
 import type { ClusterMember, NodeStanding } from "../../engine/cluster-view.ts";
 import { isSame } from "../../../helpers/canonical.ts";
 import { conditionOf, withCondition } from "../../../helpers/conditions.ts";
@@ -71,7 +71,8 @@ function specOf(node: Node | undefined, member: ClusterMember, standing: NodeSta
   };
 }
 
-function readyCondition(standing: NodeStanding): Condition {
+function readyCondition(standing: NodeStanding, problem: string | undefined): Condition {
+  if (problem !== undefined) return { type: "Ready", status: "False", reason: "RuntimeUnavailable", message: problem };
   if (standing === "alive") return { type: "Ready", status: "True", reason: "NodeAlive", message: "the node answers" };
   if (standing === "restarting")
     return {
@@ -92,7 +93,7 @@ export function reconcileNode(
 ): Plan {
   const plan = new Plan(moment);
   const now = timestamp(moment.wallMs);
-  const ready = readyCondition(standing);
+  const ready = readyCondition(standing, member.isAlive ? runtimeProblemOf(node) : undefined);
   const { [cordonAnnotation]: _, ...annotations } = node?.metadata.annotations ?? {};
   const isCordoned = (member.record?.flags ?? []).length > 0;
   const next: Node = {
