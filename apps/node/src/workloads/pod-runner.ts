@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import {
   privateCatalog,
+  updateObject,
   type Address,
   type AgentAccess,
   type Catalog,
@@ -17,7 +18,17 @@ import {
 } from "@revoada/fabric";
 import { removeTree } from "@revoada/fabric/runtime";
 import type { CriRuntime } from "@revoada/runtime-cri";
-import { retry, sleep, workloadKeys, type TaskContext } from "@revoada/workload";
+import {
+  objectOf,
+  retry,
+  sleep,
+  timestamp,
+  valueOf,
+  withRuntimeProblem,
+  workloadKeys,
+  type Node,
+  type TaskContext,
+} from "@revoada/workload";
 import {
   agentAccess,
   defaultUserPolicy,
@@ -41,6 +52,7 @@ import {
   removePodNetwork,
 } from "./container-runtime.ts";
 import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";
+import { isMachineShuttingDown } from "./machine-shutdown.ts";
 import type { NodeNetwork } from "./node-network.ts";
 
 /** How long a stopping node waits for the cluster to extend its session. */
@@ -48,6 +60,10 @@ const restartNoticeMs = 2_000;
 const agentStopMs = 3_000;
 /** The grace period of all pods when the node leaves its cluster. */
 const leaveGraceMs = 10_000;
+/** The longest grace period when the machine shuts down. The service has 60 s to stop. */
+const shutdownGraceMs = 30_000;
+/** How long a runtime may take to come up before the node's pods move. */
+const runtimeWaitMs = 60_000;
 
 /** The state of a runtime or of Service forwarding, as `status` shows it. */
 export interface RuntimeReport {
@@ -124,7 +140,7 @@ export class PodRunner implements AsyncDisposable {
     this.#context = { clock, logger, signal: this.#abort.signal };
     this.#address = hostOf(node.addresses[0] ?? "127.0.0.1:0");
     this.agents = agentAccess({ transport, local: () => this.#calls, clock });
-    this.#starting = this.#start();
+    this.#starting = this.#start().finally(clock.schedule(runtimeWaitMs, () => void this.#reportStuckRuntime()));
   }
 
   reports(): readonly RuntimeReport[] {
@@ -135,9 +151,14 @@ export class PodRunner implements AsyncDisposable {
     return this.#network === undefined ? runtimes : [...runtimes, this.#network.report()];
   }
 
-  /** Extends the node's session, so that singleton pods survive a planned restart. */
+  /** Extends the node's session, so that its pods stay through a restart. If the whole machine goes down, stops them instead. */
   async prepareRestart(): Promise<void> {
     if (!this.#hasRuntime() || this.#agent === undefined) return;
+    if (await isMachineShuttingDown()) {
+      this.#options.logger.info("the machine is shutting down; stopping its pods");
+      const stopped = this.#agent.prepareShutdown({ graceMs: shutdownGraceMs });
+      return Promise.race([stopped, sleep(shutdownGraceMs + agentStopMs, this.#context)]);
+    }
     const extended = this.#agent
       .prepareRestart()
       .catch((error: unknown) => this.#options.logger.warn("failed to extend the session for the restart", { error }));
@@ -183,6 +204,20 @@ export class PodRunner implements AsyncDisposable {
     await this.#open("cri", () => this.#openContainers());
     await retry("failed to start the pod network", this.#context, () => this.#startNetwork());
     if (!this.#abort.signal.aborted) this.#startAgent();
+  }
+
+  /** The node answers gossip, so without this it would keep its pods and get new ones. */
+  #reportStuckRuntime(): Promise<void> {
+    const { node, objects, clock } = this.#options;
+    const mark: Parameters<typeof updateObject>[2] = (current) => {
+      const stuck = this.reports().find(({ state }) => state === "starting");
+      if (current === undefined || stuck === undefined || this.#agent !== undefined) return "keep";
+      const message = `the ${stuck.name} runtime has not started: ${stuck.error ?? "it does not answer"}`;
+      return valueOf(withRuntimeProblem(objectOf<Node>(current), message, timestamp(clock.wallMs())));
+    };
+    return retry("failed to report an unavailable runtime", this.#context, async () => {
+      await updateObject(objects, { kind: "Node", name: node.name }, mark, { signal: this.#abort.signal });
+    });
   }
 
   /** Retries until the runtime answers. Without it, the agent would take the runtime's pods for stopped. */
