@@ -1,6 +1,6 @@
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { commands } from "../src/cli/commands.ts";
 import { runCli } from "../src/cli/run.ts";
 import { renderUnit } from "../src/service/unit.ts";
@@ -34,4 +34,18 @@ test("settings that are wrong install nothing", async () => {
   expect(await runCli(["service", "install", "--root", root], commands, io)).toBe(2);
   expect(io.err()).toContain("revoada.yaml:1");
   expect(existsSync(join(root, "etc", "systemd"))).toBe(false);
+});
+
+test("a purge deletes the data that systemd keeps for a dynamic user", async () => {
+  const root = temporaryDirectory();
+  for (const path of ["etc/systemd/system", "var/lib/private/revoada/store"])
+    mkdirSync(join(root, path), { recursive: true });
+  symlinkSync("private/revoada", join(root, "var/lib/revoada"));
+  writeFileSync(join(root, "etc/revoada.yaml"), "dataDir: /var/lib/revoada\n");
+  writeFileSync(join(root, "etc/systemd/system/revoada.service"), "");
+  writeFileSync(join(root, "systemctl"), "#!/bin/sh\n", { mode: 0o755 });
+  vi.stubEnv("PATH", root);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(await runCli(["service", "remove", "--purge", "--root", root], commands, captureIo())).toBe(0);
+  expect(readdirSync(join(root, "var/lib"), { recursive: true })).toEqual(["private"]);
 });

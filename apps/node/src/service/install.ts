@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, mkdirSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { removeTree } from "@revoada/fabric/runtime";
 import { processRuntime } from "@revoada/workload/agent";
 import type { NodeConfig } from "../config/config.ts";
 import { ServiceError } from "../errors.ts";
@@ -79,12 +80,23 @@ export function installService(
     );
   const path = unitPath(host.root);
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, renderUnit({ command: host.command, config: configFile, dataDirectory: config.dataDir, isRoot }));
+  writeFileSync(
+    path,
+    renderUnit({ command: host.command, config: configFile, dataDirectory: config.dataDir, isRoot }),
+    { flush: true },
+  );
   const isStarted = isLive(host.root);
   if (isStarted) systemctl(host.root, "daemon-reload");
   systemctl(host.root, "enable", unitName);
   if (isStarted) systemctl(host.root, "restart", unitName);
   return { unit: path, isStarted, isRoot };
+}
+
+/** For a dynamic user, systemd keeps the data below `/var/lib/private` and leaves a link. No other link is followed. */
+async function purge(data: string, root: string): Promise<void> {
+  const real = existsSync(data) ? realpathSync(data) : data;
+  if (real.startsWith(join(realpathSync(root), "var/lib/private/"))) await removeTree(real);
+  await removeTree(resolve(data));
 }
 
 /** Stops the service and the programs that it ran, and removes its unit. The data directory stays unless `purge`. */
@@ -106,6 +118,6 @@ export async function removeService(
   if (host.root === "/") await removeContainers(data, graceMs).then(() => removePodNetwork(data));
   rmSync(path);
   if (isStarted) systemctl(host.root, "daemon-reload");
-  if (options.purge) rmSync(data, { recursive: true, force: true });
+  if (options.purge) await purge(data, host.root);
   return { unit: path };
 }
