@@ -20,13 +20,13 @@ async function succeed(daemon: Daemon, ...words: string[]): Promise<string> {
   return out.trim();
 }
 
-async function cluster() {
+async function cluster(prefix: string[] = []) {
   const directory = workspace();
   const fleet = new Fleet({
     directory,
     size: 3,
     strategy: patientStrategy(directory, "homelab"),
-    hostOf: () => ({ program }),
+    hostOf: () => ({ program: [...prefix, ...program] }),
     extraArguments: ["--processes", "own-user", "--face", "systemd"],
   });
   onTestFinished(() => fleet[Symbol.asyncDispose]());
@@ -49,6 +49,32 @@ async function cluster() {
 }
 
 describe.skipIf(!canRun)("units on three machines", { timeout: 600_000 }, () => {
+  test("run ExecStop= and move when their machine powers off", async () => {
+    const tools = workspace();
+    writeFileSync(join(tools, "systemctl"), "#!/bin/sh\necho stopping; exit 1\n", { mode: 0o755 });
+    const { fleet, note, lines, write } = await cluster(["env", `PATH=${tools}:${process.env["PATH"]}`]);
+    const unit = `[Service]\nExecStart=${note("$REVOADA_NODE", "exec sleep 600")}\nExecStop=${note("stop")}\n`;
+    await succeed(fleet.founder, "apply", "-f", write({ "db.service": unit }));
+    await succeed(fleet.founder, "systemctl", "start", "db");
+    await eventually("the start", () => lines("db").length === 1);
+    const host = fleet.daemons.find(({ name }) => name === lines("db")[0]) as Daemon;
+    await host.stop();
+    await eventually("the replacement", () => lines("db").length === 3);
+    expect(lines("db")).toEqual([host.name, "stop", expect.not.stringContaining(host.name)]);
+  });
+
+  test("are disabled by the method that newer clients call", async () => {
+    const { fleet, write } = await cluster();
+    const unit = "[Service]\nExecStart=true\n[Install]\nWantedBy=default.target\n";
+    await succeed(fleet.founder, "apply", "-f", write({ "db.service": unit }));
+    await succeed(fleet.founder, "systemctl", "enable", "db");
+    const address = `--address=unix:path=${fleet.founder.directory}/faces/systemd/bus`;
+    const manager = ["org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"];
+    const call = ["DisableUnitFilesWithFlagsAndInstallInfo", "ast", "1", "db.service", "0"];
+    const { stdout } = spawnSync("busctl", [address, "call", ...manager, ...call], { encoding: "utf8" });
+    expect(stdout).toMatch(/^ba\(sss\) true 1 "unlink" ".*default.target.wants\/db.service"/);
+  });
+
   test("survive the machine of the manager and that of a service, and no time of a timer fires twice", async () => {
     const { fleet, note, lines, write } = await cluster();
     const daemon = `[Service]\nRestart=always\nExecStart=${note("$REVOADA_NODE", "exec sleep 600")}\n`;

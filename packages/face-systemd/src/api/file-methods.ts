@@ -142,6 +142,10 @@ export function fileMethods(view: ClusterView): Methods {
       isRuntime,
       force,
     );
+  const disableWithInfo = async (names: string[], bits: number) => [
+    hasInstallRules(view.table.files, names),
+    ...(await disableFiles(view, names, (bits & 1) !== 0)),
+  ];
   const links = (name: string, isRuntime: boolean) => [
     disable(view.table.files, [name], { layer: isRuntime ? "run" : "etc" }).map(({ path }) =>
       view.mirror.localize(path),
@@ -172,6 +176,8 @@ export function fileMethods(view: ClusterView): Methods {
       "a(sss)",
       (names: string[], bits: number) => disableFiles(view, names, (bits & 1) !== 0),
     ],
+    // Not in systemd 252, but newer versions of `systemctl disable` call nothing else.
+    DisableUnitFilesWithFlagsAndInstallInfo: ["ast", "ba(sss)", disableWithInfo],
     LinkUnitFiles: ["asbb", "a(sss)", changing(link)],
     MaskUnitFiles: ["asbb", "a(sss)", changing(mask)],
     UnmaskUnitFiles: ["asb", "a(sss)", changing(unmask)],

@@ -42,6 +42,8 @@ async function runSystemctl(invocation: Invocation): Promise<number> {
   const { environment, workingDirectory: cwd } = invocation.io;
   const env = {
     ...environment,
+    // systemctl 257 no longer falls back to the bus when systemd's private socket is missing.
+    SYSTEMCTL_FORCE_BUS: "1",
     XDG_RUNTIME_DIR: dirname(bus),
     XDG_CONFIG_HOME: join(dirname(bus), "config"),
     DBUS_SESSION_BUS_ADDRESS: `unix:path=${encodeURIComponent(bus).replaceAll("%2F", "/")}`,
