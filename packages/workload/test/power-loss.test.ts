@@ -7,7 +7,7 @@ import { SharedRuntime } from "./support/process-fixture.ts";
 
 const volumeMounts = [
   { name: "config", mountPath: "/revoada-config" },
-  { name: "work", mountPath: "/revoada-work" },
+  { name: "copy", mountPath: "/revoada-copy" },
 ];
 
 /** Runs a pod whose init container copies a ConfigMap to an emptyDir. */
@@ -21,9 +21,9 @@ async function setUp() {
   await fixture.create("web", {
     volumes: [
       { name: "config", configMap: { name: "app" } },
-      { name: "work", emptyDir: {} },
+      { name: "copy", emptyDir: {} },
     ],
-    initContainers: [{ name: "copy", command: ["cp", "/revoada-config/key", "/revoada-work"], volumeMounts }],
+    initContainers: [{ name: "copy", command: ["cp", "/revoada-config/key", "/revoada-copy"], volumeMounts }],
     containers: [{ name: "main", command: ["sleep", "600"] }],
   });
   await fixture.pod("web", isPodReady);
@@ -46,7 +46,7 @@ test("after a power loss that empties every file, the pod starts with its volume
   for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true }))
     if (entry.isFile()) truncateSync(join(entry.parentPath, entry.name));
   expect(await resume("second")).toBe(1);
-  expect(readFileSync(join(directory, "volumes/pods/web-1/work/key"), "utf8")).toBe("value");
+  expect(readFileSync(join(directory, "volumes/pods/web-1/copy/key"), "utf8")).toBe("value");
 });
 
 test.each([
