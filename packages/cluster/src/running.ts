@@ -45,6 +45,7 @@ import type { CatalogLayer, ClusterLayers, ClusterOrigin } from "./parts.ts";
 import { proposeGenesis } from "./propose-genesis.ts";
 import { protocols } from "./protocols.ts";
 import type { ReleaseStack } from "./release-stack.ts";
+import { StallDetector } from "./stall-detector.ts";
 import { StateCheck } from "./state-check.ts";
 
 /** How long a leader tries to have its leadership confirmed before it gives another replica an answer about a lease. */
@@ -102,6 +103,7 @@ export class RunningCluster {
   readonly #layers: ClusterLayers;
   readonly #logger: Logger;
   readonly #abort = new AbortController();
+  #stalls: StallDetector | undefined;
   readonly #follower: FormationFollower;
 
   static async start(
@@ -218,8 +220,7 @@ export class RunningCluster {
       logger: this.#logger,
       onChange: () => {
         this.removal.isRemoved();
-        this.duties?.poke();
-        for (const listener of this.#replicaListeners) listener();
+        this.#replicaChanged();
       },
     });
   }
@@ -259,7 +260,7 @@ export class RunningCluster {
         random,
         logger: this.#logger,
         cadenceMs: () => this.activeDeclaration.current.strategy.reconciliationCadenceMs,
-        isCurrent: () => this.holdsReplica() && this.consensus.status().quorum,
+        isCurrent: () => this.#usesReplica() && this.consensus.status().quorum,
         onChange: () => this.#follower.follow(),
         onRefused: (member) => {
           this.removal
@@ -442,6 +443,20 @@ export class RunningCluster {
     const check =
       stateCheck && new StateCheck({ ...stateCheck, machine, consensus, membership, clock, logger: this.#logger });
     stack.push(() => check?.stop());
+    this.#stalls = new StallDetector({
+      consensus,
+      hasOtherLeader: () => ![undefined, transport.localId].includes(this.#leader()),
+      onChange: () => this.#replicaChanged(),
+      clock,
+      logger: this.#logger,
+    });
+    this.#stalls.start();
+    stack.push(() => this.#stalls?.stop());
+  }
+
+  #replicaChanged(): void {
+    this.duties?.poke();
+    for (const listener of this.#replicaListeners) listener();
   }
 
   #shareCatalog(stack: ReleaseStack): Catalog {
@@ -449,7 +464,7 @@ export class RunningCluster {
       transport: this.transport,
       local: this.catalog,
       replicas: () => this.#replicas(),
-      holdsReplica: () => this.holdsReplica(),
+      holdsReplica: () => this.#usesReplica(),
       onReplicaChange: (listener) => {
         this.#replicaListeners.add(listener);
         return () => this.#replicaListeners.delete(listener);
@@ -470,7 +485,7 @@ export class RunningCluster {
       catalog: this.catalog,
       membership: this.membership,
       formation: () => this.formationView.formation(),
-      holdsReplica: () => this.holdsReplica(),
+      holdsReplica: () => this.#usesReplica(),
       chain: this.archiver,
       clock,
       logger: this.#logger,
@@ -490,13 +505,22 @@ export class RunningCluster {
     return role !== "stopped" && hasPlace({ id: this.transport.localId, role }, this.formationView.formation());
   }
 
+  /** True while this node's replica applies no entries, as with a full or hung disk. The node then acts like one without a replica. */
+  isStalled(): boolean {
+    return this.#stalls?.isStalled === true;
+  }
+
+  #usesReplica(): boolean {
+    return this.holdsReplica() && !this.isStalled();
+  }
+
   #role(): ConsensusStatus["role"] {
     return this.consensus.role?.() ?? this.consensus.status().role;
   }
 
-  /** The local face if this node has a replica, else the remote one. */
+  /** The local face if this node has a working replica, else the remote one. */
   face(): Face {
-    return this.holdsReplica() || this.remoteFace === undefined ? this.localFace : this.remoteFace;
+    return this.#usesReplica() || this.remoteFace === undefined ? this.localFace : this.remoteFace;
   }
 
   /** The leader and term according to gossip, which may lag. Never this node. */

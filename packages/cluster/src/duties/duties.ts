@@ -25,7 +25,7 @@ export interface DutiesOptions {
   readonly catalog: Catalog;
   readonly membership: Membership;
   readonly formation: () => Formation;
-  /** True if this node holds a replica. */
+  /** True if this node holds a replica that is not stalled. */
   readonly holdsReplica: () => boolean;
   /** Chain operations available to duties. */
   readonly chain?: Pick<ChainArchiver, "archive">;

@@ -211,7 +211,7 @@ export class DutyRunner {
 
   #whyEnded(hold: HeldLease | undefined): string {
     if (hold?.lost.aborted === true) return (hold.lost.reason as Error).message;
-    return this.#isClosed ? "the node is stopping" : "the node is no longer an active master";
+    return this.#isClosed ? "the node is stopping" : "the node is no longer an active master with a working replica";
   }
 
   #context(hold: HeldLease | undefined, signal: AbortSignal): DutyContext {

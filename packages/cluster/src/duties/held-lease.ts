@@ -69,7 +69,8 @@ export class HeldLease {
 
   /** Throws `DUTY_LOST` if a write would certainly be refused. */
   requireHeld(): void {
-    if (this.#isReleased || !this.#isInTime()) throw this.#lost.signal.reason ?? this.#lostBecause("it was given back");
+    if (this.#isReleased || !this.#isInTime())
+      throw this.#lost.signal.reason ?? this.#lostBecause("the lease was released");
   }
 
   /** Gives the lease back, so that another need not wait for its end. Never rejects. */
@@ -92,7 +93,7 @@ export class HeldLease {
   #isInTime(): boolean {
     if (this.#lost.signal.aborted) return false;
     if (this.#options.clock.monotonicMs() < this.#validUntilMs) return true;
-    this.#lose("its time is up here and no renewal was heard of");
+    this.#lose("the lease was not renewed in time");
     return false;
   }
 
