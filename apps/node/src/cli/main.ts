@@ -9,6 +9,7 @@ import { CliFileError } from "../errors.ts";
 const exitGraceMs = 2000;
 const stopSignals = ["SIGINT", "SIGTERM"] as const;
 
+const words = process.argv.slice(2);
 const interruption = new AbortController();
 let hasEnded = false;
 for (const name of stopSignals) {
@@ -24,9 +25,11 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   process.stderr.write(renderError(new CliFileError("write", "standard output", error), undefined));
   process.exit(1);
 });
-process.stderr.on("error", () => process.exit(1));
+process.stderr.on("error", ({ code }: NodeJS.ErrnoException) => {
+  // A daemon whose log file is on a full or failing disk drops the line.
+  if (words[0] !== "up" || code === "EPIPE" || process.stderr.isTTY) process.exit(1);
+});
 
-const words = process.argv.slice(2);
 const io = processIo(interruption.signal);
 process.exitCode = await runCli(words, await loadCommands(words[0]), io);
 hasEnded = true;
