@@ -99,6 +99,11 @@ export class Images {
     return deleted;
   }
 
+  /** Where the runtime keeps images and writable layers. */
+  async directory(): Promise<string | undefined> {
+    return (await this.#client.call("ImageFsInfo")).items[0]?.fsId.mountpoint;
+  }
+
   async #find(name: string): Promise<Image | null> {
     const source = this.#ledger.sources[name];
     return (source === undefined ? null : await this.#status(source)) ?? this.#status(name);
@@ -140,9 +145,9 @@ export class Images {
   }
 
   async #diskUsage(): Promise<number> {
-    const [filesystem] = (await this.#client.call("ImageFsInfo")).items;
-    if (filesystem === undefined) return 0;
-    const { blocks, bavail } = await statfs(filesystem.fsId.mountpoint);
+    const directory = await this.directory();
+    if (directory === undefined) return 0;
+    const { blocks, bavail } = await statfs(directory);
     return 1 - bavail / blocks;
   }
 

@@ -15,6 +15,7 @@ import {
   type RunSpec,
   type RunStartOptions,
   type RunStatus,
+  type RuntimeStorage,
   type RunUsage,
   silentLogger,
 } from "@revoada/fabric";
@@ -94,6 +95,7 @@ function overlaps(a: PortMapping, b: PortMapping): boolean {
 class Runtime implements CriRuntime {
   readonly manifest = { name: "cri", images: true, memoryLimits: true, containment: true, sessions: true };
   readonly info: RuntimeInfo;
+  storage: RuntimeStorage | undefined;
   readonly #options: CriRuntimeOptions;
   readonly #context: SandboxContext;
   readonly #sandboxes = new Map<string, Sandbox>();
@@ -133,6 +135,10 @@ class Runtime implements CriRuntime {
       await sandbox.recover(item, containers);
       this.#sandboxes.set(sandbox.pod.id, sandbox);
     }
+    const imageDirectory = await this.#context.images.directory();
+    const reclaim = async (): Promise<void> => void (await this.collectImages());
+    if (imageDirectory !== undefined)
+      this.storage = { directory: imageDirectory, layers: () => this.#layers(), reclaim };
     const { logFileBytes = 10 * 1024 * 1024 } = this.#options;
     this.#loops = [
       this.#every(processPollMs, "detect exits", async () => {
@@ -289,6 +295,18 @@ class Runtime implements CriRuntime {
       await sandbox.stop(id);
       this.#announcePorts(sandbox);
     }
+  }
+
+  /** Includes exited containers: one that has filled the disk often crashes. */
+  async #layers(): ReturnType<RuntimeStorage["layers"]> {
+    const { items } = await this.#context.client.call("ListContainerStats");
+    const byId = new Map(items.map(({ attributes, writableLayer }) => [attributes.id, writableLayer]));
+    return [...this.#sandboxes.values()]
+      .flatMap(({ containers }) => [...containers.values()])
+      .map(({ id, status: { pod, program } }) => {
+        const layer = byId.get(id);
+        return { pod, program, bytes: layer?.usedBytes?.value ?? 0, inodes: layer?.inodesUsed?.value ?? 0 };
+      });
   }
 
   async #listSandboxes(): Promise<readonly SandboxItem[]> {

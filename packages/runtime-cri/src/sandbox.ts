@@ -10,6 +10,7 @@ import { ignoreNotFound } from "./cri/client.ts";
 import type { Images } from "./images.ts";
 import { stageMounts, unstageMounts } from "./staged-mounts.ts";
 import { killContainer, readIfPresent } from "./watchdog/cgroup.ts";
+import { emptyWritableLayer } from "./writable-layer.ts";
 
 export interface SandboxContext extends ContainerContext {
   readonly images: Images;
@@ -137,7 +138,11 @@ export class Sandbox {
   remove(): Promise<void> {
     for (const container of this.running()) killContainer(container.id);
     return this.#serialize(async () => {
-      await this.#removeSandboxes(await this.#list());
+      await this.#removeSandboxes(await this.#list()).catch(async (error: unknown) => {
+        if (!isFabricError(error, "CRI_FAILED")) throw error;
+        await this.#emptyLayers().catch(() => undefined);
+        await this.#removeSandboxes(await this.#list());
+      });
       await unstageMounts(this.#stage);
       await rm(this.#directory, { recursive: true, force: true });
     });
@@ -215,6 +220,13 @@ export class Sandbox {
       await this.#context.client.call("RemovePodSandbox", { id }).catch(ignoreNotFound);
     }
     for (const container of this.running()) await container.observe(undefined);
+  }
+
+  async #emptyLayers(): Promise<void> {
+    const { client, images } = this.#context;
+    const directory = await images.directory();
+    if (directory === undefined) return;
+    await Promise.allSettled([...this.containers.values()].map(({ id }) => emptyWritableLayer(client, id, directory)));
   }
 
   #config(attempt: number): Message {

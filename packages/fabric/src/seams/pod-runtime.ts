@@ -164,6 +164,18 @@ export interface RunUsage {
   readonly processes?: number;
 }
 
+/** The disk space that a runtime manages itself: images, and the writable layers of containers. */
+export interface RuntimeStorage {
+  /** A directory on their file system. */
+  readonly directory: string;
+  /** The size of the layers, which stay until their pod is removed. It may lag by seconds. */
+  layers(): Promise<
+    readonly { readonly pod: string; readonly program: string; readonly bytes: number; readonly inodes: number }[]
+  >;
+  /** Deletes what no pod needs, if the disk is nearly full. */
+  reclaim(): Promise<void>;
+}
+
 /** Options of {@link PodRuntime.start}. */
 export interface RunStartOptions {
   readonly signal?: AbortSignal;
@@ -220,6 +232,7 @@ export interface PodRuntime extends AsyncDisposable {
   /** A connection to a port of the pod, by its number in the pod. */
   forward(pod: string, containerPort: number): Promise<AgentStream>;
   statistics(): Promise<readonly RunUsage[]>;
+  readonly storage?: RuntimeStorage | undefined;
   /**
    * The node may run exclusive programs until `untilNs`, an absolute `process.hrtime.bigint()`. They get SIGTERM 5 s before it and are killed 3 s before it,
    * whatever their grace period, also while this process is dead or stopped.

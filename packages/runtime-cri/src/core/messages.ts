@@ -48,6 +48,7 @@ interface ContainerStatistics {
   readonly attributes: { readonly id: string };
   readonly cpu: { readonly usageCoreNanoSeconds: Integer } | null;
   readonly memory: { readonly workingSetBytes: Integer } | null;
+  readonly writableLayer: { readonly usedBytes: Integer; readonly inodesUsed: Integer } | null;
 }
 
 /** The response of each CRI method. */
@@ -76,4 +77,5 @@ export interface Responses {
   readonly PullImage: { readonly id: string };
   readonly RemoveImage: unknown;
   readonly ImageFsInfo: { readonly items: readonly { readonly fsId: { readonly mountpoint: string } }[] };
+  readonly Mounts: { readonly items: readonly { readonly options: readonly string[] }[] };
 }

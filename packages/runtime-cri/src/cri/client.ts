@@ -32,7 +32,15 @@ const messageTypes: Readonly<Record<Method, readonly [request: string, response:
   PullImage: ["PullImage", "Id"],
   RemoveImage: ["ImageRequest", "Empty"],
   ImageFsInfo: ["Empty", "Filesystems"],
+  Mounts: ["Snapshot", "SnapshotMounts"],
 };
+
+/** `Mounts` belongs to containerd's own API, which is served on the same socket. */
+function routeOf(method: Method): Readonly<Record<string, string>> {
+  if (method === "Mounts")
+    return { ":path": "/containerd.services.snapshots.v1.Snapshots/Mounts", "containerd-namespace": "k8s.io" };
+  return { ":path": `/runtime.v1.${method.includes("Image") ? "ImageService" : "RuntimeService"}/${method}` };
+}
 
 /** Each of these runs several programs, such as the CNI plugins. Dozens at once starve the daemon of CPU, which causes elections. */
 const expensiveMethods: readonly Method[] = ["RunPodSandbox", "StopPodSandbox"];
@@ -107,9 +115,8 @@ export class CriClient implements Disposable {
     { timeoutMs = defaultTimeoutMs, signal }: CallOptions,
   ): Promise<{ headers: IncomingHttpHeaders; bytes: Buffer }> {
     return new Promise((resolve, reject) => {
-      const path = `/runtime.v1.${method.includes("Image") ? "ImageService" : "RuntimeService"}/${method}`;
       const stream = this.#connect().request(
-        { ":method": "POST", ":path": path, "content-type": "application/grpc", te: "trailers" },
+        { ":method": "POST", ...routeOf(method), "content-type": "application/grpc", te: "trailers" },
         signal === undefined ? {} : { signal },
       );
       const timer = setTimeout(() => stream.destroy(new Error(`${method} timed out after ${timeoutMs} ms`)), timeoutMs);

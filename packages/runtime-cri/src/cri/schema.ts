@@ -79,7 +79,8 @@ message Statistics {
   message Attributes { string id = 1; }
   message Cpu { Integer usageCoreNanoSeconds = 2; }
   message Memory { Integer workingSetBytes = 2; }
-  message Item { Attributes attributes = 1; Cpu cpu = 2; Memory memory = 3; }
+  message Layer { Integer usedBytes = 3; Integer inodesUsed = 4; }
+  message Item { Attributes attributes = 1; Cpu cpu = 2; Memory memory = 3; Layer writableLayer = 4; }
   repeated Item items = 1;
 }
 message Exec { string id = 1; repeated string cmd = 2; bool tty = 3; bool stdin = 4; bool stdout = 5; bool stderr = 6; }
@@ -95,6 +96,13 @@ message PullImage {
 message Filesystems {
   message Identifier { string mountpoint = 1; }
   message Item { Identifier fsId = 2; }
+  repeated Item items = 1;
+}
+
+// From containerd.services.snapshots.v1.
+message Snapshot { string snapshotter = 1; string key = 2; }
+message SnapshotMounts {
+  message Item { repeated string options = 4; }
   repeated Item items = 1;
 }
 `;

@@ -4,7 +4,7 @@
  * Its directory holds `deadlines` (when to send SIGTERM and SIGKILL, in `hrtime` nanoseconds), `pid` (the watchdog in charge) and one file per container in
  * `guarded/`, which is empty until the watchdog stops that container.
  */
-import { readdirSync, truncateSync, writeFileSync } from "node:fs";
+import { readdirSync, renameSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { killContainer, readIfPresent, signalContainer } from "./cgroup.ts";
@@ -32,7 +32,9 @@ function enforce(id: string, termNs: bigint, killNs: bigint): void {
   }
 }
 
-writeFileSync(join(directory, "pid"), String(process.pid));
+// A failed write must not empty the file, which would end the previous watchdog too.
+writeFileSync(join(directory, "pid.new"), String(process.pid));
+renameSync(join(directory, "pid.new"), join(directory, "pid"));
 process.stdout.write("ready\n");
 while (readIfPresent(join(directory, "pid")) === String(process.pid)) {
   // Listed first: the daemon writes the deadlines before it adds a container.

@@ -8,6 +8,8 @@ import { readIfPresent } from "./cgroup.ts";
 
 const main = fileURLToPath(new URL(import.meta.url.endsWith(".ts") ? "main.ts" : "main.js", import.meta.url));
 const startTimeoutMs = 30_000;
+/** Fixed, so that the file can be overwritten in place. */
+const deadlinesBytes = 48;
 
 /** The daemon's side of the watchdog process (`main.ts`), which runs only while there are exclusive containers. */
 export class Watchdog {
@@ -91,8 +93,15 @@ export class Watchdog {
 
   #writeDeadlines(): void {
     const path = join(this.#directory, "deadlines");
-    writeFileSync(`${path}.new`, `${this.#before(termBeforeEndMs)} ${this.#before(killBeforeEndMs)}`);
-    renameSync(`${path}.new`, path);
+    const text = `${this.#before(termBeforeEndMs)} ${this.#before(killBeforeEndMs)}`.padEnd(deadlinesBytes);
+    try {
+      writeFileSync(`${path}.new`, text);
+      renameSync(`${path}.new`, path);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
+      // Not atomic, but needs no free space. Without it, a full disk would stop all exclusive containers.
+      writeFileSync(path, text, { flag: "r+" });
+    }
   }
 
   #hasLapsed(): boolean {
