@@ -35,6 +35,7 @@ export * from "./helpers/selectors.ts";
 export { timeOf, timestamp } from "./helpers/time.ts";
 export * from "./events/event-record.ts";
 export * from "./contract/node-ports.ts";
+export * from "./contract/node-problems.ts";
 export * from "./contract/pod-marks.ts";
 export type * from "./contract/pod-usage.ts";
 export * from "./contract/registered-node.ts";

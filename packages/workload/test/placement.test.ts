@@ -6,6 +6,7 @@ import {
   isPodReady,
   type KubernetesObject,
   type Node,
+  nodeProblemKeys,
   type Pod,
   type PodSpec,
   refOf,
@@ -16,6 +17,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 
 let cluster: TestCluster;
+let startMs: number;
 
 beforeEach(async () => {
   cluster = new TestCluster([
@@ -25,7 +27,8 @@ beforeEach(async () => {
   await cluster.takeDuty();
   await cluster.clock.advanceAsync(50);
   await cluster.register();
-  cluster.runAgents();
+  startMs = 50;
+  cluster.runAgents({ startMs: () => startMs });
 });
 afterEach(async () => {
   await cluster[Symbol.asyncDispose]();
@@ -60,6 +63,52 @@ async function taint(effect: "NoSchedule" | "NoExecute"): Promise<void> {
   }));
   await apply();
 }
+
+describe("a node that reports a problem", () => {
+  const report = (problem: keyof typeof nodeProblemKeys, message: string) => {
+    cluster.nodes.set("one", { facts: { [nodeProblemKeys[problem]]: message } });
+    return apply();
+  };
+  const setStatus = async (status: object) => {
+    for (const one of await cluster.list<Pod>("Pod"))
+      await cluster.change<Pod>(refOf(one), (current) => ({ ...current, status: { ...current.status, ...status } }));
+  };
+
+  test.each([
+    ["diskPressure", "DiskPressure", "True", "False"],
+    ["notReady", "Ready", "False", "True"],
+  ] as const)("with %s it keeps its pods, and gets new ones only afterwards", async (problem, type, during, after) => {
+    const condition = async () =>
+      (await cluster.list<Node>("Node"))[0]?.status?.conditions?.find((one) => one.type === type);
+    await apply(deployment("web", 2));
+    await report(problem, "the cause");
+    await apply(deployment("web", 4), pod("waiting", { nodeSelector: { "kubernetes.io/hostname": "one" } }));
+    expect(await readyNodes()).toEqual(["one", "two", "two", "two"]);
+    expect(await condition()).toMatchObject({ status: during, message: "the cause" });
+    await report(problem, "");
+    expect([await readyNodes(), (await condition())?.status]).toEqual([["one", "one", "two", "two", "two"], after]);
+  });
+
+  test("when it is not ready, pending pods are replaced once, except for bare pods and singletons", async () => {
+    startMs = 3_600_000;
+    const pinned = { pod: { nodeName: "one" } };
+    const single = { ...deployment("single", 1, pinned), kind: "StatefulSet" };
+    await apply(deployment("web", 1, pinned), single, pod("bare", pinned.pod));
+    await report("notReady", "the cause");
+    await cluster.clock.advanceAsync(60_000);
+    expect(await messages("TaintManagerEviction")).toEqual([expect.stringContaining("default/web-")]);
+    expect(await podNames()).toHaveLength(3);
+  });
+
+  test("evicted pods are replaced, and the newest five of a ReplicaSet are kept", async () => {
+    await apply(deployment("web", 4));
+    for (let round = 0; round < 2; round++) {
+      await setStatus({ phase: "Failed", reason: "Evicted", conditions: [] });
+      await apply();
+    }
+    expect([(await readyNodes()).length, (await podNames()).length]).toEqual([4, 9]);
+  });
+});
 
 describe("placement", () => {
   test("a NoExecute taint evicts each pod when its toleration ends", async () => {

@@ -61,7 +61,7 @@ export interface TestNode {
 export class TestNodes implements ClusterNodes {
   readonly #nodes = new Map<
     string,
-    { readonly node: TestNode; readonly id: NodeId; isAlive: boolean; isCordoned: boolean }
+    { readonly node: TestNode; readonly id: NodeId; isAlive: boolean; isCordoned: boolean; facts?: object }
   >();
   readonly #listeners = new Set<() => void>();
 
@@ -83,7 +83,10 @@ export class TestNodes implements ClusterNodes {
     return this.#nodes.get(name)?.isAlive === true;
   }
 
-  set(name: string, change: { readonly isAlive?: boolean; readonly isCordoned?: boolean }): void {
+  set(
+    name: string,
+    change: { readonly isAlive?: boolean; readonly isCordoned?: boolean; readonly facts?: object },
+  ): void {
     Object.assign(this.#nodes.get(name) as object, change);
     this.#notify();
   }
@@ -125,12 +128,12 @@ export class TestNodes implements ClusterNodes {
   }
 
   list(): readonly ClusterNode[] {
-    return [...this.#nodes.values()].map(({ node, id, isAlive }) => ({
+    return [...this.#nodes.values()].map(({ node, id, isAlive, facts = {} }) => ({
       id,
       name: node.name,
       addresses: [],
       isAlive,
-      facts: new Map([["zone", node.zone ?? "a"]]),
+      facts: new Map([["zone", node.zone ?? "a"], ...Object.entries(facts)]),
     }));
   }
 

@@ -2,13 +2,14 @@ import { mkdir } from "node:fs/promises";
 import type { AgentFrame, PodRuntime, RunStatus } from "@revoada/fabric";
 import { fencingTokenAnnotation, fencingTokenVariable, isSingletonPod } from "../contract/pod-marks.ts";
 import { type ContainerProgress, noProgress } from "../core/agent/pod-plan.ts";
-import { podStatus } from "../core/agent/pod-status.ts";
-import { type FaceWorker, type ProgramSpec, workerAnnotation } from "../faces/worker.ts";
+import { podStatus, type Verdict } from "../core/agent/pod-status.ts";
+import { type FaceWorker, type PodDirectory, type ProgramSpec, workerAnnotation } from "../faces/worker.ts";
 import { messageOf } from "../helpers/errors.ts";
 import { isPodFinished } from "../helpers/pods.ts";
 import { sleep } from "../helpers/retry.ts";
 import type { Pod, PodStatus } from "../types/pod.ts";
 import { AgentError } from "./call-errors.ts";
+import { removeDirectory } from "./pod-volumes.ts";
 import { PodWorker, retryMs } from "./pod-worker.ts";
 
 /** A pod whose programs are started and stopped by a face's worker. */
@@ -52,6 +53,22 @@ export class FacePod extends PodWorker {
   shutDown(graceMs: number): Promise<void> {
     this.close();
     return this.runs.stopAll(graceMs);
+  }
+
+  directories(): readonly PodDirectory[] {
+    return this.#guarded((worker) => worker.directories?.()) ?? [];
+  }
+
+  get isEvictable(): boolean {
+    return this.#worker?.evict !== undefined;
+  }
+
+  protected fail({ message }: Verdict): void {
+    this.#guarded((worker) => worker.evict?.(message));
+  }
+
+  protected async removeEphemeralFiles(): Promise<void> {
+    for (const { path, isPersistent } of this.directories()) if (!isPersistent) await removeDirectory(path);
   }
 
   protected async sync(): Promise<number> {

@@ -15,6 +15,7 @@ export {
   type ServeAgentCallsOptions,
   type ServedAgentCalls,
 } from "./serve-calls.ts";
+export type { DiskOptions } from "./disk-manager.ts";
 export type { PortRange } from "./host-ports.ts";
 export { type ProcessRuntime, processRuntime, type ProcessRuntimeOptions } from "./process-runtime.ts";
 export type { LogLimits } from "../supervisor/log-file.ts";

@@ -4,9 +4,10 @@ import { containerOf } from "../core/agent/container-spec.ts";
 import { environmentOf, type PodSources } from "../core/agent/environment.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../core/agent/fields.ts";
 import { isSidecar, noProgress, planPod, type PodPlan } from "../core/agent/pod-plan.ts";
-import { podStatus } from "../core/agent/pod-status.ts";
+import { podStatus, type Verdict } from "../core/agent/pod-status.ts";
 import { processOptionsOf } from "../core/agent/process-options.ts";
 import { runSpecOf } from "../core/agent/run-spec.ts";
+import type { PodDirectory } from "../faces/worker.ts";
 import { messageOf } from "../helpers/errors.ts";
 import { containersOf, isPodFinished } from "../helpers/pods.ts";
 import { sleep } from "../helpers/retry.ts";
@@ -16,7 +17,7 @@ import { type RunsBeforeBoot, runsBeforeBoot } from "./boot-record.ts";
 import { ContainerWorker } from "./container-worker.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import type { RecoveredPod } from "./pod-runs.ts";
-import { PodVolumes } from "./pod-volumes.ts";
+import { PodVolumes, removeDirectory } from "./pod-volumes.ts";
 import { PodWorker, retryMs } from "./pod-worker.ts";
 
 /** How often volumes with service account tokens are rewritten. */
@@ -29,10 +30,11 @@ const deadlineExceeded = {
 
 /** A pod that runs as kubelet would run it: volumes, init containers, sidecars and restart policies. */
 export class KubernetesPod extends PodWorker {
+  readonly isEvictable = true;
   readonly #containers = new Map<string, ContainerWorker>();
   readonly #volumes: PodVolumes;
   readonly #runsBeforeBoot: RunsBeforeBoot;
-  #isPastDeadline = false;
+  #verdict: Verdict | undefined;
   /** When the volumes must next be updated, on the monotonic clock. Their sources may have changed while the daemon was down. */
   #volumesDueMs = 0;
 
@@ -41,6 +43,8 @@ export class KubernetesPod extends PodWorker {
     this.#volumes = new PodVolumes(this.directory, this.runtime?.manifest.images === true, dependencies.volumes);
     this.#trackContainers(pod);
     this.#runsBeforeBoot = this.#findRunsBeforeBoot();
+    const { phase, reason, message = "" } = pod.status ?? {};
+    if (phase === "Failed" && reason !== undefined) this.#verdict = { reason, message };
   }
 
   override update(pod: Pod): void {
@@ -77,7 +81,7 @@ export class KubernetesPod extends PodWorker {
       runtime: this.runtime?.manifest.name ?? "none",
       nowMs: clock.wallMs(),
       monotonicMs: clock.monotonicMs(),
-      ...(this.#isPastDeadline && hasEnded ? { verdict: deadlineExceeded } : {}),
+      ...(this.#verdict !== undefined && hasEnded ? { verdict: this.#verdict } : {}),
     });
   }
 
@@ -92,11 +96,24 @@ export class KubernetesPod extends PodWorker {
     await this.runs.stopAll(graceMs);
   }
 
+  directories(): readonly PodDirectory[] {
+    return this.#volumes.directoriesOf(this.pod);
+  }
+
+  protected fail(verdict: Verdict): void {
+    this.#verdict ??= verdict;
+  }
+
+  /** Includes the boot record, so that init containers run again if the daemon restarts before an eviction is stored. */
+  protected removeEphemeralFiles(): Promise<void> {
+    return removeDirectory(this.directory);
+  }
+
   protected onRun(run: RunStatus): void {
     const container = this.#containers.get(run.program);
     container?.onRun(run);
     if (run.state === "running" || container?.state.progress.pauseMs === 0) return;
-    if (this.deleted.aborted || this.#plan().outcome !== undefined) return;
+    if (this.deleted.aborted || this.#verdict !== undefined || this.#plan().outcome !== undefined) return;
     const { name, namespace = "default" } = this.pod.metadata;
     const message = `Back-off restarting failed container ${run.program} in pod ${name}_${namespace}(${this.uid})`;
     this.event("Warning", "BackOff", message, run.program);
@@ -105,13 +122,16 @@ export class KubernetesPod extends PodWorker {
   protected async sync(): Promise<number> {
     const { clock, report } = this.dependencies;
     const plan = this.#plan();
-    const isFinished = isPodFinished(this.pod) || plan.outcome !== undefined;
+    const isFinished = isPodFinished(this.pod) || plan.outcome !== undefined || this.#verdict !== undefined;
     if (isFinished || this.#untilDeadlineMs() <= 0) {
-      if (!isFinished) this.event("Normal", deadlineExceeded.reason, deadlineExceeded.message);
-      this.#isPastDeadline ||= !isFinished;
+      if (!isFinished) {
+        this.event("Normal", deadlineExceeded.reason, deadlineExceeded.message);
+        this.fail(deadlineExceeded);
+      }
       await this.terminate(this.graceMs);
       await this.release();
       report(this.uid);
+      if (isPodFinished(this.pod)) await this.removeEphemeralFiles();
       return Number.POSITIVE_INFINITY;
     }
     if (plan.start.length > 0) await this.#start(plan.start.map((name) => this.#container(name)));
@@ -137,7 +157,7 @@ export class KubernetesPod extends PodWorker {
 
   #findRunsBeforeBoot(): RunsBeforeBoot {
     const { initContainers = [], restartPolicy } = this.pod.spec;
-    if (initContainers.length === 0 || restartPolicy === "Never") return {};
+    if (initContainers.length === 0 || restartPolicy === "Never" || isPodFinished(this.pod)) return {};
     // Pods of older releases have no record. One that still runs has not seen a reboot.
     const containers = this.runs.running().length > 0 ? [] : [...this.#containers];
     const latest = Object.fromEntries(containers.map(([name, { state }]) => [name, state.nextRun - 1]));

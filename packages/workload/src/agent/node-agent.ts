@@ -26,6 +26,7 @@ import type { Node } from "../types/core.ts";
 import type { Pod } from "../types/pod.ts";
 import { BoundPods } from "./bound-pods.ts";
 import { AgentError } from "./call-errors.ts";
+import { DiskManager, type DiskOptions } from "./disk-manager.ts";
 import { EventWriter } from "./event-writer.ts";
 import { bootId, hostInfo } from "./host-info.ts";
 import { NodeSession } from "./node-session.ts";
@@ -63,6 +64,8 @@ export interface NodeAgentOptions {
   readonly runsAsNodeUser?: boolean;
   /** The resources available to pods, such as `{cpu: "4", memory: "8Gi"}`. Default: the whole machine. */
   readonly capacity?: NodeRegistration["capacity"];
+  /** Enables `ephemeral-storage`, its limits, and eviction under disk pressure. */
+  readonly disk?: DiskOptions;
   /** Extra fields of `status.nodeInfo`, such as `kubeletVersion`. */
   readonly nodeInfo?: Readonly<Record<string, string>>;
   readonly backOff?: Partial<BackOffLimits>;
@@ -116,18 +119,21 @@ class RunningAgent implements NodeAgent {
   readonly #staticPods: StaticPods;
   readonly #statuses: StatusWriter;
   readonly #events: EventWriter;
+  readonly #disk: DiskManager | undefined;
   readonly #session: NodeSession | undefined;
   /** Resolves once all pods of this node are known. */
   readonly #listed = Promise.withResolvers<void>();
   readonly #tasks: Promise<unknown>;
 
   constructor(options: NodeAgentOptions) {
-    const { node, objects, clock = systemClock(), logger = silentLogger } = options;
+    const { node, objects, directory, runtimes, disk, clock = systemClock(), logger = silentLogger } = options;
     const context = { clock, logger, signal: this.#stop.signal };
     this.#options = options;
     this.#context = context;
     this.#events = new EventWriter(objects, clock, logger);
     this.#session = this.#createSession();
+    this.#disk =
+      disk && new DiskManager({ ...disk, ...context, directory, runtimes, workers: () => this.#workers.all() });
     this.#workers = new PodWorkers(this.#podDependencies());
     const shared = { ...context, nodeName: node.name, objects, workers: this.#workers };
     this.#staticPods = new StaticPods(shared);
@@ -139,6 +145,7 @@ class RunningAgent implements NodeAgent {
       keepWatching("failed to register the node", context, () => this.#stayRegistered()),
       keepWatching("failed to watch pods", context, () => bound.watch(this.#listed.resolve)),
       this.#watchClaims(),
+      this.#disk?.run(),
     ]);
   }
 
@@ -257,7 +264,8 @@ class RunningAgent implements NodeAgent {
 
   #capacity(): NodeRegistration["capacity"] {
     const machine = { cpu: String(availableParallelism()), memory: `${Math.floor(totalmem() / 1024)}Ki`, pods: "110" };
-    return { ...machine, ...this.#options.capacity };
+    const storage = this.#disk && { "ephemeral-storage": `${Math.floor(this.#disk.capacityBytes / 1024)}Ki` };
+    return { ...machine, ...storage, ...this.#options.capacity };
   }
 
   /** The path includes the uid, so that a later claim of the same name starts empty. */

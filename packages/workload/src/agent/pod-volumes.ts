@@ -7,6 +7,7 @@ import { removeTree } from "@revoada/fabric/runtime";
 import { expand, type PodSources } from "../core/agent/environment.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../core/agent/fields.ts";
 import { type VolumeFile, volumeFiles } from "../core/agent/volume-files.ts";
+import type { PodDirectory } from "../faces/worker.ts";
 import type { Container } from "../types/container.ts";
 import type { Pod } from "../types/pod.ts";
 import type { Volume } from "../types/volume.ts";
@@ -21,6 +22,8 @@ export interface VolumeDependencies {
     | ((pod: Pod, request: { readonly audience?: string; readonly expirationSeconds?: number }) => Promise<string>)
     | undefined;
 }
+
+const volumeName = /^[\w-]+$/;
 
 function statOrUndefined(path: string): Stats | undefined {
   try {
@@ -101,6 +104,19 @@ export class PodVolumes {
     return undefined;
   }
 
+  /** The pod's `emptyDir` volumes and writable claims. */
+  directoriesOf({ spec }: Pod): readonly PodDirectory[] {
+    return (spec.volumes ?? []).flatMap(({ name: volume, emptyDir }): PodDirectory[] => {
+      // `update` may be waiting for a quorum after a restart of the daemon.
+      if (emptyDir !== undefined && volumeName.test(volume))
+        return [{ volume, path: join(this.#directory, volume), isPersistent: false }];
+      const found = this.#sources.get(volume);
+      return found === undefined || found.readOnly || found.isOfHost
+        ? []
+        : [{ volume, path: found.source, isPersistent: true }];
+    });
+  }
+
   mountsOf(
     pod: Pod,
     container: Container,
@@ -129,7 +145,7 @@ export class PodVolumes {
   }
 
   async #sourceOf(volume: Volume, facts: PodFacts, sources: PodSources): Promise<string | Unresolved> {
-    if (!/^[\w-]+$/.test(volume.name)) return { problem: "the name must be a DNS label" };
+    if (!volumeName.test(volume.name)) return { problem: "the name must be a DNS label" };
     const group = facts.pod.spec.securityContext?.fsGroup;
     if (volume.hostPath !== undefined) return hostPathSource(volume.hostPath, this.#isIsolated);
     if (volume.persistentVolumeClaim !== undefined) {

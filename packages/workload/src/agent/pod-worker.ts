@@ -8,18 +8,27 @@ import {
   runtimeOfPod,
 } from "../contract/pod-marks.ts";
 import { sandboxOf } from "../core/agent/container-spec.ts";
+import type { Verdict } from "../core/agent/pod-status.ts";
 import { portsOfPod } from "../core/agent/run-spec.ts";
-import { containerStatusOf } from "../helpers/pods.ts";
+import type { PodDirectory } from "../faces/worker.ts";
+import { containerStatusOf, isPodFinished } from "../helpers/pods.ts";
+import { retry } from "../helpers/retry.ts";
 import type { Pod, PodStatus } from "../types/pod.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import { PodRuns, type RecoveredPod } from "./pod-runs.ts";
 import { removeDirectory } from "./pod-volumes.ts";
+import { waitAtMost } from "./wait-at-most.ts";
 
 /** The delay before a failed step is retried. */
 export const retryMs = 2_000;
 
 /** The grace period of programs whose pod object is gone. It is short because a replacement may already run. */
 export const orphanGraceMs = 5_000;
+
+/** As in kubelet. The programs may still be filling the disk. */
+const evictionGraceMs = 1_000;
+/** After this, an eviction keeps removing containers in the background. */
+const removalWaitMs = 15_000;
 
 /** Node's timers overflow at 2^31 ms. */
 const maxDelayMs = 86_400_000;
@@ -78,6 +87,17 @@ export abstract class PodWorker {
   abstract shutDown(graceMs: number): Promise<void>;
   /** The current status, merged into that of the stored `pod`. */
   abstract status(pod: Pod): PodStatus;
+  /** The directories that the programs write to, except for host paths. */
+  abstract directories(): readonly PodDirectory[];
+  abstract get isEvictable(): boolean;
+  /** Makes the pod fail once its programs have stopped. */
+  protected abstract fail(verdict: Verdict): void;
+  protected abstract removeEphemeralFiles(): Promise<void>;
+
+  /** True once the pod has succeeded or failed, even if that is not stored yet. */
+  get isFinished(): boolean {
+    return isPodFinished(this.#pod) || isPodFinished(this.withStatus(this.#pod));
+  }
 
   get pod(): Pod {
     return this.#pod;
@@ -142,6 +162,26 @@ export abstract class PodWorker {
   /** Stops a singleton pod whose claim is gone. It restarts here only under a new claim. */
   revoke(): void {
     if (isSingletonPod(this.#pod)) this.#stopWithin(orphanGraceMs);
+  }
+
+  /** Fails the pod unless it has finished, and frees its ephemeral storage. Bypasses the sync loop, which may be waiting for a quorum. */
+  async evict(verdict: Verdict): Promise<void> {
+    if (this.closed.aborted) return;
+    if (!this.isFinished) {
+      this.event("Warning", verdict.reason, verdict.message);
+      this.fail(verdict);
+    }
+    this.#stage = "released";
+    const context = { ...this.dependencies, signal: this.closed };
+    // A runtime may be unable to record an exit until there is space again.
+    const stopped = Promise.allSettled([this.runs.stopAll(evictionGraceMs)]);
+    await waitAtMost(2 * evictionGraceMs, stopped, context);
+    this.changed();
+    await this.removeEphemeralFiles();
+    const removed = retry("failed to remove the containers of an evicted pod", context, async () => {
+      for (const runtime of this.#usedRuntimes()) if (runtime.storage !== undefined) await runtime.remove(this.uid);
+    });
+    await waitAtMost(removalWaitMs, removed, context);
   }
 
   /** Syncs the pod now, or after the sync in progress. */

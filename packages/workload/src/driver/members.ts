@@ -1,4 +1,5 @@
 import type { ClusterNodes, ObjectChange } from "@revoada/fabric";
+import { nodeProblemKeys } from "../contract/node-problems.ts";
 import { isMemberNode, providerPrefix } from "../contract/registered-node.ts";
 import type { ClusterMember, ClusterView } from "../core/engine/cluster-view.ts";
 import type { ObjectIndex } from "../core/engine/object-index.ts";
@@ -51,6 +52,8 @@ export class Members {
         zone: record?.zone ?? facts.get("zone") ?? "default",
         version: record?.version ?? facts.get("version") ?? "",
         record,
+        notReady: (isAlive && facts.get(nodeProblemKeys.notReady)) || undefined,
+        diskPressure: facts.get(nodeProblemKeys.diskPressure) || undefined,
         ...(rack === undefined ? {} : { rack }),
       });
     }

@@ -41,6 +41,15 @@ export interface FaceWorkerContext {
   event(type: "Normal" | "Warning", reason: string, message: string): void;
 }
 
+/** A directory that a pod's programs write to. */
+export interface PodDirectory {
+  readonly path: string;
+  /** The name of the volume, if it is one. */
+  readonly volume?: string;
+  /** An eviction keeps it. */
+  readonly isPersistent: boolean;
+}
+
 /** Decides when the programs of one pod start and stop. Runs on the pod's node. */
 export interface FaceWorker {
   /** Called once after creation and after each change of the pod, until the pod is deleted. */
@@ -53,6 +62,10 @@ export interface FaceWorker {
   status?(derived: PodStatus): PodStatus;
   /** Annotations to write with the status. */
   annotations?(): Readonly<Record<string, string>>;
+  /** The directories that count under disk pressure. */
+  directories?(): readonly PodDirectory[];
+  /** Marks the pod as failed. The agent then stops its programs and deletes its ephemeral directories. Without this, the pod is never evicted. */
+  evict?(message: string): void;
   /** Answers the agent call `worker`. */
   call?(request: string, signal: AbortSignal): AsyncIterable<AgentFrame>;
 }

@@ -7,6 +7,14 @@ import type { Condition } from "../../types/meta.ts";
 import type { ContainerState, ContainerStatus, Pod, PodStatus } from "../../types/pod.ts";
 import { type ContainerProgress, isSidecar, type ObservedRun, type PodPlan, runsAgain } from "./pod-plan.ts";
 
+/** Why the agent has failed a pod. */
+export interface Verdict {
+  readonly reason: string;
+  readonly message: string;
+  /** The cause is the node's state. A Job's `podFailurePolicy` can ignore such failures. */
+  readonly isDisruption?: boolean;
+}
+
 /** The inputs of a pod's status. */
 export interface StatusFacts {
   readonly pod: Pod;
@@ -18,7 +26,7 @@ export interface StatusFacts {
   /** Now, by the monotonic clock. */
   readonly monotonicMs: number;
   /** Set if the agent failed the pod, as after its deadline. */
-  readonly verdict?: { readonly reason: string; readonly message: string };
+  readonly verdict?: Verdict;
 }
 
 /** Seconds as kubelet writes durations: `10s`, `2m40s`, `5m0s`. */
@@ -45,13 +53,14 @@ function messageOf({ message, cause, program, leftBehind = 0 }: ObservedRun, { s
   return leftBehind > 0 ? `processes that it left running were killed: ${leftBehind}` : undefined;
 }
 
-function terminated(run: ObservedRun, { pod, runtime }: StatusFacts): ContainerState {
+function terminated(run: ObservedRun, { pod, runtime, verdict }: StatusFacts): ContainerState {
   const { exitCode = 0, startedMs, finishedMs = startedMs } = run;
   const message = messageOf(run, pod);
   return {
     terminated: {
       exitCode,
-      reason: reasonOf(run),
+      // kubectl shows this reason instead of the pod's.
+      reason: verdict?.reason === "Evicted" && run.cause === "stopped" ? verdict.reason : reasonOf(run),
       ...(message === undefined ? {} : { message }),
       startedAt: timestamp(startedMs),
       finishedAt: timestamp(finishedMs),
@@ -137,6 +146,16 @@ function conditionsOf(facts: StatusFacts, statuses: readonly ContainerStatus[]):
     condition("Initialized", plan.isInitialized ? undefined : initializing),
     condition("ContainersReady", containers),
     condition("Ready", containers ?? (gates.length > 0 ? gated : undefined)),
+    ...(verdict?.isDisruption === true
+      ? [
+          {
+            type: "DisruptionTarget",
+            status: "True",
+            reason: "TerminationByKubelet",
+            message: verdict.message,
+          } as const,
+        ]
+      : []),
   ];
 }
 
@@ -179,6 +198,6 @@ export function podStatus(facts: StatusFacts): PodStatus {
     ...(ephemeralContainerStatuses.length === 0 ? {} : { ephemeralContainerStatuses }),
     ...(network === undefined ? {} : addressesOf(network)),
     ...(notes.length === 0 ? {} : { message: notes.join("; ") }),
-    ...verdict,
+    ...(verdict && { reason: verdict.reason, message: verdict.message }),
   };
 }

@@ -16,6 +16,9 @@ const deletionCost = "controller.kubernetes.io/pod-deletion-cost";
 /** The most pods created or deleted in one pass, to keep transactions small. */
 const maxBurst = 50;
 
+/** A template that always exceeds its storage limit would otherwise leave thousands of pods a day. */
+const keptEvictedPods = 5;
+
 const phaseWorth: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1 };
 
 /** A sort key: pods with lexicographically lower values are deleted first. */
@@ -50,6 +53,13 @@ function podsToDelete(pods: readonly Pod[], count: number): readonly Pod[] {
     .toSorted((one, other) => compareWorth(one.worth, other.worth))
     .slice(0, count)
     .map(({ pod }) => pod);
+}
+
+function deleteOldEvictedPods(pods: readonly Pod[], plan: Plan): void {
+  const createdMs = ({ metadata }: Pod): number => timeOf(metadata.creationTimestamp) ?? 0;
+  const evicted = pods.filter((pod) => pod.status?.reason === "Evicted" && isPodFinished(pod));
+  for (const pod of evicted.toSorted((one, other) => createdMs(other) - createdMs(one)).slice(keptEvictedPods))
+    if (!plan.isFull) plan.remove(pod);
 }
 
 /** Sets the `ReplicaFailure` condition, or removes it if there is no `message`. */
@@ -111,6 +121,7 @@ export function reconcileReplicaSet(replicaSet: ReplicaSet, candidates: readonly
       deleted.add(pod);
     }
   }
+  deleteOldEvictedPods(owned, plan);
   const tell = (reason: string, message: string): void =>
     plan.event({ about: replicaSet, type: "Normal", reason, message, component });
   for (const pod of created) tell("SuccessfulCreate", `Created pod: ${pod.metadata.name}`);

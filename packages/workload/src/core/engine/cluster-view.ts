@@ -15,6 +15,10 @@ export interface ClusterMember {
   readonly rack?: string;
   readonly version: string;
   readonly record: NodeRecord | undefined;
+  /** Why the node cannot start pods, by its own report. */
+  readonly notReady?: string | undefined;
+  /** What its disk is short of, by its own report. */
+  readonly diskPressure?: string | undefined;
 }
 
 /** The value of a private key. Its revision is 0 until it is written. */

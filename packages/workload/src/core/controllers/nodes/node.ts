@@ -1,3 +1,4 @@
+import { diskPressureTaint, notReadyTaint } from "../../../contract/node-problems.ts";
 import { providerPrefix, runtimeProblemOf } from "../../../contract/registered-node.ts";
 import type { ClusterMember, NodeStanding } from "../../engine/cluster-view.ts";
 import { isSame } from "../../../helpers/canonical.ts";
@@ -37,23 +38,14 @@ function labelsOf(node: Node | undefined, member: ClusterMember): Readonly<Recor
   };
 }
 
-/** Sets the unschedulable and unreachable taints, and keeps all others. */
-function taintsOf(
-  node: Node | undefined,
-  isUnschedulable: boolean,
-  standing: NodeStanding,
-  now: string,
-): readonly Taint[] {
+/** Adds or removes the `NoSchedule` taint of each key in `own`, and keeps all others. */
+function taintsOf(node: Node | undefined, own: ReadonlyMap<string, boolean>, now: string): readonly Taint[] {
   // `tolerationSeconds` count from `timeAdded`.
   const before = (node?.spec?.taints ?? []).map((taint) =>
     taint.effect === "NoExecute" ? { timeAdded: now, ...taint } : taint,
   );
-  const own = new Set([
-    ...(isUnschedulable ? [unschedulableTaint] : []),
-    ...(standing === "lost" ? [unreachableTaint] : []),
-  ]);
-  const kept = before.filter(({ key }) => (key !== unschedulableTaint && key !== unreachableTaint) || own.has(key));
-  const added = [...own].filter((key) => !kept.some((taint) => taint.key === key));
+  const kept = before.filter(({ key }) => own.get(key) ?? true);
+  const added = [...own.keys()].filter((key) => own.get(key) === true && !kept.some((taint) => taint.key === key));
   return [...kept, ...added.map((key) => ({ key, effect: "NoSchedule" as const, timeAdded: now }))];
 }
 
@@ -61,7 +53,13 @@ function specOf(node: Node | undefined, member: ClusterMember, standing: NodeSta
   const isCordoned = (member.record?.flags ?? []).length > 0;
   const wasCordoned = node?.metadata.annotations?.[cordonAnnotation] !== undefined;
   const isUnschedulable = isCordoned || (node?.spec?.unschedulable === true && !wasCordoned);
-  const taints = taintsOf(node, isUnschedulable, standing, now);
+  const own = new Map([
+    [unschedulableTaint, isUnschedulable],
+    [unreachableTaint, standing === "lost"],
+    [notReadyTaint, member.notReady !== undefined],
+    [diskPressureTaint, member.diskPressure !== undefined],
+  ]);
+  const taints = taintsOf(node, own, now);
   const { unschedulable: _, taints: __, ...rest } = node?.spec ?? {};
   return {
     providerID: `${providerPrefix}${member.id}`,
@@ -71,8 +69,14 @@ function specOf(node: Node | undefined, member: ClusterMember, standing: NodeSta
   };
 }
 
-function readyCondition(standing: NodeStanding, problem: string | undefined): Condition {
+function readyCondition(
+  node: Node | undefined,
+  { isAlive, notReady }: ClusterMember,
+  standing: NodeStanding,
+): Condition {
+  const problem = isAlive ? runtimeProblemOf(node) : undefined;
   if (problem !== undefined) return { type: "Ready", status: "False", reason: "RuntimeUnavailable", message: problem };
+  if (notReady !== undefined) return { type: "Ready", status: "False", reason: "CannotStartPods", message: notReady };
   if (standing === "alive") return { type: "Ready", status: "True", reason: "NodeAlive", message: "the node answers" };
   if (standing === "restarting")
     return {
@@ -84,6 +88,19 @@ function readyCondition(standing: NodeStanding, problem: string | undefined): Co
   return { type: "Ready", status: "Unknown", reason: "NodeStatusUnknown", message: "the node does not answer" };
 }
 
+/** The condition first appears with pressure, because nodes of older releases do not check their disks. */
+function withDiskPressure(
+  conditions: readonly Condition[],
+  message: string | undefined,
+  now: string,
+): readonly Condition[] {
+  const type = "DiskPressure";
+  if (message !== undefined)
+    return withCondition(conditions, { type, status: "True", reason: "DiskLow", message }, now);
+  if (conditionOf(conditions, type) === undefined) return conditions;
+  return withCondition(conditions, { type, status: "False", reason: "DiskSufficient" }, now);
+}
+
 /** Creates or updates a member's Node object from the formation and the failure detector. */
 export function reconcileNode(
   node: Node | undefined,
@@ -93,7 +110,7 @@ export function reconcileNode(
 ): Plan {
   const plan = new Plan(moment);
   const now = timestamp(moment.wallMs);
-  const ready = readyCondition(standing, member.isAlive ? runtimeProblemOf(node) : undefined);
+  const ready = readyCondition(node, member, standing);
   const { [cordonAnnotation]: _, ...annotations } = node?.metadata.annotations ?? {};
   const isCordoned = (member.record?.flags ?? []).length > 0;
   const next: Node = {
@@ -112,7 +129,7 @@ export function reconcileNode(
     status: {
       addresses: [{ type: "Hostname", address: member.name }],
       ...node?.status,
-      conditions: withCondition(node?.status?.conditions, ready, now),
+      conditions: withDiskPressure(withCondition(node?.status?.conditions, ready, now), member.diskPressure, now),
     },
   };
   if (node !== undefined && isSame(node, next)) return plan;

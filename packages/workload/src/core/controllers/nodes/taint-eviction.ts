@@ -1,8 +1,10 @@
+import { controllerOf } from "../../../helpers/objects.ts";
 import { isPodActive } from "../../../helpers/pods.ts";
 import { timeOf } from "../../../helpers/time.ts";
 import type { Node, Taint } from "../../../types/core.ts";
 import type { Pod } from "../../../types/pod.ts";
-import { mirrorAnnotation } from "../../../contract/pod-marks.ts";
+import { notReadyTaint } from "../../../contract/node-problems.ts";
+import { isSingletonPod, mirrorAnnotation } from "../../../contract/pod-marks.ts";
 import { tolerates } from "../../scheduler/filters.ts";
 import { type Moment, Plan } from "../plan.ts";
 
@@ -14,21 +16,39 @@ function toleratedUntilMs({ spec, metadata }: Pod, taint: Taint, nowMs: number):
   return sinceMs + (toleration.tolerationSeconds ?? Number.POSITIVE_INFINITY) * 1000;
 }
 
-/** Evicts the pods of a node that do not tolerate its `NoExecute` taints. */
+/** True for a replaceable pod that was placed before its node reported that it cannot start pods. Later pods are there by `nodeName`, and would return. */
+function isStranded(pod: Pod, notReady: Taint): boolean {
+  return (
+    pod.status?.phase === "Pending" &&
+    ![undefined, "DaemonSet"].includes(controllerOf(pod)?.kind) &&
+    !isSingletonPod(pod) &&
+    !tolerates(pod.spec.tolerations, notReady) &&
+    (timeOf(pod.metadata.creationTimestamp) ?? 0) <= (timeOf(notReady.timeAdded) ?? 0)
+  );
+}
+
+/** Evicts the pods of a node that do not tolerate its `NoExecute` taints, and pending pods if it is not ready. */
 export function reconcileTaints(node: Node, pods: Iterable<{ readonly object: unknown }>, moment: Moment): Plan {
   const plan = new Plan(moment);
   const taints = (node.spec?.taints ?? []).filter(({ effect }) => effect === "NoExecute");
-  if (taints.length === 0) return plan;
+  const notReady = node.spec?.taints?.find(({ key }) => key === notReadyTaint);
+  if (taints.length === 0 && notReady === undefined) return plan;
   for (const { object } of pods) {
     if (plan.isFull) break;
     const pod = object as Pod;
     if (!isPodActive(pod) || pod.metadata.annotations?.[mirrorAnnotation] !== undefined) continue;
-    const untilMs = Math.min(...taints.map((taint) => toleratedUntilMs(pod, taint, moment.wallMs)));
+    const strands = notReady !== undefined && isStranded(pod, notReady);
+    // Timestamps have whole seconds, and the replacement must be newer than the taint.
+    const untilMs = strands
+      ? (timeOf(notReady.timeAdded) ?? 0) + 1_000
+      : Math.min(...taints.map((taint) => toleratedUntilMs(pod, taint, moment.wallMs)));
     // A template with `nodeName` would otherwise be created and evicted in a tight loop.
     const evictAtMs = Math.max(untilMs, (timeOf(pod.metadata.creationTimestamp) ?? 0) + 2_000);
     plan.again(evictAtMs);
     if (evictAtMs > moment.wallMs) continue;
-    plan.remove(pod);
+    // The agent may be unable to confirm the deletion.
+    if (strands) plan.drop(pod);
+    else plan.remove(pod);
     const message = `Marking for deletion Pod ${pod.metadata.namespace}/${pod.metadata.name}`;
     plan.event({
       about: pod,

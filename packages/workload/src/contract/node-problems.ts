@@ -1,0 +1,16 @@
+/**
+ * The gossip keys under which a node reports its problems, which needs neither a disk nor a quorum. The value is a message; an empty one means no
+ * problem.
+ */
+export const nodeProblemKeys: {
+  /** The node cannot start pods. Those that run stay. */
+  readonly notReady: string;
+  /** The node is low on disk space or inodes. */
+  readonly diskPressure: string;
+} = { notReady: "pods.not-ready", diskPressure: "pods.disk-pressure" };
+
+/** The `NoSchedule` taint of a node under disk pressure. */
+export const diskPressureTaint: string = "node.kubernetes.io/disk-pressure";
+
+/** The `NoSchedule` taint of a live node that cannot start pods. */
+export const notReadyTaint: string = "node.kubernetes.io/not-ready";
