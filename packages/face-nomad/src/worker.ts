@@ -9,6 +9,7 @@ import {
   type FaceWorker,
   type FaceWorkerContext,
   type Pod,
+  type PodDirectory,
   type PodStatus,
   retry,
   timestamp,
@@ -87,6 +88,18 @@ class AllocationWorker implements FaceWorker {
     this.#stopped.abort();
     this.update(this.#agent.pod());
     await this.#finished;
+  }
+
+  directories(): readonly PodDirectory[] {
+    if (this.#runner === undefined) return [];
+    const { directory, assignment } = this.#runner.context;
+    const { Sticky, Migrate } = assignment.group.EphemeralDisk;
+    return [{ path: directory.root, isPersistent: Sticky || Migrate }];
+  }
+
+  evict(message: string): void {
+    this.#stopped.abort();
+    this.#runner?.fail(`Evicted: ${message}`);
   }
 
   status(derived: PodStatus): PodStatus {

@@ -1,13 +1,14 @@
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, promises, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
+import { syncBuiltinESMExports } from "node:module";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import { Cluster } from "./support/cluster.ts";
-import { job, second, task } from "./support/jobs.ts";
+import { job, readyNode, second, task } from "./support/jobs.ts";
 
 const batch = (...Tasks: object[]) =>
   job({ Type: "batch" }, { Tasks, RestartPolicy: { Attempts: 0 }, ReschedulePolicy: { Attempts: 0 } });
@@ -81,6 +82,42 @@ onLinux("the lifecycle of tasks", () => {
       "Terminated",
       "Killed",
     ]);
+  });
+});
+
+onLinux("disk pressure", () => {
+  test("fails the allocation that fills the disk, and spares a larger sticky disk", async () => {
+    const writes = (size: string) => task(`head -c ${size} /dev/urandom >local/file; echo done; exec sleep 600`);
+    const { nomad, reaches, output, restartAgent } = await running(
+      batch(writes("1M"), hook("after", "true", "poststop")),
+    );
+    await nomad.run(job({ ID: "kept", Name: "kept" }, { EphemeralDisk: { Sticky: true }, Tasks: [writes("2M")] }));
+    const kept = await nomad.until("job/kept/allocations", (all) =>
+      all.find((one: any) => one.ClientStatus === "running"),
+    );
+    for (const one of [kept, await reaches("running")]) await output(one, "done");
+    const statfs = vi.spyOn(promises, "statfs").mockResolvedValue({ bsize: 1024, blocks: 10_240, bavail: 0 } as never);
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      statfs.mockRestore();
+      syncBuiltinESMExports();
+    });
+    await restartAgent({ disk: {} });
+    const failed = await reaches("failed");
+    expect(JSON.stringify(failed.TaskStates.t.Events)).toContain("Evicted: less than 1Mi free");
+    const hasFile = ({ ID }: any) => existsSync(join(nomad.directory, "pods/pods", ID, "allocation/t/local/file"));
+    await expect.poll(() => [failed, kept].map(hasFile), { timeout: 10_000 }).toEqual([false, true]);
+  });
+
+  test("keeps new allocations off the node until it ends", async () => {
+    const nomad = await new Cluster().start();
+    const node = readyNode("one", "1".repeat(64));
+    const taints = [{ key: "node.kubernetes.io/disk-pressure", effect: "NoSchedule" }];
+    await nomad.store({ ...node, spec: { ...node.spec, taints } });
+    await nomad.run(job());
+    expect(await nomad.get("job/web/allocations")).toEqual([]);
+    await nomad.store(node);
+    expect(await nomad.get("job/web/allocations")).toHaveLength(1);
   });
 });
 

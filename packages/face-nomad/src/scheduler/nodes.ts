@@ -1,4 +1,4 @@
-import { conditionOf, type Node, parseQuantity, providerPrefix } from "@revoada/workload";
+import { conditionOf, diskPressureTaint, type Node, parseQuantity, providerPrefix } from "@revoada/workload";
 import { type Fields, mapValues } from "../decode.ts";
 import { apiGroup, formatUuid, nomadVersion, region } from "../names.ts";
 import { type ClientNode, newRecord } from "../state/records.ts";
@@ -105,7 +105,9 @@ function describe(source: Node, current: ClientNode | undefined, ID: string): Cl
     address,
     capacity,
     taints: (spec?.taints ?? [])
-      .filter(({ key, effect }) => effect !== "PreferNoSchedule" && !key.startsWith("node.kubernetes.io/"))
+      .filter(({ effect }) => effect !== "PreferNoSchedule")
+      // The other built-in taints repeat the status and the eligibility.
+      .filter(({ key }) => key === diskPressureTaint || !key.startsWith("node.kubernetes.io/"))
       .map(({ key }) => key),
   };
 }

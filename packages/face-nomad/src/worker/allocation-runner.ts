@@ -63,6 +63,13 @@ export class AllocationRunner {
     await this.#killAll(skipsDelay);
   }
 
+  /** Fails all tasks at once. Poststop tasks do not run. */
+  fail(failure: string): void {
+    this.#isStopping = true;
+    this.checks.stop();
+    for (const runner of this.runners) void runner.kill({ skipsDelay: true, failure });
+  }
+
   /** The named task, which must be running, or all running tasks. */
   running(name: string): readonly TaskRunner[] {
     const found = this.runners.filter(({ task, isRunning }) => isRunning && (name === "" || task.Name === name));

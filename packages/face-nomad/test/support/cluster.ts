@@ -10,7 +10,7 @@ import { servedFace } from "@revoada/face-nomad";
 import { start } from "@revoada/face-nomad/controller";
 import { defaultFormats } from "@revoada/format";
 import { objectOf, refOf, valueOf } from "@revoada/workload";
-import { type NodeAgent, nodeAgent, processRuntime } from "@revoada/workload/agent";
+import { type NodeAgent, nodeAgent, type NodeAgentOptions, processRuntime } from "@revoada/workload/agent";
 import { expect, onTestFinished } from "vitest";
 import { readyNode } from "./jobs.ts";
 
@@ -70,7 +70,7 @@ export class Cluster {
       users: { allowNodeUser: true },
       controlGroups: false,
     });
-    const restart = async () => {
+    const restart = async (options: Partial<NodeAgentOptions> = {}) => {
       await this.#agent?.[Symbol.asyncDispose]();
       this.#agent = nodeAgent({
         node: { ...node, address: "127.0.0.1" },
@@ -79,6 +79,7 @@ export class Cluster {
         directory: join(this.directory, "pods"),
         runsAsNodeUser: true,
         loadWorker: () => import("@revoada/face-nomad/worker"),
+        ...options,
       });
     };
     onTestFinished(async () => {
