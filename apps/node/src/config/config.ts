@@ -49,6 +49,7 @@ export interface NodeConfig {
   /** Default: `off`. */
   readonly processes?: ProcessMode;
   /** Further user and group ids that programs may run as, each as `FROM-TO`. */
+  readonly diskReserve?: number;
   readonly processIds?: readonly string[];
   readonly containers?: string;
   readonly podNetwork?: (typeof podNetworkModes)[number];

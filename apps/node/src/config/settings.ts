@@ -276,6 +276,15 @@ export const settings: Settings = {
     },
     parse: idRanges,
   },
+  diskReserve: {
+    flag: {
+      name: "disk-reserve",
+      value: "SIZE",
+      summary:
+        "free disk space below which the node takes no pods and evicts those that fill it; 0 turns this off (default: 200Mi, at most a tenth of the disk)",
+    },
+    parse: (value) => (value === 0 || value === "0" ? 0 : parseSize(value)),
+  },
   containers: {
     flag: {
       name: "containers",

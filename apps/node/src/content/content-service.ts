@@ -59,7 +59,8 @@ export async function startContentService(options: ContentServiceOptions): Promi
     mirrors: new Map(config.registryMirrors?.map(parseMirror)),
     quotaBytes: config.contentQuota ?? defaultQuotaBytes,
     uploadBytesPerSecond: config.contentUploadLimit ?? Infinity,
-    minFreeBytes,
+    // Cached content must not cause disk pressure.
+    minFreeBytes: Math.max(minFreeBytes, Math.ceil(1.25 * (config.diskReserve ?? 0))),
     logger: options.logger.child({ layer: "content" }),
   });
   const registries = new Registries(content, options);

@@ -101,6 +101,8 @@ export class NodeServices implements AsyncDisposable {
       config,
       nodes,
       formation: () => cluster.formation(),
+      isStalled: () => cluster.running().isStalled(),
+      gossip: (key, value) => cluster.running().membership.set(key, value),
       transport: node.transport,
       directory,
       objects: objectCatalog(this.encryption.agentCatalog(cluster.catalog()), storedObjectCodec(formats)),
@@ -145,7 +147,7 @@ export class NodeServices implements AsyncDisposable {
   /** Programs keep running across a restart, but are stopped if the node has left its cluster. */
   async beforeStop(reason: "stopped" | "left" | "rotated" | "failed"): Promise<void> {
     if (reason === "left") await this.#parts?.pods.endPrograms();
-    if (reason === "stopped") await this.#parts?.pods.prepareRestart();
+    if (reason === "stopped") await this.#parts?.pods.prepareStop();
   }
 
   get access(): ClusterKeys {

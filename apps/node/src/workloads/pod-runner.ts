@@ -19,6 +19,7 @@ import {
 import { removeTree } from "@revoada/fabric/runtime";
 import type { CriRuntime } from "@revoada/runtime-cri";
 import {
+  nodeProblemKeys,
   objectOf,
   retry,
   sleep,
@@ -54,6 +55,7 @@ import {
 import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";
 import { isMachineShuttingDown } from "./machine-shutdown.ts";
 import type { NodeNetwork } from "./node-network.ts";
+import { directoryProblem, watchReadiness } from "./node-readiness.ts";
 
 /** How long a stopping node waits for the cluster to extend its session. */
 const restartNoticeMs = 2_000;
@@ -64,6 +66,8 @@ const leaveGraceMs = 10_000;
 const shutdownGraceMs = 30_000;
 /** How long a runtime may take to come up before the node's pods move. */
 const runtimeWaitMs = 60_000;
+/** A gossip value has at most 512 bytes. */
+const maxProblemLength = 170;
 
 /** The state of a runtime or of Service forwarding, as `status` shows it. */
 export interface RuntimeReport {
@@ -83,6 +87,9 @@ export interface PodRunnerOptions {
   /** The URL of this node's registry, which mirrors images. */
   readonly registryUrl?: () => Promise<string>;
   readonly formation: () => Formation;
+  readonly isStalled: () => boolean;
+  /** Sets a gossip key of this node. */
+  readonly gossip: (key: string, value: string) => void;
   readonly transport: Transport;
   readonly catalog: Catalog;
   readonly objects: ObjectCatalog;
@@ -152,10 +159,11 @@ export class PodRunner implements AsyncDisposable {
   }
 
   /** Extends the node's session, so that its pods stay through a restart. If the whole machine goes down, stops them instead. */
-  async prepareRestart(): Promise<void> {
+  async prepareStop(): Promise<void> {
     if (!this.#hasRuntime() || this.#agent === undefined) return;
     if (await isMachineShuttingDown()) {
       this.#options.logger.info("the machine is shutting down; stopping its pods");
+      this.#announce("notReady", "the machine is shutting down");
       const stopped = this.#agent.prepareShutdown({ graceMs: shutdownGraceMs });
       return Promise.race([stopped, sleep(shutdownGraceMs + agentStopMs, this.#context)]);
     }
@@ -203,7 +211,25 @@ export class PodRunner implements AsyncDisposable {
     await this.#open("process", () => this.#openProcesses());
     await this.#open("cri", () => this.#openContainers());
     await retry("failed to start the pod network", this.#context, () => this.#startNetwork());
-    if (!this.#abort.signal.aborted) this.#startAgent();
+    if (this.#abort.signal.aborted) return;
+    this.#startAgent();
+    if (!this.#hasRuntime()) return;
+    const report = (message: string): void => this.#announce("notReady", message);
+    void retry("failed to check the node's readiness", this.#context, () =>
+      watchReadiness(() => this.#problem(), report, this.#context),
+    );
+  }
+
+  async #problem(): Promise<string | undefined> {
+    if (this.#options.isStalled()) return "the replica is stalled: its disk may be full, failing or hung";
+    const problem = this.#containers?.problem;
+    return problem === undefined
+      ? directoryProblem(this.#options.directory)
+      : `the container runtime failed: ${problem}`;
+  }
+
+  #announce(problem: keyof typeof nodeProblemKeys, message: string): void {
+    this.#options.gossip(nodeProblemKeys[problem], message.slice(0, maxProblemLength).toWellFormed());
   }
 
   /** The node answers gossip, so without this it would keep its pods and get new ones. */
@@ -308,11 +334,13 @@ export class PodRunner implements AsyncDisposable {
     const claims = { ...this.#context, node: node.name, objects, random, directory: join(volumes, "claims") };
     const info = this.#containers?.info;
     if (this.#hasRuntime()) void reclaimVolumes(claims);
+    const onPressure = (message: string): void => this.#announce("diskPressure", message);
     this.#agent = nodeAgent({
       ...agentExtensions({ faces: config.faces, processes: config.processes, directory }),
       node: { id: node.id, name: node.name, address: this.#address },
       runtimes: [this.#processes, this.#containers].filter((runtime) => runtime !== undefined),
       directory: volumes,
+      ...(this.#hasRuntime() ? { disk: { reserveBytes: config.diskReserve, onPressure } } : {}),
       claimDirectory: (namespace, name) => claimDirectory(claims, namespace, name),
       serviceEnvironment: (pod) => this.#network?.environment(pod) ?? {},
       drainMs: (pod) => this.#network?.drainMs(pod) ?? 0,

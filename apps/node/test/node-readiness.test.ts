@@ -1,0 +1,22 @@
+import { silentLogger } from "@revoada/fabric";
+import { virtualClock } from "@revoada/fabric/memory";
+import { expect, test } from "vitest";
+import { watchReadiness } from "../src/workloads/node-readiness.ts";
+
+test.each([
+  [9_000, []],
+  [30_000, ["no containerd", ""]],
+])("a problem that lasts %i ms is reported as %j", async (durationMs, expected) => {
+  const [clock, stop, reports] = [virtualClock(), new AbortController(), [] as string[]];
+  const endMs = clock.monotonicMs() + durationMs;
+  const check = async () => (clock.monotonicMs() < endMs ? "no containerd" : undefined);
+  const watching = watchReadiness(check, (message) => reports.push(message), {
+    clock,
+    logger: silentLogger,
+    signal: stop.signal,
+  });
+  await clock.advanceAsync(60_000);
+  stop.abort();
+  await watching;
+  expect(reports).toEqual(expected);
+});

@@ -1,0 +1,135 @@
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { mkdirSync, rmSync, statfsSync } from "node:fs";
+import { join } from "node:path";
+import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import type { Node, Pod } from "@revoada/workload";
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { ContainerCluster, type NodeName, patienceMs } from "./container-cluster.ts";
+
+const obstacle = whyNoContainers();
+if (obstacle !== undefined) process.stderr.write(`SKIPPED: nodes with full disks ${obstacle}\n`);
+
+const names = ["a", "b", "c"] as const;
+const idle = "trap exit TERM; sleep 3600 & wait";
+const eventually = <T>(check: () => T) => vi.waitFor(check, { timeout: 90_000, interval: 300 });
+const metadata = (name: string) => ({ name, namespace: "default", labels: { app: name } });
+const spec = (script: string, more = {}) => ({
+  containers: [
+    {
+      name: "main",
+      image: testImage,
+      command: ["sh", "-c", script],
+      volumeMounts: [{ name: "v", mountPath: "/v" }],
+      ...more,
+    },
+  ],
+  volumes: [{ name: "v", emptyDir: {} }],
+});
+const pod = (name: string, nodeName: NodeName, script: string, more = {}) => ({
+  apiVersion: "v1",
+  kind: "Pod",
+  metadata: metadata(name),
+  spec: { nodeName, ...spec(script, more) },
+});
+const replicas = (app: string, kind = "Deployment") => ({
+  apiVersion: "apps/v1",
+  kind,
+  metadata: metadata(app),
+  spec: {
+    replicas: 3,
+    selector: { matchLabels: { app } },
+    template: { metadata: { labels: { app } }, spec: spec(idle) },
+  },
+});
+
+describe.skipIf(obstacle !== undefined)("three nodes with small disks", { timeout: 3 * patienceMs }, () => {
+  let cluster: ContainerCluster;
+  let bystanders: Pod[];
+  const statusOf = async (name: string) =>
+    (await cluster.list<Pod>("Pod")).find((one) => one.metadata.name === name)?.status;
+  const taints = async () =>
+    (await cluster.list<Node>("Node")).flatMap(
+      (node) => node.spec?.taints?.map(({ key }) => `${node.metadata.name} ${key}`) ?? [],
+    );
+  const freeShare = (name: NodeName) => {
+    const { bavail, blocks } = statfsSync(cluster[name].directory);
+    return bavail / blocks;
+  };
+
+  beforeAll(async () => {
+    cluster = new ContainerCluster();
+    for (const name of names) {
+      execFileSync("mount", ["-t", "tmpfs", "-o", "size=300m", "disk", cluster[name].directory]);
+      mkdirSync(cluster[name].cniDirectory);
+    }
+    await cluster.start();
+    await cluster.apply(replicas("bystander", "StatefulSet"));
+    bystanders = await cluster.readyPods("bystander", 3);
+  }, 3 * patienceMs);
+  afterAll(async () => {
+    for (const name of names) {
+      await cluster[name][Symbol.asyncDispose]();
+      execFileSync("umount", ["--lazy", cluster[name].directory]);
+    }
+    await cluster[Symbol.asyncDispose]();
+  }, patienceMs);
+  beforeEach(() => eventually(async () => expect(await taints()).toEqual([])), patienceMs);
+
+  test("a container whose writable layer exceeds its limit is evicted", async () => {
+    const resources = { limits: { "ephemeral-storage": "1Mi" } };
+    await cluster.apply(pod("limited", "a", `head -c 3000000 /dev/zero >/file; ${idle}`, { resources }));
+    const message = 'container "main" used 2Mi of ephemeral-storage, over its limit of 1Mi';
+    await eventually(async () => expect(await statusOf("limited")).toMatchObject({ phase: "Failed", message }));
+  });
+
+  test("with containerd down, pending pods move to other nodes", async () => {
+    await cluster.c.signalService("containerd", "KILL");
+    await cluster.apply(replicas("moved"));
+    await cluster.readyPods("moved", 3, (one) => one.spec.nodeName !== "c");
+    expect(await taints()).toEqual(["c node.kubernetes.io/not-ready"]);
+    await cluster.c.startContainerd();
+  });
+
+  test("when the disk of the controllers' node is full, they move and the node still serves reads", async () => {
+    const runsControllers = async (name: NodeName) =>
+      (await cluster.ask(name, (node) => node.status())).duties.some(
+        (one) => one.duty === "workloads" && one.state === "running",
+      );
+    const holder = names[(await Promise.all(names.map(runsControllers))).indexOf(true)]!;
+    const filler = join(cluster[holder].directory, "filler");
+    await expect(cluster[holder].run("dd", "if=/dev/zero", `of=${filler}`, "bs=1M", "count=400")).rejects.toThrow(
+      "No space left",
+    );
+    // Uses up the log's preallocated space.
+    for (let count = 0; count < 20; count++) {
+      const data = { value: randomBytes(250_000).toString("hex") };
+      await eventually(() => cluster.apply({ apiVersion: "v1", kind: "ConfigMap", metadata: metadata("large"), data }));
+    }
+    await cluster.apply(replicas("later"));
+    await cluster.readyPods("later", 3, (one) => one.spec.nodeName !== holder);
+    expect(await cluster.revoada(holder, "get", "deployments")).toContain("later");
+    rmSync(filler);
+  });
+
+  test("pods that fill all three disks are evicted, and the space is freed", async () => {
+    const fill = (path: string) => `sleep 3; head -c 400000000 /dev/zero >${path}`;
+    await cluster.apply(
+      pod("volume", "a", `${fill("/v/file")}; ${idle}`),
+      pod("layer", "b", `${fill("/file")}; ${idle}`),
+      pod("crashed", "c", fill("/file")),
+    );
+    for (const name of ["volume", "layer", "crashed"])
+      await eventually(async () =>
+        expect(await statusOf(name), name).toMatchObject({ phase: "Failed", reason: "Evicted" }),
+      );
+    for (const name of names) await eventually(() => expect(freeShare(name), name).toBeGreaterThan(0.5));
+  });
+
+  test("afterwards every node starts pods, and no other pod was restarted", async () => {
+    for (const name of names) await cluster.apply(pod(`on-${name}`, name, idle));
+    for (const name of names) await cluster.readyPods(`on-${name}`, 1);
+    const ids = (pods: Pod[]) => pods.map(({ status }) => status?.containerStatuses?.[0]?.containerID);
+    expect(ids(await cluster.readyPods("bystander", 3))).toEqual(ids(bystanders));
+  });
+});
