@@ -12,7 +12,8 @@ import {
   totalOf,
 } from "../core/agent/eviction.ts";
 import { retry, sleep, type TaskContext } from "../helpers/retry.ts";
-import { deviceOf, measureDirectories, reserveOf, shortageAt } from "./disk-usage.ts";
+import { reserveOf, shortageAt } from "./disk-usage.ts";
+import { measurePods, runtimeWaitMs } from "./pod-disk-usage.ts";
 import type { PodWorker } from "./pod-worker.ts";
 import { isStaticUid } from "./static-pods.ts";
 import { waitAtMost } from "./wait-at-most.ts";
@@ -23,8 +24,6 @@ const limitsMs = 10_000;
 const settleMs = 5_000;
 /** Pressure outlasts the shortage by this long, so that an evicted pod's replacement goes elsewhere. */
 const holdMs = 30_000;
-/** A hung runtime must not hold up the eviction of other pods. */
-const runtimeWaitMs = 2_000;
 /** Deleting a large volume can take this long. */
 const evictionWaitMs = 60_000;
 
@@ -114,7 +113,7 @@ export class DiskManager {
 
   async #evictFor(shortage: Shortage): Promise<void> {
     const { device, unit } = shortage;
-    const measured = await this.#measure(this.#evictable(), unit, (_, found) => found === device);
+    const measured = await measurePods(this.#options, this.#evictable(), unit, (_, found) => found === device);
     const candidates = [...measured].map(([worker, uses]) => ({
       worker,
       pod: worker.pod,
@@ -142,7 +141,7 @@ export class DiskManager {
 
   async #enforceLimits(): Promise<void> {
     const limited = this.#evictable().filter((worker) => storageLimitsOf(worker.pod).length > 0 && !worker.isFinished);
-    const measured = await this.#measure(limited, "bytes", ({ isPersistent }) => !isPersistent);
+    const measured = await measurePods(this.#options, limited, "bytes", ({ isPersistent }) => !isPersistent);
     const evictions = [...measured].map(async ([worker, uses]) => {
       const message = exceededLimit(worker.pod, uses);
       if (message !== undefined) await this.#evict(worker, message, false);
@@ -165,41 +164,5 @@ export class DiskManager {
       .evict({ reason: "Evicted", message, isDisruption })
       .catch((error: unknown) => logger.warn("failed to evict a pod", { error }));
     await waitAtMost(evictionWaitMs, evicted, this.#options);
-  }
-
-  /** The size of each pod's directories and layers that exist and are accepted by `counts`. */
-  async #measure(
-    workers: readonly PodWorker[],
-    unit: DiskUnit,
-    counts: (place: Omit<DiskUse, "amount">, device: number) => boolean,
-  ): Promise<ReadonlyMap<PodWorker, readonly DiskUse[]>> {
-    const layers = workers.length === 0 ? [] : await this.#layers(unit);
-    const places: (Omit<DiskUse, "amount"> & { readonly worker: PodWorker; readonly amount?: number })[] = [];
-    for (const worker of workers) {
-      for (const place of [...worker.directories(), ...layers.filter(({ pod }) => pod === worker.uid)]) {
-        const device = await deviceOf(place.path);
-        if (device !== undefined && counts(place, device)) places.push({ ...place, worker });
-      }
-    }
-    const paths = places.filter(({ amount }) => amount === undefined).map(({ path }) => path);
-    const sizes = await measureDirectories(paths, unit, this.#options.signal);
-    const uses = places.flatMap(({ path, amount = sizes.get(path), ...place }) =>
-      amount === undefined ? [] : { ...place, path, amount },
-    );
-    return Map.groupBy(uses, ({ worker }) => worker);
-  }
-
-  /** Leaves out runtimes that do not answer. */
-  async #layers(unit: DiskUnit): Promise<readonly (DiskUse & { readonly pod: string })[]> {
-    const found = this.#storages.map(async (storage) => {
-      const layers = (await waitAtMost(runtimeWaitMs, storage.layers(), this.#options).catch(() => [])) ?? [];
-      return layers.map((one) => ({
-        pod: one.pod,
-        container: one.program,
-        path: storage.directory,
-        amount: one[unit],
-      }));
-    });
-    return (await Promise.all(found)).flat();
   }
 }
