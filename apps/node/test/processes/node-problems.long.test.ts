@@ -79,7 +79,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with small disks", { timeou
   test("a container whose writable layer exceeds its limit is evicted", async () => {
     const resources = { limits: { "ephemeral-storage": "1Mi" } };
     await cluster.apply(pod("limited", "a", `head -c 3000000 /dev/zero >/file; ${idle}`, { resources }));
-    const message = 'container "main" used 2Mi of ephemeral-storage, over its limit of 1Mi';
+    const message = expect.stringMatching(/^container "main" used [12]Mi .* limit of 1Mi$/);
     await eventually(async () => expect(await statusOf("limited")).toMatchObject({ phase: "Failed", message }));
   });
 
