@@ -1,7 +1,10 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { silentLogger } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";
-import { watchReadiness } from "../src/workloads/node-readiness.ts";
+import { directoryProblem, watchReadiness } from "../src/workloads/node-readiness.ts";
 
 test.each([
   [9_000, []],
@@ -19,4 +22,11 @@ test.each([
   stop.abort();
   await watching;
   expect(reports).toEqual(expected);
+});
+
+test("a directory that can no longer be written is a problem, with its cause", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "revoada-probe-"));
+  const before = await directoryProblem(directory);
+  rmSync(directory, { recursive: true });
+  expect([before, await directoryProblem(directory)]).toEqual([undefined, expect.stringContaining("ENOENT")]);
 });

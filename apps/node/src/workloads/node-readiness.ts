@@ -1,4 +1,5 @@
-import { access, constants } from "node:fs/promises";
+import { open } from "node:fs/promises";
+import { join } from "node:path";
 import { sleep, type TaskContext } from "@revoada/workload";
 
 const pollMs = 2_000;
@@ -8,10 +9,11 @@ const checksUntilReport = 6;
 /** A worker without a log has no other sign that the kernel has remounted its disk read-only. */
 export async function directoryProblem(directory: string): Promise<string | undefined> {
   try {
-    await access(directory, constants.W_OK);
+    // access(2) misses ext4's `emergency_ro`. Once the file exists, opening it writes nothing.
+    await (await open(join(directory, "write-probe"), "a", 0o600)).close();
     return undefined;
   } catch (error) {
-    return `the data directory is not writable: ${(error as Error).message}`;
+    return `the directory of pods is not writable: ${(error as Error).message}`;
   }
 }
 

@@ -224,7 +224,7 @@ export class PodRunner implements AsyncDisposable {
     if (this.#options.isStalled()) return "the replica is stalled: its disk may be full, failing or hung";
     const problem = this.#containers?.problem;
     return problem === undefined
-      ? directoryProblem(this.#options.directory)
+      ? directoryProblem(join(this.#options.directory, "pods"))
       : `the container runtime failed: ${problem}`;
   }
 
