@@ -6,11 +6,13 @@ const pollMs = 2_000;
 /** A problem is reported after this many checks in a row, so that a restart of containerd moves nothing. */
 const checksUntilReport = 6;
 
+export const probeFile = "write-probe";
+
 /** A worker without a log has no other sign that the kernel has remounted its disk read-only. */
 export async function directoryProblem(directory: string): Promise<string | undefined> {
   try {
     // access(2) misses ext4's `emergency_ro`. Once the file exists, opening it writes nothing.
-    await (await open(join(directory, "write-probe"), "a", 0o600)).close();
+    await (await open(join(directory, probeFile), "a", 0o600)).close();
     return undefined;
   } catch (error) {
     return `the directory of pods is not writable: ${(error as Error).message}`;

@@ -55,7 +55,7 @@ import {
 import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";
 import { isMachineShuttingDown } from "./machine-shutdown.ts";
 import type { NodeNetwork } from "./node-network.ts";
-import { directoryProblem, watchReadiness } from "./node-readiness.ts";
+import { directoryProblem, probeFile, watchReadiness } from "./node-readiness.ts";
 
 /** How long a stopping node waits for the cluster to extend its session. */
 const restartNoticeMs = 2_000;
@@ -184,6 +184,7 @@ export class PodRunner implements AsyncDisposable {
     ]);
     await removePodNetwork(directory).catch(report);
     await removeTree(join(directory, "pods", "volumes", "pods")).catch(report);
+    await removeTree(join(directory, "pods", probeFile)).catch(report);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
