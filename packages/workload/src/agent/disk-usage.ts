@@ -50,7 +50,7 @@ export function measureDirectories(
     execFile("du", ["-sx", flag, "--", ...new Set(paths)], { signal, timeout: duTimeoutMs }, (error, output) => {
       const lines = [...output.matchAll(/^(\d+)\t(.+)$/gm)];
       // It also fails when a file vanishes meanwhile, but still prints the totals.
-      if (error !== null && lines.length === 0) reject(error as Error);
+      if (error !== null && lines.length === 0) reject(new Error(error.message, { cause: error }));
       else resolve(new Map(lines.map(([, amount, path = ""]) => [path, factor * Number(amount)])));
     });
   });
