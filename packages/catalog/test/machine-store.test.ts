@@ -107,6 +107,16 @@ describe.each(kinds)("a $name store", ({ create }) => {
     expect(entriesOf(store, "t")).toEqual([["d", "3"]]);
   });
 
+  test("appends keys above, among and equal to the others", async () => {
+    const store = await make();
+    for (const [index, key] of ["b", "d", "a", "c", "d"].entries()) {
+      store.transact((transaction) => transaction.append!("t", text(key), text(String(index))));
+      expect(show(store.get("t", text(key)))).toBe(String(index));
+      if (index === 2) await store.flush();
+    }
+    expect(entriesOf(store, "t").join(" ")).toBe("a,2 b,0 c,3 d,4");
+  });
+
   test("erases flushed, unflushed and missing keys", async () => {
     const store = await make();
     store.transact((transaction) => ["a", "b"].forEach((key) => transaction.put("t", text(key), text("1"))));

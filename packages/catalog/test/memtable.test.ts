@@ -36,6 +36,31 @@ test("ascending inserts before appended keys keep the list in order", () => {
   expect(numbers.filter((number) => table.latest.get("t", keyOf(number)) !== null)).toEqual([]);
 });
 
+test("appended keys are found, replaced and rolled back like others, also if they are out of order", () => {
+  const random = seededRandom(4);
+  const below = (bound: number) => Math.floor(random.float() * bound);
+  const keyOf = (number: number) => Uint8Array.of(7, 7, 7, 7, number >> 8, number);
+  const table = new Memtable();
+  const model = new Map<number, Uint8Array | null>();
+  const fail = (number: number) => {
+    table.append("t", keyOf(number), Uint8Array.of(0));
+    throw new Error("rolled back");
+  };
+  for (let highest = 500; highest < 3_000; highest += below(3)) {
+    if (below(20) === 0) expect(() => table.atomically(() => fail(highest))).toThrow("rolled back");
+    const number = below(4) === 0 ? below(highest + 5) : highest;
+    const value = below(5) === 0 ? null : random.bytes(3);
+    if (value === null) table.put("t", keyOf(number), value);
+    else table.append("t", keyOf(number), value);
+    model.set(number, value);
+  }
+  const numbers = Array.from({ length: 3_010 }, (_, number) => number);
+  expect(numbers.map((number) => table.latest.get("t", keyOf(number)))).toEqual(numbers.map((one) => model.get(one)));
+  expect(Array.from(table.latest.tree("t")!.entries({}), ({ key }) => key)).toEqual(
+    numbers.filter((number) => model.has(number)).map(keyOf),
+  );
+});
+
 test("ascending runs with small and large gaps keep the list in order", () => {
   const random = seededRandom(2);
   const keyOf = (number: number) => Uint8Array.of(7, 7, 7, 7, 7, number >> 16, number >> 8, number);

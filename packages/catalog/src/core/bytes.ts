@@ -67,8 +67,9 @@ export function readUint32(bytes: Uint8Array, offset: number): number {
 
 /** Writes a whole number below 2^53 as 8 bytes, most significant first, so that numeric order is byte order. */
 export function writeCounter(bytes: Uint8Array, offset: number, value: number): void {
-  writeUint32(bytes, offset, Math.floor(value / two32));
-  writeUint32(bytes, offset + 4, value % two32);
+  // Division and remainder by 2^32 are floating-point operations, and cost more than the rest of a record's encoding.
+  writeUint32(bytes, offset, value < two32 ? 0 : value / two32);
+  writeUint32(bytes, offset + 4, value >>> 0);
 }
 
 /** Reads what {@link writeCounter} wrote; undefined if the number is above 2^53 - 1. */

@@ -34,7 +34,7 @@ export function writeChanges(
       const entry = encodeVersion({ place: replaced.place, deleted: false });
       transaction.put(versions, versionKey(key, replaced.modRevision), entry);
     }
-    transaction.put(history, historyKey(revision, place), encodeHistory(change));
+    append(transaction, history, historyKey(revision, place), encodeHistory(change));
     transaction.put(versions, versionKey(key, revision), encodeVersion({ place, deleted: change.type === "delete" }));
     if (change.type === "delete") {
       transaction.delete(current, key);
@@ -72,7 +72,7 @@ export function writeLinkedPut(
   const allocate = transaction.copiesInput === true ? transientBytes : allocateBytes;
   const keyAt = transaction.copiesInput === true ? transientHistoryKey : historyKey;
   const record = encodeHistory({ type: "put", key, createRevision, version, value, link }, allocate);
-  transaction.put(history, keyAt(modRevision, 0), record);
+  append(transaction, history, keyAt(modRevision, 0), record);
   if (!isUnindexed)
     transaction.put(versions, versionKey(key, modRevision), encodeVersion({ place: 0, deleted: false }));
   const fingerprint = isFingerprinted ? fingerprintOf(value) : undefined;
@@ -82,6 +82,11 @@ export function writeLinkedPut(
     encodeCurrent({ createRevision, modRevision, version, place: 0, isUnindexed, fingerprint }, allocate),
   );
   return advanced(state, version === 1 ? state.keys + 1 : state.keys);
+}
+
+function append(transaction: StoreTransaction, tree: string, key: Uint8Array, value: Uint8Array): void {
+  if (transaction.append === undefined) transaction.put(tree, key, value);
+  else transaction.append(tree, key, value);
 }
 
 function advanced({ slot, revision, floor, base, swept }: CatalogState, keys: number): CatalogState {

@@ -3,7 +3,8 @@
  *
  * The arena is addressed in 32-bit words, and address 0 means "none". Its buffer may be a reused one, which is not zeroed.
  *   node     key (zero-padded, before the address), newest version, key length, next node on each level
- *   head     like a node without a key, then the last node and the finger on each level, then the free part of its chunk, then its live sizes
+ *   head     like a node without a key, then the last node and the finger on each level, then the free part of its chunk, then its live sizes,
+ *            then its first appended node
  *   version  previous version, value length or -1 for a deletion, value
  */
 import type { SortedEntry, SortedRange } from "../core/sorted-map.ts";
@@ -28,7 +29,9 @@ const chunkAt = fingerAt + levels;
 const liveAt = chunkAt + 2;
 /** The part of those words that holds values. */
 const liveValuesAt = liveAt + 1;
-const headWords = liveValuesAt + 1;
+/** The first node that `append` has left out of the hash index. Higher keys may be missing from it too. */
+const appendedAt = liveValuesAt + 1;
+const headWords = appendedAt + 1;
 /** The nodes of a list are allocated from chunks of this size, apart from the values, so that a search touches few cache lines. */
 const chunkWords = 1_024;
 /** A search starts at the finger if the key is within its reach on this many levels. */
@@ -109,7 +112,22 @@ export class Memtable {
   /** Copies key and value. `null` records a deletion. */
   put(tree: string, key: Uint8Array, value: Uint8Array | null): void {
     const { head } = this.#lists.get(tree) ?? this.#addList(tree, false);
-    const node = this.#find(head, key, true);
+    this.#addVersion(head, this.#find(head, key, true), value);
+  }
+
+  /** Like {@link put}. A key above all others is not added to the hash index, which saves a cache miss now and costs a search when it is read. */
+  append(tree: string, key: Uint8Array, value: Uint8Array): void {
+    const { head } = this.#lists.get(tree) ?? this.#addList(tree, false);
+    const length = setProbe(key);
+    const last = this.#words[head + lastAt] as number;
+    if (last !== head && this.#compare(last, length) >= 0) return this.put(tree, key, value);
+    this.#loadPath(head + lastAt);
+    const node = this.#insert(head, length);
+    this.#words[head + appendedAt] ||= node;
+    this.#addVersion(head, node, value);
+  }
+
+  #addVersion(head: number, node: number, value: Uint8Array | null): void {
     const valueWords = wordsFor(value?.length ?? 0);
     const version = this.#allocate(valueAt + valueWords);
     const words = this.#words;
@@ -214,9 +232,11 @@ export class Memtable {
       const node = index.nodeAt(slot);
       if (this.#compare(node, length) === 0) return node;
     }
-    if (!insert && index.isComplete) return 0;
+    const appended = this.#words[head + appendedAt] as number;
+    const isAbsent = index.isComplete && (appended === 0 || this.#compare(appended, length) > 0);
+    if (!insert && isAbsent) return 0;
     const next = this.#next(this.#beforeProbe(head, length));
-    if (!index.isComplete && next !== 0 && this.#compare(next, length) === 0) return next;
+    if (!isAbsent && next !== 0 && this.#compare(next, length) === 0) return next;
     if (!insert) return 0;
     const node = this.#insert(head, length);
     index.add(hash, node);
@@ -386,6 +406,11 @@ class ChangeCursor implements IterableIterator<TreeChange> {
   readonly #keys: WordReader;
   readonly #values: WordReader;
   #node: number;
+  /** Reused, because the writer thread has a small young generation. */
+  readonly #step: { done: false; value: { key: Uint8Array; value: Uint8Array | null } } = {
+    done: false,
+    value: { key: probeBytes, value: null },
+  };
 
   constructor(buffer: ArrayBuffer, head: number) {
     this.#words = new Int32Array(buffer);
@@ -408,9 +433,10 @@ class ChangeCursor implements IterableIterator<TreeChange> {
     const version = words[node] as number;
     const keyLength = words[node + keyLengthAt] as number;
     const valueLength = words[version + valueLengthAt] as number;
-    const key = this.#keys.read(node - wordsFor(keyLength), keyLength);
-    const value = valueLength === deleted ? null : this.#values.read(version + valueAt, valueLength);
-    return { done: false, value: { key, value } };
+    const change = this.#step.value;
+    change.key = this.#keys.read(node - wordsFor(keyLength), keyLength);
+    change.value = valueLength === deleted ? null : this.#values.read(version + valueAt, valueLength);
+    return this.#step;
   }
 }
 

@@ -5,6 +5,7 @@ import { CopyingReader } from "./view.ts";
 /** Where a transaction writes. It copies what it is given; `null` deletes. */
 export interface ChangeSink {
   put(tree: string, key: Uint8Array, value: Uint8Array | null): void;
+  append?(tree: string, key: Uint8Array, value: Uint8Array): void;
   clear(tree: string): void;
 }
 
@@ -22,6 +23,13 @@ export class CheckedTransaction extends CopyingReader implements StoreTransactio
     this.#checkTree(tree);
     checkStoreKey(key);
     this.#sink.put(tree, key, value);
+  }
+
+  append(tree: string, key: Uint8Array, value: Uint8Array): void {
+    this.#checkTree(tree);
+    checkStoreKey(key);
+    if (this.#sink.append === undefined) this.#sink.put(tree, key, value);
+    else this.#sink.append(tree, key, value);
   }
 
   delete(tree: string, key: Uint8Array): boolean {

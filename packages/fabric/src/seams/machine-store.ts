@@ -30,6 +30,8 @@ export interface StoreTransaction extends StoreReader {
   /** True if `put` copies its arguments, so that the caller may reuse them. */
   readonly copiesInput?: boolean;
   put(tree: string, key: Uint8Array, value: Uint8Array): void;
+  /** Like `put`, for a key that is expected to be the highest of its tree and to be read rarely. */
+  append?(tree: string, key: Uint8Array, value: Uint8Array): void;
   /** Returns true if the key existed. */
   delete(tree: string, key: Uint8Array): boolean;
   /** Like `delete`, but does not look up whether the key exists. */
