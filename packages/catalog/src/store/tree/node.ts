@@ -191,11 +191,20 @@ export class TreeNode {
     const wanted = abbreviate(key, this.#prefixBytes, key.length);
     let low = 2;
     let high = this.count;
+    // As in `lowerBound`. The keys of a root span many kinds, so most abbreviations in it are equal.
+    let matchedBelow = -order - 1;
+    let matchedAbove = this.#prefixBytes;
     while (low < high) {
       const middle = (low + high) >>> 1;
       const found = abbreviations[middle] as number;
-      if (found === wanted ? this.compareKey(middle, key, this.#prefixBytes) <= 0 : found < wanted) low = middle + 1;
-      else high = middle;
+      if (found < wanted) low = middle + 1;
+      else if (found > wanted) high = middle;
+      else {
+        const tie = this.compareKey(middle, key, Math.min(matchedBelow, matchedAbove));
+        if (tie === 0) return middle;
+        if (tie < 0) [low, matchedBelow] = [middle + 1, -tie - 1];
+        else [high, matchedAbove] = [middle, tie - 1];
+      }
     }
     return low - 1;
   }
