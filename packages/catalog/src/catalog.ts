@@ -36,7 +36,7 @@ import { conditionalPutOf } from "./core/conditional-put.ts";
 import { evaluate } from "./core/evaluate.ts";
 import { fingerprintOf } from "./core/fingerprint.ts";
 import { catalogLimits, keyFault, rangeFault } from "./core/limits.ts";
-import { readHints } from "./core/put-hints.ts";
+import { HintReader } from "./core/put-hints.ts";
 import { effectiveRevision, peekValue, rangeSteps, readCurrent, readEntry } from "./core/read.ts";
 import { decodeOutcome, type CommandOutcome } from "./core/result.ts";
 import { CatalogCompactedError, CatalogFutureRevisionError, CatalogInvalidResultError } from "./errors.ts";
@@ -202,13 +202,18 @@ class LocalFront implements CatalogFront {
   #createBatcher(): PutBatcher | undefined {
     const { mayBatch, mayHint, clock } = this.#options;
     if (mayBatch === undefined) return undefined;
-    return new PutBatcher(clock, mayBatch, async (puts, options) => {
-      const answer = await (mayHint?.() === true
-        ? this.#submit({ type: "puts", puts, hints: readHints(this.#store, puts) }, { ...options, isHinted: true })
-        : this.#submit({ type: "puts", puts }, options));
-      const outcome = this.#outcomeOf("txn", answer, puts.length);
-      if (outcome.type !== "puts" || outcome.succeeded.length !== puts.length) throw unexpected(outcome);
-      return outcome;
+    return new PutBatcher({
+      clock,
+      isEnabled: mayBatch,
+      hintReader: () => (mayHint?.() === true ? new HintReader(this.#store) : undefined),
+      propose: async (puts, hints, options) => {
+        const answer = await (hints === undefined
+          ? this.#submit({ type: "puts", puts }, options)
+          : this.#submit({ type: "puts", puts, hints }, { ...options, isHinted: true }));
+        const outcome = this.#outcomeOf("txn", answer, puts.length);
+        if (outcome.type !== "puts" || outcome.succeeded.length !== puts.length) throw unexpected(outcome);
+        return outcome;
+      },
     });
   }
 

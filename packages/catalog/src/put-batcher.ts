@@ -1,5 +1,6 @@
 import { type Clock, onAbort, type ProposeOptions, type Revision, type TransactionResult } from "@revoada/fabric";
 import type { ConditionalPut } from "./core/conditional-put.ts";
+import type { HintReader, PutHints } from "./core/put-hints.ts";
 import type { CommandOutcome } from "./core/result.ts";
 import { CatalogOutcomeUnknownError } from "./errors.ts";
 
@@ -8,6 +9,7 @@ type PutsOutcome = Extract<CommandOutcome, { type: "puts" }>;
 /** Commits a batch. Must not throw, and must encode the puts before it returns. */
 type ProposePuts = (
   puts: readonly ConditionalPut[],
+  hints: PutHints | undefined,
   options: ProposeOptions & { readonly isBatch: boolean },
 ) => Promise<PutsOutcome>;
 
@@ -29,83 +31,112 @@ const listenAfterMs = 100;
 const onePut = [{ type: "put" }] as const;
 const nothing = [] as const;
 
+export interface PutBatcherOptions {
+  readonly clock: Clock;
+  readonly isEnabled: () => boolean;
+  /** Called for each batch. Returns undefined if it must not carry hints. */
+  readonly hintReader: () => HintReader | undefined;
+  readonly propose: ProposePuts;
+}
+
+interface Batch {
+  readonly puts: ConditionalPut[];
+  readonly callers: Caller[];
+  readonly hints: HintReader | undefined;
+  readonly timeoutMs: number | undefined;
+  bytes: number;
+}
+
 /** Proposes the conditional puts of one microtask checkpoint as one command, so that they share the cost of a log entry. */
 export class PutBatcher {
-  readonly #clock: Clock;
-  readonly #isEnabled: () => boolean;
-  readonly #propose: ProposePuts;
+  readonly #options: PutBatcherOptions;
   /** Holds the keys and values of the waiting puts. */
   #staging: ArrayBuffer | undefined;
-  #puts: ConditionalPut[] = [];
-  #callers: Caller[] = [];
-  #bytes = 0;
-  #timeoutMs: number | undefined;
+  #batch: Batch | undefined;
 
-  constructor(clock: Clock, isEnabled: () => boolean, propose: ProposePuts) {
-    this.#clock = clock;
-    this.#isEnabled = isEnabled;
-    this.#propose = propose;
+  constructor(options: PutBatcherOptions) {
+    this.#options = options;
   }
 
   /** True if puts may be added. */
   accepts(): boolean {
-    return this.#puts.length > 0 || this.#isEnabled();
+    return this.#batch !== undefined || this.#options.isEnabled();
   }
 
   /** Resolves like the transaction of this put, without the replaced value. */
   add(put: ConditionalPut, { signal, timeoutMs }: ProposeOptions): Promise<TransactionResult> {
     const bytes = put.key.length + put.value.length;
-    if (this.#puts.length >= maxPuts || this.#bytes + bytes > maxBytes || timeoutMs !== this.#timeoutMs) this.flush();
-    this.#timeoutMs = timeoutMs;
-    const result = new Promise<TransactionResult>((resolve, reject) => {
-      this.#callers.push({ resolve, reject, signal, release: undefined });
+    return new Promise((resolve, reject) => {
+      const batch = this.#batchFor(bytes, timeoutMs);
+      // First, because it throws if the store is closed or damaged.
+      batch.hints?.add(put);
+      batch.callers.push({ resolve, reject, signal, release: undefined });
+      // The caller may reuse its buffers, so a put is either encoded now or copied.
+      if (bytes > maxBytes) {
+        batch.puts.push(put);
+        return this.flush();
+      }
+      const [key, value] = [this.#stage(batch, put.key), this.#stage(batch, put.value)];
+      batch.puts.push({ key, value, modRevision: put.modRevision });
     });
-    // The caller may reuse its buffers, so a put is either encoded now or copied.
-    if (bytes > maxBytes) {
-      this.#puts.push(put);
-      this.flush();
-    } else {
-      const copy = { key: this.#stage(put.key), value: this.#stage(put.value), modRevision: put.modRevision };
-      if (this.#puts.push(copy) === 1) void Promise.resolve().then(this.flush);
-    }
-    return result;
   }
 
-  #stage(bytes: Uint8Array): Uint8Array {
-    const start = this.#bytes;
-    this.#bytes += bytes.length;
-    const copy = new Uint8Array((this.#staging ??= new ArrayBuffer(maxBytes)), start, bytes.length);
+  #batchFor(bytes: number, timeoutMs: number | undefined): Batch {
+    while (this.#batch !== undefined && !fits(this.#batch, bytes, timeoutMs)) this.flush();
+    if (this.#batch !== undefined) return this.#batch;
+    void Promise.resolve().then(this.flush);
+    return (this.#batch = { puts: [], callers: [], hints: this.#options.hintReader(), timeoutMs, bytes: 0 });
+  }
+
+  #stage(batch: Batch, bytes: Uint8Array): Uint8Array {
+    const copy = new Uint8Array((this.#staging ??= new ArrayBuffer(maxBytes)), batch.bytes, bytes.length);
+    batch.bytes += bytes.length;
     copy.set(bytes);
     return copy;
   }
 
   /** Proposes the waiting puts now. */
   readonly flush = (): void => {
-    if (this.#puts.length === 0) return;
-    const puts = this.#puts;
-    const all = this.#callers;
-    this.#puts = [];
-    this.#callers = [];
-    this.#bytes = 0;
-    const isWanted = all.map(({ signal, reject }) => {
-      if (signal?.aborted !== true) return true;
-      reject(signal.reason);
-      return false;
-    });
-    const callers = all.filter((_, at) => isWanted[at]);
+    const batch = this.#batch;
+    if (batch === undefined) return;
+    this.#batch = undefined;
+    const { puts, callers, hints } = withoutAborted(batch);
     if (callers.length === 0) return;
     // The log can withdraw the command of a single caller while it waits for a leader, and knows whether it did.
     const signal = callers.length === 1 ? callers[0]?.signal : undefined;
-    const timeoutMs = this.#timeoutMs;
+    const { timeoutMs } = batch;
     const options = {
       brief: true,
       isBatch: true,
       ...(signal && { signal }),
       ...(timeoutMs !== undefined && { timeoutMs }),
     };
-    const wanted = puts.filter((_, at) => isWanted[at]);
-    settle(this.#clock, callers, this.#propose(wanted, options));
+    settle(this.#options.clock, callers, this.#options.propose(puts, hints, options));
   };
+}
+
+function fits(batch: Batch, bytes: number, timeoutMs: number | undefined): boolean {
+  return batch.puts.length < maxPuts && batch.bytes + bytes <= maxBytes && batch.timeoutMs === timeoutMs;
+}
+
+/** Rejects the callers that have aborted, and returns the rest of the batch. */
+function withoutAborted({
+  puts,
+  callers,
+  hints,
+}: Batch): Pick<Batch, "puts" | "callers"> & { readonly hints: PutHints | undefined } {
+  if (!callers.some(isAborted)) return { puts, callers, hints: hints?.hints() };
+  for (const { reject, signal } of callers.filter(isAborted)) reject(signal?.reason);
+  const isWanted = (at: number): boolean => !isAborted(callers[at] as Caller);
+  return {
+    puts: puts.filter((_, at) => isWanted(at)),
+    callers: callers.filter((_, at) => isWanted(at)),
+    hints: hints?.hints(isWanted),
+  };
+}
+
+function isAborted({ signal }: Caller): boolean {
+  return signal?.aborted === true;
 }
 
 function listen(caller: Caller): void {

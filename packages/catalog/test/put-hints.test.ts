@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { ChangeFilter } from "../src/core/change-filter.ts";
 import { encodeCanonical } from "../src/core/cbor.ts";
 import { type CatalogCommand, decodeCommand, encodeCommand } from "../src/core/command.ts";
-import { readHints } from "../src/core/put-hints.ts";
+import { HintReader } from "../src/core/put-hints.ts";
 import { decodeOutcome } from "../src/core/result.ts";
 import { put, text } from "./support.ts";
 
@@ -68,7 +68,9 @@ function cluster(mayHint = true) {
     const puts = [];
     for (const key of names.map((name) => text(name)))
       puts.push({ key, value: text("new"), modRevision: (await front.get(key))?.modRevision ?? 0 });
-    return { type: "puts", puts, hints: readHints(hinted.store, puts) };
+    const reader = new HintReader(hinted.store);
+    for (const one of puts) reader.add(one);
+    return { type: "puts", puts, hints: reader.hints() };
   };
   const write = (...then: Parameters<typeof front.txn>[0]["then"]) =>
     run({ type: "txn", transaction: { compare: [], then, else: [] } });
@@ -85,6 +87,21 @@ test.each([
   const compare = [{ key: text("a"), target: "modRevision", is: "=", value: 1 }] as const;
   const { succeeded } = await front.txn({ compare, then: [put("a", "2")], else: [] }, { brief: true });
   expect({ succeeded, lookups: hinted.lookups }).toEqual({ succeeded: true, lookups });
+  expect(hinted.dump()).toEqual(plain.dump());
+});
+
+test("the puts after an aborted one keep their own hints", async () => {
+  const { hinted, plain, front, write } = cluster();
+  for (const name of ["a", "a", "a", "b", "c", "c"]) write(put(name, "old"));
+  hinted.lookups = 0;
+  const update = (name: string, value: number, signal = new AbortController().signal) =>
+    front.txn(
+      { compare: [{ key: text(name), target: "modRevision", is: "=", value }], then: [put(name, "new")], else: [] },
+      { brief: true, signal },
+    );
+  const results = await Promise.allSettled([update("a", 3), update("b", 4, AbortSignal.abort()), update("c", 6)]);
+  expect(results.map(({ status }) => status)).toEqual(["fulfilled", "rejected", "fulfilled"]);
+  expect(hinted.lookups).toBe(0);
   expect(hinted.dump()).toEqual(plain.dump());
 });
 

@@ -6,10 +6,10 @@ import type { StoreReader } from "@revoada/fabric";
 import { isCounter } from "./cbor.ts";
 import type { ConditionalPut } from "./conditional-put.ts";
 import { readCurrent, readState } from "./read.ts";
-import type { CurrentRecord } from "./records.ts";
+import type { CatalogState, CurrentRecord } from "./records.ts";
 
 export interface PutHints {
-  /** The revision at which the records were read. */
+  /** The records were read at this revision or later. */
   readonly revision: number;
   /** For each put the version, creation revision and place of the record that it replaces. Version 0 means that there is no hint. */
   readonly fields: readonly number[];
@@ -17,16 +17,29 @@ export interface PutHints {
 
 const fieldsPerPut = 3;
 
-/** Gives no hint for a key that is missing, has a lease, was last written by a restore, or fails its put's condition. */
-export function readHints(reader: StoreReader, puts: readonly ConditionalPut[]): PutHints {
-  const state = readState(reader);
-  const fields: number[] = [];
-  for (const { key, modRevision } of puts) {
-    const record = modRevision === 0 ? undefined : readCurrent(reader, state, key);
-    if (record?.modRevision !== modRevision || record.lease !== undefined) fields.push(0, 0, 0);
-    else fields.push(record.version, record.createRevision, record.place);
+/** Reads the hints of one batch, put by put. Right after the caller's own lookup of a key, reading its record again needs no search. */
+export class HintReader {
+  readonly #reader: StoreReader;
+  readonly #state: CatalogState;
+  readonly #fields: number[] = [];
+
+  constructor(reader: StoreReader) {
+    this.#reader = reader;
+    this.#state = readState(reader);
   }
-  return { revision: state.revision, fields };
+
+  /** Gives no hint for a key that is missing, has a lease, was last written by a restore, or fails its put's condition. */
+  add({ key, modRevision }: ConditionalPut): void {
+    const record = modRevision === 0 ? undefined : readCurrent(this.#reader, this.#state, key);
+    if (record?.modRevision !== modRevision || record.lease !== undefined) this.#fields.push(0, 0, 0);
+    else this.#fields.push(record.version, record.createRevision, record.place);
+  }
+
+  /** The hints of the puts so far, without those whose index `isWanted` rejects. */
+  hints(isWanted?: (index: number) => boolean): PutHints {
+    const fields = isWanted ? this.#fields.filter((_, at) => isWanted(Math.floor(at / fieldsPerPut))) : this.#fields;
+    return { revision: this.#state.revision, fields };
+  }
 }
 
 /** Returns undefined unless these are well-formed hints for `count` puts. */
