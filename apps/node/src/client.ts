@@ -79,7 +79,7 @@ export interface NodeClient extends AsyncDisposable {
   }): Promise<string>;
   /**
    * A kubeconfig with a new token, by default for an administrator. Rejects with `FACE_NO_KUBERNETES` if no node serves
-   * that API.
+   * that API, after waiting up to ten seconds for this node's to start.
    */
   kubeconfig(options?: {
     readonly user?: string;

@@ -243,8 +243,9 @@ export class FacePackageError extends FabricError {
 
 /** A kubeconfig was asked for, and no living node serves the Kubernetes API. */
 export class NoKubernetesError extends FabricError {
-  constructor() {
-    super("FACE_NO_KUBERNETES", "no node serves the Kubernetes API: start one with --face kubernetes");
+  /** `reason` says why this node does not, if it is configured to. */
+  constructor(reason = "start one with --face kubernetes", retryable = false) {
+    super("FACE_NO_KUBERNETES", `no node serves the Kubernetes API: ${reason}`, { retryable });
   }
 }
 

@@ -54,3 +54,20 @@ test("a package that is not installed and one that is no face are reported, and 
   expect(faces.reports()[0]?.error).toContain("it is not installed here");
   expect(faces.reports()[1]?.error).toContain("it exports no function `servedFace`");
 });
+
+test("awaitStart reports the outcome of a face's first start, and nothing for other packages", async () => {
+  const { faces } = await host([
+    { package: "@example/missing" },
+    { package: "@example/config-http", listen: "127.0.0.1:0" },
+  ]);
+  const packages = ["@example/missing", "@example/config-http", "@example/other"];
+  const reports = await Promise.all(packages.map((name) => faces.awaitStart(name)));
+  expect(reports.map((report) => report?.state)).toEqual(["failed", "serving", undefined]);
+});
+
+test("awaitStart gives up on a face that is still starting after ten seconds", async () => {
+  const { faces, clock } = await host([{ package: "@example/config-http", listen: "127.0.0.1:0" }]);
+  const report = faces.awaitStart("@example/config-http");
+  clock.advance(10_000);
+  expect(await report).toMatchObject({ state: "starting" });
+});

@@ -5,6 +5,7 @@ import type { NodeServices } from "./services.ts";
 
 /** By default a kubeconfig grants administrator rights for a year. */
 const defaults = { user: "admin", groups: ["system:masters"], ttlMs: 365 * 86_400_000 };
+const kubernetesPackage = "@revoada/face-k8s";
 const maxTtlMs = 10 * 365 * 86_400_000;
 
 type Answer = (method: string, work: (parameters: PlainValue) => unknown) => void;
@@ -25,15 +26,26 @@ export function registerAccessControl(answer: Answer, services: NodeServices, cl
       throw new InvalidValueError(fields.at("groups"), groups, "a list of names");
     if (typeof ttlMs !== "number" || ttlMs < 60_000 || ttlMs > maxTtlMs)
       throw new InvalidValueError(fields.at("ttlMs"), ttlMs, "a minute to ten years, in milliseconds");
-    const servers = serversOf(services);
-    if (servers.length === 0) throw new NoKubernetesError();
+    const servers = await awaitServers(services);
     const order = { servers, clusterName: `revoada-${clusterName().slice(0, 12)}`, user, groups, ttlMs };
     return { kubeconfig: await createKubeconfig(services.access, order) };
   });
 }
 
+type Server = { readonly node: string; readonly url: string };
+
+/** A node answers before its faces have started, so a script may ask for a kubeconfig right after `revoada up`. */
+async function awaitServers(services: NodeServices): Promise<readonly Server[]> {
+  const own = serversOf(services).length > 0 ? undefined : await services.faces.awaitStart(kubernetesPackage);
+  const servers = serversOf(services);
+  if (servers.length > 0) return servers;
+  if (own?.state === "starting") throw new NoKubernetesError("it is still starting on this node", true);
+  if (own?.state === "failed") throw new NoKubernetesError(`it failed to start on this node: ${own.error}`, true);
+  throw new NoKubernetesError();
+}
+
 /** Nodes that serve the Kubernetes API, this one first. */
-function serversOf({ nodes }: NodeServices): readonly { readonly node: string; readonly url: string }[] {
+function serversOf({ nodes }: NodeServices): readonly Server[] {
   const { self } = nodes.membership();
   return nodes
     .list()

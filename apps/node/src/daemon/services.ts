@@ -134,6 +134,10 @@ export class NodeServices implements AsyncDisposable {
     return this.#parts?.faces.reports() ?? [];
   }
 
+  get faces(): FaceHost {
+    return this.#require().faces;
+  }
+
   /** Logs, commands and ports of pods, on whatever node they run. */
   get agents(): AgentAccess {
     return this.#require().pods.agents;

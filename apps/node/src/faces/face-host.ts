@@ -13,6 +13,7 @@ import { loadFace, type FaceSetting } from "./load.ts";
 
 /** The back-off of failed starts. */
 const [firstRetryMs, maxRetryMs] = [500, 30_000];
+const startWaitMs = 10_000;
 
 /** A face's entry in `revoada status`. */
 export interface FaceReport {
@@ -53,6 +54,11 @@ export class FaceHost implements AsyncDisposable {
 
   reports(): readonly FaceReport[] {
     return this.#faces.map((face) => face.report());
+  }
+
+  /** The report of a package's face, once its first start has succeeded or failed, or after ten seconds. Undefined if it is not configured. */
+  async awaitStart(packageName: string): Promise<FaceReport | undefined> {
+    return this.#faces.find((face) => face.report().package === packageName)?.awaitStart();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -122,6 +128,15 @@ class HostedFace {
       endpoints: this.#started?.endpoints.map(show) ?? [],
       ...(this.#error === undefined ? {} : { error: this.#error }),
     };
+  }
+
+  async awaitStart(): Promise<FaceReport> {
+    if (this.#state() === "starting") {
+      const deadline = Promise.withResolvers<void>();
+      const cancel = this.#options.clock.schedule(startWaitMs, deadline.resolve);
+      await Promise.race([this.#attempt, deadline.promise]).finally(cancel);
+    }
+    return this.report();
   }
 
   get #isServed(): boolean {

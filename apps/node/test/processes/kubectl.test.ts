@@ -56,7 +56,8 @@ async function start() {
     await daemon.ended();
     await (await processRuntime({ directory: processDirectory(directory), address: "127.0.0.1" })).kill();
   });
-  await daemon.until(({ faces }) => faces[0]?.state === "serving");
+  // `revoada kubeconfig` waits for a face that is still starting.
+  await daemon.until(({ faces }) => faces.length > 0);
   const kubeconfig = join(folder, "kubeconfig");
   const { out } = await revoada("kubeconfig", "--data-dir", directory);
   writeFileSync(kubeconfig, out);
