@@ -5,8 +5,8 @@ import type { NodeServices } from "./services.ts";
 
 /** By default a kubeconfig grants administrator rights for a year. */
 const defaults = { user: "admin", groups: ["system:masters"], ttlMs: 365 * 86_400_000 };
-const kubernetesPackage = "@revoada/face-k8s";
 const maxTtlMs = 10 * 365 * 86_400_000;
+const kubernetesPackage = "@revoada/face-k8s";
 
 type Answer = (method: string, work: (parameters: PlainValue) => unknown) => void;
 
