@@ -6,6 +6,8 @@ const root = import.meta.dirname;
 
 // Workers, and the daemons that tests start, load the same modules: compile them once.
 process.env["NODE_COMPILE_CACHE"] ??= join(root, "node_modules", ".cache", "node-compile");
+// Without this, the `nomad` command asks its makers' server for a newer version.
+process.env["CHECKPOINT_DISABLE"] = "1";
 
 /** Sources instead of `dist`, in modules that Vite transforms and in those that Node loads itself. */
 const sourceConditions = ["@revoada/source", "module", "node", "development|production"];

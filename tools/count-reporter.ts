@@ -1,15 +1,19 @@
-import { writeSync } from "node:fs";
-import type { Reporter, SerializedError, TestModule } from "vitest/node";
+import { writeFileSync, writeSync } from "node:fs";
+import type { Reporter, SerializedError, TestCase, TestModule } from "vitest/node";
+
+interface Outcome {
+  readonly state: "passed" | "failed" | "skipped";
+  readonly name: string;
+}
 
 /**
- * Ends a run with `N passed, N failed`, and before it the name of every test that was skipped: what did not run is said.
+ * Ends a run with `N passed, N failed`, and before it the name of every test that failed or was skipped.
  *
- * Modules that did not load and errors outside of any test count as failed.
+ * Modules that did not load and errors outside of any test count as failed. With `FAIL_SKIPPED_TESTS=1`, so does a skipped test: where all
+ * programs should be installed, a missing one must not go unnoticed. `TEST_TALLY` names a file that gets a line for each outcome.
  */
 export default class CountReporter implements Reporter {
-  #passed = 0;
-  #failed = 0;
-  #skipped: string[] = [];
+  #outcomes: readonly Outcome[] = [];
 
   onInit(): void {
     // At the exit of the process, so that nothing can be printed after it.
@@ -17,25 +21,43 @@ export default class CountReporter implements Reporter {
   }
 
   onTestRunEnd(modules: readonly TestModule[], errors: readonly SerializedError[]): void {
-    this.#passed = 0;
-    this.#skipped = [];
-    this.#failed = errors.length;
-    for (const testModule of modules) {
-      this.#failed += testModule.errors().length;
-      for (const suite of testModule.children.allSuites()) this.#failed += suite.errors().length;
-      for (const test of testModule.children.allTests()) {
-        const { state } = test.result();
-        if (state === "passed") this.#passed += 1;
-        else if (state === "failed") this.#failed += 1;
-        else this.#skipped.push(`${testModule.project.name}: ${test.fullName}`);
-      }
-    }
+    this.#outcomes = [...errors.map((error) => failure("outside of tests", error)), ...modules.flatMap(outcomesOf)];
   }
 
   #print(): void {
-    const lines = this.#skipped.map((name) => `skipped: ${name}`);
-    const skipped = this.#skipped.length === 0 ? "" : `, ${this.#skipped.length} skipped`;
-    lines.push(`${this.#passed} passed, ${this.#failed} failed${skipped}`);
-    writeSync(1, `${lines.join("\n")}\n`);
+    const linesOf = (wanted: Outcome["state"]): readonly string[] =>
+      this.#outcomes
+        .filter(({ state }) => state === wanted)
+        .map(({ state, name }) => `${state}: ${name.replaceAll("\n", " ")}\n`);
+    const [passed, failed, skipped] = [linesOf("passed"), linesOf("failed"), linesOf("skipped")];
+    const tally = process.env["TEST_TALLY"];
+    if (tally !== undefined) writeFileSync(tally, [...passed, ...failed, ...skipped].join(""));
+    const total = `${passed.length} passed, ${failed.length} failed${skipped.length === 0 ? "" : `, ${skipped.length} skipped`}`;
+    writeSync(1, [...skipped, ...failed, `${total}\n`].join(""));
+    if (failed.length > 0) process.exitCode ||= 1;
   }
+}
+
+function outcomesOf(testModule: TestModule): readonly Outcome[] {
+  const place = `${testModule.project.name}: ${testModule.relativeModuleId}`;
+  const suites = [testModule, ...testModule.children.allSuites()];
+  return [
+    ...suites.flatMap((suite) => suite.errors().map((error) => failure(place, error))),
+    ...testModule.children.allTests().map(outcomeOf),
+  ];
+}
+
+function outcomeOf(test: TestCase): Outcome {
+  const result = test.result();
+  const name = `${test.project.name}: ${test.fullName}`;
+  if (result.state === "passed") return { state: "passed", name };
+  if (result.state === "failed") return failure(name, result.errors[0]);
+  const named = result.state === "skipped" && result.note ? `${name} (${result.note})` : name;
+  return process.env["FAIL_SKIPPED_TESTS"] === "1"
+    ? { state: "failed", name: `${named}: did not run` }
+    : { state: "skipped", name: named };
+}
+
+function failure(name: string, error: SerializedError | undefined): Outcome {
+  return { state: "failed", name: `${name}: ${error?.message.slice(0, 300)}` };
 }

@@ -75,6 +75,7 @@ test.skipIf(obstacle !== undefined)(
     const face = join(cluster.a.dataDirectory, "faces/nomad");
     const file = join(cluster.directory, "web.nomad.hcl");
     const environment = [
+      "CHECKPOINT_DISABLE=1",
       `NOMAD_ADDR=https://${addresses.a}:4646`,
       `NOMAD_CACERT=${face}/ca.pem`,
       `NOMAD_TOKEN=${readFileSync(`${face}/bootstrap-token`, "utf8").trim()}`,
