@@ -5,6 +5,8 @@ import { suites } from "./sections.ts";
 export interface Command {
   readonly sections: readonly string[];
   readonly quick: boolean;
+  /** For each fault of the suite `workloads`. */
+  readonly rounds?: number;
   /** Time limit of the run. */
   readonly limitMs: number;
   readonly json?: string;
@@ -24,6 +26,7 @@ export const usage: string = `Usage: pnpm bench [SUITE…] [flags]
 
   --only SECTION,…    measure only these sections
   --quick             a short run
+  --rounds N          the rounds for each fault of the suite workloads
   --json FILE         merge the figures into this file
   --from FILE         render the figures of this file without measuring
   --plots DIRECTORY   write the charts
@@ -59,6 +62,7 @@ export function parseCommand(args: readonly string[]): Command {
       allowPositionals: true,
       options: {
         quick: { type: "boolean", default: false },
+        rounds: { type: "string" },
         only: { type: "string" },
         json: { type: "string" },
         plots: { type: "string" },
@@ -70,13 +74,16 @@ export function parseCommand(args: readonly string[]): Command {
   } catch (error) {
     throw new UsageError((error as Error).message, { cause: error });
   }
-  const { quick, only, json, plots, report, from, "limit-seconds": limit } = parsed.values;
+  const { quick, rounds, only, json, plots, report, from, "limit-seconds": limit } = parsed.values;
   const limitMs = Number(limit) * 1000;
   if (!(limitMs > 0)) throw new UsageError(`--limit-seconds is ${JSON.stringify(limit)}, expected a number above 0`);
+  if (rounds !== undefined && !/^[1-9]\d*$/.test(rounds))
+    throw new UsageError(`--rounds is ${JSON.stringify(rounds)}, expected a whole number above 0`);
   return {
     sections: sectionsOf(parsed.positionals, only),
     quick,
     limitMs,
+    ...(rounds === undefined ? {} : { rounds: Number(rounds) }),
     ...(json === undefined ? {} : { json }),
     ...(plots === undefined ? {} : { plots }),
     ...(report === undefined ? {} : { report }),

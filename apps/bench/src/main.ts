@@ -1,5 +1,5 @@
 /**
- * `pnpm bench [SUITE]... [--only NAME,...] [--quick] [--json FILE] [--plots DIR] [--report FILE] [--from FILE]`: figures, each
+ * `pnpm bench [SUITE]... [--only NAME,...] [--quick] [--rounds N] [--json FILE] [--plots DIR] [--report FILE] [--from FILE]`: figures, each
  * beside what it is compared with in the same run.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -71,10 +71,10 @@ class Run {
 
   /** Measures each section and saves its result at once. Continues after a failure. */
   async measure(): Promise<void> {
-    const { sections, quick } = this.#command;
+    const { sections, quick, rounds } = this.#command;
     const etcd = etcdVersion();
     const serf = sections.includes("detection") ? serfVersion() : undefined;
-    const scope: Scope = { quick, etcd, serf, say };
+    const scope: Scope = { quick, rounds, etcd, serf, say };
     if (etcd === undefined) say("NO etcd ON THE PATH: its columns stay empty, and nothing is compared with it");
     if (sections.includes("detection") && serf === undefined)
       say("NO serf ON THE PATH: its row stays empty, and nothing is compared with it");

@@ -2,6 +2,8 @@
 export interface Scope {
   /** Fewer, shorter runs, as a smoke test. */
   readonly quick: boolean;
+  /** Overrides the rounds for each fault of the suite `workloads`. */
+  readonly rounds?: number | undefined;
   /** The version of etcd on the path; undefined if there is none. */
   readonly etcd: string | undefined;
   /** The version of serf on the path; undefined if there is none. */

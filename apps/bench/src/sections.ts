@@ -82,7 +82,10 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     }),
   },
   chain: { chain: async (scope) => ({ chain: await measureChains(scope) }) },
-  workloads: table("workloads", () => import("./workloads/suite.ts")),
+  workloads: {
+    ...table("workloads", () => import("./workloads/suite.ts")),
+    ...table("workloads-daemon", () => import("./workloads/daemon-faults.ts")),
+  },
 };
 
 /** Measures one section. */

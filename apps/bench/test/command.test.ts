@@ -17,6 +17,12 @@ test("the suite that commits once were is still known by its name", () => {
   expect(parseCommand(["consensus"]).sections).toEqual(["commits"]);
 });
 
+test("rounds are a whole number above 0", () => {
+  expect(parseCommand(["workloads", "--rounds", "3"]).rounds).toBe(3);
+  for (const rounds of ["0", "1.5", "few"])
+    expect(() => parseCommand(["--rounds", rounds])).toThrow("expected a whole number above 0");
+});
+
 test("an unknown suite is refused with the known ones", () => {
   expect(() => parseCommand(["speed"])).toThrow(UsageError);
   expect(() => parseCommand(["raft", "--only", "losses"])).toThrow("known: commits, reads");

@@ -1,4 +1,5 @@
 import { parseArgs } from "node:util";
+import { badDay } from "./bad-day/scenario.ts";
 import { formationScenarios } from "./formation-scenarios.ts";
 import { membershipScenarios } from "./membership-scenarios.ts";
 import type { Scenario } from "./scenario.ts";
@@ -10,6 +11,8 @@ export interface ChaosCommand {
   /** Run only scenarios of this cluster size. Default: all sizes. */
   readonly nodes?: number;
   readonly seed: number;
+  /** The number of faults of the bad day. */
+  readonly faults: number;
   readonly maxMinutes: number;
   readonly json?: string;
   /** Keeps the directories and logs of scenarios with findings. */
@@ -22,8 +25,10 @@ export interface Choice {
   readonly nodes: number;
 }
 
-const scenarios: readonly Scenario[] = [...membershipScenarios, ...formationScenarios];
-const defaultMaxMinutes = 45;
+const scenarios: readonly Scenario[] = [...membershipScenarios, ...formationScenarios, badDay];
+const defaultMaxMinutes = 60;
+const defaultFaults = 100;
+const maxFaults = 10_000;
 
 /** The selected scenarios, in order. */
 export function chosen({ only, nodes }: Pick<ChaosCommand, "only" | "nodes">): readonly Choice[] {
@@ -40,8 +45,9 @@ export function helpText(): string {
     "pnpm chaos: clusters of real processes, faults, timelines and verdicts",
     "",
     "  --only NAME,...     these scenarios; all unless told",
-    "  --nodes N           only with this many nodes (5 or 7)",
-    "  --seed S            what callers do; the time unless told",
+    "  --nodes N           only with this many nodes (3, 5 or 7)",
+    "  --seed S            what callers do, and the faults of bad-day; the time unless told",
+    `  --faults N          the number of faults of bad-day; ${defaultFaults} unless told`,
     `  --max-minutes M     broken off after this long; ${defaultMaxMinutes} unless told`,
     "  --keep              leaves data and logs of a scenario with findings where they are",
     "  --json FILE         timelines and verdicts",
@@ -70,6 +76,7 @@ export function parseChaosCommand(args: readonly string[], nowMs: number = Date.
         only: { type: "string" },
         nodes: { type: "string" },
         seed: { type: "string", default: String(nowMs % 2 ** 32) },
+        faults: { type: "string", default: String(defaultFaults) },
         "max-minutes": { type: "string", default: String(defaultMaxMinutes) },
         json: { type: "string" },
         keep: { type: "boolean", default: false },
@@ -84,16 +91,19 @@ export function parseChaosCommand(args: readonly string[], nowMs: number = Date.
   const strange = only?.find((name) => !scenarios.some((scenario) => scenario.name === name));
   if (strange !== undefined)
     return `no such scenario ${JSON.stringify(strange)} (known: ${scenarios.map(({ name }) => name).join(", ")})`;
-  const nodes = wholeNumber(values.nodes, 5, 7);
+  const nodes = wholeNumber(values.nodes, 3, 7);
   if (values.nodes !== undefined && nodes === undefined)
-    return `--nodes takes 5 or 7, not ${JSON.stringify(values.nodes)}`;
+    return `--nodes takes 3, 5 or 7, not ${JSON.stringify(values.nodes)}`;
   const seed = wholeNumber(values.seed, 0, 2 ** 32 - 1);
   if (seed === undefined) return `--seed takes a whole number below 2^32, not ${JSON.stringify(values.seed)}`;
+  const faults = wholeNumber(values.faults, 1, maxFaults);
+  if (faults === undefined)
+    return `--faults takes a whole number from 1 to ${maxFaults}, not ${JSON.stringify(values.faults)}`;
   const maxMinutes = wholeNumber(values["max-minutes"], 1, 24 * 60);
   if (maxMinutes === undefined)
     return `--max-minutes takes a whole number of minutes, not ${JSON.stringify(values["max-minutes"])}`;
   const command: ChaosCommand = {
-    ...{ seed, maxMinutes, keep: values.keep },
+    ...{ seed, faults, maxMinutes, keep: values.keep },
     ...(only === undefined ? {} : { only }),
     ...(nodes === undefined ? {} : { nodes }),
     ...(values.json === undefined ? {} : { json: values.json }),

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, globSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
 import { noteEnding } from "../leftovers.ts";
 
 /** Timeout for host commands. */
@@ -42,7 +42,7 @@ export function attempt(...steps: readonly (() => unknown)[]): void {
 }
 
 /** A host capability that a scenario requires. */
-export type Need = "namespaces" | "cpu" | "clock" | "mounts";
+export type Need = "namespaces" | "cpu" | "clock" | "mounts" | "images" | "postgres";
 
 const isRoot = process.platform === "linux" && process.getuid?.() === 0;
 
@@ -50,6 +50,12 @@ const isRoot = process.platform === "linux" && process.getuid?.() === 0;
 const clockLibrary = ["x86_64-linux-gnu", "aarch64-linux-gnu"]
   .map((triplet) => `/usr/lib/${triplet}/faketime/libfaketimeMT.so.1`)
   .find((path) => existsSync(path));
+
+/** The directory of PostgreSQL's server and client. Debian keeps it off the PATH. */
+export const postgresDirectory: string | undefined = [
+  ...globSync("/usr/lib/postgresql/*/bin"),
+  ...(process.env["PATH"] ?? "").split(delimiter),
+].find((directory) => ["initdb", "postgres", "psql"].every((program) => existsSync(join(directory, program))));
 
 /** The reason that this host lacks a capability, or undefined if it has it. */
 export function missing(need: Need): string | undefined {
@@ -59,6 +65,13 @@ export function missing(need: Need): string | undefined {
       return works("ip", "-V") && works("nft", "-v") ? undefined : "there is no ip or no nft on the PATH";
     case "mounts":
       return isRoot ? undefined : "a file system in memory takes root on Linux";
+    case "images":
+      if (!isRoot) return "a file system in an image takes root on Linux";
+      return works("losetup", "--find") && works("mkfs.ext4", "-V") && works("fsfreeze", "-V")
+        ? undefined
+        : "there are no loop devices, or no mkfs.ext4 and fsfreeze on the PATH";
+    case "postgres":
+      return postgresDirectory === undefined ? "there is no PostgreSQL (Debian: apt install postgresql)" : undefined;
     case "clock":
       return clockLibrary === undefined ? "there is no libfaketime (Debian: apt install libfaketime)" : undefined;
     case "cpu":
@@ -95,12 +108,15 @@ const periodMicroseconds = 100_000;
 /** Limits a process to a share of one core, with a cgroup if permitted and otherwise by repeatedly pausing it. */
 export class Starved implements Disposable {
   readonly how: string;
+  /** How often the process has been held back so far. */
+  readonly throttlings: () => number;
   readonly #release: () => void;
 
   constructor(pid: number, share: number) {
     const group = isRoot ? controlGroup(share) : undefined;
     this.how = group?.how ?? `stopped and continued every ${periodMicroseconds / 1000} ms`;
-    const release = group === undefined ? dutyCycle(pid, share) : group.hold(pid);
+    const { release, throttlings } = group === undefined ? dutyCycle(pid, share) : group.hold(pid);
+    this.throttlings = throttlings;
     const forget = noteEnding(release);
     this.#release = () => {
       forget();
@@ -113,10 +129,15 @@ export class Starved implements Disposable {
   }
 }
 
+interface Hold {
+  readonly release: () => void;
+  readonly throttlings: () => number;
+}
+
 interface ControlGroup {
   readonly how: string;
-  /** Adds a process to the cgroup. The returned function releases it and removes the group. */
-  hold(pid: number): () => void;
+  /** Adds a process to the cgroup. Releasing it removes the group. */
+  hold(pid: number): Hold;
 }
 
 function controlGroup(share: number): ControlGroup | undefined {
@@ -146,30 +167,38 @@ function groupAt(
 ): ControlGroup {
   return {
     how,
-    hold(pid): () => void {
+    hold(pid): Hold {
       mkdirSync(path, { recursive: true });
       limit(path);
       writeFileSync(join(path, members), String(pid));
-      return () =>
-        attempt(
-          () => writeFileSync(join(root, members), String(pid)),
-          () => rmdirSync(path),
-        );
+      const read = (file: string): string => readFileSync(join(path, file), "utf8");
+      const moveOut = (): void => {
+        // The process may have started others meanwhile.
+        for (const member of read(members).match(/\d+/g) ?? [])
+          attempt(() => writeFileSync(join(root, members), member));
+      };
+      return {
+        release: () => attempt(moveOut, () => rmdirSync(path)),
+        throttlings: () => Number(/^nr_throttled (\d+)/m.exec(read("cpu.stat"))?.[1]),
+      };
     },
   };
 }
 
-function dutyCycle(pid: number, share: number): () => void {
+function dutyCycle(pid: number, share: number): Hold {
   const periodMs = periodMicroseconds / 1000;
   const send = (signal: NodeJS.Signals): void => attempt(() => process.kill(pid, signal));
   let rest: NodeJS.Timeout | undefined;
+  let turns = 0;
   const turn = setInterval(() => {
+    turns += 1;
     send("SIGCONT");
     rest = setTimeout(() => send("SIGSTOP"), periodMs * share);
   }, periodMs);
-  return () => {
+  const release = (): void => {
     clearInterval(turn);
     clearTimeout(rest);
     send("SIGCONT");
   };
+  return { release, throttlings: () => turns };
 }

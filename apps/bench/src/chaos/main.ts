@@ -1,5 +1,5 @@
 /**
- * `pnpm chaos [--only NAME,...] [--nodes N] [--seed S] [--json FILE]`: a cluster of real processes for each scenario, a fault, a
+ * `pnpm chaos [--only NAME,...] [--nodes N] [--seed S] [--faults N] [--json FILE]`: a cluster of real processes for each scenario, a fault, a
  * timeline of what every node saw of it, and a verdict.
  */
 import { writeFileSync } from "node:fs";
@@ -7,6 +7,7 @@ import { boundRun } from "../leftovers.ts";
 import { inScratch } from "../torture/scratch.ts";
 import { chosen, helpText, parseChaosCommand, type ChaosCommand, type Choice } from "./command.ts";
 import { missing } from "./host.ts";
+import type { PlayOptions, Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 import { linesOf, printed, type Line } from "./timeline.ts";
 
@@ -27,10 +28,11 @@ interface Outcome {
   /** The longest time in which no write was acknowledged, at any node. */
   readonly longestGapMs?: number;
   readonly timeline?: readonly Line[];
+  readonly report?: readonly string[];
   readonly findings: readonly string[];
 }
 
-async function play({ scenario, nodes }: Choice, { seed, keep }: ChaosCommand): Promise<Outcome> {
+async function play({ scenario, nodes }: Choice, { seed, faults, keep }: ChaosCommand): Promise<Outcome> {
   const { name, about, needs, setting } = scenario;
   const why = needs.map((need) => missing(need)).find((reason) => reason !== undefined);
   say(`\n# ${name}, ${nodes} nodes: ${about}`);
@@ -43,30 +45,36 @@ async function play({ scenario, nodes }: Choice, { seed, keep }: ChaosCommand): 
   const kept = (outcome: Outcome | undefined): boolean => keep && unfit(outcome);
   const playIn = async (directory: string): Promise<Outcome> => {
     await using stage = await Stage.open({ ...setting, nodes }, { directory, seed });
-    const findings = await findingsOf(stage, scenario);
+    const { findings, report } = await verdictOf(stage, scenario, { seed, faults, say });
     const timeline = linesOf(stage.timeline.changes, stage.timeline.deeds);
     for (const line of timeline) say(printed(line));
     const { acknowledged, unknown, refused, longestGapMs } = stage.ledger;
     say(
       `${acknowledged} operations acknowledged, ${unknown} unknown, ${refused} refused; longest time without an acknowledged write ${Math.round(longestGapMs)} ms`,
     );
+    for (const line of report) say(line);
     for (const finding of findings) say(`WRONG: ${finding}`);
     const seconds = Math.round((performance.now() - beganMs) / 1000);
     say(
       `verdict: ${findings.length === 0 ? "as it should be" : `${findings.length} findings`} (${seconds} s, ${stage.network.describe})`,
     );
     const counts = { acknowledged, unknown, refused, longestGapMs: Math.round(longestGapMs) };
-    return { name, nodes, seconds, network: stage.network.describe, ...counts, timeline, findings };
+    return { name, nodes, seconds, network: stage.network.describe, ...counts, timeline, report, findings };
   };
   return inScratch("chaos", playIn, kept);
 }
 
 /** Reports an exception as a finding, so that the timeline is kept. */
-async function findingsOf(stage: Stage, { play: make }: Choice["scenario"]): Promise<readonly string[]> {
+async function verdictOf(
+  stage: Stage,
+  { play: make }: Scenario,
+  options: PlayOptions,
+): Promise<Required<Pick<Outcome, "findings" | "report">>> {
   try {
-    return await stage.judge(await make(stage));
+    const expected = await make(stage, options);
+    return { findings: await stage.judge(expected), report: expected.report ?? [] };
   } catch (error) {
-    return [`broken off: ${error instanceof Error ? error.message : String(error)}`];
+    return { findings: [`broken off: ${error instanceof Error ? error.message : String(error)}`], report: [] };
   }
 }
 

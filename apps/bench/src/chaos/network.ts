@@ -13,6 +13,8 @@ export interface Network extends Disposable {
   readonly here: string;
   /** Replaces the rules that drop incoming packets. */
   drop(rules: readonly Drop[]): void;
+  /** The number of packets that the current rules have dropped at a daemon. */
+  dropped(index: number): number;
 }
 
 /** Drops incoming packets at `to`, optionally only those of `from` or a share of them. */
@@ -70,6 +72,11 @@ class Namespaces implements Network {
     }
   }
 
+  dropped(index: number): number {
+    const table = command("ip", ["netns", "exec", this.#name(index), "nft", "list", "table", "inet", "chaos"]);
+    return [...table.matchAll(/counter packets (\d+)/g)].reduce((sum, [, packets]) => sum + Number(packets), 0);
+  }
+
   [Symbol.dispose](): void {
     this.#forget();
     this.#remove();
@@ -80,7 +87,7 @@ class Namespaces implements Network {
     return [
       ...(sources === undefined ? [] : [`ip saddr { ${sources} }`]),
       ...(share === undefined ? [] : [`iifname "eth0" numgen random mod 100 < ${share}`]),
-      "drop",
+      "counter drop",
     ].join(" ");
   }
 
@@ -102,9 +109,16 @@ class Namespaces implements Network {
     command("ip", ["-n", name, "link", "set", "eth0", "up"]);
   }
 
+  /** Supervisors and their programs outlive a daemon that is killed when the run is interrupted. */
+  #killAll(index: number): void {
+    for (const pid of command("ip", ["netns", "pids", this.#name(index)]).match(/\d+/g) ?? [])
+      attempt(() => process.kill(Number(pid), "SIGKILL"));
+  }
+
   #remove(): void {
     for (let index = 0; index < this.#count; index += 1) {
       attempt(
+        () => this.#killAll(index),
         () => command("ip", ["link", "del", `${this.#tag}v${index + 1}`]),
         () => command("ip", ["netns", "del", this.#name(index)]),
       );
@@ -133,6 +147,10 @@ class Loopback implements Network {
 
   drop(): void {
     throw new Error("nothing can be dropped on loopback");
+  }
+
+  dropped(): number {
+    return 0;
   }
 
   [Symbol.dispose](): void {

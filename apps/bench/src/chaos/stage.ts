@@ -6,7 +6,7 @@ import { Fleet, until, type Daemon } from "@revoada/node/unstable/fleet";
 import { noteEnding } from "../leftovers.ts";
 import { Mounts } from "../torture/host.ts";
 import { describeBlock, evictedSince, hastyShifts, type Block } from "./chain.ts";
-import { ToldClock } from "./host.ts";
+import { command, ToldClock } from "./host.ts";
 import { Ledger } from "./ledger.ts";
 import { makeNetwork, type Network } from "./network.ts";
 import { SlowLink, type Delay } from "./slow-link.ts";
@@ -25,6 +25,10 @@ export interface Setting {
   readonly delay?: Delay;
   /** Puts each data directory on its own in-memory file system of this size. */
   readonly diskBytes?: number;
+  /** Puts each data directory on its own ext4 image of this size, which can be frozen. */
+  readonly imageBytes?: number;
+  /** Passed to every daemon at every start. */
+  readonly flags?: readonly string[];
 }
 
 /** The outcome that a scenario expects. */
@@ -37,9 +41,12 @@ export interface Expectation {
   readonly noShift?: boolean;
   /** Other problems found. */
   readonly findings?: readonly string[];
+  /** Observations that are shown, and not judged. */
+  readonly report?: readonly string[];
 }
 
-const entry = new URL("../../../node/src/main.ts", import.meta.url).pathname;
+/** Compiled, as users run it: from sources, a restart takes several times as long. */
+const entry = new URL("../../../node/dist/main.js", import.meta.url).pathname;
 /** Least time between two shifts of one node that no failure forces. */
 const dampingMs = 5000;
 /** The reactor's default number of learners. */
@@ -61,7 +68,7 @@ export class Stage implements AsyncDisposable {
   readonly timeline: Timeline;
   readonly clocks: readonly ToldClock[];
   readonly mounts: Mounts;
-  readonly #directory: string;
+  readonly directory: string;
   readonly #cleanup = new AsyncDisposableStack();
   #formedHeight = 0;
 
@@ -77,7 +84,7 @@ export class Stage implements AsyncDisposable {
     },
   ) {
     this.setting = setting;
-    this.#directory = directory;
+    this.directory = directory;
     this.fleet = parts.fleet;
     this.network = parts.network;
     this.clocks = parts.clocks;
@@ -106,7 +113,7 @@ export class Stage implements AsyncDisposable {
     for (const link of links) cleanup.use(link);
     const fleet = cleanup.use(
       new Fleet({
-        ...{ directory: join(directory, "nodes"), size: setting.nodes },
+        ...{ directory: join(directory, "nodes"), size: setting.nodes, extraArguments: setting.flags ?? [] },
         ...(setting.topology !== undefined && { topology: setting.topology }),
         ...(setting.strategy !== undefined && { strategy: setting.strategy }),
         ...(setting.masters !== undefined && { masters: setting.masters }),
@@ -114,6 +121,7 @@ export class Stage implements AsyncDisposable {
           const link = links[index];
           return {
             ...network.hostOf(index),
+            program: [process.execPath, entry],
             ...(clocks[index] !== undefined && { environment: clocks[index].environment }),
             ...(link !== undefined && { extraArguments: ["--advertise", `${network.here}:${link.port}`] }),
           };
@@ -121,8 +129,13 @@ export class Stage implements AsyncDisposable {
       }),
     );
     clocks.forEach((clock, index) => clock.jump(setting.clocks?.(index) ?? 0));
-    if (setting.diskBytes !== undefined)
-      for (const daemon of fleet.daemons) await mounts.tmpfs(daemon.directory, setting.diskBytes);
+    for (const { name, directory: disk } of fleet.daemons) {
+      if (setting.diskBytes !== undefined) await mounts.tmpfs(disk, setting.diskBytes);
+      else if (setting.imageBytes !== undefined)
+        await mounts.ext4(join(directory, `${name}.img`), disk, setting.imageBytes);
+      else continue;
+      cleanup.defer(noteEnding(() => command("umount", ["--lazy", disk])));
+    }
     const stage = new Stage(setting, directory, { fleet, network, clocks, mounts, random: () => random.float() });
     for (const daemon of fleet.daemons) cleanup.defer(noteEnding(() => daemon.signal("SIGKILL")));
     await fleet.form();
@@ -144,9 +157,9 @@ export class Stage implements AsyncDisposable {
     return this.fleet.daemons.indexOf(daemon);
   }
 
-  /** Records an action on the timeline. */
-  note(deed: string): void {
-    this.timeline.note(deed);
+  /** Records an action on the timeline, now or at the given host time. */
+  note(deed: string, wallMs?: number): void {
+    this.timeline.note(deed, wallMs);
   }
 
   /** Resolves once all nodes are alive and the formation matches the declaration. */
@@ -284,7 +297,7 @@ export class Stage implements AsyncDisposable {
     const { daemon, status } = await this.fleet.leader();
     const nameOf = (id: string): string => this.timeline.nameOfId(id);
     const blocks = (await this.blocks()).slice(this.#formedHeight);
-    const file = join(this.#directory, "cluster.chain");
+    const file = join(this.directory, "cluster.chain");
     await writeFile(file, await daemon.ask((client) => client.chainExport()));
     const refusal = await refusalOf(file, status.cluster);
     const mayBeEvicted = (subject: string): boolean =>
@@ -337,7 +350,7 @@ export function falseDeaths(changes: readonly Change[], { mayDie, mustDie = [] }
 
 /** Verifies a chain as an operator would, by the command line alone. Undefined if it verifies. */
 function refusalOf(file: string, cluster: string): Promise<string | undefined> {
-  const args = [...process.execArgv, entry, "chain", "verify", file, "--cluster", cluster];
+  const args = [entry, "chain", "verify", file, "--cluster", cluster];
   return new Promise((resolve) => {
     execFile(process.execPath, args, { timeout: chainVerifyTimeoutMs }, (error, out, err) => {
       resolve(error === null ? undefined : `${out}${err}`.trim());

@@ -2,22 +2,25 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Daemon, Fleet, until } from "@revoada/node/unstable/fleet";
-import { isConditionTrue, isPodReady, type Node, type Pod, reachedPort, refOf } from "@revoada/workload";
+import { isPodReady, type Node, type Pod, reachedPort, refOf } from "@revoada/workload";
 import { makeNetwork, type Network } from "../chaos/network.ts";
 import { noteEnding, TemporaryDirectory } from "../leftovers.ts";
 import { type FaultName, faults } from "./faults.ts";
 import { roundManifests } from "./manifests.ts";
+import { isSchedulable, list } from "./objects.ts";
 
 const compiledDaemon = join(import.meta.dirname, "../../../node/dist/main.js");
 const nodes = 5;
 const withinMs = 90_000;
 
-/** One machine failure. Durations count from the fault. */
+/** One failure. Durations count from the fault. */
 export interface FailoverSample {
   readonly wasLeader: boolean;
   /** From the apply until the web server answered, before any fault. */
   readonly startMs: number;
   readonly replacedMs: number;
+  /** The old web server still answered once everything was replaced. The benchmark reaches it across a cut too. */
+  readonly isOldServerAlive: boolean;
   readonly singletonReplacedMs: number;
   /** Until the last write of the old singleton before its replacement began. */
   readonly oldCopyRanMs: number;
@@ -76,7 +79,7 @@ async function runRound(
   const body = Buffer.from(manifests.map((manifest) => JSON.stringify(manifest)).join("\n---\n"));
   const appliedMs = performance.now();
   await until("the apply", withinMs, () => observer.ask(({ face }) => face.apply({ format: "yaml", body })));
-  const supervisorPid = Number(await untilAnswer(observer, (node) => node === victim.name));
+  const { url, supervisorPid } = await untilAnswer(observer, (node) => node === victim.name);
   const startMs = Math.round(performance.now() - appliedMs);
   const first = await untilWrite(file, 0);
 
@@ -87,6 +90,7 @@ async function runRound(
     untilWrite(file, first.token),
   ] as const;
   await Promise.allSettled(replacements);
+  const isOldServerAlive = (await ask(url).catch(() => undefined)) === supervisorPid;
   await injected.heal();
   const [replacedMs, takeover] = await Promise.all(replacements);
 
@@ -99,34 +103,29 @@ async function runRound(
   await until("the pods to go", withinMs, async () => (await list<Pod>(observer, "Pod")).length === 0 || undefined);
   const old = (await readWrites(file)).filter(({ token }) => token < takeover.token);
   return {
-    ...{ wasLeader: leader === victim, startMs, replacedMs, isBystanderIntact },
+    ...{ wasLeader: leader === victim, startMs, replacedMs, isOldServerAlive, isBystanderIntact },
     singletonReplacedMs: since(takeover.atMs),
     oldCopyRanMs: since((old.findLast(({ atMs }) => atMs < takeover.atMs) ?? first).atMs),
     staleWrites: old.filter(({ atMs }) => atMs >= takeover.atMs).length,
   };
 }
 
-/** Throttled, because it is polled. */
-async function list<Type>(observer: Daemon, kind: string): Promise<readonly Type[]> {
-  await sleep(35);
-  const { items } = await observer.ask(({ face }) =>
-    face.list({ group: "", kind }, { format: "json", consistency: "stale" }),
-  );
-  return items.map(({ body }) => JSON.parse(Buffer.from(body).toString()) as Type);
-}
-
-function isSchedulable({ status }: Node): boolean {
-  return isConditionTrue(status?.conditions, "Ready") && (status?.runtimeHandlers ?? []).length > 0;
+/** A web server answers with the pid of its supervisor. */
+async function ask(url: string): Promise<number> {
+  return Number(await (await fetch(url, { signal: AbortSignal.timeout(1_000) })).text());
 }
 
 /** The first answer of a ready web server on a node that `accepts`. */
-function untilAnswer(observer: Daemon, accepts: (node: string | undefined) => boolean): Promise<string> {
+function untilAnswer(
+  observer: Daemon,
+  accepts: (node: string | undefined) => boolean,
+): Promise<{ readonly url: string; readonly supervisorPid: number }> {
   return until("an answer of the web server", withinMs, async () => {
     const pods = (await list<Pod>(observer, "Pod")).filter(isPodReady);
     const pod = pods.find(({ metadata, spec }) => metadata.name.startsWith("web-") && accepts(spec.nodeName));
     if (pod === undefined) return undefined;
     const url = `http://${pod.status?.podIP}:${reachedPort(pod, 8080)}`;
-    return (await fetch(url, { signal: AbortSignal.timeout(1_000) })).text();
+    return { url, supervisorPid: await ask(url) };
   });
 }
 

@@ -17,7 +17,7 @@ export interface InjectedFault {
   heal(): Promise<void>;
 }
 
-export type FaultName = "machine killed" | "daemon killed" | "network cut" | "machine paused";
+export type FaultName = "machine killed" | "network cut" | "machine paused" | "daemon killed" | "daemon paused";
 
 /** A process and its descendants, parents first. */
 function processTree(root: number): readonly number[] {
@@ -42,11 +42,6 @@ export const faults: Readonly<Record<FaultName, (target: Target) => Promise<Inje
   async "machine killed"({ victim, fleet }) {
     return { atMs: await victim.cutPower(), heal: () => fleet.restart(victim) };
   },
-  async "daemon killed"({ victim, fleet }) {
-    const atMs = performance.now();
-    await victim.kill();
-    return { atMs, heal: () => fleet.restart(victim) };
-  },
   async "network cut"({ victim, fleet, network }) {
     const cut = fleet.daemons.indexOf(victim);
     const others = [...fleet.daemons.keys()].filter((index) => index !== cut);
@@ -69,5 +64,15 @@ export const faults: Readonly<Record<FaultName, (target: Target) => Promise<Inje
       send("SIGCONT");
     };
     return { atMs, heal };
+  },
+  async "daemon killed"({ victim, fleet }) {
+    const atMs = performance.now();
+    await victim.kill();
+    return { atMs, heal: () => fleet.restart(victim) };
+  },
+  async "daemon paused"({ victim }) {
+    const atMs = performance.now();
+    victim.signal("SIGSTOP");
+    return { atMs, heal: async () => victim.signal("SIGCONT") };
   },
 };

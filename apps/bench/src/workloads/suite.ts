@@ -6,9 +6,9 @@ import { measureIdle, measureScheduling } from "./density.ts";
 import { type FailoverSample, measureFailover } from "./failover.ts";
 import type { FaultName } from "./faults.ts";
 
-const rounds: ReadonlyMap<FaultName, number> = new Map([
+/** The ways to lose a machine, and the rounds of a full run. */
+const losses: ReadonlyMap<FaultName, number> = new Map([
   ["machine killed", 50],
-  ["daemon killed", 50],
   ["network cut", 50],
   ["machine paused", 20],
 ]);
@@ -24,7 +24,8 @@ const failoverColumns = [
   "bystanders restarted",
 ] as const;
 
-function seconds(...valuesMs: readonly number[]): string {
+/** Durations as one cell of a table. */
+export function seconds(...valuesMs: readonly number[]): string {
   return valuesMs.map((ms) => figure(Math.max(0, ms) / 1000, 1)).join(" / ");
 }
 
@@ -68,14 +69,14 @@ async function densityTable(): Promise<string> {
   return markdownTable([{ heading: "measure", words: true }, "result", "ratio"], rows);
 }
 
-/** The cost of pods, and failover on five daemons with the strategy `homelab`. A full run takes about an hour. */
-export async function measure({ quick, say }: Scope): Promise<string> {
+/** The cost of pods, and failover after the loss of one of five machines with the strategy `homelab`. A full run takes half an hour. */
+export async function measure({ quick, rounds, say }: Scope): Promise<string> {
   const density = await densityTable();
   say(density);
   const rows: (readonly string[])[] = [];
-  for (const [fault, count] of rounds) {
+  for (const [fault, count] of losses) {
     if (fault === "network cut" && missing("namespaces") !== undefined) say("skipping network cuts: they need root");
-    else rows.push(failoverRow(fault, await measureFailover(fault, quick ? 1 : count, say)));
+    else rows.push(failoverRow(fault, await measureFailover(fault, rounds ?? (quick ? 1 : count), say)));
   }
   return `${markdownTable(failoverColumns, rows)}\n\n${density}`;
 }

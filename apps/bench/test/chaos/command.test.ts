@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { chosen, helpText, parseChaosCommand } from "../../src/chaos/command.ts";
 
 test("with nothing said, every scenario is played with every number of nodes, and the time is the seed", () => {
-  expect(parseChaosCommand([], 42)).toEqual({ seed: 42, maxMinutes: 45, keep: false });
+  expect(parseChaosCommand([], 42)).toEqual({ seed: 42, faults: 100, maxMinutes: 60, keep: false });
   const all = chosen({});
-  expect(new Set(all.map(({ nodes }) => nodes))).toEqual(new Set([5, 7]));
+  expect(new Set(all.map(({ nodes }) => nodes))).toEqual(new Set([3, 5, 7]));
   for (const { scenario } of all) expect(helpText()).toContain(scenario.name);
 });
 
@@ -20,10 +20,11 @@ test("names and a number of nodes choose among them", () => {
 
 test("an invalid value is refused with the valid ones", () => {
   expect(parseChaosCommand(["--only", "flood"])).toContain('no such scenario "flood" (known: stall-1s');
-  expect(parseChaosCommand(["--nodes", "many"])).toContain("--nodes takes 5 or 7");
+  expect(parseChaosCommand(["--nodes", "many"])).toContain("--nodes takes 3, 5 or 7");
   expect(parseChaosCommand(["--only", "stall-1s", "--nodes", "7"])).toBe("nothing is played with 7 nodes");
   expect(parseChaosCommand(["--seed", "-1"])).toMatch(/seed/);
   expect(parseChaosCommand(["--max-minutes", "0"])).toContain("--max-minutes");
+  expect(parseChaosCommand(["--faults", "0"])).toContain("--faults takes a whole number from 1");
   expect(parseChaosCommand(["--loud"])).toContain("--loud");
   expect(parseChaosCommand(["-h"])).toBe("help");
 });
