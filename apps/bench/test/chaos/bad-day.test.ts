@@ -36,18 +36,24 @@ describe("the verdict", () => {
   };
   const blame = "on node-2, 2.5 s after the start of fault 1 (daemon stall of n2, 4.0 s)";
 
-  test("reports restarts of the Deployment and the singleton without failing", () => {
-    const { findings, report } = judgeDay({
-      ...day,
-      starts: [...starts, start("deployment"), start("singleton"), start("singleton")],
-    });
+  test("reports restarts of the Deployment, the singleton and a plain Job without failing", () => {
+    const more = ["deployment", "singleton", "job-3-plain", "job-3-plain"].map((name) => start(name, 3500));
+    const { findings, report } = judgeDay({ ...day, starts: [...starts, ...more] });
     expect(findings).toEqual([]);
-    expect(report.slice(-2)).toEqual(["Deployment of 3 pods: 1 restarts", "movable singleton: 2 restarts"]);
+    expect(report.slice(-6)).toEqual([
+      "Jobs: 2 started, 0 without success, 0 forbidden second runs, 1 allowed ones",
+      `  job-3-plain ran again ${blame}`,
+      "Deployment of 3 pods: 1 restarts",
+      `  ${blame}`,
+      "movable singleton: 1 restarts",
+      `  ${blame}`,
+    ]);
   });
 
   test.for<[string, Partial<Day>]>([
     [`PostgreSQL was restarted ${blame}`, { starts: [...starts, start("postgres", 3500)] }],
     [`job-1 ran again ${blame}`, { starts: [...starts, start("job-1", 3500)] }],
+    [`job-forbid-9 ran again ${blame}`, { starts: [...starts, start("job-forbid-9"), start("job-forbid-9", 3500)] }],
     ["job-1 did not succeed", { jobs: [{ name: "job-1", hasSucceeded: false }] }],
     ["job-2 did not succeed", { jobs: [{ name: "job-2", hasSucceeded: true }] }],
     ["1 acknowledged rows are lost, the first is 3", { storedRows: [1, 2] }],

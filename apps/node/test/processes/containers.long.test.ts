@@ -107,12 +107,14 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
   test("requests by name reach the pods on all nodes, also through an alias", async () => {
     await cluster.apply(service("alias", { type: "ExternalName", externalName: "web.default.svc.cluster.local" }));
     expect(await spread("web")).toEqual(namesOf(pods));
+    await eventually(() => cluster.exec("solo", "timeout 3 wget -qO- alias.default"));
     expect(await spread("alias.default")).toEqual(namesOf(pods));
     expect(await spread("$WEB_SERVICE_HOST")).toEqual(namesOf(pods));
   });
 
   test("a container has its service account and reaches the API's Service", async () => {
-    const script = "nc $KUBERNETES_SERVICE_HOST 443 -e true && ls /var/run/secrets/kubernetes.io/serviceaccount";
+    const script =
+      "timeout 3 nc $KUBERNETES_SERVICE_HOST 443 -e true && ls /var/run/secrets/kubernetes.io/serviceaccount";
     expect(await eventually(() => cluster.exec("solo", script))).toBe("ca.crt\nnamespace\ntoken\n");
   });
 
@@ -124,7 +126,8 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
 
   test("session affinity keeps a client on one pod", async () => {
     await cluster.apply(service("sticky", { sessionAffinity: "ClientIP" }));
-    await eventually(() => cluster.exec("solo", "wget -qO- sticky"));
+    // A connection that starts before the Service's rules exist is never translated, and hangs for minutes.
+    await eventually(() => cluster.exec("solo", "timeout 3 wget -qO- sticky"));
     expect(await spread("sticky")).toHaveLength(1);
   });
 

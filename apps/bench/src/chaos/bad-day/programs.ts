@@ -20,6 +20,10 @@ const jobKinds = [
   ["no-overlap", { podReplacementPolicy: "Failed" }],
 ] as const;
 
+/** Kubernetes lets a Job without further settings run twice when its node is lost. The other kinds forbid that. */
+export const mayRunTwice = (program: string): boolean => program.endsWith("-plain");
+export const isJob = (program: string): boolean => program.startsWith("job-");
+
 /** PostgreSQL refuses to run as root. */
 const nobody = 65_534;
 
@@ -35,7 +39,13 @@ function recording(journal: string, program: string, script: string): PodSpec["c
   };
 }
 
-/** PostgreSQL on a local volume, a Deployment, and a singleton that may move. */
+function jobPod(journal: string): { readonly spec: PodSpec } {
+  const main = recording(journal, "$JOB", `exec sleep ${jobSeconds}`);
+  const name = { name: "JOB", valueFrom: { fieldRef: { fieldPath: "metadata.labels['job-name']" } } };
+  return { spec: { restartPolicy: "Never", containers: [{ ...main, env: [...(main.env ?? []), name] }] } };
+}
+
+/** PostgreSQL on a local volume, a Deployment, a singleton that may move, and a CronJob that forbids overlap. */
 export function standingPrograms(journal: string, postgresDirectory: string): readonly KubernetesObject[] {
   const script = `cd /data
     if [ ! -d pg ]; then
@@ -53,6 +63,11 @@ export function standingPrograms(journal: string, postgresDirectory: string): re
     spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
   };
   const idle = (program: string): PodSpec => ({ containers: [recording(journal, program, "exec sleep 86400")] });
+  const jobTemplate = { spec: { template: jobPod(journal) } };
+  const cronJob = {
+    ...{ apiVersion: "batch/v1", kind: "CronJob", metadata: { name: "job-forbid", namespace: "default" } },
+    spec: { schedule: "* * * * *", concurrencyPolicy: "Forbid", jobTemplate },
+  };
   return [
     claim,
     workload("StatefulSet", "postgres", {
@@ -62,6 +77,7 @@ export function standingPrograms(journal: string, postgresDirectory: string): re
     }),
     workload("Deployment", "deployment", idle("deployment"), replicas.deployment),
     workload("StatefulSet", "singleton", idle("singleton")),
+    cronJob,
   ];
 }
 
@@ -69,8 +85,7 @@ export function standingPrograms(journal: string, postgresDirectory: string): re
 export function job(journal: string, serial: number): KubernetesObject {
   const [kind, settings] = jobKinds[serial % jobKinds.length] ?? jobKinds[0];
   const name = `job-${serial}-${kind}`;
-  const pod = { restartPolicy: "Never", containers: [recording(journal, name, `exec sleep ${jobSeconds}`)] };
-  const fields = { spec: { ...settings, template: { spec: pod } } };
+  const fields = { spec: { ...settings, template: jobPod(journal) } };
   return { apiVersion: "batch/v1", kind: "Job", metadata: { name, namespace: "default" }, ...fields };
 }
 

@@ -8,7 +8,7 @@ import type { Scenario } from "../scenario.ts";
 import { pause, type Stage } from "../stage.ts";
 import { injections } from "./faults.ts";
 import { describeFault, planFaults, type Fault } from "./plan.ts";
-import { job, readStarts, replicas, standingPrograms } from "./programs.ts";
+import { isJob, job, readStarts, replicas, standingPrograms } from "./programs.ts";
 import { RowWriter } from "./row-writer.ts";
 import { judgeDay, type InjectedFault } from "./verdict.ts";
 
@@ -45,7 +45,7 @@ export const badDay: Scenario = {
       mishaps.push(`broken off: ${(error as Error).message}`);
     }
 
-    const succeeded = await succeededJobs(founder, jobs.length);
+    const succeeded = await succeededJobs(founder, jobs);
     await writer.stop();
     const storedRows = await until("PostgreSQL's rows", withinMs, () => writer.stored());
     const starts = await readStarts(journal);
@@ -80,7 +80,7 @@ async function startPrograms(stage: Stage, journal: string, programs: readonly K
   for (const manifest of programs) await apply(founder, manifest);
   const pods = Object.values<number>(replicas).reduce((sum, count) => sum + count);
   const { node } = await until("the programs to start", withinMs, async () => {
-    const starts = await readStarts(journal);
+    const starts = (await readStarts(journal)).filter(({ program }) => !isJob(program));
     return starts.length < pods ? undefined : starts.find(({ program }) => program === "postgres");
   });
   const { host } = stage.network.addressOf(daemons.findIndex(({ name }) => name === node));
@@ -110,15 +110,15 @@ async function inject(stage: Stage, fault: Fault): Promise<InjectedFault> {
   return { ...fault, atMs, wasSeen, recoveryMs: performance.now() - endedMs };
 }
 
-/** Waits until all Jobs have ended. Those that do not end in time are left to the verdict. */
-async function succeededJobs(daemon: Daemon, count: number): Promise<ReadonlySet<string>> {
+/** Waits until the named Jobs have ended. Those that do not end in time are left to the verdict. */
+async function succeededJobs(daemon: Daemon, names: readonly string[]): Promise<ReadonlySet<string>> {
   let jobs: readonly Job[] = [];
   const thatAre = (condition: string): readonly Job[] =>
     jobs.filter(({ status }) => isConditionTrue(status?.conditions, condition));
   await until("the Jobs to end", withinMs, async () => {
     await pause(500);
-    jobs = await list<Job>(daemon, "Job", "batch");
-    return thatAre("Complete").length + thatAre("Failed").length === count || undefined;
+    jobs = (await list<Job>(daemon, "Job", "batch")).filter(({ metadata }) => names.includes(metadata.name));
+    return thatAre("Complete").length + thatAre("Failed").length === names.length || undefined;
   }).catch(() => undefined);
   return new Set(thatAre("Complete").map(({ metadata }) => metadata.name));
 }

@@ -1,5 +1,5 @@
 import { describeFault, type Fault } from "./plan.ts";
-import { replicas, type Start } from "./programs.ts";
+import { isJob, mayRunTwice, replicas, type Start } from "./programs.ts";
 
 export interface InjectedFault extends Fault {
   /** Since the epoch. */
@@ -30,7 +30,10 @@ export function judgeDay(day: Day): { readonly findings: readonly string[]; read
     if (fault === undefined) return `on ${node}, before the first fault`;
     return `on ${node}, ${((atMs - fault.atMs) / 1000).toFixed(1)} s after the start of ${nameOf(fault)}`;
   };
-  const reruns = jobs.flatMap(({ name }) => startsOf(name).slice(1));
+  const startedJobs = [...new Set(starts.map(({ program }) => program).filter(isJob))];
+  const repeats = startedJobs.flatMap((name) => startsOf(name).slice(1));
+  const reruns = repeats.filter(({ program }) => !mayRunTwice(program));
+  const plainReruns = repeats.filter(({ program }) => mayRunTwice(program));
   const unfinished = jobs.filter(({ name, hasSucceeded }) => !hasSucceeded || startsOf(name).length === 0);
   const lost = [...new Set(acknowledgedRows).difference(new Set(storedRows))];
   const unseen = faults.filter(({ wasSeen }) => !wasSeen);
@@ -52,9 +55,12 @@ export function judgeDay(day: Day): { readonly findings: readonly string[]; read
         ? []
         : [`slowest recovery: ${(slowest.recoveryMs / 1000).toFixed(1)} s, after ${nameOf(slowest)}`]),
       `PostgreSQL: ${restartsOf("postgres").length} restarts, ${acknowledgedRows.length} rows acknowledged, ${lost.length} lost`,
-      `Jobs: ${jobs.length} created, ${reruns.length} second runs, ${unfinished.length} without success`,
+      `Jobs: ${startedJobs.length} started, ${unfinished.length} without success, ${reruns.length} forbidden second runs, ${plainReruns.length} allowed ones`,
+      ...plainReruns.map((start) => `  ${start.program} ran again ${when(start)}`),
       `Deployment of ${replicas.deployment} pods: ${restartsOf("deployment").length} restarts`,
+      ...restartsOf("deployment").map((start) => `  ${when(start)}`),
       `movable singleton: ${restartsOf("singleton").length} restarts`,
+      ...restartsOf("singleton").map((start) => `  ${when(start)}`),
     ],
   };
 }
