@@ -156,3 +156,17 @@ export class StateDivergedError extends FabricError {
     );
   }
 }
+
+/** A node may not have the name that it asks for. Retryable if it may later. */
+export class NameTakenError extends FabricError {
+  constructor(why: string, retryable = false) {
+    super("CLUSTER_NAME_TAKEN", why, { retryable });
+  }
+}
+
+/** A member whose name a new node has taken over. */
+export class NameLostError extends FabricError {
+  constructor(name: string) {
+    super("CLUSTER_NAME_LOST", `another machine took the name ${name} over while this node was dead`);
+  }
+}

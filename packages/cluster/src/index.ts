@@ -12,6 +12,9 @@ export { ClusterBuilder } from "./builder.ts";
 export { Cluster } from "./cluster.ts";
 export { ClusterDeclaration, type TopologyResolver } from "./declaration.ts";
 export { joinCluster, type Joined, type JoinOptions } from "./join/join.ts";
+export { nameKey, takeoverAfterMs } from "./join/name-rules.ts";
+export type { NodeNames } from "./join/node-names.ts";
+export type { Names } from "./machine/names.ts";
 export {
   controllersDuty,
   defaultHistoryLimits,
@@ -32,6 +35,8 @@ export {
   DutyLostError,
   JoinRefusedError,
   JoinUnreachableError,
+  NameLostError,
+  NameTakenError,
   NewerCommandError,
   OperatorKeysError,
   SealIncompleteError,

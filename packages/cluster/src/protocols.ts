@@ -7,7 +7,10 @@ export const protocols: Readonly<
     | "chain"
     | "sealed"
     | "join"
+    | "namedJoin"
     | "admit"
+    | "name"
+    | "names"
     | "proof"
     | "removed"
     | "depart"
@@ -27,6 +30,12 @@ export const protocols: Readonly<
   sealed: { name: "/revoada/sealed/1", channel: "gossip" },
   /** Newcomer → any node, with a token. */
   join: { name: "/revoada/join/1", channel: "join" },
+  /** The same, with the name that the newcomer asks for. */
+  namedJoin: { name: "/revoada/join/2", channel: "join" },
+  /** A member → leader: confirm and commit my name. */
+  name: { name: "/revoada/name/1", channel: "gossip" },
+  /** A node without a replica → replica: the committed names. */
+  names: { name: "/revoada/names/1", channel: "gossip" },
   /** Any node → leader: a newcomer's request, with the binding of the connection that it came over. */
   admit: { name: "/revoada/admit/1", channel: "gossip" },
   /** A member → a member that does not know it: the sealed chain that admits the sender. On the channel for strangers. */

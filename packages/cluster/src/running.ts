@@ -29,6 +29,7 @@ import { apiDuty, storeDuty } from "./duties/own-duties.ts";
 import { CommandRefusedError, OperatorKeysError } from "./errors.ts";
 import { FormationFollower } from "./formation-follower.ts";
 import { JoinServer } from "./join/join-server.ts";
+import { NodeNames } from "./join/node-names.ts";
 import { gossipedLeadership, publishKey, publishLeadership, replicasByPreference } from "./gossip-keys.ts";
 import { hasPlace } from "./health.ts";
 import { ClockCheck } from "./loop/clock-check.ts";
@@ -86,6 +87,7 @@ export class RunningCluster {
   readonly approvals: ApprovalServer;
   readonly successions: SuccessionServer;
   readonly departures: DepartureServer;
+  readonly names: NodeNames;
   readonly proofs: AdmissionProofs;
   readonly removal: RemovalNotice;
   /** Absent if the layers do not report free space. */
@@ -173,8 +175,9 @@ export class RunningCluster {
     this.time = stopped(this.#createClockCheck());
     this.loop = this.#createLoop();
     const tools = this.#operatorTools();
-    stopped(new JoinServer({ ...tools, store, formationView, genesis }));
     const serverOptions = { ...tools, leader: () => this.#leader() };
+    this.names = stopped(new NodeNames({ ...serverOptions, formationView }));
+    stopped(new JoinServer({ ...tools, store, formationView, genesis, names: this.names }));
     this.orders = stopped(new OrderServer(serverOptions));
     this.approvals = stopped(new ApprovalServer(serverOptions));
     this.successions = stopped(new SuccessionServer({ ...serverOptions, formationView }));
@@ -263,6 +266,8 @@ export class RunningCluster {
         isCurrent: () => this.#usesReplica() && this.consensus.status().quorum,
         onChange: () => this.#follower.follow(),
         onRefused: (member) => {
+          // A removed node stops its programs, so a worker's word is not enough.
+          if (this.#isLimited(member)) return;
           this.removal
             .ask(member)
             .catch((error: unknown) =>

@@ -14,7 +14,7 @@ const askTimeoutMs = 2_000;
 
 /**
  * Tells removed nodes that they were removed. Members refuse a removed node's connections, so it cannot follow the chain to the block that removed
- * it; it asks on the channel for strangers instead. The answer is only shown to the operator.
+ * it; it asks on the channel for strangers instead.
  */
 export class RemovalNotice {
   readonly #options: RemovalOptions;
@@ -55,7 +55,7 @@ export class RemovalNotice {
     if (this.#isRemoved) return;
     this.#isRemoved = true;
     this.#options.logger.error(
-      "this node was removed from the cluster; to join again, empty its data directory and use a new token",
+      "this node was removed from the cluster; to join again, stop it, run revoada reset, which keeps its volumes, and use a new token",
       member === undefined ? {} : { toldBy: shortId(member) },
     );
   }

@@ -22,9 +22,17 @@ import { deadlineOf } from "../deadline.ts";
 import { JoinRefusedError } from "../errors.ts";
 import type { FormationLoop } from "../loop/formation-loop.ts";
 import type { ClusterMachine } from "../machine/machine.ts";
+import { parseNodeName } from "../machine/names.ts";
 import { readToken, tokenFault } from "../machine/token-machine.ts";
 import { protocols } from "../protocols.ts";
-import { decodeJoinRequest, encodeJoinAnswer, type JoinRequest } from "./messages.ts";
+import {
+  decodeJoinRequest,
+  decodeNamedRequest,
+  encodeJoinAnswer,
+  type JoinRequest,
+  type NamedRequest,
+} from "./messages.ts";
+import type { NodeNames } from "./node-names.ts";
 
 export interface JoinServerOptions {
   readonly attestor: Attestor;
@@ -34,6 +42,7 @@ export interface JoinServerOptions {
   readonly machine: ClusterMachine;
   readonly store: MachineStore;
   readonly formationView: FormationView;
+  readonly names: NodeNames;
   readonly loop: FormationLoop;
   readonly sealer: Sealer;
   readonly genesis: Genesis;
@@ -49,6 +58,8 @@ const sealTimeoutMs = 10_000;
 const maxNewcomers = 64;
 const maxRequestBytes = 16 * 1024;
 
+type Decode = (bytes: Uint8Array) => NamedRequest;
+
 /** Errors that are not worth retrying, here or at another node. */
 const finalCodes = [
   "JOIN_REFUSED",
@@ -60,7 +71,7 @@ const finalCodes = [
 
 /**
  * Admits nodes that hold a token. Any member answers; the leader checks the proof against the binding of the joining node's own connection and
- * commits the admission. The joining node gets the same answer for all refusals; the log has the reason.
+ * commits the admission. The joining node gets the same answer for all refusals but that of its name; the log has the reason.
  */
 export class JoinServer {
   readonly #options: JoinServerOptions;
@@ -73,7 +84,12 @@ export class JoinServer {
     this.#lines = new RepeatedLines(options);
     const { transport } = options;
     try {
-      this.#withdrawals.push(transport.handle(protocols.join, { onStream: (stream) => this.#serve(stream) }));
+      this.#withdrawals.push(
+        transport.handle(protocols.join, { onStream: (stream) => this.#serve(stream, (message) => ({ message })) }),
+      );
+      this.#withdrawals.push(
+        transport.handle(protocols.namedJoin, { onStream: (stream) => this.#serve(stream, decodeNamedRequest) }),
+      );
       this.#withdrawals.push(
         transport.handle(protocols.admit, { onRequest: (payload) => this.#admitForwarded(payload) }),
       );
@@ -88,7 +104,7 @@ export class JoinServer {
     for (const stream of this.#newcomers) stream.abort();
   }
 
-  async #serve(stream: Duplex): Promise<void> {
+  async #serve(stream: Duplex, decode: Decode): Promise<void> {
     const { clock } = this.#options;
     // Peers that send nothing are disconnected.
     const cancel = clock.schedule(admissionTimeoutMs, () => stream.abort());
@@ -97,7 +113,7 @@ export class JoinServer {
     try {
       // Above the limit requests are refused unread, which frees the connection at once.
       if (isCrowded) await stream.send(encodeJoinAnswer({ unavailable: true }));
-      else await this.#answer(stream);
+      else await this.#answer(stream, decode);
       await stream.close();
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
@@ -110,10 +126,10 @@ export class JoinServer {
   }
 
   /** One request, one answer; without a request there is no answer. */
-  async #answer(stream: Duplex): Promise<void> {
+  async #answer(stream: Duplex, decode: Decode): Promise<void> {
     for await (const message of stream.receive()) {
       await stream.send(
-        await this.#admitAnywhere(message, stream).catch((error: unknown) => this.#refuse(stream, error)),
+        await this.#admitAnywhere(message, stream, decode).catch((error: unknown) => this.#refuse(stream, error)),
       );
       return;
     }
@@ -129,53 +145,68 @@ export class JoinServer {
     return encodeJoinAnswer(final ? { refused: true } : { unavailable: true });
   }
 
-  async #admitAnywhere(message: Uint8Array, stream: Duplex): Promise<Uint8Array> {
+  async #admitAnywhere(bytes: Uint8Array, stream: Duplex, decode: Decode): Promise<Uint8Array> {
     const { consensus, transport } = this.#options;
-    if (message.length > maxRequestBytes) throw new JoinRefusedError(`a request of ${message.length} bytes`);
-    const request = decodeJoinRequest(message);
+    if (bytes.length > maxRequestBytes) throw new JoinRefusedError(`a request of ${bytes.length} bytes`);
+    const named = decode(bytes);
+    const request = decodeJoinRequest(named.message);
     if (request.node !== stream.peer) throw new JoinRefusedError(`it claims to be ${shortId(request.node)}`);
     const { channelBinding } = stream;
     return askLeader(
       { consensus, transport, leader: () => consensus.status().leader },
       {
         protocol: protocols.admit,
-        payload: encodeCanonical({ message, channelBinding }),
+        payload: encodeCanonical({ ...named, channelBinding }),
         decode: (answer) => answer,
-        onLeader: () => this.#admit(request, channelBinding),
+        onLeader: () => this.#admit(request, channelBinding, named.name),
         timeoutMs: admissionTimeoutMs,
       },
     );
   }
 
   async #admitForwarded(payload: Uint8Array): Promise<Uint8Array> {
-    const { message, channelBinding } = (decodeCanonical(payload, "admit") ?? {}) as Record<string, unknown>;
+    const { message, channelBinding, name } = (decodeCanonical(payload, "admit") ?? {}) as Record<string, unknown>;
     if (!(message instanceof Uint8Array)) throw new InvalidValueError("admit.message", message, "bytes");
     if (!(channelBinding instanceof Uint8Array))
       throw new InvalidValueError("admit.channelBinding", channelBinding, "bytes");
-    return this.#admit(decodeJoinRequest(message), channelBinding);
+    const asked = name === undefined ? undefined : parseNodeName(name, "admit.name");
+    return this.#admit(decodeJoinRequest(message), channelBinding, asked);
   }
 
   /** On the leader: checks the proof, commits the admission, has it sealed, and shows the newcomer the way. */
-  async #admit(request: JoinRequest, channelBinding: Uint8Array): Promise<Uint8Array> {
+  async #admit(request: JoinRequest, channelBinding: Uint8Array, name: string | undefined): Promise<Uint8Array> {
     const { genesis, machine, formationView, logger } = this.#options;
     this.#checkProof(request, channelBinding, genesis.clusterId);
-    if (!formationView.isKnown(request.node)) await this.#commit(request);
+    try {
+      await this.#commit(request, name);
+    } catch (error) {
+      if (!isFabricError(error, "CLUSTER_NAME_TAKEN")) throw error;
+      const { message: reason, retryable } = error;
+      const what = retryable ? "join not possible now" : "join refused";
+      this.#lines.write("warn", what, request.node, { peer: request.node, reason }, error.code);
+      return encodeJoinAnswer({ nameTaken: reason, retryable });
+    }
     await this.#sealUpTo(machine.formation.state?.head.height ?? 0);
-    logger.info("node joined", { node: shortId(request.node), addresses: request.addresses });
+    logger.info("node joined", { node: shortId(request.node), name, addresses: request.addresses });
     return encodeJoinAnswer({
       genesis: genesis.bytes,
       chain: await formationView.condensed(),
       peers: this.#peers(),
+      ...(name === undefined ? {} : { isNamed: true }),
     });
   }
 
-  async #commit(request: JoinRequest): Promise<void> {
+  async #commit(request: JoinRequest, name: string | undefined): Promise<void> {
+    const { store, formationView, loop, names } = this.#options;
     const { storeId, generation, zone, version, tokenId, node } = request;
-    const limitedTo = readToken(this.#options.store, tokenId)?.limitedTo;
+    const limitedTo = readToken(store, tokenId)?.limitedTo;
     const limits = limitedTo === undefined ? {} : { limitedTo };
     const admission = { storeId, generation, incarnation: 0, zone, version, tokenId, ...limits };
     const reason = `${shortId(node)} was let in by token ${tokenId.slice(0, 8)}`;
-    await this.#options.loop.commitAfterOthers([{ verb: "admit", node, admission }], reason);
+    const admit = async (): Promise<void> => {
+      if (!formationView.isKnown(node)) await loop.commitAfterOthers([{ verb: "admit", node, admission }], reason);
+    };
+    await (name === undefined ? admit() : names.admit({ node, name, ...limits }, admit));
   }
 
   /** Seals the chain up to a height, retrying while voters are unavailable. */

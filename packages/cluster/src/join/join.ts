@@ -1,4 +1,5 @@
 import {
+  isFabricError,
   shortId,
   type Address,
   type Attestor,
@@ -11,9 +12,9 @@ import {
   type Transport,
 } from "@revoada/fabric";
 import { decodeAnswer } from "../chain/formation-view.ts";
-import { JoinRefusedError, JoinUnreachableError } from "../errors.ts";
+import { JoinRefusedError, JoinUnreachableError, NameTakenError } from "../errors.ts";
 import { protocols } from "../protocols.ts";
-import { decodeJoinAnswer, encodeJoinRequest, type JoinAnswer } from "./messages.ts";
+import { decodeJoinAnswer, encodeJoinRequest, encodeNamedRequest, type JoinAnswer } from "./messages.ts";
 
 export interface JoinOptions {
   readonly attestor: Attestor;
@@ -22,6 +23,8 @@ export interface JoinOptions {
   readonly token: JoinToken;
   readonly storeId: StoreId;
   readonly generation: number;
+  /** The name to commit for this node: a DNS label. */
+  readonly name?: string;
   readonly zone: string;
   readonly version: string;
   readonly addresses: readonly Address[];
@@ -40,6 +43,8 @@ export interface Joined {
   readonly peers: readonly { readonly id: NodeId; readonly addresses: readonly Address[] }[];
   /** The recoveries that the token names as trusted, for later verification of the chain. */
   readonly recoveries: readonly Hash[];
+  /** True if the cluster has accepted the name. Members of older releases do not check it. */
+  readonly isNamed?: boolean;
 }
 
 /**
@@ -47,7 +52,7 @@ export interface Joined {
  * admit this node. Recoveries in the chain are accepted only if the token names them.
  *
  * Tries every address of every voter in the token until one admits this node or refuses it for good. Rejects with `JOIN_REFUSED`, retryable where the
- * cluster could not decide, or with `JOIN_UNREACHABLE`.
+ * cluster could not decide, with `CLUSTER_NAME_TAKEN`, retryable where the holder may be dead, or with `JOIN_UNREACHABLE`.
  */
 export async function joinCluster(options: JoinOptions): Promise<Joined> {
   const { token, transport, signal } = options;
@@ -59,6 +64,7 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
     try {
       return await askVoter(voter, options);
     } catch (error) {
+      if (error instanceof NameTakenError) throw error;
       if (error instanceof JoinRefusedError && !error.retryable) throw error;
       if (error instanceof JoinRefusedError) undecided = error;
       cause = error;
@@ -69,8 +75,19 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
 }
 
 async function askVoter(voter: NodeId, options: JoinOptions): Promise<Joined> {
-  const { transport, signal } = options;
-  const stream = await transport.open(voter, protocols.join, signal === undefined ? {} : { signal });
+  const { name: _name, ...unnamed } = options;
+  try {
+    return await openAndAsk(voter, options);
+  } catch (error) {
+    if (options.name === undefined || !isFabricError(error, "TRANSPORT_UNSUPPORTED")) throw error;
+    return openAndAsk(voter, unnamed);
+  }
+}
+
+async function openAndAsk(voter: NodeId, options: JoinOptions): Promise<Joined> {
+  const { transport, signal, name } = options;
+  const protocol = name === undefined ? protocols.join : protocols.namedJoin;
+  const stream = await transport.open(voter, protocol, signal === undefined ? {} : { signal });
   const giveUp = (): void => stream.abort();
   signal?.addEventListener("abort", giveUp, { once: true });
   try {
@@ -86,13 +103,12 @@ async function askVoter(voter: NodeId, options: JoinOptions): Promise<Joined> {
 }
 
 async function ask(stream: Duplex, options: JoinOptions): Promise<Joined> {
-  const { attestor, token, storeId, generation, zone, version, addresses } = options;
+  const { attestor, token, storeId, generation, zone, version, addresses, name } = options;
   const node = attestor.identity.id;
   const proof = attestor.proveToken(token, stream.channelBinding, node);
   const { clusterId, tokenId } = token;
-  await stream.send(
-    encodeJoinRequest({ clusterId, node, tokenId, proof, storeId, generation, zone, version, addresses }),
-  );
+  const request = encodeJoinRequest({ clusterId, node, tokenId, proof, storeId, generation, zone, version, addresses });
+  await stream.send(name === undefined ? request : encodeNamedRequest({ message: request, name }));
   for await (const message of stream.receive()) {
     const answer = decodeJoinAnswer(message);
     if ("refused" in answer)
@@ -101,7 +117,8 @@ async function ask(stream: Duplex, options: JoinOptions): Promise<Joined> {
       );
     if ("unavailable" in answer)
       throw new JoinRefusedError("the cluster cannot admit this node now", { retryable: true });
-    return checkAnswer(answer, options);
+    if ("nameTaken" in answer) throw new NameTakenError(answer.nameTaken, answer.retryable);
+    return { ...checkAnswer(answer, options), isNamed: answer.isNamed === true };
   }
   throw new JoinRefusedError("the connection to the cluster broke off", { retryable: true });
 }

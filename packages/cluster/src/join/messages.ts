@@ -10,6 +10,7 @@ import {
   type StoreId,
 } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
+import { parseNodeName } from "../machine/names.ts";
 
 const maxAddresses = 16;
 const maxAddressLength = 300;
@@ -58,6 +59,25 @@ export function decodeJoinRequest(bytes: Uint8Array): JoinRequest {
   return request;
 }
 
+/** A join request as older releases read it, and the name that the node asks for. */
+export interface NamedRequest {
+  readonly message: Uint8Array;
+  readonly name?: string;
+}
+
+export function encodeNamedRequest(request: Required<NamedRequest>): Uint8Array {
+  return encodeCanonical(request);
+}
+
+export function decodeNamedRequest(bytes: Uint8Array): NamedRequest {
+  const fields = new FieldReader(decodeCanonical(bytes, "join"), "join");
+  const message = fields.take("message");
+  if (!(message instanceof Uint8Array)) throw new InvalidValueError("join.message", message, "bytes");
+  const name = parseNodeName(fields.take("name"), "join.name");
+  fields.finish();
+  return { message, name };
+}
+
 function shortText(value: unknown, path: string): string {
   if (typeof value === "string" && value.length <= 64) return value;
   throw new InvalidValueError(path, value, "a text of at most 64 characters");
@@ -76,10 +96,15 @@ export interface JoinAnswer {
   readonly genesis: Uint8Array;
   readonly chain: Uint8Array;
   readonly peers: readonly { readonly id: NodeId; readonly addresses: readonly Address[] }[];
+  /** Present if the leader has checked the name. One of an older release does not. */
+  readonly isNamed?: true;
 }
 
-/** The answer to a node that is not admitted: never (`refused`), or not now (`unavailable`). It does not say why. */
-export type JoinRefusal = { readonly refused: true } | { readonly unavailable: true };
+/** The answer to a node that is not admitted: never (`refused`), or not now (`unavailable`). Only the holder of a valid token learns a reason. */
+export type JoinRefusal =
+  | { readonly refused: true }
+  | { readonly unavailable: true }
+  | { readonly nameTaken: string; readonly retryable: boolean };
 
 export function encodeJoinAnswer(answer: JoinAnswer | JoinRefusal): Uint8Array {
   return encodeCanonical("chain" in answer ? { version: 1, answer } : { version: 1, ...answer });
@@ -91,6 +116,8 @@ export function decodeJoinAnswer(bytes: Uint8Array): JoinAnswer | JoinRefusal {
   if (version !== 1) throw new InvalidValueError("join answer.version", version, "1");
   if (outer.take("refused") === true) return { refused: true };
   if (outer.take("unavailable") === true) return { unavailable: true };
+  const nameTaken = outer.take("nameTaken");
+  if (typeof nameTaken === "string") return { nameTaken, retryable: outer.boolean("retryable") };
   const fields = new FieldReader(outer.take("answer"), "join answer");
   const [genesis, chain, peers] = [fields.take("genesis"), fields.take("chain"), fields.take("peers")];
   if (!(genesis instanceof Uint8Array)) throw new InvalidValueError("join answer.genesis", genesis, "bytes");
@@ -99,6 +126,7 @@ export function decodeJoinAnswer(bytes: Uint8Array): JoinAnswer | JoinRefusal {
   return {
     genesis,
     chain,
+    ...(fields.take("isNamed") === true ? { isNamed: true } : {}),
     peers: peers.map((peer: unknown, index) => {
       const { id, addresses } = (peer ?? {}) as Record<string, unknown>;
       return {

@@ -22,6 +22,8 @@ export const commandKinds = {
   fingerprints: 12,
   /** A batch of puts whose hints replicas trust. Versions without hints stop at it. */
   hints: 13,
+  /** Commits the name of a node. Versions without committed names stop at it. */
+  name: 14,
 } as const;
 export type CommandKind = keyof typeof commandKinds;
 

@@ -31,6 +31,7 @@ import {
   writeMarks,
   type FormationState,
 } from "./formation-state.ts";
+import { namesAfterCommand, namesAfterSteps } from "./names.ts";
 import { ordersAfter, ordersAfterApproval } from "./orders.ts";
 import { RecentShifts, type CommittedShift } from "./recent-shifts.ts";
 import { MachineRefusal, readStored, settle, type CheckedCommand, type StateChange } from "./result.ts";
@@ -138,6 +139,13 @@ export class FormationMachine implements SubMachine {
     }));
   }
 
+  applyName(transaction: StoreTransaction, body: Uint8Array): Uint8Array {
+    return this.#change(transaction, (state) => ({
+      height: state.head.height,
+      next: { ...state, names: namesAfterCommand(state.names, state.formation, body) },
+    }));
+  }
+
   /** Drops archived blocks, as long as enough are left for nodes that are behind. */
   applyDrop(transaction: StoreTransaction, body: Uint8Array): Uint8Array {
     return this.#change(transaction, (state) => checkDrop(transaction, this.#attestor, state, body));
@@ -204,6 +212,7 @@ export class FormationMachine implements SubMachine {
       history: blocks.at(-1)?.history ?? state.history,
       formed: state.formed || isFormed(rules.formation),
       orders: this.#ordersAfter(state, command),
+      names: namesAfterSteps(state.names, steps),
     };
     return {
       result: { ok: true, generation: next.formation.generation, height: next.head.height },

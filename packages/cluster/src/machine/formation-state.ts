@@ -15,6 +15,7 @@ import {
 } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical, textKey, textOfKey } from "../codec.ts";
 import { baseHead } from "./kept-chain.ts";
+import { loadNames, noNames, writeNames, type Names } from "./names.ts";
 import { noOrders, type Orders } from "./orders.ts";
 import { decodeRecord, encodeRecord } from "./state-codec.ts";
 import { trees } from "./trees.ts";
@@ -32,6 +33,8 @@ export interface FormationState extends ChainRuleState {
   readonly formed: boolean;
   /** Operators' orders that none has approved of yet. */
   readonly orders: Orders;
+  /** The names of the members. */
+  readonly names: Names;
   /** The last block that was archived and dropped; genesis if none was. */
   readonly base: ChainHead;
 }
@@ -57,7 +60,7 @@ const keys = {
 export function foundedState(genesis: Genesis): FormationState {
   const rules = genesisRuleState(genesis);
   const { head } = rules;
-  return { ...rules, genesis, history: [], sealed: head, formed: false, orders: noOrders, base: head };
+  return { ...rules, genesis, history: [], sealed: head, formed: false, orders: noOrders, names: noNames, base: head };
 }
 
 export function writeFounded(transaction: StoreTransaction, state: FormationState): void {
@@ -91,6 +94,7 @@ export function writeMarks(transaction: StoreTransaction, before: FormationState
   if (after.recoveries !== before.recoveries) put(keys.recoveries, after.recoveries);
   if (after.operatorSigned !== before.operatorSigned) writeHead(transaction, keys.operatorSigned, after.operatorSigned);
   if (after.orders !== before.orders) put(keys.orders, after.orders);
+  if (after.names !== before.names) writeNames(transaction, before.names, after.names);
 }
 
 function writeFormation(transaction: StoreTransaction, before: Formation | undefined, after: Formation): void {
@@ -147,6 +151,7 @@ export function loadState(store: StoreReader, attestor: Attestor): FormationStat
     recoveries: scalar(keys.recoveries, founded.recoveries),
     operatorSigned: scalar(keys.operatorSigned, founded.operatorSigned),
     orders: scalar(keys.orders, founded.orders),
+    names: loadNames(store),
     base: baseHead(store) ?? founded.base,
   };
 }

@@ -240,6 +240,8 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
         return this.formation.applyOrder(transaction, body, context);
       case "drop":
         return this.formation.applyDrop(transaction, body);
+      case "name":
+        return this.formation.applyName(transaction, body);
       case "token":
         return this.#tokens.apply(transaction, body, context);
     }

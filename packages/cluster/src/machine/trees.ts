@@ -2,7 +2,7 @@
 export const trees = {
   /** Position in the log and the machine's own scalars; not part of the state hash. */
   position: "machine/position",
-  /** Cluster id, genesis, committed time, mode. */
+  /** Cluster id, genesis, committed time, mode, names of nodes. */
   meta: "machine/meta",
   /** Node id → record. */
   formation: "formation/nodes",

@@ -136,13 +136,13 @@ export class TestNode {
   }
 
   /** Requests admission over a separate transport. */
-  async ask(token: JoinToken): Promise<Joined> {
+  async ask(token: JoinToken, naming: { readonly name?: string } = {}): Promise<Joined> {
     const transport = await this.stranger();
     try {
       const { attestor } = this;
       const addresses = [memoryAddress(nodeId(this.name))];
       const facts = { storeId: storeId(this.disk), generation: 1, zone: `zone-${this.name}`, version: "1" };
-      return await joinCluster({ attestor, transport, token, addresses, ...facts });
+      return await joinCluster({ attestor, transport, token, addresses, ...facts, ...naming });
     } finally {
       await transport.shutdown();
     }

@@ -1,0 +1,232 @@
+import {
+  FieldReader,
+  InvalidValueError,
+  isFabricError,
+  parseNodeId,
+  shortId,
+  type LimitedRole,
+  type NodeId,
+} from "@revoada/fabric";
+import { askLeader, pause, retryWhileRetryable } from "../ask-leader.ts";
+import type { FormationView } from "../chain/formation-view.ts";
+import { decodeCanonical, encodeCanonical } from "../codec.ts";
+import { commandSupport } from "../command-support.ts";
+import { CommandRefusedError, NameTakenError } from "../errors.ts";
+import { replicasByPreference } from "../gossip-keys.ts";
+import { sealEnvelope } from "../machine/envelope.ts";
+import {
+  displaced,
+  encodeNameCommand,
+  noNames,
+  parseNodeName,
+  type NameCommand,
+  type Names,
+} from "../machine/names.ts";
+import { openResult } from "../machine/result.ts";
+import type { LeaderTools } from "../operator/tools.ts";
+import { protocols } from "../protocols.ts";
+import { judgeMember, judgeNewcomer, nameKey, type NameFacts } from "./name-rules.ts";
+
+export interface NodeNamesOptions extends LeaderTools {
+  readonly formationView: FormationView;
+}
+
+const requestTimeoutMs = 10_000;
+/** How long a node under a leader of an older release waits to hear the names of the other members. */
+const gossipWaitMs = 3_000;
+
+/**
+ * The committed names of the members. Replicas read them from their state, other nodes fetch them from a replica.
+ *
+ * Nothing is committed until every member runs a release that can apply it. Until then the names in gossip count.
+ */
+export class NodeNames {
+  readonly #options: NodeNamesOptions;
+  readonly #withdrawals: (() => void)[] = [];
+  readonly #isSupported = commandSupport("name");
+  /** On the leader: the names of admissions in progress. */
+  readonly #admitting = new Set<string>();
+  /** On the leader: the names of nodes that it admitted while it could not commit them. */
+  readonly #promised = new Map<NodeId, string>();
+  #fetched: Names = noNames;
+  #fetches = 0;
+
+  constructor(options: NodeNamesOptions) {
+    this.#options = options;
+    const { transport } = options;
+    try {
+      this.#withdrawals.push(
+        transport.handle(protocols.name, { onRequest: (payload, { peer }) => this.#serveClaim(payload, peer) }),
+      );
+      this.#withdrawals.push(transport.handle(protocols.names, { onRequest: async () => encodeNames(this.#names()) }));
+    } catch (error) {
+      this.stop();
+      throw error;
+    }
+  }
+
+  stop(): void {
+    for (const withdraw of this.#withdrawals) withdraw();
+  }
+
+  /** Rises with each change of the names that this node knows. */
+  get revision(): number {
+    return this.#names().revision;
+  }
+
+  /** The committed name of a member. Both keys of a rotation have it. */
+  of(node: NodeId): string | undefined {
+    const name = this.#names().byNode.get(node);
+    return name === displaced ? undefined : name;
+  }
+
+  /** True for a member whose name a new node has taken over. It never gets a name again. */
+  isDisplaced(node: NodeId): boolean {
+    return this.#names().byNode.get(node) === displaced;
+  }
+
+  /** On a node without a replica, fetches the names if those that it knows do not fit the formation and gossip. Rejects as a request does. */
+  async refresh(): Promise<void> {
+    const { transport } = this.#options;
+    const { names, formation, view, uncommitted } = this.#facts();
+    if (formation === this.#options.machine.formation.state?.formation) return;
+    const isKnown = (id: NodeId): boolean => {
+      const name = names.byNode.get(id);
+      return name === displaced || (name !== undefined && name === (uncommitted(id) ?? name));
+    };
+    if ([...formation.nodes.keys()].every(isKnown)) return;
+    const replicas = replicasByPreference(formation, view);
+    const replica = replicas[this.#fetches++ % replicas.length];
+    if (replica === undefined) return;
+    const request = encodeCanonical({ version: 1 });
+    const fetched = decodeNames(await transport.request(replica, protocols.names, request, { timeoutMs: 2_000 }));
+    if (fetched.revision > this.#fetched.revision) this.#fetched = fetched;
+  }
+
+  /**
+   * Has the leader confirm this node's name, and commit it if it can. Waits for a leader until the signal aborts. Rejects with `CLUSTER_NAME_TAKEN`
+   * or `CLUSTER_NAME_LOST`.
+   */
+  async claim(name: string, options: { readonly isStarting: boolean; readonly signal: AbortSignal }): Promise<void> {
+    const { isStarting, signal } = options;
+    const claim = { node: this.#options.attestor.identity.id, name, isStarting };
+    try {
+      await retryWhileRetryable(this.#options, "claiming the name", signal, () =>
+        askLeader(this.#options, {
+          protocol: protocols.name,
+          payload: encodeCanonical({ version: 1, name, isStarting }),
+          decode: () => undefined,
+          onLeader: () => this.#claimHere(claim),
+          signal,
+          timeoutMs: requestTimeoutMs,
+        }),
+      );
+    } catch (error) {
+      if (!isFabricError(error, "TRANSPORT_UNSUPPORTED")) throw error;
+      // The leader runs an older release.
+      if (isStarting) await this.#hearOthers(signal);
+      judgeMember(this.#facts(), claim);
+    }
+  }
+
+  /** On the leader: checks a new node's name, has `admit` commit its admission, and commits the name. Rejects with `CLUSTER_NAME_TAKEN`. */
+  async admit(
+    newcomer: { readonly node: NodeId; readonly name: string; readonly limitedTo?: LimitedRole },
+    admit: () => Promise<void>,
+  ): Promise<void> {
+    const { consensus, logger } = this.#options;
+    const { node, name } = newcomer;
+    if (this.#admitting.has(name)) throw new NameTakenError(`another node is joining under the name ${name}`, true);
+    this.#admitting.add(name);
+    try {
+      await consensus.readBarrier({ timeoutMs: requestTimeoutMs });
+      if (this.isDisplaced(node)) throw new NameTakenError("another machine took the name of this node over");
+      const replaces = judgeNewcomer(this.#facts(), newcomer);
+      // Asked before the admission: gossip does not know the release of the new node yet.
+      const mayCommit = this.#mayCommit();
+      await admit();
+      if (!mayCommit) this.#promised.set(node, name);
+      else if (this.of(node) !== name) await this.#commit({ node, name, replaces });
+      for (const id of replaces)
+        logger.warn("a new node took over the name of a dead one", { name, node: shortId(node), from: shortId(id) });
+    } finally {
+      this.#admitting.delete(name);
+    }
+  }
+
+  #names(): Names {
+    const applied = this.#options.machine.formation.state?.names ?? noNames;
+    return applied.revision >= this.#fetched.revision ? applied : this.#fetched;
+  }
+
+  #facts(): NameFacts {
+    const { formationView, membership, clock } = this.#options;
+    const view = membership.view();
+    const uncommitted = (id: NodeId): string | undefined =>
+      view.members.get(id)?.keys.get(nameKey) ?? this.#promised.get(id);
+    return { names: this.#names(), formation: formationView.formation(), view, wallMs: clock.wallMs(), uncommitted };
+  }
+
+  /** After the first name, every replica has had to know the command. So a dead member that gossip has forgotten blocks nothing. */
+  #mayCommit(): boolean {
+    const { names, formation, view } = this.#facts();
+    return names.revision > 0 || this.#isSupported(formation, view);
+  }
+
+  async #hearOthers(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#options;
+    for (const untilMs = clock.monotonicMs() + gossipWaitMs; clock.monotonicMs() < untilMs;) {
+      const { formation, view, uncommitted } = this.#facts();
+      const others = [...formation.nodes].filter(([id, { state }]) => id !== view.self && state !== "failed");
+      if (others.every(([id]) => uncommitted(id) !== undefined)) return;
+      await pause(clock, signal);
+    }
+  }
+
+  async #serveClaim(payload: Uint8Array, peer: NodeId): Promise<Uint8Array> {
+    const fields = new FieldReader(decodeCanonical(payload, "name"), "name");
+    if (fields.number("version") !== 1) throw new InvalidValueError("name.version", payload, "version 1");
+    const name = parseNodeName(fields.take("name"), "name.name");
+    const isStarting = fields.boolean("isStarting");
+    fields.finish();
+    await this.#claimHere({ node: peer, name, isStarting });
+    return encodeCanonical({ version: 1 });
+  }
+
+  async #claimHere(claim: Parameters<typeof judgeMember>[1]): Promise<void> {
+    const { consensus } = this.#options;
+    const { node, name } = claim;
+    if (consensus.status().role !== "leader")
+      throw new CommandRefusedError("RAFT_NOT_LEADER", "this node does not lead", { retryable: true });
+    await consensus.readBarrier({ timeoutMs: requestTimeoutMs });
+    judgeMember(this.#facts(), claim);
+    if (this.of(node) === undefined && this.#mayCommit()) await this.#commit({ node, name, replaces: [] });
+  }
+
+  async #commit(command: NameCommand): Promise<void> {
+    const envelope = sealEnvelope("name", encodeNameCommand(command));
+    try {
+      openResult((await this.#options.consensus.propose(envelope, { timeoutMs: requestTimeoutMs })).result);
+    } catch (error) {
+      if (!isFabricError(error, "RAFT_OUTCOME_UNKNOWN")) throw error;
+      // The command is safe to repeat.
+      throw new CommandRefusedError("RAFT_NO_QUORUM", error.message, { retryable: true, cause: error });
+    }
+    this.#promised.delete(command.node);
+  }
+}
+
+function encodeNames({ revision, byNode }: Names): Uint8Array {
+  return encodeCanonical({ version: 1, revision, names: [...byNode] });
+}
+
+function decodeNames(bytes: Uint8Array): Names {
+  const fields = new FieldReader(decodeCanonical(bytes, "names"), "names");
+  if (fields.number("version") !== 1) throw new InvalidValueError("names.version", bytes, "version 1");
+  const pairs = fields.take("names");
+  if (!Array.isArray(pairs) || !pairs.every(Array.isArray)) throw new InvalidValueError("names", pairs, "pairs");
+  const entries = (pairs as readonly (readonly unknown[])[]).map(
+    ([id, name]) => [parseNodeId(id, "names"), name === displaced ? name : parseNodeName(name, "names")] as const,
+  );
+  return { revision: fields.number("revision"), byNode: new Map(entries) };
+}

@@ -1,0 +1,153 @@
+import { sealEnvelope, takeoverAfterMs } from "@revoada/cluster";
+import type { LimitedRole } from "@revoada/fabric";
+import { describe, expect, test } from "vitest";
+import { encodeNameCommand } from "../src/machine/names.ts";
+import { openResult } from "../src/machine/result.ts";
+import { ClusterKit, formed, TestNode } from "./doubles/cluster-kit.ts";
+import { nodeId } from "./doubles/keys.ts";
+
+const taken = { code: "CLUSTER_NAME_TAKEN", retryable: false };
+const notYet = { code: "CLUSTER_NAME_TAKEN", retryable: true };
+
+const namesOf = (node: TestNode) => node.cluster.running().names;
+
+function claim(node: TestNode, name: string, isStarting = true): Promise<void> {
+  return node.kit.run(namesOf(node).claim(name, { isStarting, signal: new AbortController().signal }));
+}
+
+async function join(kit: ClusterKit, key: string, name: string, limitedTo?: LimitedRole): Promise<TestNode> {
+  const limits = limitedTo === undefined ? {} : { limitedTo };
+  const token = await kit.run(kit.founder.cluster.createToken({ uses: 1, ttlMs: 60_000, ...limits }));
+  const node = new TestNode(kit, key);
+  node.joined = await kit.run(node.ask(token, { name }));
+  await kit.run(node.cluster.start());
+  return node;
+}
+
+async function die(node: TestNode): Promise<void> {
+  await node.kit.run(node.cluster.shutdown());
+  node.kit.gossip.say(nodeId(node.name), { status: "dead", evidence: "silent" });
+}
+
+function publish(kit: ClusterKit, key: string, keys: Readonly<Record<string, string>>): void {
+  const before = kit.gossip.members.get(nodeId(key))?.keys ?? [];
+  kit.gossip.say(nodeId(key), { keys: new Map([...before, ...Object.entries(keys)]) });
+}
+
+describe("a name", () => {
+  test("is committed with the admission, and survives a restart of the replica", async () => {
+    const kit = await ClusterKit.founded();
+    await claim(kit.founder, "first");
+    expect((await join(kit, "b", "db")).joined?.isNamed).toBe(true);
+    await kit.run(kit.founder.cluster.shutdown());
+    await kit.run(kit.founder.cluster.start());
+    expect(["a", "b"].map((key) => namesOf(kit.founder).of(nodeId(key)))).toEqual(["first", "db"]);
+  });
+
+  test("of a live member is refused to a new node, which is not admitted", async () => {
+    const kit = await ClusterKit.founded();
+    await join(kit, "b", "db");
+    await expect(join(kit, "c", "db")).rejects.toMatchObject({ ...taken, message: expect.stringContaining("alive") });
+    expect(kit.founder.cluster.formation().nodes.has(nodeId("c"))).toBe(false);
+  });
+
+  test("goes to one of two nodes that join under it at once", async () => {
+    const kit = await ClusterKit.founded();
+    const token = await kit.token({ uses: 2 });
+    const asked = ["b", "c"].map((key) => new TestNode(kit, key).ask(token, { name: "db" }));
+    const results = await kit.run(Promise.allSettled(asked));
+    expect(results.map(({ status }) => status).toSorted()).toEqual(["fulfilled", "rejected"]);
+    expect(kit.founder.cluster.formation().nodes.size).toBe(2);
+  });
+
+  test("of another member, or a second one, is refused to a member", async () => {
+    const { nodes } = await formed("b", "c");
+    const [, b, c] = nodes as [TestNode, TestNode, TestNode];
+    await claim(b, "db");
+    await expect(claim(c, "db")).rejects.toMatchObject(taken);
+    await expect(claim(b, "other")).rejects.toThrow("this node is named db, not other");
+  });
+
+  test("that another member has is refused by the state machine too", async () => {
+    const kit = await ClusterKit.founded();
+    await join(kit, "b", "db");
+    const command = sealEnvelope("name", encodeNameCommand({ node: nodeId("a"), name: "db", replaces: [] }));
+    const { result } = await kit.run(kit.founder.cluster.running().consensus.propose(command));
+    expect(() => openResult(result)).toThrow(/belongs to node/);
+  });
+
+  test("passes to the next key of a rotation", async () => {
+    const { kit } = await formed("b", "c");
+    const node = await join(kit, "d", "db");
+    await kit.run(node.cluster.nameSuccessor(nodeId("next"), { timeoutMs: 10_000 }));
+    expect(["d", "next"].map((key) => namesOf(kit.founder).of(nodeId(key)))).toEqual(["db", "db"]);
+  });
+
+  test("is free at once after its node was removed", async () => {
+    const { kit } = await formed("b", "c");
+    await join(kit, "d", "db");
+    await kit.run(kit.founder.cluster.remove(nodeId("d"), { timeoutMs: 10_000 }));
+    await join(kit, "e", "db");
+    expect(["d", "e"].map((key) => namesOf(kit.founder).of(nodeId(key)))).toEqual([undefined, "db"]);
+  });
+
+  test("reaches nodes without a replica", async () => {
+    const { kit } = await formed("b", "c", "d", "e");
+    const worker = await join(kit, "f", "edge", "worker");
+    await kit.run(namesOf(worker).refresh());
+    expect([worker.cluster.running().holdsReplica(), namesOf(worker).of(nodeId("f"))]).toEqual([false, "edge"]);
+  });
+});
+
+describe("the name of a dead member", () => {
+  test("is taken over after 30 s, and refused to that member if it returns", async () => {
+    const { kit } = await formed("b", "c");
+    const before = await join(kit, "d", "db");
+    await die(before);
+    await expect(join(kit, "e", "db")).rejects.toMatchObject(notYet);
+    kit.clock.advance(takeoverAfterMs);
+    await join(kit, "e", "db");
+    const names = namesOf(kit.founder);
+    expect([names.of(nodeId("e")), names.of(nodeId("d")), names.isDisplaced(nodeId("d"))]).toEqual([
+      "db",
+      undefined,
+      true,
+    ]);
+    await kit.run(before.cluster.start());
+    await expect(claim(before, "db")).rejects.toMatchObject({ code: "CLUSTER_NAME_LOST" });
+  });
+
+  test("is refused to a worker's token, unless that member was a worker too", async () => {
+    const { kit } = await formed("b", "c");
+    await die(await join(kit, "d", "db"));
+    await die(await join(kit, "e", "edge", "worker"));
+    kit.clock.advance(takeoverAfterMs);
+    await expect(join(kit, "f", "db", "worker")).rejects.toMatchObject(taken);
+    await join(kit, "f", "edge", "worker");
+    expect(namesOf(kit.founder).of(nodeId("f"))).toBe("edge");
+  });
+});
+
+describe("while a member runs an older release", () => {
+  async function mixed() {
+    const { kit, nodes } = await formed("b", "c");
+    publish(kit, "c", { commands: "13", name: "old" });
+    return { kit, b: nodes[1] as TestNode };
+  }
+
+  test("no name is committed, until it is upgraded", async () => {
+    const { kit, b } = await mixed();
+    await claim(b, "db");
+    await join(kit, "d", "new");
+    expect(namesOf(kit.founder).revision).toBe(0);
+    publish(kit, "c", { commands: "14" });
+    await claim(b, "db", false);
+    expect(namesOf(kit.founder).of(nodeId("b"))).toBe("db");
+  });
+
+  test("the name that it gossips is refused to new nodes and to members that start", async () => {
+    const { kit, b } = await mixed();
+    await expect(join(kit, "d", "old")).rejects.toMatchObject(taken);
+    await expect(claim(b, "old")).rejects.toMatchObject(taken);
+  });
+});
