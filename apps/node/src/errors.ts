@@ -44,7 +44,10 @@ export class NotInitialisedError extends FabricError {
 /** The data directory belongs to another cluster than the one that was asked for. */
 export class OtherClusterError extends FabricError {
   constructor(directory: string, found: string, asked: string) {
-    super("NODE_OTHER_CLUSTER", `${directory} belongs to cluster ${found}, not to ${asked}`);
+    super(
+      "NODE_OTHER_CLUSTER",
+      `${directory} belongs to cluster ${found}, not to ${asked}: revoada reset lets it join another one`,
+    );
   }
 }
 
@@ -72,7 +75,27 @@ export class WrongKeyError extends FabricError {
 /** The node has left its cluster and cannot restart. */
 export class NodeLeftError extends FabricError {
   constructor(directory: string, cluster: string) {
-    super("NODE_LEFT", `the node of ${directory} left cluster ${cluster}: start with an empty directory to join again`);
+    super(
+      "NODE_LEFT",
+      `the node of ${directory} left cluster ${cluster}: to join again, run revoada reset, which keeps its volumes`,
+    );
+  }
+}
+
+/** A member is configured with another name than the one that it has. */
+export class NameChangedError extends FabricError {
+  constructor(name: string, asked: string) {
+    super(
+      "NODE_NAME_CHANGED",
+      `this node is named ${name}, not ${asked}: its volumes and labels belong to that name. Start it with --name ${name} or without a name; to rename it, let it leave, run revoada reset and join again`,
+    );
+  }
+}
+
+/** A data directory cannot be reset. Nothing was deleted. */
+export class ResetRefusedError extends FabricError {
+  constructor(directory: string, why: string) {
+    super("NODE_RESET_REFUSED", `cannot reset ${directory}: ${why}`);
   }
 }
 
@@ -81,7 +104,7 @@ export class OtherStoreError extends FabricError {
   constructor(directory: string, found: string, expected: string) {
     super(
       "NODE_OTHER_STORE",
-      `${directory} holds ${found}, this node votes from store ${expected}: a lost log cannot be replaced by another`,
+      `${directory} holds ${found}, this node votes from store ${expected}: a lost log cannot be replaced by another; run revoada reset, which keeps the volumes, and join again`,
     );
   }
 }

@@ -12,7 +12,7 @@ import {
   valueOf,
 } from "@revoada/workload";
 import { expect, onTestFinished, test } from "vitest";
-import { claimDirectory, reclaimVolumes } from "../src/workloads/local-volumes.ts";
+import { claimDirectory, keepVolumes, reclaimVolumes } from "../src/workloads/local-volumes.ts";
 import { temporaryDirectory } from "./helpers.ts";
 
 const claim = (uid: string, node = "a") => ({
@@ -72,4 +72,38 @@ test("only released volumes with the policy Delete inside the node's directory a
     .poll(() => node.objects.get({ kind: "PersistentVolume", name: "pvc-3" }), { timeout: 10_000 })
     .toBeUndefined();
   expect(cases.map(([name]) => existsSync(join(node.directory, name)))).toEqual([true, true, true, false]);
+});
+
+/** A volume with data, and the object that says it is released. */
+function released(node: ReturnType<typeof nodeA>, uid: string) {
+  const path = join(node.directory, `default_data_${uid}`);
+  mkdirSync(path, { recursive: true });
+  const bound = localVolume(claim(uid), undefined, { node: "a", path });
+  return { path, bound, volume: { ...bound, status: { phase: "Released" } } };
+}
+
+async function reclaimAll(node: ReturnType<typeof nodeA>): Promise<void> {
+  void reclaimVolumes(node);
+  const volumes = async () => (await node.objects.list({ group: "", kind: "PersistentVolume" })).items;
+  await expect.poll(volumes, { timeout: 10_000 }).toEqual([]);
+}
+
+test("a volume that a reset kept is deleted only after a pod has used it again", async () => {
+  const node = nodeA();
+  const [unused, used] = [released(node, "1"), released(node, "2")];
+  await keepVolumes(node.directory);
+  for (const object of [claim("2"), used.bound]) await node.put(object);
+  expect(await claimDirectory(node, "default", "data")).toBe(used.path);
+  for (const { volume } of [unused, used]) await node.put(volume);
+  await reclaimAll(node);
+  expect([existsSync(unused.path), existsSync(used.path)]).toEqual([true, false]);
+});
+
+test("a volume that a restored snapshot shows as released keeps its data", async () => {
+  const node = nodeA();
+  const { path, volume } = released(node, "1");
+  const restored = [volume, { apiVersion: "v1", kind: "Node", metadata: { name: "a" } }];
+  await node.objects.write({ writes: restored.map((one) => ({ type: "put", ref: refOf(one), value: valueOf(one) })) });
+  await reclaimAll(node);
+  expect(existsSync(path)).toBe(true);
 });

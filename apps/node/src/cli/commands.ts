@@ -41,6 +41,7 @@ import { logsCommand } from "./commands/logs.ts";
 import { serviceInstallCommand, serviceRemoveCommand } from "./commands/service.ts";
 import { snapshotRestoreCommand, snapshotSaveCommand } from "./commands/snapshot.ts";
 import { reloadCommand } from "./commands/reload.ts";
+import { resetCommand } from "./commands/reset.ts";
 import { formationCommand, healthCommand, statusCommand } from "./commands/status.ts";
 import { strategyApplyCommand, strategyShowCommand } from "./commands/strategy.ts";
 import { systemctlCommand } from "./commands/systemctl.ts";
@@ -116,6 +117,7 @@ export const commands: readonly CommandSpec[] = [
   tokenListCommand,
   tokenRevokeCommand,
   nodeRemoveCommand,
+  resetCommand,
   leaveCommand,
   reloadCommand,
   serviceInstallCommand,

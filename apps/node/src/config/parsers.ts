@@ -194,3 +194,8 @@ export function idRanges(value: unknown): readonly string[] {
       throw new UnfitSetting("an id from 1 on, or a range such as 100-999", item);
     });
 }
+
+/** True for a DNS label. */
+export function isNodeName(value: string): boolean {
+  return /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(value);
+}

@@ -23,6 +23,7 @@ import {
   requireSource,
   somePath,
   text,
+  isNodeName,
 } from "./parsers.ts";
 
 export { defaultPort, looksLikeFile } from "./parsers.ts";
@@ -242,11 +243,9 @@ export const settings: Settings = {
     flag: {
       name: "name",
       value: "NAME",
-      summary: "the node's name, unique in the cluster (default: host name and id prefix)",
+      summary: "the node's name, unique in the cluster and fixed once it has joined (default: host name and id prefix)",
     },
-    parse: text("1 to 63 of a-z, 0-9 and '-', a letter or digit at both ends", (value) =>
-      /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(value),
-    ),
+    parse: text("1 to 63 of a-z, 0-9 and '-', a letter or digit at both ends", isNodeName),
   },
   faces: {
     flag: {

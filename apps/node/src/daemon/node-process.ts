@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
-import { hostname } from "node:os";
 import { loadIdentity, loadOrCreateIdentity } from "@revoada/attest-blake3";
 import { type Cluster, fileArchive, type ChainLimits, type ClusterDeclaration } from "@revoada/cluster";
 import {
   isFabricError,
   shortId,
+  type Catalog,
   type Clock,
   type FabricError,
   type LimitedRole,
@@ -13,16 +13,18 @@ import {
   type Random,
 } from "@revoada/fabric";
 import { nodeDisk } from "@revoada/fabric/node";
+import { sleep } from "@revoada/workload";
 import type { NodeConfig } from "../config/config.ts";
 import type { LogLevel } from "../config/settings.ts";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import type { NodeFile } from "../data-directory/node-file.ts";
-import { NodeFailedError, NotReloadableError } from "../errors.ts";
-import { defaultNodeName, nameKey } from "../faces/cluster-nodes.ts";
+import { NameChangedError, NodeFailedError, NotReloadableError } from "../errors.ts";
+import { stopProcesses } from "../offline/programs.ts";
 import { version } from "../version.ts";
 import { advertisedAddresses } from "./addresses.ts";
 import { startControl } from "./control-socket.ts";
 import type { MetricsRegistry } from "./metrics.ts";
+import { NameKeeper } from "./node-name.ts";
 import type { ReleaseStack } from "./release-stack.ts";
 import type { NodeServices } from "./services.ts";
 import type { PreparedNode } from "./prepare.ts";
@@ -74,6 +76,10 @@ export interface StartOptions {
 const maxHandOverMs = 5_000;
 /** The timeout for resuming an interrupted key rotation. */
 const resumeTimeoutMs = 60_000;
+/** How long a start waits for the log to apply a rotation that was made while the node was stopped. */
+const ownPlaceWaitMs = 10_000;
+const removalCheckMs = 500;
+const displacedGraceMs = 10_000;
 /** The most chain data that a node without a replica stores during a key rotation. */
 const maxChainBytes = 12 * 1024 * 1024;
 
@@ -106,6 +112,7 @@ export class NodeProcess implements RunningNode {
   readonly #parts: NodeParts;
   readonly #taken: ReleaseStack;
   readonly #abort = new AbortController();
+  readonly #started = Promise.withResolvers<void>();
   readonly #startedMs: number;
   readonly #end: (end: NodeEnd) => void;
   #file: NodeFile;
@@ -144,14 +151,19 @@ export class NodeProcess implements RunningNode {
     this.#watchReplica(consensus.status().role);
     metrics.collect((page) => collectGauges(cluster, page));
     admin.health = () => healthFacts(cluster);
+    const keeper = this.#keepName();
     if (node.origin.founding) await writeFirstToken(founding);
     if (node.expectation?.isFounder === true) void admitBootstrapNodes(founding, node.expectation);
-    this.#startServices();
+    await this.#awaitOwnPlace();
+    this.#startServices(keeper);
+    void this.#endProgramsOnRemoval();
     this.#taken.use(await this.#openControl());
+    this.#started.resolve();
     void this.#resumeRotation();
     const { id, cluster: clusterId } = this.status();
     logger.info("the node is up", {
       node: shortId(id),
+      name: node.name.value,
       cluster: shortId(clusterId),
       listen,
       admin: admin.address,
@@ -163,13 +175,39 @@ export class NodeProcess implements RunningNode {
     return this.#config;
   }
 
-  #startServices(): void {
+  #keepName(): NameKeeper {
+    const { node } = this.#parts;
+    const onRefused = (why: FabricError): void => void this.#started.promise.then(() => this.fail(why));
+    const own = { id: node.identity.identity.id, name: node.name };
+    return new NameKeeper({ ...this.#parts, ...own, signal: this.#abort.signal, onRefused });
+  }
+
+  /** Faces look this node up for the addresses in their certificates and endpoints. */
+  async #awaitOwnPlace(): Promise<void> {
+    const { cluster, node, clock } = this.#parts;
+    const isPending = (): boolean => {
+      const { nodes } = cluster.formation();
+      return !nodes.has(node.identity.identity.id) && node.formerIds.some((id) => nodes.has(id));
+    };
+    const untilMs = clock.monotonicMs() + ownPlaceWaitMs;
+    while (this.#stopping === undefined && isPending() && clock.monotonicMs() < untilMs)
+      await sleep(20, { clock, signal: this.#abort.signal });
+  }
+
+  #startServices(keeper: NameKeeper): void {
     const { services, config, data, node, ...parts } = this.#parts;
-    const { id } = node.identity.identity;
-    const name = config.name ?? defaultNodeName(hostname(), id);
-    parts.cluster.running().membership.set(nameKey, name);
-    services.start({ ...parts, config, node, name, directory: data.paths.directory });
+    const guard = (catalog: Catalog): Catalog => keeper.guard(catalog);
+    services.start({ ...parts, config, node, name: node.name.value, guard, directory: data.paths.directory });
     this.#taken.use(services);
+  }
+
+  /** The cluster has replaced the pods of a removed node, and may give its name to another machine. */
+  async #endProgramsOnRemoval(): Promise<void> {
+    const { cluster, services, clock } = this.#parts;
+    while (this.#stopping === undefined && cluster.isRunning()) {
+      if (cluster.running().removal.isRemoved()) return services.endPrograms();
+      await sleep(removalCheckMs, { clock, signal: this.#abort.signal });
+    }
   }
 
   /** Saves a new active declaration for the next start. */
@@ -200,6 +238,8 @@ export class NodeProcess implements RunningNode {
     const { reread, cluster, node, setLogLevel, logger } = this.#parts;
     if (reread === undefined) throw new NotReloadableError();
     const next = await reread();
+    if (next.name !== undefined && next.name !== node.name.value)
+      throw new NameChangedError(node.name.value, next.name);
     const { taken, report } = await compareSettings(this.#config, next, cluster.declaration);
     const looks = report.changed.some(({ name }) => findingSettings.includes(name));
     if (looks) await node.finding.reconfigure(taken);
@@ -245,7 +285,7 @@ export class NodeProcess implements RunningNode {
   }
 
   async rotateKey(options: { readonly timeoutMs: number }): Promise<NodeId> {
-    const { cluster, data, logger, clock } = this.#parts;
+    const { cluster, data, node, logger, clock } = this.#parts;
     const { identity } = await loadOrCreateIdentity(data.paths.nextKey);
     logger.info("rotating the key", { next: shortId(identity.id) });
     try {
@@ -259,6 +299,8 @@ export class NodeProcess implements RunningNode {
     const running = cluster.running();
     // The directory now belongs to the new key. A node without a log proves its admission with the chain.
     const chain = running.holdsReplica() ? {} : { chain: running.formationView.prove({ height: 0 }, maxChainBytes) };
+    await data.writeName(node.name.value);
+    await data.addFormerId(node.identity.identity.id);
     await this.#save({ node: identity.id, ...chain });
     // Let the response go out before the socket closes.
     clock.schedule(100, () => {
@@ -286,7 +328,13 @@ export class NodeProcess implements RunningNode {
   async #stop(end: NodeEnd): Promise<void> {
     const { logger } = this.#parts;
     logger.info("stopping", { reason: end.reason });
-    await this.#parts.services.beforeStop(end.reason);
+    const isDisplaced = end.reason === "failed" && isFabricError(end.error, "CLUSTER_NAME_LOST");
+    await this.#parts.services.beforeStop(isDisplaced ? "left" : end.reason);
+    // So soon after the start, the agent may not have found the programs of the previous daemon.
+    if (isDisplaced)
+      await stopProcesses(this.#parts.data.paths.directory, displacedGraceMs).catch((error: unknown) =>
+        logger.error("failed to stop the programs of this node", { error }),
+      );
     if (end.reason === "stopped" || end.reason === "rotated") await this.#announceRestart();
     try {
       await this.#taken.release();

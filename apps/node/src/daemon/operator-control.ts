@@ -2,14 +2,14 @@ import { shiftRoles, shiftVerbs, type Cluster } from "@revoada/cluster";
 import {
   FieldReader,
   InvalidValueError,
-  type Member,
+  type ClusterNode,
   type NodeId,
   type PlainValue,
   type TokenRecord,
   type Transition,
 } from "@revoada/fabric";
 import { AmbiguousIdError, UnknownIdError } from "../errors.ts";
-import { nameKey } from "../faces/cluster-nodes.ts";
+import { listNodes } from "../faces/cluster-nodes.ts";
 
 /** One join token as `token list` shows it. */
 export interface TokenLine {
@@ -49,11 +49,13 @@ function resolveId(what: string, given: unknown, ids: Iterable<string>): string 
 }
 
 /** Resolves a node name, id or id prefix. */
-export function resolveNode(given: unknown, ids: Iterable<string>, members: ReadonlyMap<NodeId, Member>): NodeId {
-  const named = [...members].filter(([, { keys }]) => keys.get(nameKey) === given).map(([id]) => id);
-  const [only, ...others] = named;
-  if (only !== undefined && others.length > 0) throw new AmbiguousIdError("node", String(given), named);
-  if (only !== undefined) return only;
+export function resolveNode(
+  given: unknown,
+  ids: Iterable<string>,
+  members: readonly Pick<ClusterNode, "id" | "name">[],
+): NodeId {
+  const named = members.find(({ name }) => name === given);
+  if (named !== undefined) return named.id;
   if (typeof given === "string" && /^[0-9a-f]{4,}$/.test(given)) return resolveId("node", given, ids) as NodeId;
   throw new InvalidValueError(
     "node",
@@ -105,9 +107,10 @@ export function registerOperatorControl(answer: Answer, cluster: Cluster, wallMs
   answer("formation.propose", (parameters) => propose(cluster, parameters));
 }
 
-/** The gossip view of the members, including their names. */
-export function membersOf(cluster: Cluster): ReadonlyMap<NodeId, Member> {
-  return cluster.running().membership.view().members;
+/** The members with their names. */
+export function membersOf(cluster: Cluster): readonly ClusterNode[] {
+  const { membership, names } = cluster.running();
+  return listNodes(cluster.formation(), membership.view(), names);
 }
 
 async function propose(cluster: Cluster, parameters: PlainValue): Promise<ShiftReport> {

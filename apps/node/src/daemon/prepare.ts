@@ -43,6 +43,7 @@ import { readBounded } from "../files.ts";
 import { version } from "../version.ts";
 import { advertisedAddresses } from "./addresses.ts";
 import { checkDeclaration, checkOperators, declare, foundingOperators, understoodDeclaration } from "./declare.ts";
+import { chooseName, type NodeName } from "./node-name.ts";
 import { walSizes } from "./opened-log.ts";
 import { retryJoin } from "./retry-join.ts";
 import { Expectation } from "./expect/expectation.ts";
@@ -86,6 +87,9 @@ export interface PrepareOptions extends StartRequest {
 /** A node with its identity, log and transport, before the cluster starts. The caller must release it. */
 export interface PreparedNode {
   readonly identity: StoredIdentity;
+  readonly name: NodeName;
+  /** The ids before its last key rotations. */
+  readonly formerIds: readonly NodeId[];
   readonly attestor: Attestor;
   readonly declaration: ClusterDeclaration;
   readonly origin: ClusterOrigin;
@@ -98,7 +102,10 @@ export interface PreparedNode {
   readonly expectation?: Expectation;
 }
 
-type Parts = Pick<PreparedNode, "identity" | "attestor" | "transport" | "peers" | "finding" | "expectation">;
+type Parts = Pick<
+  PreparedNode,
+  "identity" | "name" | "formerIds" | "attestor" | "transport" | "peers" | "finding" | "expectation"
+>;
 
 const maxTokenFileBytes = 16 * 1024;
 const joinTimeoutMs = 30_000;
@@ -143,6 +150,8 @@ export async function prepareNode(options: PrepareOptions): Promise<PreparedNode
   }
   if (file?.left === true) throw new NodeLeftError(data.paths.directory, shortId(file.cluster));
   const identity = await openIdentity(data, file);
+  const name = await chooseName(options, { id: identity.identity.id, isMember: file !== undefined });
+  const formerIds = await data.readFormerIds();
   const peers = await PeerCache.open(data.paths.peers, clock, logger);
   const transport = makeTransport(options, identity, file, peers);
   const finding = makeFinding(options, identity, transport, peers);
@@ -150,7 +159,7 @@ export async function prepareNode(options: PrepareOptions): Promise<PreparedNode
     const expectation = expectationOf(options, identity, file);
     if (expectation !== undefined) requireDiscovery(expectation, finding);
     const parts: Parts = {
-      identity,
+      ...{ identity, name, formerIds },
       attestor: blake3Attestor(identity.identity),
       transport,
       peers,
@@ -333,7 +342,13 @@ async function found(options: PrepareOptions, parts: Parts, declaration: Cluster
     generation: nextGeneration(clock),
     genesis: genesis.bytes,
   };
-  return finish(options, { ...parts, declaration, genesis, log, file });
+  return finish(options, { ...parts, name: await storeName(data, parts.name, true), declaration, genesis, log, file });
+}
+
+/** Stores the name of a new node if its cluster has accepted it. A name that a reset left must not pass for an accepted one. */
+async function storeName(data: DataDirectory, { value }: NodeName, isAccepted: boolean): Promise<NodeName> {
+  await data.writeName(isAccepted ? value : undefined);
+  return { value, isStored: isAccepted };
 }
 
 function dependencies(options: PrepareOptions, parts: Parts, expectation: Expectation): ExpectDependencies {
@@ -381,6 +396,7 @@ async function enter(
         attestor,
         transport,
         token,
+        name: parts.name.value,
         storeId: log.recovered.storeId,
         generation,
         zone: zoneOf(config),
@@ -391,7 +407,7 @@ async function enter(
       });
     // The founder may still be waiting for others, or not be discovered yet.
     const isEarly = expectation !== undefined || finding.isLooking;
-    const joined = await retryJoin(ask, { clock, signal, patienceMs, isEarly });
+    const joined = await retryJoin(ask, { clock, signal, patienceMs, isEarly, logger });
     const { genesis, chain } = joined;
     const declaration = await understoodDeclaration(joined.declaration, config);
     await checkDeclaration(config, declaration);
@@ -413,7 +429,8 @@ async function enter(
       chain,
       ...(joined.recoveries.length === 0 ? {} : { recoveries: joined.recoveries }),
     };
-    return await finish(options, { ...parts, declaration, genesis, log, file });
+    const name = await storeName(options.data, parts.name, joined.isNamed === true);
+    return await finish(options, { ...parts, name, declaration, genesis, log, file });
   } catch (error) {
     await log.store.close();
     throw error;

@@ -1,4 +1,5 @@
-import { isFabricError, type Clock } from "@revoada/fabric";
+import { takeoverAfterMs } from "@revoada/cluster";
+import { isFabricError, type Clock, type Logger } from "@revoada/fabric";
 
 /** The delay between join attempts. */
 const joinRetryMs = 500;
@@ -9,22 +10,32 @@ export interface RetryJoinOptions {
   readonly patienceMs: number;
   /** While a cluster bootstraps, refusals and timeouts are retried too. */
   readonly isEarly: boolean;
+  readonly logger?: Logger;
 }
 
-/** Retries a join on transient errors, such as during an election. Rejects with the last error after `patienceMs`. */
+/**
+ * Retries a join on transient errors, such as during an election. Rejects with the last error after `patienceMs`, or later if it waits for the name of a
+ * dead member.
+ */
 export async function retryJoin<T>(
   ask: () => Promise<T>,
-  { clock, signal, patienceMs, isEarly }: RetryJoinOptions,
+  { clock, signal, patienceMs, isEarly, logger }: RetryJoinOptions,
 ): Promise<T> {
-  const untilMs = clock.monotonicMs() + patienceMs;
+  let untilMs = clock.monotonicMs() + patienceMs;
+  let awaitsName = false;
   for (;;) {
     try {
       return await ask();
     } catch (error) {
+      if (isFabricError(error, "CLUSTER_NAME_TAKEN") && error.retryable && !awaitsName) {
+        logger?.info("waiting to take the name over", { reason: error.message });
+        awaitsName = true;
+        untilMs += takeoverAfterMs;
+      }
       const mayChange = isEarly
         ? isFabricError(error, "JOIN_REFUSED", "JOIN_UNREACHABLE", "TRANSPORT_UNSUPPORTED") ||
           (isFabricError(error) && error.retryable)
-        : isFabricError(error, "JOIN_REFUSED") && error.retryable;
+        : isFabricError(error, "JOIN_REFUSED", "CLUSTER_NAME_TAKEN") && error.retryable;
       if (signal.aborted || !mayChange || clock.monotonicMs() >= untilMs) throw error;
     }
     await new Promise<void>((resolve) => void clock.schedule(joinRetryMs, resolve));

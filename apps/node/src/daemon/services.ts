@@ -32,6 +32,8 @@ export interface ServiceOptions {
   readonly cluster: Cluster;
   readonly node: PreparedNode;
   readonly name: string;
+  /** Wraps the catalogs of the agent, so that it runs no pod under a name that is not this node's. */
+  readonly guard: (catalog: Catalog) => Catalog;
   readonly config: NodeConfig;
   /** The directory for the files of faces, pods and content. */
   readonly directory: string;
@@ -56,6 +58,7 @@ export class NodeServices implements AsyncDisposable {
   readonly #started = Promise.withResolvers<StartedServices>();
   readonly #formats = defaultFormats();
   #parts: StartedServices | undefined;
+  #ending: Promise<void> | undefined;
   readonly #release = new ReleaseStack();
 
   /** The master duties of these services. They wait until the services have started. */
@@ -94,8 +97,10 @@ export class NodeServices implements AsyncDisposable {
     const network = { transport: node.transport, dht: node.finding.content };
     this.content.start({ ...options, ...network, nodes, access, directory: join(directory, "content") });
     this.#release.use(this.content);
+    const addresses = advertisedAddresses(config.advertise, node.transport.listening());
+    const self = { id, name, formerIds: node.formerIds, addresses };
     const pods = new PodRunner({
-      node: { id, name, addresses: advertisedAddresses(config.advertise, node.transport.listening()) },
+      node: self,
       issueToken: podTokenIssuer(access, clock),
       registryUrl: () => this.content.registryUrl(),
       config,
@@ -105,8 +110,11 @@ export class NodeServices implements AsyncDisposable {
       gossip: (key, value) => cluster.running().membership.set(key, value),
       transport: node.transport,
       directory,
-      objects: objectCatalog(this.encryption.agentCatalog(cluster.catalog()), storedObjectCodec(formats)),
-      ...{ catalog, clock, random, logger },
+      objects: objectCatalog(
+        options.guard(this.encryption.agentCatalog(cluster.catalog())),
+        storedObjectCodec(formats),
+      ),
+      ...{ catalog: options.guard(catalog), clock, random, logger },
     });
     this.#release.use(pods);
     const faces = FaceHost.start(config.faces ?? [], {
@@ -150,8 +158,13 @@ export class NodeServices implements AsyncDisposable {
 
   /** Programs keep running across a restart, but are stopped if the node has left its cluster. */
   async beforeStop(reason: "stopped" | "left" | "rotated" | "failed"): Promise<void> {
-    if (reason === "left") await this.#parts?.pods.endPrograms();
-    if (reason === "stopped") await this.#parts?.pods.prepareStop();
+    if (reason === "left" || this.#ending !== undefined) await this.endPrograms();
+    else if (reason !== "failed") await this.#parts?.pods.prepareStop();
+  }
+
+  /** Stops all programs of this node for good. Their volumes stay. */
+  async endPrograms(): Promise<void> {
+    await (this.#ending ??= this.#parts?.pods.endPrograms());
   }
 
   get access(): ClusterKeys {

@@ -1,11 +1,12 @@
 import { chmod, mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { isFabricError } from "@revoada/fabric";
+import { isFabricError, parseNodeId, type NodeId } from "@revoada/fabric";
 import { lockDirectory, makeDirectories, type DirectoryLock } from "@revoada/fabric/node";
 import { maxSocketPathBytes } from "@revoada/face-pure-raft";
-import { DataUnavailableError, ForeignDirectoryError } from "../errors.ts";
+import { DataUnavailableError, ForeignDirectoryError, NodeFileCorruptError } from "../errors.ts";
 import { replaceDurably, writeDurably } from "../files.ts";
+import { isNodeName } from "../config/parsers.ts";
 import { decodeNodeFile, encodeNodeFile, type NodeFile } from "./node-file.ts";
 
 /** The paths within a data directory. */
@@ -16,6 +17,9 @@ export interface DataPaths {
   readonly key: string;
   /** The new key, during a rotation. */
   readonly nextKey: string;
+  /** The ids before the last rotations. Like the name, not in the node file, whose unknown fields older releases refuse. */
+  readonly formerIds: string;
+  readonly name: string;
   readonly joinToken: string;
   /** The genesis proposed or accepted during bootstrap. */
   readonly expect: string;
@@ -34,6 +38,8 @@ export function dataPaths(directory: string): DataPaths {
     node: join(directory, "node.rvd"),
     key: join(directory, "identity.key"),
     nextKey: join(directory, "identity.next.key"),
+    formerIds: join(directory, "former-ids"),
+    name: join(directory, "name"),
     joinToken: join(directory, "join-token"),
     expect: join(directory, "expect.rvd"),
     peers: join(directory, "peers"),
@@ -44,10 +50,15 @@ export function dataPaths(directory: string): DataPaths {
   };
 }
 
+/** An empty file that `revoada reset` leaves. */
+export const resetMark = "was-reset";
+
 const ownNames = new Set([
   "node.rvd",
   "identity.key",
   "identity.next.key",
+  "former-ids",
+  "name",
   "encryption.key",
   "join-token",
   "expect.rvd",
@@ -64,6 +75,8 @@ const ownNames = new Set([
 ]);
 // Leftovers of an interrupted write, and the lock's own files.
 const ownPatterns = [/^lock(\.|$)/, /\.tmp$/];
+
+const maxFormerIds = 16;
 
 /** A data directory locked by this process. */
 export class DataDirectory implements AsyncDisposable {
@@ -86,8 +99,9 @@ export class DataDirectory implements AsyncDisposable {
       await makeDirectories(directory);
       const names = await readdir(directory);
       const foreign = names.find((name) => !ownNames.has(name) && !ownPatterns.some((pattern) => pattern.test(name)));
-      // Unknown files are tolerated in an initialized directory.
-      if (foreign !== undefined && !names.includes("node.rvd")) throw new ForeignDirectoryError(directory, foreign);
+      // Unknown files are tolerated in a directory that is initialized, or was until a reset.
+      const isOwn = names.includes("node.rvd") || names.includes(resetMark);
+      if (foreign !== undefined && !isOwn) throw new ForeignDirectoryError(directory, foreign);
       if (process.platform !== "win32" && ((await stat(directory)).mode & 0o077) !== 0) await chmod(directory, 0o700);
       return new DataDirectory(dataPaths(directory), await lockDirectory(directory));
     } catch (error) {
@@ -120,14 +134,32 @@ export class DataDirectory implements AsyncDisposable {
   }
 
   /** What {@link writeExpect} wrote; undefined where nothing was. */
-  async readExpect(): Promise<Uint8Array | undefined> {
-    const { expect } = this.paths;
-    try {
-      return await readFile(expect);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-      throw new DataUnavailableError(expect, "read", error);
-    }
+  readExpect(): Promise<Uint8Array | undefined> {
+    return this.#read(this.paths.expect);
+  }
+
+  /** The node's name. Undefined if it has not been stored, as in a directory of an older release. */
+  async readName(): Promise<string | undefined> {
+    const name = (await this.#read(this.paths.name))?.toString().trim();
+    if (name === undefined || isNodeName(name)) return name;
+    throw new NodeFileCorruptError(this.paths.name, "it must hold the name of this node");
+  }
+
+  /** Stores the name, or with undefined deletes it. */
+  async writeName(name: string | undefined): Promise<void> {
+    if (name === undefined) await rm(this.paths.name, { force: true });
+    else await this.#write(this.paths.name, Buffer.from(`${name}\n`));
+  }
+
+  /** The ids that this node had before its last key rotations, oldest first. */
+  async readFormerIds(): Promise<readonly NodeId[]> {
+    const text = (await this.#read(this.paths.formerIds))?.toString() ?? "";
+    return text.split("\n").flatMap((line) => (line === "" ? [] : [parseNodeId(line, this.paths.formerIds)]));
+  }
+
+  async addFormerId(id: NodeId): Promise<void> {
+    const ids = [...new Set([...(await this.readFormerIds()), id])].slice(-maxFormerIds);
+    await this.#write(this.paths.formerIds, Buffer.from(`${ids.join("\n")}\n`));
   }
 
   async writeExpect(bytes: Uint8Array): Promise<void> {
@@ -155,6 +187,15 @@ export class DataDirectory implements AsyncDisposable {
       await rm(this.#socketFolder, { recursive: true, force: true });
     }
     await this.#lock.release();
+  }
+
+  async #read(path: string): Promise<Buffer | undefined> {
+    try {
+      return await readFile(path);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+      throw new DataUnavailableError(path, "read", error);
+    }
   }
 
   async #write(path: string, bytes: Uint8Array): Promise<void> {

@@ -1,4 +1,4 @@
-import type { Cluster } from "@revoada/cluster";
+import { nameKey, type Cluster, type NodeNames } from "@revoada/cluster";
 import {
   isFabricError,
   type Clock,
@@ -10,14 +10,13 @@ import {
   type NodeId,
 } from "@revoada/fabric";
 
-/** The gossip key of a node's name. */
-export const nameKey = "name";
+export { nameKey };
 
 /** How often a node without a replica polls for formation changes. */
 const pollMs = 500;
 const orderTimeoutMs = 30_000;
 
-/** `<host>-<first characters of the id>`: unique, and the same after each restart. */
+/** `<host>-<first characters of the id>`: the name of a new node that is given none. */
 export function defaultNodeName(host: string, id: NodeId): string {
   const label = host
     .toLowerCase()
@@ -37,6 +36,7 @@ export class RunningNodes implements ClusterNodes, Disposable {
   readonly #abort = new AbortController();
   readonly #stopWatching: () => void;
   #generation = -1;
+  #namesRevision = 0;
 
   constructor(cluster: Cluster, clock: Clock) {
     this.#cluster = cluster;
@@ -67,18 +67,7 @@ export class RunningNodes implements ClusterNodes, Disposable {
   }
 
   list(): readonly ClusterNode[] {
-    const { members } = this.membership();
-    const nodes = [...this.formation().nodes].map(([id, record]) => describe(id, record.zone, members.get(id)));
-    const taken = new Set<string>();
-    return nodes
-      .toSorted((one, other) => (one.id < other.id ? -1 : 1))
-      .map((node) => {
-        // If two nodes have the same name, the one with the higher id gets it as a suffix.
-        const name = taken.has(node.name) ? `${node.name}-${node.id.slice(0, 6)}` : node.name;
-        taken.add(name);
-        return { ...node, name };
-      })
-      .toSorted((one, other) => (one.name < other.name ? -1 : 1));
+    return listNodes(this.formation(), this.membership(), this.#cluster.running().names);
   }
 
   onChange(listener: () => void): () => void {
@@ -94,7 +83,9 @@ export class RunningNodes implements ClusterNodes, Disposable {
 
   #look(): void {
     const { generation } = this.#cluster.formation();
-    if (generation === this.#generation) return;
+    const { revision } = this.#cluster.running().names;
+    if (generation === this.#generation && revision === this.#namesRevision) return;
+    this.#namesRevision = revision;
     this.#generation = generation;
     this.#notify();
   }
@@ -118,8 +109,36 @@ export class RunningNodes implements ClusterNodes, Disposable {
   }
 }
 
-function describe(id: NodeId, zone: string, member: Member | undefined): ClusterNode {
+/** The names of a cluster, as far as they are committed. */
+type CommittedNames = Pick<NodeNames, "of" | "isDisplaced">;
+
+/**
+ * One node for each name. Of the two keys of a rotation it is the next one, once that has been heard. Members whose name was taken over are left out.
+ */
+export function listNodes(formation: Formation, { members }: MembershipView, names: CommittedNames): ClusterNode[] {
+  const hidden = new Set<NodeId>();
+  for (const [id, { succeeds }] of formation.nodes) {
+    if (succeeds !== undefined) hidden.add(members.get(id)?.keys.has(nameKey) === true ? succeeds : id);
+    if (names.isDisplaced(id)) hidden.add(id);
+  }
+  const rank = ({ id, isAlive }: ClusterNode): number => (names.of(id) === undefined ? (isAlive ? 1 : 2) : 0);
+  const taken = new Set<string>();
+  return [...formation.nodes]
+    .filter(([id]) => !hidden.has(id))
+    .map(([id, { zone }]) => describe(id, zone, members.get(id), names.of(id)))
+    .toSorted((one, other) => rank(one) - rank(other) || (one.id < other.id ? -1 : 1))
+    .map((node) => {
+      // Names that are not committed may clash. The later node gets its id as a suffix.
+      const name = taken.has(node.name) ? `${node.name}-${node.id.slice(0, 6)}` : node.name;
+      taken.add(name);
+      return { ...node, name };
+    })
+    .toSorted((one, other) => (one.name < other.name ? -1 : 1));
+}
+
+function describe(id: NodeId, zone: string, member: Member | undefined, committed: string | undefined): ClusterNode {
   const facts = new Map([["zone", zone], ...(member?.keys ?? [])]);
+  if (committed !== undefined) facts.set(nameKey, committed);
   return {
     id,
     name: facts.get(nameKey) ?? defaultNodeName("node", id),

@@ -1,6 +1,10 @@
 import { loadOrCreateIdentity } from "@revoada/attest-blake3";
+import { localCatalog } from "@revoada/catalog";
 import { planLoneRotation } from "@revoada/cluster";
-import { isFabricError, type NodeId } from "@revoada/fabric";
+import { isFabricError, objectCatalog, type MachineStore, type NodeId } from "@revoada/fabric";
+import { defaultFormats } from "@revoada/format";
+import { objectOf, providerPrefix, type Node } from "@revoada/workload";
+import { storedObjectCodec } from "../faces/object-codec.ts";
 import { openStoppedNode } from "./stopped-node.ts";
 
 /**
@@ -19,8 +23,19 @@ export async function rotateLoneVoter(directory: string): Promise<{ readonly fro
     if (next.created && isFabricError(error, "CLUSTER_OFFLINE_REFUSED")) await data.dropNextKey();
     throw error;
   }
+  // The default name would change with the key.
+  if ((await data.readName()) === undefined) await data.writeName(await registeredName(offline.scratch, file.node));
+  await data.addFormerId(file.node);
   // The log already names the new key, so the old one is unusable.
   await data.writeNode({ ...file, node: to });
   await data.adoptNextKey();
   return { from: file.node, to };
+}
+
+/** The name of a node's Node object. Older releases recorded the name nowhere else. */
+async function registeredName(store: MachineStore, id: NodeId): Promise<string | undefined> {
+  using catalog = localCatalog({ store });
+  const { items } = await objectCatalog(catalog, storedObjectCodec(defaultFormats())).list({ group: "", kind: "Node" });
+  const own = items.filter((item) => objectOf<Node>(item).spec?.providerID === `${providerPrefix}${id}`);
+  return own.toSorted((one, other) => other.revision - one.revision)[0]?.ref.name;
 }

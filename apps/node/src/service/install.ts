@@ -2,11 +2,10 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { removeTree } from "@revoada/fabric/runtime";
-import { processRuntime } from "@revoada/workload/agent";
 import type { NodeConfig } from "../config/config.ts";
 import { ServiceError } from "../errors.ts";
+import { stopProcesses } from "../offline/programs.ts";
 import { removeContainers, removePodNetwork } from "../workloads/container-runtime.ts";
-import { processDirectory } from "../workloads/pod-runner.ts";
 import { renderUnit, stateDirectoryOf } from "./unit.ts";
 
 const unitName = "revoada.service";
@@ -111,9 +110,7 @@ export async function removeService(
   if (isStarted) systemctl(host.root, "stop", unitName);
   systemctl(host.root, "disable", unitName);
   const data = join(host.root, config.dataDir);
-  const programs = processDirectory(data);
-  if (existsSync(programs))
-    await (await processRuntime({ directory: programs, address: "127.0.0.1" })).shutdown({ graceMs });
+  await stopProcesses(data, graceMs);
   // The containers and links of this machine do not belong to an image.
   if (host.root === "/") await removeContainers(data, graceMs).then(() => removePodNetwork(data));
   rmSync(path);

@@ -1,4 +1,6 @@
-import { dirname, join, resolve } from "node:path";
+import { existsSync } from "node:fs";
+import { mkdir, readdir, rm } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
 import type { CatalogObject, ObjectCatalog, Random } from "@revoada/fabric";
 import { removeTree } from "@revoada/fabric/runtime";
 import {
@@ -19,6 +21,7 @@ import {
   uuidOf,
   valueOf,
 } from "@revoada/workload";
+import { writeDurably } from "../files.ts";
 
 export interface LocalVolumeOptions extends TaskContext {
   readonly node: string;
@@ -26,6 +29,20 @@ export interface LocalVolumeOptions extends TaskContext {
   readonly random: Random;
   /** The parent of the volumes' directories. */
   readonly directory: string;
+}
+
+/** Marks a volume as kept by a reset. The mark is outside the volume, where no pod sees it. */
+function keptMark(volume: string): string {
+  return join(dirname(dirname(volume)), "kept", basename(volume));
+}
+
+/** Exempts all volumes in `directory` from reclaiming, each until a pod uses it again. */
+export async function keepVolumes(directory: string): Promise<void> {
+  for (const name of existsSync(directory) ? await readdir(directory) : []) {
+    const mark = keptMark(join(directory, name));
+    await mkdir(dirname(mark), { recursive: true, mode: 0o700 });
+    await writeDurably(mark, [], { mode: 0o600 });
+  }
 }
 
 /** The directory of a claim for a pod on this node. Creates the PersistentVolume on first use. Undefined if there is no such claim. */
@@ -50,6 +67,8 @@ export async function claimDirectory(
   if (existing !== undefined) {
     const volume = objectOf<PersistentVolume>(existing);
     const path = volume.spec?.claimRef?.uid === uid ? pathOfVolume(volume) : undefined;
+    if (path !== undefined && dirname(resolve(path)) === resolve(directory))
+      await rm(keptMark(resolve(path)), { force: true });
     return path ?? refuse(`is not bound to persistentvolume "${ref.name}"`);
   }
   if (ref.name !== localVolumeName(claim)) return refuse(`needs persistentvolume "${ref.name}", which does not exist`);
@@ -65,13 +84,21 @@ export async function claimDirectory(
   return path;
 }
 
-async function reclaim({ node, objects, directory }: LocalVolumeOptions, stored: CatalogObject): Promise<void> {
+/** A restore gives all objects one revision. A volume that has not changed since was released in the snapshot, and may have been rescued after it. */
+async function isRestored({ node, objects }: LocalVolumeOptions, { revision }: CatalogObject): Promise<boolean> {
+  return (await objects.get({ kind: "Node", name: node }))?.createRevision === revision;
+}
+
+async function reclaim(options: LocalVolumeOptions, stored: CatalogObject): Promise<void> {
+  const { node, objects, directory, logger } = options;
   const volume = objectOf<PersistentVolume>(stored);
   if (!isReclaimable(volume) || nodeOfVolume(volume) !== node) return;
   const path = resolve(pathOfVolume(volume) ?? "/");
   // The path comes from the catalog: delete only what this node can have provisioned.
   if (dirname(path) !== resolve(directory)) return;
-  await removeTree(path);
+  if (!existsSync(keptMark(path)) && !(await isRestored(options, stored))) await removeTree(path);
+  else if (existsSync(path))
+    logger.warn("keeping the data of a volume that was released before a reset or restore", { path });
   await objects.write({
     expect: [{ ref: stored.ref, revision: stored.revision }],
     writes: [{ type: "delete", ref: stored.ref }],

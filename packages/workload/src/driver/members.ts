@@ -27,7 +27,7 @@ export class Members {
     this.#nodes = nodes;
   }
 
-  /** All members by name. If gossip has no unique name for a node, as for a dead one, uses the name that its agent registered. */
+  /** All members by name. For a node with neither a committed name nor a unique one in gossip, uses the name that its agent registered. */
   read(index: ObjectIndex): ReadonlyMap<string, ClusterMember> {
     const names = new Map<string, string>();
     for (const { object } of index.ofKind<Node>("Node")) {
@@ -39,7 +39,8 @@ export class Members {
     const { nodes } = this.#nodes.formation();
     const members = new Map<string, ClusterMember>();
     for (const { id, name, isAlive, addresses, facts } of this.#nodes.list()) {
-      const record = nodes.get(id);
+      // The next key of a rotation has no role until it takes the place of the previous one.
+      const record = nodes.get(nodes.get(id)?.succeeds ?? id);
       const rack = facts.get("rack");
       const known = facts.get("name") === name ? name : (names.get(id) ?? name);
       // A new machine may have taken the name of a dead one.

@@ -40,7 +40,7 @@ export const nodeRemoveCommand: CommandSpec = {
     keyFlag,
     ...clientFlags,
   ],
-  examples: [{ command: "revoada node remove 4f1c9a20", meaning: "by id or unique id prefix" }],
+  examples: [{ command: "revoada node remove 4f1c9a20", meaning: "by name, id or unique id prefix" }],
   run: async (invocation) => {
     const [id = ""] = invocation.arguments;
     const timeoutMs = durationFlag(invocation, "timeout");

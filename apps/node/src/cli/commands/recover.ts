@@ -42,7 +42,8 @@ function sentences(report: RecoveryReport): readonly string[] {
   }
   const risk = [
     "writes that were acknowledged may be gone: those that this node had not received",
-    "if the removed nodes come back with their disks, they may form a second cluster of the same id: wipe them first",
+    "if the removed nodes come back with their disks, they may form a second cluster of the same id: run revoada reset on them first",
+    "programs that could not move may still run on their machines: switch those off, or reset them",
   ];
   if (!report.done)
     return [
@@ -54,7 +55,7 @@ function sentences(report: RecoveryReport): readonly string[] {
     ...facts,
     ...risk,
     `${shortId(node)} is the only voter now; recorded in block ${report.height}`,
-    "start it, make a new token on it, and let the others join with empty directories: their old ones and all old tokens are void",
+    "start it, make a new token on it, and let the others join after revoada reset, which keeps their volumes and names; all old tokens are void",
   ];
 }
 
@@ -64,8 +65,8 @@ export const recoverCommand: CommandSpec = {
   summary: "make a stopped node the only voter after a permanent loss of quorum",
   details: [
     "A last resort. Run it on ONE survivor, the one with the longest log. Acknowledged writes may be lost, and if the lost",
-    "nodes return with their disks there may be two clusters. All other nodes are removed permanently: wipe them and join them",
-    "with a new token. The recovery is signed and recorded in the chain. Nothing changes without --accept-data-loss.",
+    "nodes return with their disks there may be two clusters. All other nodes are removed permanently: run revoada reset on",
+    "them and join them with a new token. The recovery is signed and recorded in the chain. Nothing changes without --accept-data-loss.",
   ],
   arguments: [],
   flags: [
@@ -77,7 +78,7 @@ export const recoverCommand: CommandSpec = {
     { name: "accept-data-loss", summary: "do it" },
     {
       name: "even-if-a-majority-lives",
-      summary: "recover even though a quorum responds; those nodes must be stopped and wiped",
+      summary: "recover even though a quorum responds; those nodes must be stopped and reset",
     },
     dataDirectoryFlag,
     outputFlag,

@@ -75,7 +75,7 @@ export const serviceRemoveCommand: CommandSpec = {
   summary: "stop the node and its pods, and remove the systemd service",
   details: ["The node stays a member of its cluster. To remove it permanently, run revoada leave first."],
   arguments: [],
-  flags: [...flags, { name: "purge", summary: "also delete the data directory" }],
+  flags: [...flags, { name: "purge", summary: "also delete the data directory, with the volumes in it" }],
   examples: [{ command: "revoada service remove --purge", meaning: "keeps only the configuration file" }],
   run: async (invocation) => {
     const { removeService } = await import("../../service/install.ts");

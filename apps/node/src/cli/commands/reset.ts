@@ -1,0 +1,70 @@
+import { dataDirectoryFlag } from "../../config/settings.ts";
+import type { ResetEntry, ResetReport } from "../../offline/reset.ts";
+import type { CommandSpec, Invocation } from "../command.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { outputFlag } from "../output.ts";
+import { directoryOf, durationFlag, show } from "./common.ts";
+
+const defaultGraceMs = 30_000;
+
+async function reset(invocation: Invocation): Promise<number> {
+  const directory = directoryOf(invocation);
+  const graceMs = durationFlag(invocation, "grace-period") ?? defaultGraceMs;
+  // Imported lazily to keep other commands fast.
+  const { resetNode } = await import("../../offline/reset.ts");
+  const report = await resetNode(directory, {
+    dryRun: invocation.has("dry-run"),
+    deleteVolumes: invocation.has("delete-volumes"),
+    force: invocation.has("force"),
+    graceMs,
+  });
+  show(invocation, report, () => `${sentences(report, directory).join("\n")}\n`);
+  return exitCodes.ok;
+}
+
+function section(title: string, entries: readonly ResetEntry[]): readonly string[] {
+  if (entries.length === 0) return [`${title} nothing`];
+  const width = Math.max(...entries.map(({ path }) => path.length));
+  return [`${title}:`, ...entries.map(({ path, holds }) => `  ${path.padEnd(width)}  ${holds}`)];
+}
+
+function sentences({ done, name, pods, removed, kept, problems }: ResetReport, directory: string): readonly string[] {
+  const programs = `the programs of ${pods} ${pods === 1 ? "pod" : "pods"}`;
+  const next =
+    name === undefined
+      ? "claims find kept volumes if the node joins with the --name that it had"
+      : `it joins as ${name}, so that claims find their volumes, unless --name says otherwise`;
+  return [
+    ...(pods === 0 || problems.length > 0 ? [] : [`${done ? "stopped" : "would stop"} ${programs}`]),
+    ...problems.map((problem) => `programs may still run: ${problem}`),
+    ...section(done ? "removed" : "would remove", removed),
+    ...section(done ? "kept" : "would keep", kept),
+    ...(done ? [`${directory} is ready for revoada up --join or --bootstrap`] : ["nothing was changed"]),
+    ...(done && kept.some(({ path }) => path.startsWith("pods/")) ? [next] : []),
+  ];
+}
+
+/** `revoada reset`. */
+export const resetCommand: CommandSpec = {
+  path: ["reset"],
+  summary: "make a stopped node ready to join or found a cluster anew; keeps its volumes",
+  details: [
+    "Stops the programs that still run, and removes the node's key, log and copy of the resources. Volumes, the node's name,",
+    "static manifests and encryption keys stay. The cluster is not told: let the node leave first, or remove it afterwards.",
+    "On the only node of a cluster, save a snapshot first: the resources exist nowhere else.",
+  ],
+  arguments: [],
+  flags: [
+    { name: "dry-run", summary: "show what would be removed and kept, and change nothing" },
+    { name: "delete-volumes", summary: "also delete the data of all claims, and the node's name" },
+    { name: "grace-period", value: "DURATION", summary: "how long programs may take to stop (default: 30s)" },
+    { name: "force", summary: "go on if the container runtime or the supervisor does not answer" },
+    dataDirectoryFlag,
+    outputFlag,
+  ],
+  examples: [
+    { command: "revoada reset --dry-run", meaning: "lists what goes and what stays" },
+    { command: "revoada reset && revoada up --join join-token", meaning: "join again, with the same name and volumes" },
+  ],
+  run: reset,
+};

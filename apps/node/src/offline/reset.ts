@@ -1,0 +1,164 @@
+import { existsSync } from "node:fs";
+import { readdir, readFile, realpath, rename, rmdir } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { isFabricError } from "@revoada/fabric";
+import { removeTree } from "@revoada/fabric/runtime";
+import { DataDirectory, resetMark } from "../data-directory/data-directory.ts";
+import { DataUnavailableError, ResetRefusedError } from "../errors.ts";
+import { writeDurably } from "../files.ts";
+import { containerDirectory, removeContainers, removePodNetwork } from "../workloads/container-runtime.ts";
+import { keepVolumes } from "../workloads/local-volumes.ts";
+import { processDirectory } from "../workloads/pod-runner.ts";
+import { stopProcesses } from "./programs.ts";
+
+export interface ResetOptions {
+  readonly dryRun: boolean;
+  readonly deleteVolumes: boolean;
+  /** Go on if programs cannot be stopped. */
+  readonly force: boolean;
+  readonly graceMs: number;
+}
+
+/** A file or directory, relative to the data directory. */
+export interface ResetEntry {
+  readonly path: string;
+  readonly holds: string;
+}
+
+/** What a reset did, or would do. */
+export interface ResetReport {
+  readonly done: boolean;
+  /** The name that the node joins under next, unless it is given another. */
+  readonly name?: string;
+  /** The pods whose programs are stopped if they still run. */
+  readonly pods: number;
+  readonly removed: readonly ResetEntry[];
+  readonly kept: readonly ResetEntry[];
+  /** Why programs may still run after a forced reset. */
+  readonly problems: readonly string[];
+}
+
+const claims = "pods/volumes/claims";
+const keyFile = "encryption.key";
+/** A directory without any of these never was a node's. */
+const evidence = ["node.rvd", "identity.key", "expect.rvd", resetMark];
+
+const lasting: readonly ResetEntry[] = [
+  { path: "manifests", holds: "static pods and units" },
+  { path: "forks", holds: "logs that were set aside" },
+];
+
+/** In the order of removal. The node file goes last, so that a directory whose reset was interrupted neither starts nor joins. */
+const nodeState: readonly ResetEntry[] = [
+  { path: "wal", holds: "the log" },
+  { path: "store", holds: "this node's copy of all resources" },
+  { path: "content", holds: "this node's copies of images and files" },
+  { path: "faces", holds: "files of served APIs" },
+  { path: "pods/volumes/pods", holds: "files that end with their pod, such as emptyDir volumes" },
+  { path: "pods/processes", holds: "logs and records of processes" },
+  { path: "pods/containers", holds: "logs and records of containers" },
+  { path: "pods/network", holds: "records of the pod network" },
+  { path: "peers", holds: "addresses of other nodes" },
+  { path: "join-token", holds: "the first join token" },
+  { path: "expect.rvd", holds: "the agreed genesis" },
+  { path: "former-ids", holds: "ids before key rotations" },
+  { path: "identity.next.key", holds: "the node's next key" },
+  { path: "identity.key", holds: "the node's key" },
+  { path: "node.rvd", holds: "its membership" },
+];
+
+/**
+ * Makes the directory of a stopped node ready to join or found a cluster. Safe to repeat. Rejects with `NODE_RESET_REFUSED`, before it deletes
+ * anything, if the daemon runs or programs cannot be stopped.
+ */
+export async function resetNode(directory: string, options: ResetOptions): Promise<ResetReport> {
+  if (!evidence.some((name) => existsSync(join(directory, name))))
+    throw new ResetRefusedError(directory, "it is not the data directory of a node");
+  await using data = await DataDirectory.open(directory).catch((error: unknown) => {
+    throw isFabricError(error, "DISK_LOCKED")
+      ? new ResetRefusedError(directory, "its daemon runs; stop it first")
+      : error;
+  });
+  const savedKeys = `${keyFile}.before-reset-${Date.now()}`;
+  const plan = await planReset(data, options.deleteVolumes, savedKeys);
+  if (options.dryRun) return { ...plan, done: false, problems: [] };
+  const problems = await stopPrograms(directory, options);
+  await refuseMounts(directory, plan.removed);
+  try {
+    await writeDurably(join(directory, resetMark), [], { mode: 0o600 });
+    if (!options.deleteVolumes) await keepVolumes(join(directory, claims));
+    // The next cluster would overwrite the keys, and this may be the last copy.
+    if (existsSync(join(directory, keyFile))) await rename(join(directory, keyFile), join(directory, savedKeys));
+    for (const { path } of plan.removed) await removeEntry(join(directory, path));
+  } catch (error) {
+    throw new DataUnavailableError(directory, "reset", error);
+  }
+  return { ...plan, done: true, problems };
+}
+
+async function planReset(
+  data: DataDirectory,
+  deleteVolumes: boolean,
+  savedKeys: string,
+): Promise<Omit<ResetReport, "done" | "problems">> {
+  const { directory } = data.paths;
+  const exists = ({ path }: ResetEntry): boolean => existsSync(join(directory, path));
+  const name = await data.readName().catch(() => undefined);
+  const nameFile = { path: "name", holds: `the node's name, ${name ?? "unreadable"}` };
+  const volumes = (await namesIn(join(directory, claims))).map((one) => {
+    const [namespace, claim] = one.split("_");
+    return {
+      path: `${claims}/${one}`,
+      holds: claim === undefined ? "a volume" : `the volume of claim ${namespace}/${claim}`,
+    };
+  });
+  const keepsName = !deleteVolumes && name !== undefined;
+  const keys = (await namesIn(directory)).filter((one) => one.startsWith(keyFile) && !one.endsWith(".tmp"));
+  const kept = [
+    ...(deleteVolumes ? [] : volumes),
+    ...[...(keepsName ? [nameFile] : []), ...lasting].filter(exists),
+    ...keys.map((one) => ({ path: one === keyFile ? savedKeys : one, holds: "the keys to the Secrets in snapshots" })),
+  ];
+  const removed = [...(deleteVolumes ? volumes : []), ...(keepsName ? [] : [nameFile]), ...nodeState].filter(exists);
+  const pods = await Promise.all(
+    [processDirectory(directory), containerDirectory(directory)].map((runtime) => namesIn(join(runtime, "pods"))),
+  );
+  return { ...(keepsName ? { name } : {}), pods: pods.flat().length, removed, kept };
+}
+
+async function namesIn(directory: string): Promise<readonly string[]> {
+  return existsSync(directory) ? (await readdir(directory)).toSorted() : [];
+}
+
+async function stopPrograms(directory: string, { graceMs, force }: ResetOptions): Promise<readonly string[]> {
+  const results = await Promise.allSettled([
+    stopProcesses(directory, graceMs),
+    removeContainers(directory, graceMs).then(() => removePodNetwork(directory)),
+  ]);
+  const problems = results.flatMap((one) => (one.status === "rejected" ? [(one.reason as Error).message] : []));
+  if (problems.length === 0 || force) return problems;
+  throw new ResetRefusedError(
+    directory,
+    `its programs cannot be stopped (${problems.join("; ")}); start their runtime, or add --force if none runs`,
+  );
+}
+
+/** A mount below a directory that is removed may be a volume, which the removal would empty. */
+async function refuseMounts(directory: string, removed: readonly ResetEntry[]): Promise<void> {
+  const table = await readFile("/proc/self/mountinfo", "utf8").catch(() => "");
+  const root = await realpath(directory);
+  for (const line of table.split("\n")) {
+    const point = (line.split(" ")[4] ?? "").replaceAll(/\\([0-7]{3})/g, (_, octal: string) =>
+      String.fromCodePoint(Number.parseInt(octal, 8)),
+    );
+    if (removed.some(({ path }) => point.startsWith(`${join(root, path)}/`)))
+      throw new ResetRefusedError(directory, `a file system is mounted at ${point}; unmount it first`);
+  }
+}
+
+/** The log or the store may have a disk of its own, so directories of those names are emptied through a link or a mount point, which stays. */
+async function removeEntry(path: string): Promise<void> {
+  if (!["wal", "store"].includes(basename(path))) return removeTree(path);
+  for (const name of await readdir(path)) if (name !== "lost+found") await removeTree(join(path, name));
+  await rmdir(path).catch(() => undefined);
+}
