@@ -29,6 +29,7 @@ export * from "./repeated-lines.ts";
 export * from "./replicas.ts";
 export type * from "./resource.ts";
 export * from "./resource-key.ts";
+export * from "./session-timings.ts";
 export * from "./strategy.ts";
 export * from "./strategy-parse.ts";
 export * from "./transition.ts";

@@ -1,4 +1,5 @@
 import { describeValue, FabricError } from "./errors.ts";
+import { sessionTimings } from "./session-timings.ts";
 import { autopilotNumbers } from "./strategy-parse.ts";
 import { quorumSizeOf, type FabricStrategy, type PlacementStrategy } from "./strategy.ts";
 
@@ -66,12 +67,19 @@ export class QuorumTooSmallError extends FabricError {
   }
 }
 
+/** Session times with which a singleton could run twice, or would be stopped by an ordinary election. */
+export class UnsafeSessionsError extends FabricError {
+  constructor(message: string) {
+    super("STRATEGY_UNSAFE_SESSIONS", message);
+  }
+}
+
 /**
  * Refuses a strategy that cannot converge, and returns it otherwise.
  *
  * Numbers are checked one by one first, then against each other. One error class and code per condition
  * (`STRATEGY_BAD_NUMBER`, `STRATEGY_ZERO_CADENCE`, `STRATEGY_DETECTOR_OUTPACED`, `STRATEGY_GOSSIP_TOO_SLOW`,
- * `STRATEGY_SUSPICION_TOO_SHORT`, `STRATEGY_EVEN_QUORUM`, `STRATEGY_QUORUM_TOO_SMALL`), with the numbers in the message.
+ * `STRATEGY_SUSPICION_TOO_SHORT`, `STRATEGY_EVEN_QUORUM`, `STRATEGY_QUORUM_TOO_SMALL`, `STRATEGY_UNSAFE_SESSIONS`), with the numbers in the message.
  */
 export function proveLiveness(strategy: FabricStrategy): FabricStrategy {
   const { consensus, membership, content, attestation } = strategy;
@@ -90,6 +98,7 @@ export function proveLiveness(strategy: FabricStrategy): FabricStrategy {
   provePlacement(strategy.placement);
   proveQuorum(strategy);
   proveAutopilot(strategy);
+  proveSessions(strategy);
   if (membership.failureDetectorTimeoutMs >= strategy.reconciliationCadenceMs) {
     throw new DetectorOutpacedError(membership.failureDetectorTimeoutMs, strategy.reconciliationCadenceMs);
   }
@@ -156,4 +165,31 @@ function proveAutopilot(strategy: FabricStrategy): void {
     if (value === undefined || (Number.isSafeInteger(value) && value >= least && value <= most)) continue;
     throw new StrategyNumberError(`autopilot.${name}`, value, `a whole number from ${least} to ${most}`);
   }
+}
+
+/** A planned restart extends a session to two minutes, which must be longer. */
+const maxSessionMs = 60_000;
+const maxRestartMs = 3_600_000;
+
+function proveSessions({ sessions, consensus }: FabricStrategy): void {
+  if (sessions === undefined) return;
+  const timings = sessionTimings(sessions);
+  for (const name of ["ttlMs", "killMs", "stopMs", "restartMs"] as const) {
+    const [value, most] = [timings[name], name === "restartMs" ? maxRestartMs : maxSessionMs];
+    if (!Number.isSafeInteger(value) || value < 0 || value > most)
+      throw new StrategyNumberError(`sessions.${name}`, value, `a whole number from 0 to ${most}`);
+  }
+  const { stopMs, killMs, ttlMs } = timings;
+  const marginMs = Math.max(1_000, Math.ceil(ttlMs / 10));
+  if (killMs > ttlMs - marginMs)
+    throw new UnsafeSessionsError(
+      `sessions.killMs (${killMs}) must be at least ${marginMs} below sessions.ttlMs (${ttlMs}), or a singleton could still run when it is replaced`,
+    );
+  if (stopMs > killMs)
+    throw new UnsafeSessionsError(`sessions.stopMs (${stopMs}) must not be above sessions.killMs (${killMs})`);
+  const electionMs = 2_000 + 2 * consensus.electionTimeoutMs;
+  if (stopMs < electionMs)
+    throw new UnsafeSessionsError(
+      `sessions.stopMs (${stopMs}) must be at least ${electionMs}, two renewals and an election, or each lost leader would stop all singletons`,
+    );
 }

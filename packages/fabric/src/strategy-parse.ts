@@ -1,4 +1,5 @@
 import { FieldReader } from "./check.ts";
+import { sessionSettings } from "./session-timings.ts";
 import type {
   AttestationStrategy,
   AutopilotStrategy,
@@ -7,6 +8,7 @@ import type {
   FabricStrategy,
   MembershipStrategy,
   PlacementStrategy,
+  SessionStrategy,
 } from "./strategy.ts";
 
 /**
@@ -18,6 +20,7 @@ import type {
 export function parseStrategy(value: unknown, source: string): FabricStrategy {
   const fields = new FieldReader(value, source);
   const autopilot = fields.take("autopilot");
+  const sessions = fields.take("sessions");
   const strategy: FabricStrategy = {
     name: fields.string("name", { maxLength: 64 }),
     consensus: parseConsensus(fields.take("consensus"), fields.at("consensus")),
@@ -27,6 +30,7 @@ export function parseStrategy(value: unknown, source: string): FabricStrategy {
     placement: parsePlacement(fields.take("placement"), fields.at("placement")),
     reconciliationCadenceMs: fields.number("reconciliationCadenceMs"),
     ...(autopilot === undefined ? {} : { autopilot: parseAutopilot(autopilot, fields.at("autopilot")) }),
+    ...(sessions === undefined ? {} : { sessions: parseSessions(sessions, fields.at("sessions")) }),
   };
   fields.finish();
   return strategy;
@@ -75,6 +79,14 @@ function parseAttestation(value: unknown, path: string): AttestationStrategy {
   };
   fields.finish();
   return attestation;
+}
+
+function parseSessions(value: unknown, path: string): SessionStrategy {
+  const fields = new FieldReader(value, path);
+  const parsed: Record<string, number> = {};
+  for (const name of sessionSettings) if (fields.take(name) !== undefined) parsed[name] = fields.number(name);
+  fields.finish();
+  return parsed;
 }
 
 function parsePlacement(value: unknown, path: string): PlacementStrategy {

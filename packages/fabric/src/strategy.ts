@@ -71,6 +71,21 @@ export interface AutopilotStrategy {
   readonly demotingMs?: number;
 }
 
+/**
+ * How long programs outlast a silent node. A node renews its session every second, and the first three times count from its last renewal. Absent
+ * fields have defaults.
+ */
+export interface SessionStrategy {
+  /** When the node sends SIGTERM to its singletons. Default: 70 % of `ttlMs`. */
+  readonly stopMs?: number;
+  /** When it kills them. Default: 85 % of `ttlMs`. */
+  readonly killMs?: number;
+  /** When the session expires, and they may start elsewhere. Default: 10 s. */
+  readonly ttlMs?: number;
+  /** How long a machine keeps its pods while they run and its daemon does not answer. Default: 30 s. */
+  readonly restartMs?: number;
+}
+
 /** *How* a fabric converges: one plain value, proven by `proveLiveness` before anything runs by it. */
 export interface FabricStrategy {
   readonly name: string;
@@ -83,6 +98,8 @@ export interface FabricStrategy {
   readonly reconciliationCadenceMs: number;
   /** Absent: all defaults. */
   readonly autopilot?: AutopilotStrategy;
+  /** Absent: all defaults. */
+  readonly sessions?: SessionStrategy;
 }
 
 /** The number of voters that a strategy asks for. */

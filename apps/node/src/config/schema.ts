@@ -1,4 +1,4 @@
-import { autopilotNumbers, autopilotSwitches, prescribedStrategies } from "@revoada/fabric";
+import { autopilotNumbers, autopilotSwitches, prescribedStrategies, sessionSettings } from "@revoada/fabric";
 import { topologyNames } from "@revoada/topology";
 import { podNetworkModes, processModes, settings, type SettingName } from "./settings.ts";
 
@@ -77,8 +77,17 @@ const strategySchema: Schema = object(
     },
     reconciliationCadenceMs: integer(1, "interval at which the leader reconciles the formation, in milliseconds"),
     autopilot: autopilotSchema,
+    sessions: object(
+      {
+        stopMs: integer(1, "time without a renewal after which singletons get SIGTERM, in milliseconds"),
+        killMs: integer(1, "time without a renewal after which singletons are killed, in milliseconds"),
+        ttlMs: integer(1, "time without a renewal after which singletons are replaced, in milliseconds"),
+        restartMs: integer(0, "how long a machine keeps its running pods without a daemon, in milliseconds"),
+      },
+      sessionSettings,
+    ),
   },
-  ["autopilot"],
+  ["autopilot", "sessions"],
 );
 
 const address: Schema = { type: "string", pattern: String.raw`^(\[[0-9a-fA-F:.]+(%[\w.-]+)?\]|[\w.-]+):\d{1,5}$` };

@@ -1,5 +1,5 @@
 /**
- * Building blocks for pod runtimes: CRI log files, frame streams, pinned paths, port forwarding and the session deadline.
+ * Building blocks for pod runtimes: CRI log files, frame streams, pinned paths, port forwarding, the session deadline and the witness.
  *
  * @packageDocumentation
  */
@@ -9,3 +9,4 @@ export * from "./pinned-path.ts";
 export * from "./port-forward.ts";
 export * from "./remove-tree.ts";
 export * from "./session.ts";
+export * from "./witness.ts";

@@ -1,5 +1,6 @@
-/** Singletons get SIGTERM this long before the session ends. */
+/** Singletons get SIGTERM this long before the deadline, unless another grace period is given. */
 export const termBeforeEndMs = 5_000;
+/** They are killed this long before it. */
 export const killBeforeEndMs = 3_000;
 
 const nanosecondsPerMs = 1_000_000n;
@@ -29,6 +30,7 @@ export class Session {
   readonly #time: SessionTime;
   readonly #onEnding: (graceMs: number) => void;
   #untilNs = 0n;
+  #termBeforeMs = termBeforeEndMs;
   #cancel: () => void = () => undefined;
 
   /** Calls `onEnding` with the remaining grace period when the singletons must stop. */
@@ -39,12 +41,19 @@ export class Session {
 
   /** True while a program may be started. */
   isOpen(): boolean {
-    return this.#leftMs() > termBeforeEndMs;
+    return this.#leftMs() > this.#termBeforeMs;
   }
 
-  extend(untilNs: bigint): void {
+  /** Sets the deadline. `graceMs` is the time between SIGTERM and the kill. */
+  extend(untilNs: bigint, graceMs: number = termBeforeEndMs - killBeforeEndMs): void {
     this.#untilNs = untilNs;
+    this.#termBeforeMs = killBeforeEndMs + graceMs;
     this.#wait();
+  }
+
+  /** Stops waiting for the deadline. */
+  cancel(): void {
+    this.#cancel();
   }
 
   #leftMs(): number {
@@ -54,7 +63,7 @@ export class Session {
   #wait(): void {
     this.#cancel();
     const leftMs = this.#leftMs();
-    if (leftMs <= termBeforeEndMs) return this.#onEnding(Math.max(0, leftMs - killBeforeEndMs));
-    this.#cancel = this.#time.schedule(Math.min(leftMs - termBeforeEndMs, 60_000), () => this.#wait());
+    if (leftMs <= this.#termBeforeMs) return this.#onEnding(Math.max(0, leftMs - killBeforeEndMs));
+    this.#cancel = this.#time.schedule(Math.min(leftMs - this.#termBeforeMs, 60_000), () => this.#wait());
   }
 }

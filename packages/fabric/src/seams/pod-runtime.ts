@@ -25,6 +25,8 @@ export interface RunPod {
   /** Uses the node's network without remapping ports. */
   readonly hostNetwork: boolean;
   readonly sandbox?: RunSandbox;
+  /** The grace period of its programs if the pod is deleted while the daemon is down. */
+  readonly graceMs?: number;
 }
 
 /** The address and ports at which a pod is reached. */
@@ -234,10 +236,15 @@ export interface PodRuntime extends AsyncDisposable {
   statistics(): Promise<readonly RunUsage[]>;
   readonly storage?: RuntimeStorage | undefined;
   /**
-   * The node may run exclusive programs until `untilNs`, an absolute `process.hrtime.bigint()`. They get SIGTERM 5 s before it and are killed 3 s before it,
-   * whatever their grace period, also while this process is dead or stopped.
+   * The node may run exclusive programs until `untilNs`, an absolute `process.hrtime.bigint()`. They are killed 3 s before it and get SIGTERM
+   * `graceMs` earlier (default: 2 s), whatever their own grace period, also while this process is dead or stopped.
    */
-  extendSession(untilNs: bigint): Promise<void>;
+  extendSession(untilNs: bigint, options?: { readonly graceMs: number }): Promise<void>;
+  /**
+   * Lets the programs of a singleton pod run `patienceMs` beyond the session's deadline, or regardless of it with `Infinity`. It holds for
+   * running programs and later ones, also after this process has ended. Without this method they stop with the session.
+   */
+  setPatience?(pod: string, patienceMs: number): Promise<void>;
 }
 
 export type PodRuntimeErrorCode =

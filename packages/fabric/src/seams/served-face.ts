@@ -42,6 +42,11 @@ export interface ClusterNode {
   /** Hosts and ports that other nodes connect to. */
   readonly addresses: readonly string[];
   readonly isAlive: boolean;
+  /**
+   * Why the pods of a node that is not alive stay in place. `restarting`: its machine confirms that they run. `undecided`: it has not had time
+   * to say so.
+   */
+  readonly silence?: "restarting" | "undecided";
   /** Facts that the node gossips of itself, such as `zone`, `rack` and `version`. */
   readonly facts: ReadonlyMap<string, string>;
 }
