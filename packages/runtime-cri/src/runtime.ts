@@ -19,6 +19,7 @@ import {
   type RunUsage,
   silentLogger,
 } from "@revoada/fabric";
+import type { WitnessedNode } from "@revoada/fabric/runtime";
 import type { Container } from "./container.ts";
 import { containerState, type SandboxItem, sandboxReady } from "./core/messages.ts";
 import { ownerLabel, podAnnotation, type PodDns, type PortMapping, portMappings } from "./core/sandbox-config.ts";
@@ -54,6 +55,8 @@ export interface CriRuntimeOptions {
   readonly onHostPorts?: () => void;
   /** The size at which a log is rotated. Default: 10 MiB. */
   readonly logFileBytes?: number;
+  /** The node's id and listening addresses, at which the watchdog confirms to other nodes that containers run. */
+  readonly witness?: WitnessedNode;
   readonly logger?: Logger;
 }
 
@@ -145,6 +148,7 @@ class Runtime implements CriRuntime {
         for (const container of this.#running()) if (container.hasLostProcess()) await container.refresh();
       }),
       this.#every(processPollMs, "run the watchdog", () => watchdog.ensureRunning()),
+      this.#every(processPollMs, "update the witness", async () => this.#updateWitness()),
       this.#every(relistMs, "list containers", () => this.#relist()),
       this.#every(relistMs, "rotate logs", () =>
         Promise.all(this.#running().map((one) => one.rotateLog(logFileBytes))),
@@ -195,6 +199,7 @@ class Runtime implements CriRuntime {
     const sandbox = this.#sandboxes.get(pod);
     await sandbox?.remove();
     this.#sandboxes.delete(pod);
+    await this.setPatience(pod, 0);
     this.#announcePorts(sandbox);
   }
 
@@ -244,8 +249,13 @@ class Runtime implements CriRuntime {
     });
   }
 
-  async extendSession(untilNs: bigint): Promise<void> {
-    this.#context.watchdog.extend(untilNs);
+  async extendSession(untilNs: bigint, options?: { readonly graceMs: number }): Promise<void> {
+    this.#context.watchdog.extend(untilNs, options?.graceMs);
+  }
+
+  async setPatience(pod: string, patienceMs: number): Promise<void> {
+    const containers = [...(this.#sandboxes.get(pod)?.containers.values() ?? [])].map(({ id }) => id);
+    this.#context.watchdog.setPatience(pod, patienceMs, containers);
   }
 
   hostPorts(): ReturnType<CriRuntime["hostPorts"]> {
@@ -263,6 +273,7 @@ class Runtime implements CriRuntime {
     await Promise.all([...this.#sandboxes.keys()].map((pod) => this.remove(pod)));
     await this.collectImages({ maxUnusedMs: 0, minUnusedMs: 0 });
     await this[Symbol.asyncDispose]();
+    this.#updateWitness();
     removeCgroups(this.#context.owner);
     await rm(this.#context.directory, { recursive: true, force: true });
   }
@@ -271,6 +282,12 @@ class Runtime implements CriRuntime {
     this.#closed.abort();
     this.#context.client[Symbol.dispose]();
     await Promise.all(this.#loops);
+  }
+
+  #updateWitness(): void {
+    const node = this.#options.witness;
+    const pids = this.#running().flatMap(({ status }) => status.pid ?? []);
+    if (node !== undefined) this.#context.watchdog.witness(node, pids);
   }
 
   /** Finds containers and sandboxes that ended unnoticed. Judges only what existed before the lists were requested. */

@@ -113,7 +113,7 @@ export class Sandbox {
         const mounts = await stageMounts(this.#stage, spec.mounts);
         const id = await this.#create(spec, containerConfig(this.pod, { ...spec, mounts }, image, files));
         options.onEvent?.("Created", `Created container: ${spec.name}`);
-        if (spec.exclusive) await watchdog.guard(id, session);
+        if (spec.exclusive) await watchdog.guard(id, session, this.pod.id);
         await client.call("StartContainer", { id });
         await this.#track(id);
         return this.#existingRun(spec) as RunStatus;

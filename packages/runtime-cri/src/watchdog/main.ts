@@ -1,12 +1,15 @@
 /**
- * The watchdog process: stops exclusive containers at the session's deadline, even if both the daemon and the container runtime hang or are gone.
+ * The watchdog process: stops exclusive containers at the session's deadline, even if both the daemon and the container runtime hang or are gone. It is also
+ * the witness that the node's containers run.
  *
  * Its directory holds `deadlines` (when to send SIGTERM and SIGKILL, in `hrtime` nanoseconds), `pid` (the watchdog in charge) and one file per container in
- * `guarded/`, which is empty until the watchdog stops that container.
+ * `guarded/`, which is empty until the watchdog stops that container. `patience` has the milliseconds by which containers outlast the deadlines, and
+ * `witness` the node and the main processes of its containers; both are JSON.
  */
-import { readdirSync, renameSync, truncateSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, renameSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Witness, type WitnessedNode } from "@revoada/fabric/runtime";
 import { killContainer, readIfPresent, signalContainer } from "./cgroup.ts";
 
 const tickMs = 100;
@@ -14,8 +17,19 @@ const directory = process.argv[2] as string;
 /** When to kill each container that got SIGTERM. A later extension of the session does not revoke this. */
 const expired = new Map<string, bigint>();
 
-function enforce(id: string, termNs: bigint, killNs: bigint): void {
+const witness = new Witness(() => undefined);
+
+function readJson<Content>(name: string): Partial<Content> {
+  try {
+    return JSON.parse(readIfPresent(join(directory, name))) as Partial<Content>;
+  } catch {
+    return {};
+  }
+}
+
+function enforce(id: string, termNs: bigint, killNs: bigint, patienceMs: number | null): void {
   const nowNs = process.hrtime.bigint();
+  const patienceNs = BigInt(Math.floor(patienceMs ?? 0)) * 1_000_000n;
   const marker = join(directory, "guarded", id);
   const dueNs = expired.get(id);
   if (dueNs !== undefined) {
@@ -24,8 +38,8 @@ function enforce(id: string, termNs: bigint, killNs: bigint): void {
   } else if (readIfPresent(marker) !== "") {
     // The previous watchdog has sent SIGTERM already.
     expired.set(id, nowNs);
-  } else if (nowNs >= termNs) {
-    expired.set(id, killNs);
+  } else if (patienceMs !== null && nowNs >= termNs + patienceNs) {
+    expired.set(id, killNs + patienceNs);
     // A sparse byte needs no free disk space.
     truncateSync(marker, 1);
     signalContainer(id, "SIGTERM");
@@ -40,12 +54,16 @@ while (readIfPresent(join(directory, "pid")) === String(process.pid)) {
   // Listed first: the daemon writes the deadlines before it adds a container.
   const guarded = readdirSync(join(directory, "guarded"));
   const [termNs = 0n, killNs = 0n] = readIfPresent(join(directory, "deadlines")).split(" ").map(BigInt);
+  const patience = guarded.length === 0 ? {} : readJson<Record<string, number | null>>("patience");
   for (const id of guarded) {
     try {
-      enforce(id, termNs, killNs);
+      const { [id]: patienceMs = 0 } = patience;
+      enforce(id, termNs, killNs, patienceMs);
     } catch {
       // The marker was removed meanwhile or cannot be written. The kill follows regardless.
     }
   }
+  const { node, pids = [] } = readJson<{ node: WitnessedNode; pids: readonly number[] }>("witness");
+  witness.answerFor(pids.some((pid) => existsSync(`/proc/${pid}`)) ? node : undefined);
   await sleep(tickMs);
 }

@@ -3,15 +3,26 @@ import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { PodRuntimeError } from "@revoada/fabric";
-import { killBeforeEndMs, termBeforeEndMs } from "@revoada/fabric/runtime";
+import { killBeforeEndMs, termBeforeEndMs, type WitnessedNode } from "@revoada/fabric/runtime";
 import { readIfPresent } from "./cgroup.ts";
 
-const main = fileURLToPath(new URL(import.meta.url.endsWith(".ts") ? "main.ts" : "main.js", import.meta.url));
+const isSource = import.meta.url.endsWith(".ts");
+const main = fileURLToPath(new URL(isSource ? "main.ts" : "main.js", import.meta.url));
+const nodeFlags = ["--max-semi-space-size=1", ...(isSource ? ["--conditions=@revoada/source"] : [])];
 const startTimeoutMs = 30_000;
 /** Fixed, so that the file can be overwritten in place. */
 const deadlinesBytes = 48;
 
-/** The daemon's side of the watchdog process (`main.ts`), which runs only while there are exclusive containers. */
+function readPatience(path: string): readonly [string, number | null][] {
+  try {
+    return Object.entries(JSON.parse(readIfPresent(path)) as Record<string, number | null>);
+  } catch {
+    // Missing, or emptied by a power loss. The watchdog reads it the same way.
+    return [];
+  }
+}
+
+/** The daemon's side of the watchdog process (`main.ts`), which runs only while there are containers to guard or to witness. */
 export class Watchdog {
   /** Changes whenever the deadline has lapsed: another node may have taken a pod over, for example during a long pull. */
   session = 0;
@@ -19,21 +30,49 @@ export class Watchdog {
   readonly #guarded: Set<string>;
   #process: { readonly child: ChildProcess; readonly ready: Promise<void> } | undefined;
   #untilNs = 0n;
+  #termBeforeMs = termBeforeEndMs;
+  /** The content of the file `patience`: by container, with null for no limit. */
+  readonly #patience: Map<string, number | null>;
+  /** The patience of each pod's next container. */
+  readonly #podPatience = new Map<string, number>();
+  /** The pods of the containers that this process has guarded. */
+  readonly #pods = new Map<string, string>();
+  /** The content of the file `witness`; empty if no container is witnessed. */
+  #witnessed = "";
+  #mayHavePredecessor = true;
 
   constructor(directory: string) {
     this.#directory = directory;
     mkdirSync(join(directory, "guarded"), { recursive: true });
     this.#guarded = new Set(readdirSync(join(directory, "guarded")));
+    this.#patience = new Map(readPatience(join(directory, "patience")).filter(([id]) => this.#guarded.has(id)));
   }
 
   guarded(): readonly string[] {
     return [...this.#guarded];
   }
 
-  extend(untilNs: bigint): void {
+  extend(untilNs: bigint, graceMs: number = termBeforeEndMs - killBeforeEndMs): void {
     if (this.#hasLapsed()) this.session += 1;
+    this.#termBeforeMs = killBeforeEndMs + graceMs;
     this.#untilNs = untilNs;
     if (this.#guarded.size > 0) this.#writeDeadlines();
+  }
+
+  /** Sets the patience of a pod's later containers, and of those that it has. `recovered` names any that an earlier process started. */
+  setPatience(pod: string, patienceMs: number, recovered: readonly string[]): void {
+    if (patienceMs === 0) this.#podPatience.delete(pod);
+    else this.#podPatience.set(pod, patienceMs);
+    const own = [...this.#guarded].filter((id) => this.#pods.get(id) === pod || recovered.includes(id));
+    this.#writePatience(own, patienceMs);
+  }
+
+  /** Has the process confirm to other nodes that `node` runs programs, for as long as one of `pids` exists. */
+  witness(node: WitnessedNode, pids: readonly number[]): void {
+    const text = pids.length === 0 ? "" : JSON.stringify({ node, pids });
+    if (text !== this.#witnessed) this.#replace("witness", text);
+    this.#witnessed = text;
+    if (!this.#isNeeded()) this.#end();
   }
 
   /** Throws `RUNTIME_SESSION_ENDED` unless an exclusive container may start now. */
@@ -43,8 +82,10 @@ export class Watchdog {
   }
 
   /** Call before the container starts, so that it never runs unguarded. */
-  async guard(containerId: string, session: number): Promise<void> {
+  async guard(containerId: string, session: number, pod: string): Promise<void> {
     this.#writeDeadlines();
+    this.#pods.set(containerId, pod);
+    this.#writePatience([containerId], this.#podPatience.get(pod) ?? 0);
     writeFileSync(this.#marker(containerId), "");
     this.#guarded.add(containerId);
     await this.ensureRunning();
@@ -56,19 +97,17 @@ export class Watchdog {
     if (!this.#guarded.delete(containerId)) return false;
     const wasStopped = readIfPresent(this.#marker(containerId)) !== "";
     rmSync(this.#marker(containerId), { force: true });
-    if (this.#guarded.size === 0) {
-      this.#process?.child.kill("SIGKILL");
-      this.#process = undefined;
-      rmSync(join(this.#directory, "pid"), { force: true });
-    }
+    this.#pods.delete(containerId);
+    this.#patience.delete(containerId);
+    if (!this.#isNeeded()) this.#end();
     return wasStopped;
   }
 
   /** Starts the process if one is needed. That of a previous daemon exits once the new one has taken over. */
   async ensureRunning(): Promise<void> {
-    if (this.#guarded.size === 0) return;
+    if (!this.#isNeeded()) return;
     if (this.#process !== undefined) return this.#process.ready;
-    const child = spawn(process.execPath, [main, this.#directory], {
+    const child = spawn(process.execPath, [...nodeFlags, main, this.#directory], {
       cwd: "/",
       detached: true,
       env: {},
@@ -91,21 +130,47 @@ export class Watchdog {
     return ready;
   }
 
+  #isNeeded(): boolean {
+    return this.#guarded.size > 0 || this.#witnessed !== "";
+  }
+
+  /** Also ends the process of a previous daemon, which follows the file `pid`. */
+  #end(): void {
+    if (this.#process === undefined && !this.#mayHavePredecessor) return;
+    this.#mayHavePredecessor = false;
+    this.#process?.child.kill("SIGKILL");
+    this.#process = undefined;
+    rmSync(join(this.#directory, "pid"), { force: true });
+  }
+
+  #replace(name: string, text: string): void {
+    const path = join(this.#directory, name);
+    writeFileSync(`${path}.new`, text);
+    renameSync(`${path}.new`, path);
+  }
+
+  #writePatience(containers: readonly string[], patienceMs: number): void {
+    const value = patienceMs === Infinity ? null : patienceMs;
+    const changed = containers.filter((id) => (this.#patience.has(id) ? this.#patience.get(id) : 0) !== value);
+    if (changed.length === 0) return;
+    const next = new Map([...this.#patience, ...changed.map((id) => [id, value] as const)]);
+    this.#replace("patience", JSON.stringify(Object.fromEntries(next)));
+    for (const id of changed) this.#patience.set(id, value);
+  }
+
   #writeDeadlines(): void {
-    const path = join(this.#directory, "deadlines");
-    const text = `${this.#before(termBeforeEndMs)} ${this.#before(killBeforeEndMs)}`.padEnd(deadlinesBytes);
+    const text = `${this.#before(this.#termBeforeMs)} ${this.#before(killBeforeEndMs)}`.padEnd(deadlinesBytes);
     try {
-      writeFileSync(`${path}.new`, text);
-      renameSync(`${path}.new`, path);
+      this.#replace("deadlines", text);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
       // Not atomic, but needs no free space. Without it, a full disk would stop all exclusive containers.
-      writeFileSync(path, text, { flag: "r+" });
+      writeFileSync(join(this.#directory, "deadlines"), text, { flag: "r+" });
     }
   }
 
   #hasLapsed(): boolean {
-    return process.hrtime.bigint() >= this.#before(termBeforeEndMs);
+    return process.hrtime.bigint() >= this.#before(this.#termBeforeMs);
   }
 
   #before(marginMs: number): bigint {
