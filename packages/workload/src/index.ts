@@ -42,6 +42,7 @@ export * from "./contract/registered-node.ts";
 export * from "./contract/session.ts";
 export * from "./contract/dormant.ts";
 export { foundWorkloads } from "./driver/activation.ts";
+export { WitnessedNodes, type WitnessedNodesOptions } from "./driver/witnessed-nodes.ts";
 export { workloadDuty, type WorkloadDutyOptions } from "./driver/workload-duty.ts";
 export { afterDeletion } from "./core/controllers/lifecycle.ts";
 export { pendingPod } from "./core/controllers/new-pod.ts";

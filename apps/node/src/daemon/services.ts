@@ -3,15 +3,20 @@ import type { Cluster } from "@revoada/cluster";
 import {
   FabricError,
   objectCatalog,
+  sessionTimings,
   type AgentAccess,
   type Catalog,
   type Clock,
+  type ClusterNodes,
   type Duty,
   type Logger,
   type Metrics,
   type Random,
+  type SessionStrategy,
 } from "@revoada/fabric";
+import { askWitness } from "@revoada/fabric/runtime";
 import { defaultFormats } from "@revoada/format";
+import { WitnessedNodes } from "@revoada/workload";
 import type { ClusterKeys } from "../access/cluster-access.ts";
 import { Encryption } from "../access/encryption.ts";
 import { podTokenIssuer } from "../access/pod-tokens.ts";
@@ -46,7 +51,7 @@ export interface ServiceOptions {
 interface StartedServices {
   readonly cluster: Cluster;
   readonly access: ClusterKeys;
-  readonly nodes: RunningNodes;
+  readonly nodes: ClusterNodes;
   readonly faces: FaceHost;
   readonly pods: PodRunner;
 }
@@ -73,8 +78,8 @@ export class NodeServices implements AsyncDisposable {
     const abort = new AbortController();
     this.#release.defer(() => abort.abort());
     const catalog: Catalog = this.encryption.catalog(cluster.catalog());
-    const nodes = new RunningNodes(cluster, clock);
-    this.#release.defer(() => nodes[Symbol.dispose]());
+    const sessions = (): SessionStrategy | undefined => cluster.declaration.strategy.sessions;
+    const nodes = this.#watchNodes(options);
     const { genesis, zone, founding } = node.origin;
     if (founding) void markFounded(cluster, { clock, logger, signal: abort.signal });
     const access = this.encryption.start({
@@ -105,6 +110,7 @@ export class NodeServices implements AsyncDisposable {
       registryUrl: () => this.content.registryUrl(),
       config,
       nodes,
+      sessions,
       formation: () => cluster.formation(),
       isStalled: () => cluster.running().isStalled(),
       gossip: (key, value) => cluster.running().membership.set(key, value),
@@ -136,6 +142,15 @@ export class NodeServices implements AsyncDisposable {
     this.#release.use(faces);
     this.#parts = { cluster, access, nodes, faces, pods };
     this.#started.resolve(this.#parts);
+  }
+
+  #watchNodes({ cluster, clock }: ServiceOptions): ClusterNodes {
+    const members = new RunningNodes(cluster, clock);
+    this.#release.defer(() => members[Symbol.dispose]());
+    const restartMs = (): number => sessionTimings(cluster.declaration.strategy.sessions).restartMs;
+    const nodes = new WitnessedNodes({ nodes: members, ask: askWitness, restartMs, clock });
+    this.#release.defer(() => nodes[Symbol.dispose]());
+    return nodes;
   }
 
   reports(): readonly FaceReport[] {
@@ -171,7 +186,7 @@ export class NodeServices implements AsyncDisposable {
     return this.#require().access;
   }
 
-  get nodes(): RunningNodes {
+  get nodes(): ClusterNodes {
     return this.#require().nodes;
   }
 

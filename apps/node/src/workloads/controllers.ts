@@ -42,6 +42,7 @@ export function controllersOf(parts: Promise<ControllerParts>, formats: FormatRe
         nodes: () => nodes,
         random,
         placement: () => cluster.declaration.strategy.placement,
+        sessions: () => cluster.declaration.strategy.sessions,
         leases: cluster.catalog().leases,
         certificateAuthority: () => access.certificateAuthority(),
       }).start(context);

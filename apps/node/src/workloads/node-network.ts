@@ -194,7 +194,9 @@ export class NodeNetwork implements AsyncDisposable {
     const state = {
       services: this.#services,
       nodes: this.#informer.list({ kind: "Node" }),
-      deadNodes: new Set(members.filter(({ isAlive }) => !isAlive).map(({ name }) => name)),
+      deadNodes: new Set(
+        members.filter(({ isAlive, silence }) => !isAlive && silence !== "restarting").map(({ name }) => name),
+      ),
     };
     await this.#proxy?.sync(state);
     await this.#kernel?.sync({

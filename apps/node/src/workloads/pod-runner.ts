@@ -14,9 +14,10 @@ import {
   type NodeId,
   type ObjectCatalog,
   type Random,
+  type SessionStrategy,
   type Transport,
 } from "@revoada/fabric";
-import { removeTree } from "@revoada/fabric/runtime";
+import { removeTree, type WitnessedNode } from "@revoada/fabric/runtime";
 import type { CriRuntime } from "@revoada/runtime-cri";
 import {
   nodeProblemKeys,
@@ -58,7 +59,7 @@ import type { NodeNetwork } from "./node-network.ts";
 import { directoryProblem, probeFile, watchReadiness } from "./node-readiness.ts";
 
 /** How long a stopping node waits for the cluster to extend its session. */
-const restartNoticeMs = 2_000;
+const restartNoticeMs = 5_000;
 const agentStopMs = 3_000;
 /** The grace period of all pods when the node leaves its cluster. */
 const leaveGraceMs = 10_000;
@@ -79,7 +80,12 @@ export interface RuntimeReport {
 }
 
 export interface PodRunnerOptions {
-  readonly node: { readonly id: NodeId; readonly name: string; readonly addresses: readonly Address[] };
+  readonly node: {
+    readonly id: NodeId;
+    readonly name: string;
+    readonly addresses: readonly Address[];
+    readonly formerIds?: readonly NodeId[];
+  };
   readonly processes?: NodeConfig["processes"];
   readonly config: NodeConfig;
   readonly nodes: ClusterNodes;
@@ -87,6 +93,8 @@ export interface PodRunnerOptions {
   /** The URL of this node's registry, which mirrors images. */
   readonly registryUrl?: () => Promise<string>;
   readonly formation: () => Formation;
+  /** The session settings of the active strategy. */
+  readonly sessions: () => SessionStrategy | undefined;
   readonly isStalled: () => boolean;
   /** Sets a gossip key of this node. */
   readonly gossip: (key: string, value: string) => void;
@@ -274,6 +282,7 @@ export class PodRunner implements AsyncDisposable {
       users: { allowNodeUser: processes === "own-user", allowedIds: [...defaultUserPolicy.allowedIds, ...extraIds] },
       ...(searchPath === undefined ? {} : { searchPath }),
       address: this.#address,
+      witness: this.#witness(),
       clock,
       random,
       logger: this.#options.logger,
@@ -299,6 +308,7 @@ export class PodRunner implements AsyncDisposable {
       socket: found.socket,
       directory: containerDirectory(directory),
       address: this.#address,
+      witness: this.#witness(),
       dns: () => network().dns(),
       networkReady: (pod) => network().assertReady(pod),
       onHostPorts: () => this.#network?.refresh(),
@@ -338,14 +348,18 @@ export class PodRunner implements AsyncDisposable {
     const onPressure = (message: string): void => this.#announce("diskPressure", message);
     this.#agent = nodeAgent({
       ...agentExtensions({ faces: config.faces, processes: config.processes, directory }),
-      node: { id: node.id, name: node.name, address: this.#address },
+      node: { id: node.id, name: node.name, address: this.#address, formerIds: node.formerIds },
       runtimes: [this.#processes, this.#containers].filter((runtime) => runtime !== undefined),
       directory: volumes,
       ...(this.#hasRuntime() ? { disk: { reserveBytes: config.diskReserve, onPressure } } : {}),
       claimDirectory: (namespace, name) => claimDirectory(claims, namespace, name),
       serviceEnvironment: (pod) => this.#network?.environment(pod) ?? {},
       drainMs: (pod) => this.#network?.drainMs(pod) ?? 0,
-      session: { keys: privateCatalog(catalog, workloadKeys), leases: catalog.leases },
+      session: {
+        keys: privateCatalog(catalog, workloadKeys),
+        leases: catalog.leases,
+        strategy: this.#options.sessions,
+      },
       nodeInfo: {
         kubeletVersion: `revoada-${version}`,
         ...(info === undefined ? {} : { containerRuntimeVersion: `${info.name}://${info.version}` }),
@@ -358,6 +372,10 @@ export class PodRunner implements AsyncDisposable {
     const authorize = async ({ from }: { readonly from: NodeId }): Promise<boolean> =>
       from === node.id || isTrusted(from, formation());
     this.#calls = serveAgentCalls({ agent: this.#agent, authorize, transport, clock, logger });
+  }
+
+  #witness(): WitnessedNode {
+    return { id: this.#options.node.id, addresses: this.#options.transport.listening() };
   }
 
   #hasRuntime(): boolean {

@@ -46,13 +46,13 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
     patches: [
       {
         file: "workload/src/core/controllers/nodes/lost-pods.ts",
-        text: "  if (!hasSessionEnded(view, node)) return;\n",
-        replacement: "",
+        text: "  if (!view.sessions.has(node)) releaseOrphans(view, node, plan);\n",
+        replacement: "  releaseOrphans(view, node, plan);\n",
       },
       {
         file: "workload/src/core/controllers/nodes/lost-pods.ts",
-        text: "    plan.expectSession(node, undefined);\n    plan.release(uid);",
-        replacement: "    plan.release(uid);",
+        text: "isPodFinished(pod)) releaseIfStopped(view, node, uid, plan);",
+        replacement: "isPodFinished(pod)) plan.release(uid);",
       },
     ],
   },
@@ -105,9 +105,9 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
     breaks: twice,
     patches: [
       {
-        file: "workload/src/agent/node-session.ts",
-        text: "this.#untilNs = beforeNs + BigInt(ttlMs) * 1_000_000n;",
-        replacement: "this.#untilNs = beforeNs + BigInt(2 * ttlMs) * 1_000_000n;",
+        file: "workload/src/agent/session-lease.ts",
+        text: "nanoseconds(leaseMs - (ttlMs - killMs));",
+        replacement: "nanoseconds(2 * leaseMs - (ttlMs - killMs));",
       },
     ],
   },

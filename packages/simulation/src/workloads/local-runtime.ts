@@ -97,8 +97,12 @@ export class LocalRuntime implements PodRuntime {
     return () => this.#listeners.delete(listener);
   }
 
-  async extendSession(untilNs: bigint): Promise<void> {
-    await this.#call(async () => this.#supervisor.keeper.extendSession(untilNs));
+  async extendSession(untilNs: bigint, options?: { readonly graceMs: number }): Promise<void> {
+    await this.#call(async () => this.#supervisor.keeper.extendSession(untilNs, options?.graceMs));
+  }
+
+  async setPatience(pod: string, patienceMs: number): Promise<void> {
+    await this.#call(async () => this.#supervisor.keeper.setPatience(pod, patienceMs));
   }
 
   async *logs(): AsyncGenerator<never> {

@@ -185,6 +185,8 @@ export class KubernetesPod extends PodWorker {
       const sources = await this.#updateVolumes();
       if (isUnresolved(sources)) return block("ContainerCreating", sources.problem);
       if (this.deleted.aborted || this.dependencies.shutdown.aborted) return;
+      if (this.runs.latest.size === 0 && this.dependencies.hasPredecessor(this.pod))
+        return block("ContainerCreating", "waiting for a deleted pod to stop using the volume");
       const specs = containers.map((container) => ({ container, spec: this.#runSpec(container, sources) }));
       assertAdmitted();
       await Promise.all(specs.map(({ container, spec }) => container.start(spec)));

@@ -12,6 +12,8 @@ import {
   type PodRuntime,
   type PrivateCatalog,
   type Revision,
+  type SessionStrategy,
+  sessionTimings,
   silentLogger,
   updateObject,
 } from "@revoada/fabric";
@@ -40,14 +42,25 @@ import { StatusWriter } from "./status-writer.ts";
 
 /** Options of {@link nodeAgent}. */
 export interface NodeAgentOptions {
-  readonly node: { readonly id: NodeId; readonly name: string; readonly address: string };
+  readonly node: {
+    readonly id: NodeId;
+    readonly name: string;
+    readonly address: string;
+    /** Its ids before key rotations. It continues a session of theirs. */
+    readonly formerIds?: readonly NodeId[] | undefined;
+  };
   readonly objects: ObjectCatalog;
   /** The enabled runtimes. The agent does not dispose of them. */
   readonly runtimes: readonly PodRuntime[];
   /** Holds the volumes of pods. Must survive restarts. */
   readonly directory: string;
   /** Required to run singleton pods. */
-  readonly session?: { readonly keys: PrivateCatalog; readonly leases: Leases };
+  readonly session?: {
+    readonly keys: PrivateCatalog;
+    readonly leases: Leases;
+    /** The session settings of the active strategy. */
+    readonly strategy?: () => SessionStrategy | undefined;
+  };
   /** Issues service account tokens. Required for projected token volumes. */
   readonly issueToken?: VolumeDependencies["issueToken"];
   /** Provides the directory of a PersistentVolumeClaim. Default: one below `directory`. */
@@ -94,6 +107,8 @@ const noSessions: SingletonGuard = {
   admit: async () => ({ obstacle: "this node has no sessions, which singleton pods need" }),
   isValid: () => false,
   release: async () => undefined,
+  changed: () => undefined,
+  isReturning: () => false,
 };
 
 /**
@@ -139,7 +154,7 @@ class RunningAgent implements NodeAgent {
     this.#staticPods = new StaticPods(shared);
     const bound = new BoundPods({ ...shared, staticPods: this.#staticPods, session: this.#session });
     this.#statuses = new StatusWriter(objects, bound, context);
-    this.#session?.start();
+    this.#session?.lease.start();
     void this.#staticPods.run(options.staticPods);
     this.#tasks = Promise.all([
       keepWatching("failed to register the node", context, () => this.#stayRegistered()),
@@ -168,7 +183,7 @@ class RunningAgent implements NodeAgent {
   }
 
   async prepareRestart(): Promise<void> {
-    await this.#session?.prepareRestart();
+    await this.#session?.lease.prepareRestart();
   }
 
   async prepareShutdown({ graceMs }: { readonly graceMs: number }): Promise<void> {
@@ -187,7 +202,7 @@ class RunningAgent implements NodeAgent {
     this.#statuses.close();
     this.#events.close();
     this.#workers.close();
-    await this.#session?.[Symbol.asyncDispose]();
+    await this.#session?.lease[Symbol.asyncDispose]();
     await this.#tasks;
   }
 
@@ -198,7 +213,9 @@ class RunningAgent implements NodeAgent {
       ...session,
       ...this.#context,
       ...{ node, objects, runtimes, hrtime },
-      singletons: () => this.#workers.all().flatMap(({ uid, pod }) => (isSingletonPod(pod) ? [uid] : [])),
+      timings: () => sessionTimings(session.strategy?.()),
+      singletons: () =>
+        this.#workers.all().flatMap(({ pod, isRemoved }) => (isSingletonPod(pod) && !isRemoved ? [pod] : [])),
       onClaimGone: (uid) => this.#workers.get(uid)?.revoke(),
     });
   }
@@ -217,6 +234,7 @@ class RunningAgent implements NodeAgent {
       volumes: { directory: join(directory, "pods"), issueToken, claimDirectory },
       sources: new SourceReader(objects, this.#context),
       singletons: this.#session ?? noSessions,
+      hasPredecessor: (pod) => this.#workers.hasPredecessor(pod),
       backOff: { ...defaultBackOff, ...backOff },
       report: (uid) => this.#report(uid),
       recordEvent: (event) => this.#events.record(event),
@@ -280,6 +298,8 @@ class RunningAgent implements NodeAgent {
     const session = this.#session;
     if (session === undefined) return;
     await this.#listed.promise;
+    // Not awaited: it may be waiting for a runtime.
+    void session.patience.run();
     await keepWatching("failed to watch claims", this.#context, () => session.followClaims(this.#stop.signal));
   }
 }

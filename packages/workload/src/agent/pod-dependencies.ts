@@ -24,6 +24,10 @@ export interface SingletonGuard {
   isValid(admission: Admission): boolean;
   /** Releases a pod's claim. No process of the pod may be left or start later. */
   release(uid: string): Promise<void>;
+  /** Called after a singleton pod was added, changed or removed. */
+  changed(): void;
+  /** True if the node has just been out of touch, so that controllers may have deleted its pods. */
+  isReturning(): boolean;
 }
 
 /** The node agent's services, shared by all pod workers. */
@@ -42,6 +46,8 @@ export interface PodDependencies {
   readonly sources: SourceReader;
   readonly volumes: VolumeDependencies;
   readonly singletons: SingletonGuard;
+  /** True while programs of a deleted pod may still use one of this pod's volume claims. */
+  readonly hasPredecessor: (pod: Pod) => boolean;
   readonly backOff: BackOffLimits;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -22,7 +22,7 @@ import { waitAtMost } from "./wait-at-most.ts";
 /** The delay before a failed step is retried. */
 export const retryMs = 2_000;
 
-/** The grace period of programs whose pod object is gone. It is short because a replacement may already run. */
+/** The grace period of a pod that was deleted by force, and of a singleton without its object or claim. It is short because a replacement waits. */
 export const orphanGraceMs = 5_000;
 
 /** As in kubelet. The programs may still be filling the disk. */
@@ -59,6 +59,8 @@ export abstract class PodWorker {
   #fencingToken: number | undefined;
   #stage: "active" | "released" | "removed" = "active";
   #isOrphan = false;
+  /** The longest grace period that is left to the pod. */
+  #maxGraceMs = Number.POSITIVE_INFINITY;
   #isBusy = false;
   #isDirty = false;
   #cancelWake: () => void = () => undefined;
@@ -132,7 +134,7 @@ export abstract class PodWorker {
     return (metadata.deletionGracePeriodSeconds ?? spec.terminationGracePeriodSeconds ?? 30) * 1000;
   }
 
-  protected get isRemoved(): boolean {
+  get isRemoved(): boolean {
     return this.#stage === "removed";
   }
 
@@ -147,14 +149,18 @@ export abstract class PodWorker {
     this.#pod = pod;
     if (this.deleted.aborted && this.graceMs < previousGraceMs) this.#stopWithin(this.graceMs);
     if (pod.metadata.deletionTimestamp !== undefined) this.#deleted.abort();
+    if (isSingletonPod(pod)) this.dependencies.singletons.changed();
     this.wake();
   }
 
-  /** Removes the pod because its object is gone. */
+  /** Removes the pod because its object is gone. If that happened while the node was away, nobody has forced it, and the grace period holds. */
   orphan(): void {
     if (this.#isOrphan) return;
     this.#isOrphan = true;
-    if (this.deleted.aborted) this.#stopWithin(orphanGraceMs);
+    if (isSingletonPod(this.#pod) || !this.dependencies.singletons.isReturning()) {
+      this.#maxGraceMs = orphanGraceMs;
+      if (this.deleted.aborted) this.#stopWithin(orphanGraceMs);
+    }
     this.#deleted.abort();
     this.wake();
   }
@@ -256,6 +262,7 @@ export abstract class PodWorker {
       name: pod.metadata.name,
       ports: portsOfPod(pod),
       hostNetwork: pod.spec.hostNetwork === true,
+      ...(isSingletonPod(pod) ? {} : { graceMs: this.graceMs }),
       ...(runtime.manifest.images ? { sandbox: sandboxOf(pod) } : {}),
     });
     return assertAdmitted;
@@ -270,13 +277,14 @@ export abstract class PodWorker {
   }
 
   async #remove(): Promise<void> {
-    await this.terminate(this.#isOrphan ? Math.min(this.graceMs, orphanGraceMs) : this.graceMs);
+    await this.terminate(Math.min(this.graceMs, this.#maxGraceMs));
     this.#stage = "released";
     await this.runs.stopAll(0);
     for (const runtime of this.#usedRuntimes()) await runtime.remove(this.uid);
     await removeDirectory(this.directory);
     await this.#releaseClaim();
     this.#stage = "removed";
+    this.dependencies.singletons.changed();
     this.close();
     this.#removed.resolve();
   }

@@ -1,6 +1,8 @@
 import { join } from "node:path";
 import type { PodRuntime, RunStatus } from "@revoada/fabric";
+import { claimRefsOf } from "../core/engine/pod-claims.ts";
 import { workerAnnotation } from "../faces/worker.ts";
+import { refText } from "../helpers/objects.ts";
 import type { Pod } from "../types/pod.ts";
 import { FacePod } from "./face-pod.ts";
 import { KubernetesPod } from "./kubernetes-pod.ts";
@@ -13,6 +15,8 @@ import { orphanGraceMs, type PodWorker } from "./pod-worker.ts";
 export class PodWorkers {
   readonly #dependencies: PodDependencies;
   readonly #workers = new Map<string, PodWorker>();
+  /** The uids of recovered pods that are being removed. */
+  readonly #strays = new Set<string>();
   readonly #unsubscribe: readonly (() => void)[];
 
   constructor(dependencies: PodDependencies) {
@@ -61,9 +65,21 @@ export class PodWorkers {
 
   /** Stops and removes a recovered pod that should no longer run here. */
   async removeStray({ runtime, pod, runs }: RecoveredPod): Promise<void> {
-    await Promise.all(runs.map(({ program }) => runtime.stop(pod.id, program, { graceMs: orphanGraceMs })));
+    const { graceMs = orphanGraceMs } = pod;
+    this.#strays.add(pod.id);
+    await Promise.all(runs.map(({ program }) => runtime.stop(pod.id, program, { graceMs })));
+    this.#strays.delete(pod.id);
     await runtime.remove(pod.id);
     await removeDirectory(join(this.#dependencies.volumes.directory, pod.id));
+  }
+
+  /** True while a pod that the cluster has forgotten may still use one of this pod's volume claims. Those of a stray are unknown. */
+  hasPredecessor(pod: Pod): boolean {
+    const claims = new Set(claimRefsOf(pod).map(refText));
+    if (claims.size === 0) return false;
+    const isUser = (other: PodWorker): boolean =>
+      other.isOrphan && !other.isRemoved && claimRefsOf(other.pod).some((ref) => claims.has(refText(ref)));
+    return this.#strays.size > 0 || this.all().some(isUser);
   }
 
   close(): void {

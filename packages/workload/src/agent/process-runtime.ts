@@ -1,6 +1,7 @@
 import { mkdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock, Logger, PodRuntime, Random } from "@revoada/fabric";
+import type { WitnessedNode } from "@revoada/fabric/runtime";
 import type { UserPolicy } from "../core/agent/user-policy.ts";
 import type { LogLimits } from "../supervisor/log-file.ts";
 import type { PortRange } from "./host-ports.ts";
@@ -18,6 +19,8 @@ export interface ProcessRuntimeOptions {
   readonly logs?: Partial<LogLimits>;
   /** Default: true. Without cgroups, limits are not enforced and a process can escape its pod. */
   readonly controlGroups?: boolean;
+  /** The node's id and listening addresses, at which the supervisor confirms to other nodes that programs run. */
+  readonly witness?: WitnessedNode;
   readonly clock?: Clock;
   readonly random?: Random;
   readonly logger?: Logger;

@@ -26,7 +26,7 @@ import { ControlGroup, sendSignal } from "../supervisor/control-groups.ts";
 import type { LaunchCommand } from "../supervisor/launch.ts";
 import { defaultLogLimits } from "../supervisor/log-file.ts";
 import { ProcessFamily } from "../supervisor/process-table.ts";
-import { protocolVersion, type RunRecord, type StartRun } from "../supervisor/protocol.ts";
+import { protocolVersion, type RunRecord, type StartRun, type SupervisorRequest } from "../supervisor/protocol.ts";
 import { markOf } from "../supervisor/run.ts";
 import { isReachable } from "./access-rights.ts";
 import { defaultPath, findCommand, hostPathOf } from "./find-command.ts";
@@ -104,6 +104,8 @@ export class SupervisedProcesses implements ProcessRuntime {
       clock,
       {
         onExit: (record) => {
+          // This may be a new supervisor. If the request fails, another reconnect follows.
+          if (record === undefined) this.#startWitness().catch(() => undefined);
           for (const listener of this.#listeners) listener(record === undefined ? undefined : statusOf(record));
         },
         onNotice: (record) => {
@@ -126,6 +128,21 @@ export class SupervisedProcesses implements ProcessRuntime {
     const containment = tracking === "control-group";
     this.#manifest = { ...this.#manifest, containment, memoryLimits: limits.includes("memory") };
     for (const id of await readdir(join(this.#options.directory, "pods"))) await this.#recover(id);
+    await this.#startWitness();
+  }
+
+  async #startWitness(): Promise<void> {
+    const node = this.#options.witness;
+    if (node !== undefined) await this.#requestIfKnown({ verb: "witness", node });
+  }
+
+  /** A supervisor of an earlier release refuses newer verbs; `open` has warned of it. */
+  async #requestIfKnown(request: SupervisorRequest): Promise<void> {
+    try {
+      await this.#client.request(request);
+    } catch (error) {
+      if ((error as PodRuntimeError).code !== "RUNTIME_UNSUPPORTED") throw error;
+    }
   }
 
   async #recover(id: string): Promise<void> {
@@ -338,8 +355,12 @@ export class SupervisedProcesses implements ProcessRuntime {
       }));
   }
 
-  async extendSession(untilNs: bigint): Promise<void> {
-    await this.#client.request({ verb: "session", untilNs: untilNs.toString() });
+  async extendSession(untilNs: bigint, options?: { readonly graceMs: number }): Promise<void> {
+    await this.#client.request({ verb: "session", untilNs: untilNs.toString(), ...options });
+  }
+
+  setPatience(pod: string, patienceMs: number): Promise<void> {
+    return this.#requestIfKnown({ verb: "patience", pod, patienceMs: patienceMs === Infinity ? null : patienceMs });
   }
 
   async shutdown({ graceMs }: { readonly graceMs: number }): Promise<void> {

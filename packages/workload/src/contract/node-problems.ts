@@ -14,3 +14,6 @@ export const diskPressureTaint: string = "node.kubernetes.io/disk-pressure";
 
 /** The `NoSchedule` taint of a live node that cannot start pods. */
 export const notReadyTaint: string = "node.kubernetes.io/not-ready";
+
+/** The taint of a lost node. Tolerations count from its `timeAdded`. */
+export const unreachableTaint: string = "node.kubernetes.io/unreachable";

@@ -1,18 +1,21 @@
-import { type CatalogEntry, InvalidValueError, parseNodeId, type NodeId } from "@revoada/fabric";
+import { type CatalogEntry, InvalidValueError, parseNodeId, type NodeId, sessionTimings } from "@revoada/fabric";
+import { parseMap, prefixRange } from "./private-keys.ts";
 
 /** The owner of this package's private keys: `privateCatalog(catalog, workloadKeys)`. */
 export const workloadKeys: string = "workload";
 
-/** How long a node's session lease is granted for. */
-export const sessionTtlMs: number = 10_000;
+/** How long a node's session lease is granted for, unless the strategy's `sessions` say otherwise. */
+export const sessionTtlMs: number = sessionTimings().ttlMs;
 /** How often the node renews it. */
 export const sessionRenewMs: number = 1_000;
-/** Singletons get SIGTERM this long after the last successful renewal was sent. */
-export const sessionStopMs: number = 5_000;
+/** By default, singletons get SIGTERM this long after the last successful renewal was sent. */
+export const sessionStopMs: number = sessionTimings().stopMs;
 /** Their cgroups are killed after this long. */
-export const sessionKillMs: number = 7_000;
+export const sessionKillMs: number = sessionTimings().killMs;
 /** How long the session lasts from the start of a planned restart of the daemon. */
 export const sessionRestartTtlMs: number = 120_000;
+/** The `version` of the sessions that this release writes. */
+export const sessionVersion: number = 2;
 
 /**
  * A node's permission to run singleton pods. It is stored under {@link sessionKey} with a lease; only a missing key
@@ -22,6 +25,8 @@ export interface NodeSession {
   readonly node: NodeId;
   /** During a planned restart, the wall time until which the node's pods are not replaced. */
   readonly backByMs?: number;
+  /** Absent if the node's controllers would not wait for a singleton that outlasts its session. */
+  readonly version?: number;
 }
 
 /** Assigns a singleton pod to the only node that may run it. */
@@ -40,12 +45,6 @@ const decoder = new TextDecoder();
 export const sessionRange: { readonly start: Uint8Array; readonly end: Uint8Array } = prefixRange("session/");
 /** All claims, as a range of private keys. */
 export const claimRange: { readonly start: Uint8Array; readonly end: Uint8Array } = prefixRange("claim/");
-
-function prefixRange(prefix: string): { readonly start: Uint8Array; readonly end: Uint8Array } {
-  const end = encoder.encode(prefix);
-  end[end.length - 1] = (end.at(-1) as number) + 1;
-  return { start: encoder.encode(prefix), end };
-}
 
 /** The key of a node's session, by node name. */
 export function sessionKey(node: string): Uint8Array {
@@ -82,25 +81,18 @@ export function subjectOfKey(key: Uint8Array): string {
   return text.slice(text.indexOf("/") + 1);
 }
 
-function parseMap(bytes: Uint8Array, path: string): Readonly<Record<string, unknown>> {
-  const text = decoder.decode(bytes);
-  try {
-    const value: unknown = JSON.parse(text);
-    if (typeof value === "object" && value !== null) return value as Readonly<Record<string, unknown>>;
-  } catch {
-    // Reported below.
-  }
-  throw new InvalidValueError(path, text, "a JSON object");
-}
-
 export function encodeSession(session: NodeSession): Uint8Array {
   return encoder.encode(JSON.stringify(session));
 }
 
 /** Throws `FABRIC_INVALID_VALUE`. */
 export function parseSession(bytes: Uint8Array): NodeSession {
-  const { node, backByMs } = parseMap(bytes, "session");
-  return { node: parseNodeId(node, "session.node"), ...(typeof backByMs === "number" ? { backByMs } : {}) };
+  const { node, backByMs, version } = parseMap(bytes, "session");
+  return {
+    node: parseNodeId(node, "session.node"),
+    ...(typeof backByMs === "number" ? { backByMs } : {}),
+    ...(typeof version === "number" ? { version } : {}),
+  };
 }
 
 export function encodeClaim(claim: PodClaim): Uint8Array {

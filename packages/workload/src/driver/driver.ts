@@ -2,6 +2,7 @@ import {
   isFabricError,
   objectCatalog,
   privateCatalog,
+  sessionTimings,
   type Compare,
   type DutyContext,
   type ObjectCatalog,
@@ -9,7 +10,9 @@ import {
   type Revision,
   type TransactionResult,
 } from "@revoada/fabric";
+import { patienceRange } from "../contract/patience.ts";
 import { claimRange, epochKey, sessionRange, workloadKeys } from "../contract/session.ts";
+import { mobilityTasks } from "../core/controllers/nodes/patience.ts";
 import type { Moment } from "../core/controllers/plan.ts";
 import { ClusterState } from "../core/engine/cluster-state.ts";
 import { Engine, type Staged } from "../core/engine/engine.ts";
@@ -125,7 +128,8 @@ export class WorkloadDriver implements AsyncDisposable {
     const mirror = new Mirror(state, engine, logger, activation.since > 0);
     const sessions = await this.#keys.range(sessionRange, { consistency: "linearizable" });
     const claims = await this.#keys.range({ ...claimRange, revision: sessions.revision });
-    for (const entry of [...sessions.entries, ...claims.entries]) mirror.putKey(entry);
+    const patience = await this.#keys.range({ ...patienceRange, revision: sessions.revision });
+    for (const entry of [...sessions.entries, ...claims.entries, ...patience.entries]) mirror.putKey(entry);
     await adoptRestoredKeys(this.#keys, this.#epoch, sessions.entries, claims.entries);
     state.areSessionsComplete = !this.#epoch.isRestored;
     const list = new InitialList(this.#objects, mirror, engine, sessions.revision);
@@ -187,8 +191,8 @@ export class WorkloadDriver implements AsyncDisposable {
         void this.#readCertificate(session, certificateAuthority);
         certificateAuthority = undefined;
       }
+      this.#readStrategy(session);
       const untilEpochMs = await this.#endRestoration(state);
-      state.placement = this.#options.placement();
       const wallMs = clock.wallMs();
       const nextMs = engine.queueDue(wallMs);
       if (engine.isIdle && !engine.hasEvents && !list.isScanning) {
@@ -211,6 +215,13 @@ export class WorkloadDriver implements AsyncDisposable {
     }
   }
 
+  #readStrategy({ state, engine }: Session): void {
+    const { restartMs } = state.sessionTimings;
+    state.placement = this.#options.placement();
+    state.sessionTimings = sessionTimings(this.#options.sessions?.());
+    if (restartMs !== state.sessionTimings.restartMs) for (const task of mobilityTasks(state)) engine.add(task);
+  }
+
   #applyChanges({ state, engine, mirror, inbox }: Session): void {
     for (const batch of inbox.take()) {
       if (batch.type === "objects") for (const change of batch.changes) mirror.change(change);
@@ -218,9 +229,16 @@ export class WorkloadDriver implements AsyncDisposable {
       if (batch.type === "objects" && batch.changes.some((change) => isNewRegistration(change, state)))
         inbox.nodesChanged();
     }
+    for (const name of state.patience.keys())
+      if (!state.sessions.has(name) && !state.sessionlessSinceMs.has(name))
+        state.sessionlessSinceMs.set(name, this.#context.clock.monotonicMs());
     if (!inbox.takeNodesChanged()) return;
     const before = state.members;
     state.members = this.#members.read(state.index);
+    const nodes = this.#options.nodes().list();
+    state.silences = new Map(nodes.map(({ id, silence }) => [id, silence]));
+    if (before.size !== state.members.size || before.keys().some((name) => !state.members.has(name)))
+      for (const task of mobilityTasks(state)) engine.add(task);
     const names = new Set([...before.keys(), ...state.members.keys(), ...state.sessions.keys()]);
     for (const { object } of state.index.ofKind("Node")) names.add(object.metadata.name);
     // Only its claims may be left of a removed node.
@@ -239,6 +257,7 @@ export class WorkloadDriver implements AsyncDisposable {
     const { random } = this.#options;
     return {
       wallMs,
+      monotonicMs: this.#context.clock.monotonicMs(),
       uid: () => uuidOf(random.bytes(16)),
       nextTime,
       suffix: () => Array.from({ length: 5 }, () => nameLetter(random.float())).join(""),

@@ -9,8 +9,11 @@ import type {
   ResourceRef,
   Revision,
 } from "@revoada/fabric";
-import { parseClaim, parseSession, subjectOfKey } from "../contract/session.ts";
+import { parsePatience } from "../contract/patience.ts";
+import { type NodeSession, parseClaim, parseSession, subjectOfKey } from "../contract/session.ts";
+import { mobilityTasks } from "../core/controllers/nodes/patience.ts";
 import type { ClusterState } from "../core/engine/cluster-state.ts";
+import type { Known } from "../core/engine/cluster-view.ts";
 import type { Engine, Staged } from "../core/engine/engine.ts";
 import { readObject } from "../core/engine/indexed.ts";
 import { definesKinds } from "../core/engine/known-kinds.ts";
@@ -31,6 +34,10 @@ async function readOwner(objects: ObjectCatalog, ref: ResourceRef): Promise<Cata
     return undefined;
   }
   return objects.get(ref, { consistency: "linearizable" });
+}
+
+function kindOfKey(key: Uint8Array): string | undefined {
+  return new TextDecoder().decode(key).split("/", 1)[0];
 }
 
 /** Applies catalog changes to the controllers' view. */
@@ -177,17 +184,17 @@ export class Mirror {
     else this.#deleteKey(event.key, event.modRevision);
   }
 
-  /** Applies a session or claim key. */
-  putKey({ key, value, modRevision }: CatalogEntry): void {
-    const { sessions, claims } = this.#state;
-    const [kind, subject] = [new TextDecoder().decode(key).split("/", 1)[0], subjectOfKey(key)];
+  /** Applies a session, claim or patience key. */
+  putKey({ key, value, modRevision: revision }: CatalogEntry): void {
+    const { claims, patience } = this.#state;
+    const [kind, subject] = [kindOfKey(key), subjectOfKey(key)];
     try {
-      if (kind === "session") {
-        sessions.set(subject, { value: parseSession(value), revision: modRevision });
+      if (kind === "session") this.#setSession(subject, { value: parseSession(value), revision });
+      else if (kind === "patience") {
+        patience.set(subject, { value: parsePatience(value), revision });
         this.#engine.add({ controller: "lost-pods", ref: { kind: "Node", name: subject } });
-        this.#engine.add({ controller: "node", ref: { kind: "Node", name: subject } });
-      } else if (kind === "claim" && modRevision > (claims.get(subject)?.revision ?? 0)) {
-        claims.set(subject, { value: parseClaim(value), revision: modRevision });
+      } else if (kind === "claim" && revision > (claims.get(subject)?.revision ?? 0)) {
+        claims.set(subject, { value: parseClaim(value), revision });
       }
     } catch (error) {
       this.#logger.error("ignoring an invalid private key", { kind, subject, error: String(error) });
@@ -195,15 +202,26 @@ export class Mirror {
   }
 
   #deleteKey(key: Uint8Array, revision: Revision): void {
-    const { sessions, claims } = this.#state;
-    const subject = subjectOfKey(key);
-    if (sessions.has(subject) && new TextDecoder().decode(key).startsWith("session/")) {
-      sessions.delete(subject);
+    const { claims, patience } = this.#state;
+    const [kind, subject] = [kindOfKey(key), subjectOfKey(key)];
+    if (kind === "session") this.#setSession(subject, undefined);
+    else if (kind === "patience") {
+      patience.delete(subject);
       this.#engine.add({ controller: "lost-pods", ref: { kind: "Node", name: subject } });
-      this.#engine.add({ controller: "node", ref: { kind: "Node", name: subject } });
     } else if (revision > (claims.get(subject)?.revision ?? 0)) {
       claims.delete(subject);
       this.#engine.add(scheduling);
     }
+  }
+
+  #setSession(name: string, session: Known<NodeSession> | undefined): void {
+    const { sessions, sessionlessSinceMs } = this.#state;
+    const isOld = [sessions.get(name), session].some((one) => one !== undefined && one.value.version === undefined);
+    if (session === undefined) sessions.delete(name);
+    else sessions.set(name, session);
+    sessionlessSinceMs.delete(name);
+    this.#engine.add({ controller: "lost-pods", ref: { kind: "Node", name } });
+    this.#engine.add({ controller: "node", ref: { kind: "Node", name } });
+    if (isOld) for (const task of mobilityTasks(this.#state)) this.#engine.add(task);
   }
 }

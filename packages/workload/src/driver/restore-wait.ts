@@ -3,7 +3,6 @@ import { sessionRestartTtlMs, sessionTtlMs } from "../contract/session.ts";
 import type { ClusterMember, ClusterView } from "../core/engine/cluster-view.ts";
 import type { Epoch } from "./epoch.ts";
 
-const shortWaitMs = sessionTtlMs + 2_000;
 const longWaitMs = sessionRestartTtlMs + 2_000;
 
 /** Times how long nodes may rely on sessions that a restored backup lacks. The wait is long if a node may be in a planned restart. */
@@ -22,8 +21,10 @@ export class RestoreWait {
   }
 
   /** The time until all sessions from before the restore must have expired. */
-  async remainingMs({ members, sessions }: ClusterView): Promise<number> {
+  async remainingMs({ members, sessions, sessionTimings }: ClusterView): Promise<number> {
     const elapsedMs = this.#clock.monotonicMs() - this.#startMs;
+    // Not below the default, which leaves time to stop a pod whose claim is gone.
+    const shortWaitMs = Math.max(sessionTimings.ttlMs, sessionTtlMs) + 2_000;
     const isAnswering = ({ name, isAlive }: ClusterMember): boolean =>
       isAlive && (sessions.get(name)?.revision ?? 0) > this.#epoch.revision;
     if (this.#hasRestartLease || ![...members.values()].every(isAnswering)) return longWaitMs - elapsedMs;

@@ -6,6 +6,7 @@ import {
   type Compare,
   type ObjectCodec,
 } from "@revoada/fabric";
+import { patienceKey } from "../contract/patience.ts";
 import { claimKey, encodeClaim, sessionKey, workloadKeys } from "../contract/session.ts";
 import type { Staged } from "../core/engine/engine.ts";
 import { valueOf } from "../helpers/objects.ts";
@@ -40,6 +41,7 @@ export function toTransaction(staged: Staged, codec: ObjectCodec, guards: readon
   }
   if (staged.sessions.size > 0) compare.push(...guards);
   for (const [node, revision] of staged.sessions) compare.push(isAt(ownKey(sessionKey(node)), revision));
+  for (const [node, revision] of staged.patience) compare.push(isAt(ownKey(patienceKey(node)), revision));
   // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
   return { compare, then, else: [] };
 }

@@ -1,3 +1,4 @@
+import type { WitnessedNode } from "@revoada/fabric/runtime";
 import type { GroupLimits } from "../core/agent/control-group-files.ts";
 import type { LaunchCommand } from "./launch.ts";
 
@@ -7,7 +8,7 @@ import type { LaunchCommand } from "./launch.ts";
  * A supervisor outlives upgrades of the daemon, so both sides ignore unknown fields and no field may change its
  * meaning. Raise the version for a fix that is worth restarting the programs: the daemon warns about older supervisors.
  */
-export const protocolVersion: number = 2;
+export const protocolVersion: number = 3;
 
 const maxLineBytes: number = 4 * 1024 * 1024;
 
@@ -74,7 +75,11 @@ export type SupervisorRequest =
   /** Writes base64 `data` to standard input, or closes it. */
   | { readonly verb: "input"; readonly pod: string; readonly program: string; readonly data?: string }
   /** The session of the node lasts until this `process.hrtime.bigint()`, in decimal digits. */
-  | { readonly verb: "session"; readonly untilNs: string }
+  | { readonly verb: "session"; readonly untilNs: string; readonly graceMs?: number }
+  /** The pod's exclusive programs outlast the session by this time; null for ever. Since version 3. */
+  | { readonly verb: "patience"; readonly pod: string; readonly patienceMs: number | null }
+  /** Answers for this node while a program runs. Since version 3. */
+  | { readonly verb: "witness"; readonly node: WitnessedNode }
   /** Stops everything, and ends the supervisor. */
   | { readonly verb: "shutdown"; readonly graceMs: number };
 

@@ -26,14 +26,19 @@ export interface SupervisedRun {
 /** Tracks the runs of a node and enforces the session deadline. Spawns nothing itself, so the simulator can use it. */
 export class RunKeeper {
   readonly #begin: (spec: StartRun) => SupervisedRun;
+  readonly #time: SessionTime;
   readonly #session: Session;
+  /** The pods that outlast the session, each with its later deadline. */
+  readonly #patient = new Map<string, { readonly patienceMs: number; readonly session: Session }>();
+  #deadline: { readonly untilNs: bigint; readonly graceMs?: number | undefined } = { untilNs: 0n };
   /** By pod, then by program: the newest run. */
   readonly #pods = new Map<string, Map<string, SupervisedRun>>();
 
   constructor(options: { readonly time: SessionTime; readonly begin: (spec: StartRun) => SupervisedRun }) {
     this.#begin = options.begin;
+    this.#time = options.time;
     this.#session = new Session(options.time, (graceMs) => {
-      for (const run of this.runs()) if (run.spec.exclusive) void run.stop(graceMs, "SIGTERM", "session-ended");
+      for (const pod of this.#pods.keys()) if (!this.#patient.has(pod)) this.#expire(pod, graceMs);
     });
   }
 
@@ -76,6 +81,8 @@ export class RunKeeper {
     const programs = this.#pods.get(pod);
     await Promise.all([...(programs?.values() ?? [])].map((run) => run.stop(0, "SIGKILL")));
     this.#pods.delete(pod);
+    this.#patient.get(pod)?.session.cancel();
+    this.#patient.delete(pod);
   }
 
   async stopAll(graceMs: number): Promise<void> {
@@ -89,7 +96,29 @@ export class RunKeeper {
   }
 
   /** The session of the node lasts until this `process.hrtime.bigint()`. */
-  extendSession(untilNs: bigint): void {
-    this.#session.extend(untilNs);
+  extendSession(untilNs: bigint, graceMs?: number): void {
+    this.#deadline = { untilNs, graceMs };
+    this.#session.extend(untilNs, graceMs);
+    for (const pod of this.#patient.keys()) this.#extendPatient(pod);
+  }
+
+  /** Lets the pod's exclusive programs outlast the session by `patienceMs`. Stops them if that time has passed already. */
+  setPatience(pod: string, patienceMs: number): void {
+    this.#patient.get(pod)?.session.cancel();
+    this.#patient.delete(pod);
+    if (patienceMs === 0) return this.#session.extend(this.#deadline.untilNs, this.#deadline.graceMs);
+    this.#patient.set(pod, { patienceMs, session: new Session(this.#time, (graceMs) => this.#expire(pod, graceMs)) });
+    this.#extendPatient(pod);
+  }
+
+  #extendPatient(pod: string): void {
+    const { patienceMs = Infinity, session } = this.#patient.get(pod) ?? {};
+    const { untilNs, graceMs } = this.#deadline;
+    if (patienceMs < Infinity) session?.extend(untilNs + BigInt(Math.floor(patienceMs)) * 1_000_000n, graceMs);
+  }
+
+  #expire(pod: string, graceMs: number): void {
+    for (const run of this.#pods.get(pod)?.values() ?? [])
+      if (run.spec.exclusive) void run.stop(graceMs, "SIGTERM", "session-ended");
   }
 }

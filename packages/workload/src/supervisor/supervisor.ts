@@ -1,5 +1,5 @@
 import { constants } from "node:os";
-import { machineTime } from "@revoada/fabric/runtime";
+import { machineTime, Witness, type WitnessedNode } from "@revoada/fabric/runtime";
 import { parseHierarchies } from "../core/agent/control-group-files.ts";
 import { ControlGroups, sendSignal } from "./control-groups.ts";
 import type { LogLimits } from "./log-file.ts";
@@ -28,6 +28,8 @@ export class Supervisor {
   readonly #onEvent: (record: RunRecord) => void;
   readonly #onNotice: (record: RunRecord) => void;
   readonly #keeper: RunKeeper = new RunKeeper({ time: machineTime, begin: (spec) => this.#begin(spec) });
+  readonly #witness = new Witness((error) => process.stderr.write(`cannot answer for the node: ${error.message}\n`));
+  #node: WitnessedNode | undefined;
 
   constructor(options: {
     readonly instance: string;
@@ -71,7 +73,7 @@ export class Supervisor {
       case "hello":
         return this.#hello();
       case "start":
-        return this.#keeper.start(request);
+        return this.#keeper.start(request).finally(() => this.#updateWitness());
       case "stop":
         return this.#keeper.find(request).stop(request.graceMs, isSignal(request.signal) ? request.signal : "SIGTERM");
       case "signal":
@@ -87,7 +89,12 @@ export class Supervisor {
           .find(request)
           .input(request.data === undefined ? undefined : Buffer.from(request.data, "base64"));
       case "session":
-        return this.#keeper.extendSession(BigInt(request.untilNs));
+        return this.#keeper.extendSession(BigInt(request.untilNs), request.graceMs);
+      case "patience":
+        return this.#keeper.setPatience(request.pod, request.patienceMs ?? Infinity);
+      case "witness":
+        this.#node = request.node;
+        return this.#updateWitness();
       case "shutdown":
         return this.stopAll(request.graceMs);
       default:
@@ -104,6 +111,10 @@ export class Supervisor {
   /** Removes the cgroups. No program may be running. */
   close(): void {
     this.#groups?.leave(process.pid);
+  }
+
+  #updateWitness(): void {
+    this.#witness.answerFor(this.isIdle() ? undefined : this.#node);
   }
 
   #signal({ state, pid, program }: RunRecord, signal: string): void {
@@ -129,7 +140,10 @@ export class Supervisor {
       groups: this.#groups,
       instance: this.#instance,
       logLimits: { ...this.#logLimits, runs: spec.keptRuns ?? this.#logLimits.runs },
-      onExit: this.#onEvent,
+      onExit: (record) => {
+        this.#updateWitness();
+        this.#onEvent(record);
+      },
       onNotice: this.#onNotice,
     });
   }

@@ -15,6 +15,8 @@ export type NextTime = (schedule: string, timeZone: string | undefined, afterMs:
 export interface Moment {
   /** The wall clock, in milliseconds since the epoch. */
   readonly wallMs: number;
+  /** The monotonic clock. Default: `wallMs`. */
+  readonly monotonicMs?: number;
   /** A new random UUID. */
   uid(): string;
   /** Five random letters for the end of a name. */
@@ -39,6 +41,8 @@ export class Plan {
   readonly claims: Map<string, PodClaim | undefined> = new Map();
   /** Preconditions: the revision of each node's session, or 0 if it must not exist. */
   readonly sessions: Map<string, Revision | 0> = new Map();
+  /** Preconditions: the revision of each node's record of patience, or 0 if it must not exist. */
+  readonly patience: Map<string, Revision | 0> = new Map();
   /** Why admission refused an object of this plan. */
   createFailure: string | undefined;
   #againAtMs = Number.POSITIVE_INFINITY;
@@ -122,6 +126,11 @@ export class Plan {
   /** Makes the plan conditional on a node's session being unchanged, or absent for `undefined`. */
   expectSession(node: string, session: Known<NodeSession> | undefined): void {
     this.sessions.set(node, session?.revision ?? 0);
+  }
+
+  /** Makes the plan conditional on a node's record of patience being unchanged. */
+  expectPatience(node: string, record: Known<unknown> | undefined): void {
+    this.patience.set(node, record?.revision ?? 0);
   }
 
   /** Allows one node to run a singleton pod. */

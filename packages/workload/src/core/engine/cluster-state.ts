@@ -1,4 +1,5 @@
-import type { PlacementStrategy } from "@revoada/fabric";
+import { type PlacementStrategy, type SessionTimings, sessionTimings } from "@revoada/fabric";
+import type { NodePatience } from "../../contract/patience.ts";
 import type { NodeSession, PodClaim } from "../../contract/session.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { ClusterMember, ClusterView, Known } from "./cluster-view.ts";
@@ -12,6 +13,10 @@ export class ClusterState implements ClusterView {
   members: ReadonlyMap<string, ClusterMember> = new Map();
   readonly silentSinceMs: Map<string, number> = new Map();
   readonly sessions: Map<string, Known<NodeSession>> = new Map();
+  silences: ClusterView["silences"] = new Map();
+  readonly sessionlessSinceMs: Map<string, number> = new Map();
+  readonly patience: Map<string, Known<NodePatience>> = new Map();
+  sessionTimings: SessionTimings = sessionTimings();
   readonly claims: Map<string, Known<PodClaim>> = new Map();
   readonly overwritten: Map<string, KubernetesObject> = new Map();
   readonly loadedNamespaces: Map<string, "partly" | "fully"> = new Map();

@@ -1,6 +1,9 @@
-import type { NodeId, NodeRecord, PlacementStrategy, Revision } from "@revoada/fabric";
+import type { ClusterNode, NodeId, NodeRecord, PlacementStrategy, Revision, SessionTimings } from "@revoada/fabric";
+import { unreachableTaint } from "../../contract/node-problems.ts";
+import type { NodePatience } from "../../contract/patience.ts";
 import { runtimeProblemOf } from "../../contract/registered-node.ts";
 import type { NodeSession, PodClaim } from "../../contract/session.ts";
+import type { Node, Taint } from "../../types/core.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { KnownKinds } from "./known-kinds.ts";
 import type { ObjectIndex } from "./object-index.ts";
@@ -37,6 +40,13 @@ export interface ClusterView {
   readonly silentSinceMs: ReadonlyMap<string, number>;
   /** By the node's name. */
   readonly sessions: ReadonlyMap<string, Known<NodeSession>>;
+  /** By node id: why the pods of a member that is not alive stay in place. */
+  readonly silences: ReadonlyMap<NodeId, ClusterNode["silence"]>;
+  /** The monotonic time since which this process has seen each node without a session. */
+  readonly sessionlessSinceMs: ReadonlyMap<string, number>;
+  /** By the node's name: what it has recorded of its singletons' patience. */
+  readonly patience: ReadonlyMap<string, Known<NodePatience>>;
+  readonly sessionTimings: SessionTimings;
   /** By the pod's uid. */
   readonly claims: ReadonlyMap<string, Known<PodClaim>>;
   /** False after a restore, while nodes may still rely on sessions that the backup lacks. */
@@ -51,7 +61,7 @@ export interface ClusterView {
 }
 
 /**
- * `restarting`: in a planned restart, with its pods running. `lost`: a member that is dead or cannot manage its pods.
+ * `restarting`: without a daemon for now, with its pods running or not known to be gone. `lost`: a member that is dead or cannot manage its pods.
  * `removed`: not a member.
  */
 export type NodeStanding = "alive" | "restarting" | "lost" | "removed";
@@ -62,11 +72,28 @@ export function standingOf(view: ClusterView, node: string, wallMs: number): Nod
   if (member === undefined) return "removed";
   if (runtimeProblemOf(view.index.get({ kind: "Node", name: node })?.object) !== undefined) return "lost";
   if (member.isAlive) return "alive";
+  const silence = view.silences.get(member.id);
+  // What an earlier holder of the duty has decided stands, so that tolerations keep counting.
+  const isDecided = silence === "undecided" && taintOf(view, node, unreachableTaint) !== undefined;
+  if (silence !== undefined && !isDecided) return "restarting";
   const session = view.sessions.get(node);
   return session !== undefined && (session.value.backByMs ?? 0) > wallMs ? "restarting" : "lost";
 }
 
-/** True if the node's session has provably ended, so none of its singletons still runs. */
+/** True if the node's session has provably ended, so that only singletons with patience may still run. */
 export function hasSessionEnded(view: ClusterView, node: string): boolean {
   return view.areSessionsComplete && !view.sessions.has(node);
+}
+
+/** True unless a node runs a release that does not know of patience. */
+export function areSessionsCurrent({ sessions }: ClusterView): boolean {
+  return sessions.values().every(({ value }) => value.version !== undefined);
+}
+
+/** A node's taint with this key. */
+export function taintOf({ index }: ClusterView, node: string, key: string): Taint | undefined {
+  const found: Node | undefined = index.get({ kind: "Node", name: node })?.object;
+  const taints = found?.spec?.taints;
+  // A Node that was applied without the Kubernetes API is not validated.
+  return Array.isArray(taints) ? (taints as readonly (Taint | undefined)[]).find((one) => one?.key === key) : undefined;
 }

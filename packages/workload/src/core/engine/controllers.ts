@@ -12,6 +12,7 @@ import { reconcileStatefulSet } from "../controllers/stateful-set/stateful-set.t
 import { reconcileDeployment } from "../controllers/deployment/deployment.ts";
 import { reconcileLostPods } from "../controllers/nodes/lost-pods.ts";
 import { reconcileNode } from "../controllers/nodes/node.ts";
+import { reconcilePatience } from "../controllers/nodes/patience.ts";
 import { reconcileTaints } from "../controllers/nodes/taint-eviction.ts";
 import { reconcileReplicaSet, selectorOf } from "../controllers/replica-set.ts";
 import { reconcileDisruptionBudget } from "../controllers/disruption-budget.ts";
@@ -236,6 +237,8 @@ const taintEviction = ofObject<Node>("taint-eviction", (node, { index }, moment)
   reconcileTaints(node, index.podsOnNode(node.metadata.name), moment),
 );
 
+const patience = ofObject<Pod>("patience", reconcilePatience);
+
 const scheduler: Controller = {
   name: "scheduler",
   rank: 2,
@@ -256,6 +259,7 @@ export const controllers: ReadonlyMap<string, Controller> = new Map(
     nodeObjects,
     lostPods,
     taintEviction,
+    patience,
     deployment,
     replicaSet,
     statefulSet,

@@ -36,6 +36,8 @@ export interface Staged {
   readonly claims: readonly StagedClaim[];
   /** The expected revision of each node's session. */
   readonly sessions: ReadonlyMap<string, Revision | 0>;
+  /** The expected revision of each node's record of patience. */
+  readonly patience: ReadonlyMap<string, Revision | 0>;
   /** True for the retry of one task that lost a race. */
   readonly isContended: boolean;
 }
@@ -89,6 +91,7 @@ export class Engine {
   readonly #before = new Map<string, { readonly ref: ResourceRef; readonly item: Indexed | undefined }>();
   readonly #claimsBefore = new Map<string, Known<PodClaim> | undefined>();
   readonly #sessions = new Map<string, Revision | 0>();
+  readonly #patience = new Map<string, Revision | 0>();
   /** Tasks run since the last commit, to requeue after a rollback. */
   readonly #done = new Map<string, Task>();
   readonly #alarms = new Map<string, { readonly task: Task; readonly atMs: number }>();
@@ -208,7 +211,7 @@ export class Engine {
       const claim = this.#view.claims.get(podUid)?.value;
       return { podUid, expected: before?.revision ?? 0, ...(claim === undefined ? {} : { claim }) };
     });
-    return { writes: real, claims, sessions: this.#sessions, isContended };
+    return { writes: real, claims, sessions: this.#sessions, patience: this.#patience, isContended };
   }
 
   /** Queues an event from outside a controller. */
@@ -266,6 +269,7 @@ export class Engine {
     this.#before.clear();
     this.#claimsBefore.clear();
     this.#sessions.clear();
+    this.#patience.clear();
     this.#done.clear();
     this.#stagedEvents = [];
   }
@@ -313,6 +317,7 @@ export class Engine {
       else if (claims.delete(podUid)) this.add(scheduling);
     }
     for (const [node, revision] of plan.sessions) this.#sessions.set(node, revision);
+    for (const [node, revision] of plan.patience) this.#patience.set(node, revision);
     this.#stagedEvents.push(...plan.events);
   }
 }

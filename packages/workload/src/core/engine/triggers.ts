@@ -1,13 +1,14 @@
 import type { ResourceRef } from "@revoada/fabric";
 import { selectsPods } from "../controllers/endpoints.ts";
 import { rootCertificates } from "../controllers/namespace.ts";
+import { mobilityTasks } from "../controllers/nodes/patience.ts";
 import { volumeTasks } from "../controllers/persistent-volume.ts";
 import { serviceTasks } from "../controllers/service-addresses.ts";
 import { needsClaims } from "../scheduler/schedule.ts";
 import { replicaLimit } from "../scheduler/singletons.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
 import type { KnownKinds } from "./known-kinds.ts";
-import { isUntried } from "./lookups.ts";
+import { isUntried, nameKey, podsByClaim } from "./lookups.ts";
 import { type IndexChange, type Indexed, kindKey, type SelectingKind, usable } from "./object-index.ts";
 import { claimRefsOf } from "./pod-claims.ts";
 import type { Task } from "./tasks.ts";
@@ -15,6 +16,7 @@ import { isSame } from "../../helpers/canonical.ts";
 import { controllerOf, refText } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
 import { isSingletonPod } from "../../contract/pod-marks.ts";
+import type { Node } from "../../types/core.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { Service } from "../../types/service.ts";
 
@@ -106,10 +108,13 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   const isNews =
     former?.metadata.uid !== metadata.uid ||
     former?.spec.nodeName !== node ||
+    !isSame(former?.spec.tolerations, next?.spec.tolerations) ||
     next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp;
   if (node !== undefined && (isOrphaned || (isNews && standingOf(view, node, 0) !== "alive")))
     tasks.push({ controller: "lost-pods", ref: { kind: "Node", name: node } });
   if (node !== undefined && isNews) tasks.push({ controller: "taint-eviction", ref: { kind: "Node", name: node } });
+  if (node !== undefined && after !== undefined && isSingletonPod(after.object as Pod))
+    tasks.push({ controller: "patience", ref: after.ref });
   return tasks.concat(usable([before, after]).flatMap((pod) => view.index.selecting("/Service", pod).flatMap(taskOf)));
 }
 
@@ -196,6 +201,31 @@ function endpointsTasks({ before, after }: IndexChange, { index }: ClusterView):
   return services.filter(({ object }) => after === undefined || !selectsPods(object)).flatMap(taskOf);
 }
 
+/** The pods that a change may have tied to their node, or set free. */
+function mobilityTasksAfter({ before, after }: IndexChange, view: ClusterView): readonly Task[] {
+  const { ref, object } = after ?? before;
+  const tasksOf = (pod: Indexed): readonly Task[] => {
+    const name = (pod.object as Pod).spec.nodeName ?? "";
+    const isSilent = view.silentSinceMs.has(name);
+    return [
+      ...(isSingletonPod(pod.object as Pod) ? [{ controller: "patience", ref: pod.ref }] : []),
+      ...(isSilent ? [{ controller: "lost-pods", ref: { kind: "Node", name } }] : []),
+    ];
+  };
+  const kind = kindKey(ref);
+  if (kind === "/PersistentVolumeClaim")
+    return view.index.find(podsByClaim, nameKey(ref.namespace, ref.name)).flatMap(tasksOf);
+  const [former, next] = [before, after].map((item) => {
+    const { metadata, spec, status } = (item?.object ?? {}) as Partial<Node> & { spec?: { template?: Pod } };
+    return kind === "/Node" ? [metadata?.labels, status?.runtimeHandlers] : [spec?.template?.spec?.nodeName];
+  });
+  if (isSame(former, next)) return [];
+  if (kind === "/Node") return mobilityTasks(view);
+  return usable([...view.index.ownedBy(object.metadata.uid ?? "")])
+    .filter((item) => kindKey(item.ref) === "/Pod")
+    .flatMap(tasksOf);
+}
+
 /** The tasks triggered by one change. */
 export function tasksAfter(change: IndexChange, view: ClusterView): readonly Task[] {
   const { before, after } = change;
@@ -210,7 +240,7 @@ export function tasksAfter(change: IndexChange, view: ClusterView): readonly Tas
   if (after !== undefined) tasks.push(...taskOf(after));
   for (const one of usable([before, after])) tasks.push(...ownerTasks(one, view));
   // One by one: an owner can have more dependents than a call can have arguments.
-  for (const related of [garbageTasks, budgetTasks, serviceTasks, volumeTasks])
+  for (const related of [garbageTasks, budgetTasks, serviceTasks, volumeTasks, mobilityTasksAfter])
     for (const task of related(change, view)) tasks.push(task);
   const kind = kindKey(item.ref);
   if (kind === "/PersistentVolume" || kind === "storage.k8s.io/StorageClass") tasks.push(scheduling);

@@ -11,7 +11,7 @@ import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { refusalsOf } from "./filters.ts";
 import { nodeStates, type NodeState } from "./node-state.ts";
 import { compareCosts, costsOf } from "./scores.ts";
-import { groupOfPod, SingletonGroups } from "./singletons.ts";
+import { groupOfPod, SingletonGroups, withImpliedSingleton } from "./singletons.ts";
 import { bindVolume, boundClaim, chooseVolumes, claimsOfPod, isExclusive, nodeOfClaim } from "./volumes.ts";
 
 const component = "default-scheduler";
@@ -126,7 +126,7 @@ class Placement {
     const waiting = `waiting for node ${home.node}, which has the data of persistentvolumeclaim "${home.claim.metadata.name}"`;
     const state = this.#states.find(({ name }) => name === home.node);
     if (state === undefined)
-      return `${waiting}: the node was removed. Delete the claim and the pod to start anew without the data`;
+      return `${waiting}: the node is not a member. To bring the data back, run revoada reset on its machine and join with --name ${home.node}`;
     if (!state.isAlive) return `${waiting}: the node does not answer`;
     const refusals = refusalsOf(pod, state, this.#states);
     return refusals.length === 0 ? undefined : `${waiting}: ${refusals.join(", ")}`;
@@ -222,7 +222,7 @@ export function schedule(
   const refused: (readonly [Pod, Refusal])[] = [];
   for (const pod of pods) {
     if (placed >= maxPlacements || plan.isFull || placement.hasTakenVolume) return { plan, isDone: false };
-    const refusal = placement.place(pod);
+    const refusal = placement.place(withImpliedSingleton(view, pod));
     if (refusal === undefined) placed += 1;
     else if (!isBound(pod)) refused.push([pod, refusal]);
   }

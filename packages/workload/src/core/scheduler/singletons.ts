@@ -1,8 +1,9 @@
 import type { ResourceRef } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric";
-import { isSingletonPod, singletonGroupAnnotation } from "../../contract/pod-marks.ts";
+import { isSingletonPod, singletonAnnotation, singletonGroupAnnotation } from "../../contract/pod-marks.ts";
 import type { PodClaim } from "../../contract/session.ts";
-import { untilSessionEnds } from "../controllers/nodes/lost-pods.ts";
+import { untilStopped } from "../controllers/nodes/claim-release.ts";
+import { forbidsOverlap } from "../controllers/nodes/mobility.ts";
 import type { Plan } from "../controllers/plan.ts";
 import { standingOf, type ClusterView } from "../engine/cluster-view.ts";
 import { type Indexed, kindKey } from "../engine/object-index.ts";
@@ -37,6 +38,13 @@ export function groupOfPod(view: ClusterView, pod: Pod): string {
   return formatResourceRef(isNamed ? refOf(pod) : rootOf(view, pod));
 }
 
+/** Makes a pod a singleton before it is bound, if its manifest forbids an overlap. Agents without sessions cannot run singletons. */
+export function withImpliedSingleton(view: ClusterView, pod: Pod): Pod {
+  if (pod.spec.nodeName || view.sessions.size === 0 || !forbidsOverlap(view, pod)) return pod;
+  const annotations = { [singletonAnnotation]: "true", ...pod.metadata.annotations };
+  return { ...pod, metadata: { ...pod.metadata, annotations } };
+}
+
 /** The number of pods that a ReplicaSet wants. Other owners have no limit. */
 export function replicaLimit(owner: Indexed | undefined): number {
   if (owner === undefined || owner.ignored !== undefined || kindKey(owner.ref) !== "apps/ReplicaSet") return Infinity;
@@ -53,7 +61,7 @@ export class SingletonGroups {
     this.#view = view;
     const countByOwner = new Map<string, number>();
     for (const { object } of view.index.ofKind<Pod>("Pod")) {
-      if (!isSingletonPod(object) || !isPodActive(object)) continue;
+      if (!isPodActive(object) || !isSingletonPod(withImpliedSingleton(view, object))) continue;
       const group = groupOfPod(view, object);
       const owner = controllerOf(object)?.uid ?? "";
       const count = (countByOwner.get(owner) ?? 0) + 1;
@@ -83,7 +91,7 @@ export class SingletonGroups {
       if (former !== undefined && isPodActive(former)) continue;
       if (standingOf(this.#view, node, plan.moment.wallMs) === "alive")
         return `waiting for the end of the former pod ${name}, which node ${node} is stopping`;
-      const until = untilSessionEnds(this.#view, node, plan);
+      const until = untilStopped(this.#view, node, uid, plan);
       return `waiting for the end of the former pod ${name}: node ${node} does not answer and may still run it, until ${until}`;
     }
     return `waiting: all claims of ${group} are held by pods that may still run`;

@@ -10,7 +10,7 @@ import { claimOwned } from "../owned.ts";
 import { Plan, type Moment } from "../plan.ts";
 import { formatIndexes, indexOf, isWantedIndex } from "./indexes.ts";
 import { jobPod, withJobSelector } from "./job-pod.ts";
-import { countPods, type Tally, type Verdict, verdictOf } from "./outcome.ts";
+import { asCounted, countPods, type Tally, type Verdict, verdictOf } from "./outcome.ts";
 
 const component = "job-controller";
 /** The back-off doubles with each consecutive failure. */
@@ -32,7 +32,9 @@ function endOf(pod: Pod): number {
 
 /** The end of the back-off for the failures since the last success. */
 function retryAtMs(pods: readonly Pod[]): number {
-  const endsIn = (phase: string): readonly number[] => pods.filter(({ status }) => status?.phase === phase).map(endOf);
+  // The loss of a node says nothing about the program.
+  const endsIn = (phase: string): readonly number[] =>
+    pods.filter(({ status }) => status?.phase === phase && status.reason !== "NodeLost").map(endOf);
   const lastSuccessMs = Math.max(0, ...endsIn("Succeeded"));
   const failures = endsIn("Failed").filter((endMs) => endMs >= lastSuccessMs);
   if (failures.length === 0) return 0;
@@ -85,7 +87,7 @@ function remove(job: Job, active: readonly Pod[], surplus: readonly Pod[], plan:
   for (const pod of surplus) {
     if (plan.isFull) break;
     kept.delete(pod);
-    plan.remove(pod);
+    plan.remove(asCounted(pod));
     recordEvent(job, "SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`, plan);
   }
   return [...kept];

@@ -41,9 +41,20 @@ function matchesRule({ status }: Pod, { onExitCodes, onPodConditions = [] }: Pod
   });
 }
 
+/** True for a running pod that is being deleted. It counts as failed at once, because its object goes when it has stopped. */
+function isInterrupted({ metadata, status }: Pod): boolean {
+  return metadata.deletionTimestamp !== undefined && status?.phase === "Running";
+}
+
+/** The pod with the mark that keeps it from being counted. */
+export function asCounted(pod: Pod): Pod {
+  const annotations = { ...pod.metadata.annotations, [countedAnnotation]: "true" };
+  return { ...pod, metadata: { ...pod.metadata, annotations } };
+}
+
 /** What the pod failure policy prescribes for a pod; undefined unless the pod failed. */
 function failureAction({ spec }: Job, pod: Pod): PodFailurePolicyRule["action"] | undefined {
-  if (pod.status?.phase !== "Failed") return undefined;
+  if (pod.status?.phase !== "Failed" && !isInterrupted(pod)) return undefined;
   return spec.podFailurePolicy?.rules.find((rule) => matchesRule(pod, rule))?.action ?? "Count";
 }
 
@@ -58,11 +69,11 @@ export function countPods(job: Job, pods: readonly Pod[], plan: Plan): Tally {
   let fatal: Pod | undefined;
   let isPartial = false;
   for (const pod of pods) {
-    if (!isPodFinished(pod) || pod.metadata.annotations?.[countedAnnotation] !== undefined) continue;
+    if (!(isPodFinished(pod) || isInterrupted(pod)) || pod.metadata.annotations?.[countedAnnotation] !== undefined)
+      continue;
     isPartial = plan.isFull;
     if (isPartial) break;
-    const annotations = { ...pod.metadata.annotations, [countedAnnotation]: "true" };
-    plan.put({ ...pod, metadata: { ...pod.metadata, annotations } });
+    plan.put(asCounted(pod));
     const [action, index] = [failureAction(job, pod), indexOf(pod)];
     if (action === undefined) succeeded += 1;
     else if (action !== "Ignore") failed += 1;

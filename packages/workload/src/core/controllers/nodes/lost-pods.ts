@@ -1,28 +1,21 @@
+import { unreachableTaint } from "../../../contract/node-problems.ts";
 import { isSingletonPod } from "../../../contract/pod-marks.ts";
 import { isMemberNode } from "../../../contract/registered-node.ts";
-import { sessionTtlMs } from "../../../contract/session.ts";
-import { hasSessionEnded, standingOf, type ClusterView } from "../../engine/cluster-view.ts";
 import { conditionOf, withCondition } from "../../../helpers/conditions.ts";
 import { controllerOf } from "../../../helpers/objects.ts";
-import { timeOf, timestamp } from "../../../helpers/time.ts";
 import { isPodFinished } from "../../../helpers/pods.ts";
+import { timeOf, timestamp } from "../../../helpers/time.ts";
 import type { Condition } from "../../../types/meta.ts";
 import type { Pod } from "../../../types/pod.ts";
-import { Plan, type Moment } from "../plan.ts";
+import { type ClusterView, standingOf, taintOf } from "../../engine/cluster-view.ts";
+import { claimRefsOf } from "../../engine/pod-claims.ts";
+import { type Moment, Plan } from "../plan.ts";
+import { releaseIfStopped, untilStopped } from "./claim-release.ts";
+import { forbidsOverlap, jobOf, toleratedMs, whyImmovable } from "./mobility.ts";
 
 const component = "node-controller";
 /** How long a pod that was created for an absent node waits for it, as in Kubernetes. */
 const unknownNodeWaitMs = 40_000;
-
-/** Describes when an unreachable node's session expires. This is an estimate: a new leader restarts every lease. */
-export function untilSessionEnds(view: ClusterView, node: string, plan: Plan): string {
-  if (!view.areSessionsComplete) return "the wait after the restore ends, which takes up to two minutes";
-  const { wallMs } = plan.moment;
-  const backByMs = view.sessions.get(node)?.value.backByMs ?? 0;
-  const endMs = Math.max(backByMs, (view.silentSinceMs.get(node) ?? wallMs) + sessionTtlMs);
-  plan.again(endMs + 1);
-  return endMs < wallMs ? "its session ends, which is due" : `its session ends at ${timestamp(endMs)}`;
-}
 
 function notReady(pod: Pod, reason: string, message: string, plan: Plan): void {
   const now = timestamp(plan.moment.wallMs);
@@ -33,11 +26,17 @@ function notReady(pod: Pod, reason: string, message: string, plan: Plan): void {
   plan.event({ about: pod, type: "Warning", reason, message, component });
 }
 
-/** Deletes a pod of a lost node, so that its controller replaces it. */
-function replace(pod: Pod, node: string, plan: Plan): void {
-  plan.drop(pod);
-  const message = `node ${node} was lost, so the pod was deleted`;
-  plan.event({ about: pod, type: "Warning", reason: "NodeLost", message, component });
+/** Deletes a pod of a lost node, so that its controller replaces it. A pod of a Job that may have started fails instead, so that the Job counts it. */
+function replace(view: ClusterView, pod: Pod, node: string, plan: Plan): void {
+  const mayHaveRun = pod.status?.phase === "Running" || forbidsOverlap(view, pod);
+  const fails = mayHaveRun && jobOf(view, pod) !== undefined && pod.metadata.deletionTimestamp === undefined;
+  const [reason, message] = ["NodeLost", `node ${node} was lost, so the pod ${fails ? "failed" : "was deleted"}`];
+  plan.event({ about: pod, type: "Warning", reason, message, component });
+  if (!fails) return plan.drop(pod);
+  const now = timestamp(plan.moment.wallMs);
+  const ready = withCondition(pod.status?.conditions, { type: "Ready", status: "False", reason, message }, now);
+  const conditions = withCondition(ready, { type: "DisruptionTarget", status: "True", reason, message }, now);
+  plan.put({ ...pod, status: { ...pod.status, phase: "Failed", reason, message, conditions } } as Pod);
 }
 
 /** True for a pod that got its node from a template and has not started. Its controller would create the same pod again at once. */
@@ -51,28 +50,50 @@ function isPinnedReplacement(pod: Pod): boolean {
   );
 }
 
-/** Releases the claims of force-deleted pods once the node's session has ended. */
+/** Why a pod is not replaced although its node does not answer; empty if that needs no reason. Undefined if it is to be replaced. */
+function whyStays(view: ClusterView, pod: Pod, node: string, plan: Plan): string | undefined {
+  const isSingleton = isSingletonPod(pod);
+  const isDeleted = pod.metadata.deletionTimestamp !== undefined;
+  if (!isDeleted && [undefined, "DaemonSet"].includes(controllerOf(pod)?.kind)) return "";
+  const immovable = isDeleted ? undefined : whyImmovable(view, pod);
+  if (immovable !== undefined) return immovable;
+  if (!isSingleton && (forbidsOverlap(view, pod) || (isDeleted && claimRefsOf(pod).length > 0)))
+    return "the pod may still run there, and must not overlap with another";
+  if (isDeleted) return undefined;
+  const { wallMs } = plan.moment;
+  const tolerated = toleratedMs(pod);
+  if (tolerated === undefined) {
+    const isWorking = !isSingleton && pod.status?.phase === "Running" && jobOf(view, pod) !== undefined;
+    const mayReturn = view.sessions.has(node) && view.members.get(node)?.isAlive === false;
+    return isWorking && mayReturn ? "the Job waits until the node's session ends" : undefined;
+  }
+  const untilMs = (timeOf(taintOf(view, node, unreachableTaint)?.timeAdded) ?? wallMs) + tolerated;
+  plan.again(untilMs);
+  if (untilMs <= wallMs) return undefined;
+  return `the pod tolerates that${tolerated === Infinity ? "" : ` for ${tolerated / 1000} s`}`;
+}
+
+/** Releases the claims of pods that were force-deleted, or that finished without their agent's knowledge. */
 function releaseOrphans(view: ClusterView, node: string, plan: Plan): void {
-  if (!hasSessionEnded(view, node)) return;
   for (const [uid, { value }] of view.claims) {
-    if (value.node !== node || view.index.withUid(uid) !== undefined) continue;
-    plan.expectSession(node, undefined);
-    plan.release(uid);
+    if (value.node !== node) continue;
+    const pod = view.index.withUid(uid)?.object as Pod | undefined;
+    if (pod === undefined || isPodFinished(pod)) releaseIfStopped(view, node, uid, plan);
   }
 }
 
 /**
- * Handles the pods of an unreachable node.
+ * Handles the pods of a node that does not answer.
  *
- * Pods with a controller are deleted at once, singletons after the node's session has ended. Bare pods and DaemonSet
- * pods wait for the node unless it was removed.
+ * A pod is replaced if another node can run it and its manifest does not ask to wait; a singleton only once it must have stopped. While the
+ * daemon restarts, that applies to singletons alone. No pod waits for a removed node, except a singleton that may still run.
  */
 export function reconcileLostPods(view: ClusterView, node: string, moment: Moment): Plan {
   const plan = new Plan(moment);
-  releaseOrphans(view, node, plan);
+  if (!view.sessions.has(node)) releaseOrphans(view, node, plan);
   const standing = standingOf(view, node, moment.wallMs);
+  if (standing === "alive") return plan;
   if (standing === "restarting") plan.again(view.sessions.get(node)?.value.backByMs ?? 0);
-  if (standing === "alive" || standing === "restarting") return plan;
   const nodeObject = view.index.get({ kind: "Node", name: node })?.object;
   // A Node that was created through the API is managed by its creator.
   if (standing === "removed" && nodeObject !== undefined && !isMemberNode(nodeObject)) return plan;
@@ -80,26 +101,26 @@ export function reconcileLostPods(view: ClusterView, node: string, moment: Momen
   for (const { object } of view.index.podsOnNode(node)) {
     if (plan.isFull) break;
     const pod = object as Pod;
+    const { uid = "", creationTimestamp, deletionTimestamp } = pod.metadata;
+    if (standing === "restarting" && (!isSingletonPod(pod) || view.sessions.has(node))) continue;
     const waitUntilMs =
-      isUnknown || isPinnedReplacement(pod) ? (timeOf(pod.metadata.creationTimestamp) ?? 0) + unknownNodeWaitMs : 0;
+      isUnknown || isPinnedReplacement(pod) ? (timeOf(creationTimestamp) ?? 0) + unknownNodeWaitMs : 0;
     plan.again(waitUntilMs);
     if (waitUntilMs > moment.wallMs) continue;
-    const controller = controllerOf(pod);
-    const waits = standing === "lost" && pod.metadata.deletionTimestamp === undefined;
     if (isPodFinished(pod)) {
-      if (standing === "removed" || pod.metadata.deletionTimestamp !== undefined) plan.drop(pod);
-    } else if (waits && (controller === undefined || controller.kind === "DaemonSet")) {
-      notReady(pod, "NodeLost", `node ${node} does not answer`, plan);
+      if (standing === "removed" || deletionTimestamp !== undefined) plan.drop(pod);
+      continue;
+    }
+    const stays = standing === "removed" ? undefined : whyStays(view, pod, node, plan);
+    if (stays !== undefined) {
+      if (standing === "lost") notReady(pod, "NodeLost", `node ${node} does not answer${stays && `; ${stays}`}`, plan);
     } else if (!isSingletonPod(pod)) {
       // The node may just have announced a planned restart.
       plan.expectSession(node, view.sessions.get(node));
-      replace(pod, node, plan);
-    } else if (hasSessionEnded(view, node)) {
-      plan.expectSession(node, undefined);
-      plan.release(pod.metadata.uid ?? "");
-      replace(pod, node, plan);
-    } else {
-      const until = untilSessionEnds(view, node, plan);
+      replace(view, pod, node, plan);
+    } else if (releaseIfStopped(view, node, uid, plan)) replace(view, pod, node, plan);
+    else if (standing !== "restarting") {
+      const until = untilStopped(view, node, uid, plan);
       const message = `node ${node} does not answer and may still run the pod, which is replaced unless the node answers before ${until}`;
       notReady(pod, "WaitingForSessionEnd", message, plan);
     }

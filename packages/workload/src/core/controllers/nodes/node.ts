@@ -1,4 +1,4 @@
-import { diskPressureTaint, notReadyTaint } from "../../../contract/node-problems.ts";
+import { diskPressureTaint, notReadyTaint, unreachableTaint } from "../../../contract/node-problems.ts";
 import { providerPrefix, runtimeProblemOf } from "../../../contract/registered-node.ts";
 import type { ClusterMember, NodeStanding } from "../../engine/cluster-view.ts";
 import { isSame } from "../../../helpers/canonical.ts";
@@ -14,7 +14,6 @@ const ownRoleLabels = new Set(["master", "worker", "observer", "arbiter", "boots
 /** Records that the formation cordoned the node, so that lifting that cordon makes it schedulable again. */
 const cordonAnnotation = "revoada.dev/cordoned";
 const unschedulableTaint = "node.kubernetes.io/unschedulable";
-const unreachableTaint = "node.kubernetes.io/unreachable";
 
 /** kubectl shows the part after the prefix as the node's role. */
 function roleLabel(role: string): string {
@@ -83,7 +82,7 @@ function readyCondition(
       type: "Ready",
       status: "Unknown",
       reason: "NodeRestarting",
-      message: "the daemon is restarting; its pods keep running",
+      message: "the daemon does not answer; its pods stay while it may return",
     };
   return { type: "Ready", status: "Unknown", reason: "NodeStatusUnknown", message: "the node does not answer" };
 }

@@ -1,6 +1,7 @@
+import { withCondition } from "../../../helpers/conditions.ts";
 import { controllerOf } from "../../../helpers/objects.ts";
 import { isPodActive } from "../../../helpers/pods.ts";
-import { timeOf } from "../../../helpers/time.ts";
+import { timeOf, timestamp } from "../../../helpers/time.ts";
 import type { Node, Taint } from "../../../types/core.ts";
 import type { Pod } from "../../../types/pod.ts";
 import { notReadyTaint } from "../../../contract/node-problems.ts";
@@ -27,6 +28,13 @@ function isStranded(pod: Pod, notReady: Taint): boolean {
   );
 }
 
+/** A Job's failure policy can tell an eviction from a failure by this condition. */
+function disrupted(pod: Pod, { wallMs }: Moment): Pod {
+  const condition = { type: "DisruptionTarget", status: "True", reason: "DeletionByTaintManager" } as const;
+  const conditions = withCondition(pod.status?.conditions, condition, timestamp(wallMs));
+  return { ...pod, status: { ...pod.status, conditions } };
+}
+
 /** Evicts the pods of a node that do not tolerate its `NoExecute` taints, and pending pods if it is not ready. */
 export function reconcileTaints(node: Node, pods: Iterable<{ readonly object: unknown }>, moment: Moment): Plan {
   const plan = new Plan(moment);
@@ -48,7 +56,7 @@ export function reconcileTaints(node: Node, pods: Iterable<{ readonly object: un
     if (evictAtMs > moment.wallMs) continue;
     // The agent may be unable to confirm the deletion.
     if (strands) plan.drop(pod);
-    else plan.remove(pod);
+    else plan.remove(disrupted(pod, moment));
     const message = `Marking for deletion Pod ${pod.metadata.namespace}/${pod.metadata.name}`;
     plan.event({
       about: pod,

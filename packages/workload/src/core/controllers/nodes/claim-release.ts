@@ -1,0 +1,47 @@
+/** When a singleton on a silent node has provably stopped. */
+import { timestamp } from "../../../helpers/time.ts";
+import type { Pod } from "../../../types/pod.ts";
+import { type ClusterView, hasSessionEnded } from "../../engine/cluster-view.ts";
+import type { Plan } from "../plan.ts";
+import { whyImmovable } from "./mobility.ts";
+
+/** The time by which the node may let a pod outlast its session. */
+function patienceMsOf(view: ClusterView, node: string, uid: string): number {
+  const patienceMs = view.patience.get(node)?.value.get(uid) ?? 0;
+  if (patienceMs === 0 || view.members.has(node)) return patienceMs;
+  // A removed node can confirm nothing. Its removal alone starts no second copy: that takes the deletion of the pod or of what held it there.
+  const pod = view.index.withUid(uid)?.object as Pod | undefined;
+  const isGivenUp = pod === undefined || pod.metadata.deletionTimestamp !== undefined;
+  return isGivenUp || whyImmovable(view, pod) !== undefined ? 0 : patienceMs;
+}
+
+function patienceLeftMs(view: ClusterView, node: string, uid: string, { moment }: Plan): number {
+  const { monotonicMs = moment.wallMs } = moment;
+  return (view.sessionlessSinceMs.get(node) ?? monotonicMs) + patienceMsOf(view, node, uid) - monotonicMs;
+}
+
+/** Releases a pod's claim if the node's session has ended and the pod's patience is used up. Otherwise returns false. */
+export function releaseIfStopped(view: ClusterView, node: string, uid: string, plan: Plan): boolean {
+  if (!hasSessionEnded(view, node)) return false;
+  const leftMs = patienceLeftMs(view, node, uid, plan);
+  plan.again(plan.moment.wallMs + Math.ceil(leftMs));
+  if (leftMs > 0) return false;
+  plan.expectSession(node, undefined);
+  plan.expectPatience(node, view.patience.get(node));
+  plan.release(uid);
+  return true;
+}
+
+/** Describes what the replacement of a pod waits for. A time is an estimate: a new leader restarts every lease. */
+export function untilStopped(view: ClusterView, node: string, uid: string, plan: Plan): string {
+  if (!view.areSessionsComplete) return "the wait after the restore ends, which takes up to two minutes";
+  const patienceMs = patienceMsOf(view, node, uid);
+  if (patienceMs > 0 && !view.members.has(node)) return "the pod is deleted, which is safe once that machine is off";
+  if (patienceMs === Infinity) return "it is removed from the cluster, which is safe once its machine is off";
+  if (patienceMs > 0) return `its session has been over for ${patienceMs / 1000} s`;
+  const { wallMs } = plan.moment;
+  const backByMs = view.sessions.get(node)?.value.backByMs ?? 0;
+  const endMs = Math.max(backByMs, (view.silentSinceMs.get(node) ?? wallMs) + view.sessionTimings.ttlMs);
+  plan.again(endMs + 1);
+  return endMs < wallMs ? "its session ends, which is due" : `its session ends at ${timestamp(endMs)}`;
+}

@@ -1,0 +1,84 @@
+/** Whether a pod can, and may, be replaced on another node. */
+import { nodeOfClaim } from "../../../contract/local-volume.ts";
+import { notReadyTaint, unreachableTaint } from "../../../contract/node-problems.ts";
+import { runtimeOfPod, singletonAnnotation } from "../../../contract/pod-marks.ts";
+import { controllerOf } from "../../../helpers/objects.ts";
+import type { Deployment } from "../../../types/apps.ts";
+import type { CronJob, Job } from "../../../types/batch.ts";
+import type { Node } from "../../../types/core.ts";
+import type { KubernetesObject } from "../../../types/meta.ts";
+import type { Pod, PodTemplateSpec } from "../../../types/pod.ts";
+import type { PersistentVolumeClaim } from "../../../types/volume.ts";
+import type { ClusterView } from "../../engine/cluster-view.ts";
+import { kindKey } from "../../engine/object-index.ts";
+import { claimRefsOf } from "../../engine/pod-claims.ts";
+import { isNodeSelected, tolerates } from "../../scheduler/filters.ts";
+
+const templateOwners = ["/ReplicationController", "apps/ReplicaSet", "apps/StatefulSet", "batch/Job"];
+
+function ownerOf({ index }: ClusterView, object: KubernetesObject | undefined, ...kinds: readonly string[]): unknown {
+  const owner = object && index.withUid(controllerOf(object)?.uid ?? "");
+  return owner !== undefined && owner.ignored === undefined && kinds.includes(kindKey(owner.ref))
+    ? owner.object
+    : undefined;
+}
+
+/** The Job that controls a pod. */
+export function jobOf(view: ClusterView, pod: Pod): Job | undefined {
+  return ownerOf(view, pod, "batch/Job") as Job | undefined;
+}
+
+/** Ignores what changes by itself or in an outage: liveness, cordons, taints and free resources. */
+function couldRun({ index }: ClusterView, pod: Pod, member: string): boolean {
+  const node: Node | undefined = index.get({ kind: "Node", name: member })?.object;
+  const runtimes = node?.status?.runtimeHandlers;
+  // Nothing is known of a member before its agent has registered.
+  if (node === undefined || !Array.isArray(runtimes)) return node === undefined || isNodeSelected(pod.spec, node);
+  const runtime = runtimeOfPod(pod);
+  return node.status?.runtimeHandlers?.some((one) => one?.name === runtime) === true && isNodeSelected(pod.spec, node);
+}
+
+/** Why a replacement of this pod could run on no other node. Undefined if it could. */
+export function whyImmovable(view: ClusterView, pod: Pod): string | undefined {
+  const { nodeName } = pod.spec;
+  for (const ref of claimRefsOf(pod)) {
+    const claim: PersistentVolumeClaim | undefined = view.index.get(ref)?.object;
+    if (claim !== undefined && claim.metadata.deletionTimestamp === undefined && nodeOfClaim(claim) === nodeName)
+      return `it has the data of persistentvolumeclaim "${ref.name}"`;
+  }
+  const owner = ownerOf(view, pod, ...templateOwners) as { spec: { template?: PodTemplateSpec } } | undefined;
+  if (owner?.spec.template?.spec.nodeName === nodeName) return "the pod's template names it";
+  for (const member of view.members.keys()) if (member !== nodeName && couldRun(view, pod, member)) return undefined;
+  return "no other node can run the pod";
+}
+
+/** How long a pod asks to stay on a node that does not answer. Undefined if it does not say. */
+export function toleratedMs({ spec }: Pod): number | undefined {
+  for (const key of [unreachableTaint, notReadyTaint]) {
+    const toleration = spec.tolerations?.find((one) => tolerates([one], { key, effect: "NoExecute" }));
+    if (toleration !== undefined) return Math.max(0, toleration.tolerationSeconds ?? Infinity) * 1000;
+  }
+  return undefined;
+}
+
+function isExclusiveJob(view: ClusterView, job: Job): boolean {
+  const { backoffLimitPerIndex, podReplacementPolicy } = job.spec;
+  const { backoffLimit = backoffLimitPerIndex === undefined ? 6 : Infinity } = job.spec;
+  const cronJob = ownerOf(view, job, "batch/CronJob") as CronJob | undefined;
+  return (
+    backoffLimit === 0 ||
+    backoffLimitPerIndex === 0 ||
+    podReplacementPolicy === "Failed" ||
+    cronJob?.spec.concurrencyPolicy === "Forbid"
+  );
+}
+
+/** True if the manifest of a pod's owner forbids it to run beside its replacement, and the pod has no annotation that decides otherwise. */
+export function forbidsOverlap(view: ClusterView, pod: Pod): boolean {
+  if (pod.metadata.annotations?.[singletonAnnotation] === "false") return false;
+  const job = jobOf(view, pod);
+  if (job !== undefined) return isExclusiveJob(view, job);
+  const replicaSet = ownerOf(view, pod, "apps/ReplicaSet") as KubernetesObject | undefined;
+  const deployment = ownerOf(view, replicaSet, "apps/Deployment") as Deployment | undefined;
+  return deployment?.spec.strategy?.type === "Recreate";
+}

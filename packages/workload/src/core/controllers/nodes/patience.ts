@@ -1,0 +1,37 @@
+import { withPatience } from "../../../contract/patience.ts";
+import { isSingletonPod, singletonGroupAnnotation } from "../../../contract/pod-marks.ts";
+import { controllerOf } from "../../../helpers/objects.ts";
+import { isPodActive } from "../../../helpers/pods.ts";
+import type { Pod } from "../../../types/pod.ts";
+import { areSessionsCurrent, type ClusterView } from "../../engine/cluster-view.ts";
+import type { Task } from "../../engine/tasks.ts";
+import { type Moment, Plan } from "../plan.ts";
+import { jobOf, toleratedMs, whyImmovable } from "./mobility.ts";
+
+function patienceMsOf(view: ClusterView, pod: Pod): number {
+  // A controller of an earlier release would not wait for it.
+  if (!areSessionsCurrent(view)) return 0;
+  const isNeverReplaced =
+    controllerOf(pod) === undefined && pod.metadata.annotations?.[singletonGroupAnnotation] === undefined;
+  if (isNeverReplaced || whyImmovable(view, pod) !== undefined) return Infinity;
+  // A Job loses its work, and perhaps its only attempt, when it is stopped.
+  return toleratedMs(pod) ?? (jobOf(view, pod) === undefined ? 0 : view.sessionTimings.restartMs);
+}
+
+/** Offers a singleton the time for which no replacement would start anyway. */
+export function reconcilePatience(pod: Pod, view: ClusterView, moment: Moment): Plan {
+  const plan = new Plan(moment);
+  if (!isSingletonPod(pod) || !isPodActive(pod) || pod.spec.nodeName === undefined) return plan;
+  const next = withPatience(pod, patienceMsOf(view, pod));
+  if (next !== pod) plan.put(next);
+  return plan;
+}
+
+/** The tasks after a change of where pods can run: of members, their labels or their runtimes. */
+export function mobilityTasks({ claims, silentSinceMs }: ClusterView): readonly Task[] {
+  const tasks: Task[] = [];
+  for (const { value } of claims.values())
+    tasks.push({ controller: "patience", ref: { kind: "Pod", namespace: value.namespace, name: value.name } });
+  for (const name of silentSinceMs.keys()) tasks.push({ controller: "lost-pods", ref: { kind: "Node", name } });
+  return tasks;
+}
