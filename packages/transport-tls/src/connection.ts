@@ -206,6 +206,16 @@ export class Connection {
     return this.#liveness.retiring;
   }
 
+  /** When the ping was sent after which nothing has arrived. */
+  get silentSinceMs(): number | undefined {
+    return this.#liveness.silentSinceMs;
+  }
+
+  /** Ends the connection with `timeout` unless it answers a ping in time. */
+  challenge(withinMs: number): void {
+    this.#liveness.challenge(withinMs);
+  }
+
   end(reason: EndReason): void {
     this.wire.end(reason);
   }
@@ -445,6 +455,7 @@ export class Connection {
 
   #onWireEnd(reason: EndReason, cause: Error | undefined): void {
     this.#cancelDeadline();
+    this.#liveness.stop();
     if (reason === "error") {
       const violation = cause instanceof ProtocolViolationError;
       if (violation) this.#host.violated(this.wire);

@@ -20,6 +20,8 @@ export interface LivenessOwner {
 
 /** An incomplete frame must grow by at least this much per `stallTimeoutMs`. */
 const minProgressBytes = 64 * 1024;
+/** A connection with input in this many ticks in a row is pinged as soon as it falls silent. */
+const busyTicks = 4;
 /** Weight of the newest sample in the smoothed round trip, as in RFC 6298. */
 const roundTripGain = 1 / 8;
 
@@ -38,6 +40,10 @@ export class Liveness {
   readonly #owner: LivenessOwner;
   #pingToken = 0;
   #pingAtMs = 0;
+  #pongToken = 0;
+  #receivedBytes = 0;
+  #ticksWithInput = 0;
+  #cancelChallenge: () => void = () => {};
   /** When the first unanswered ping was sent. */
   #silentSinceMs: number | undefined;
   #writtenBytes = 0;
@@ -63,6 +69,27 @@ export class Liveness {
   /** True while a request to close the idle connection is unanswered. Nothing new may be sent. */
   get retiring(): boolean {
     return this.#retiring;
+  }
+
+  /** When the ping was sent after which nothing has arrived. */
+  get silentSinceMs(): number | undefined {
+    return this.#silentSinceMs;
+  }
+
+  /** Ends the connection unless it answers a ping in time. Other input does not count: each direction has its own back-off. */
+  challenge(withinMs: number): void {
+    const { clock } = this.#host;
+    const token = this.#ping(clock.monotonicMs());
+    this.#cancelChallenge();
+    this.#cancelChallenge = clock.schedule(withinMs, () =>
+      clock.nextTurn(() => {
+        if (this.#pongToken < token) this.#wire.end("timeout");
+      }),
+    );
+  }
+
+  stop(): void {
+    this.#cancelChallenge();
   }
 
   /** Marks the connection as used. Called for every frame except pings. */
@@ -121,12 +148,12 @@ export class Liveness {
     const wire = this.#wire;
     if (this.#silentSinceMs !== undefined && (hostStalled || wire.receivedAtMs >= this.#silentSinceMs))
       this.#silentSinceMs = undefined;
+    const fellSilent = this.#fellSilent();
     if (this.#silentSinceMs === undefined) {
-      if (nowMs - wire.receivedAtMs < limits.pingIntervalMs) return;
+      if (!fellSilent && nowMs - wire.receivedAtMs < limits.pingIntervalMs) return;
       this.#silentSinceMs = nowMs;
-      this.#pingAtMs = nowMs;
-      this.#pingToken += 1;
-      return this.#owner.send({ kind: "ping", token: this.#pingToken });
+      this.#ping(nowMs);
+      return;
     }
     if (nowMs - this.#silentSinceMs < limits.pingTimeoutMs) return;
     const judgedMs = this.#silentSinceMs;
@@ -136,9 +163,26 @@ export class Liveness {
     });
   }
 
+  /** True in the first tick without input after steady input. */
+  #fellSilent(): boolean {
+    const hasInput = this.#wire.receivedBytes !== this.#receivedBytes;
+    const wasBusy = this.#ticksWithInput >= busyTicks;
+    this.#receivedBytes = this.#wire.receivedBytes;
+    this.#ticksWithInput = hasInput ? this.#ticksWithInput + 1 : 0;
+    return wasBusy && !hasInput;
+  }
+
+  #ping(nowMs: number): number {
+    this.#pingAtMs = nowMs;
+    this.#pingToken += 1;
+    this.#owner.send({ kind: "ping", token: this.#pingToken });
+    return this.#pingToken;
+  }
+
   #onPong(token: number): void {
     // A pong may answer an earlier ping, but not one that was never sent.
     if (token === 0 || token > this.#pingToken) throw new ProtocolViolationError(`unsolicited pong ${token}`);
+    this.#pongToken = Math.max(this.#pongToken, token);
     if (token === this.#pingToken) this.#owner.measured(this.#wire.receivedAtMs - this.#pingAtMs);
   }
 

@@ -14,6 +14,7 @@ import {
   UnreachableError,
 } from "./errors.ts";
 import type { Inbound } from "./inbound.ts";
+import type { WatchedChannel } from "./outage-watch.ts";
 import type { EndReason, Wire } from "./wire.ts";
 
 /** The transport's state and callbacks that a slot uses. */
@@ -36,13 +37,18 @@ interface Waiter {
 const shortLivedMs = 1000;
 
 /** Manages the single connection to one peer on one channel. */
-export class Slot {
+export class Slot implements WatchedChannel {
   readonly peer: NodeId;
   readonly channel: TransportChannel;
+  remoteAddress: string | undefined;
   readonly #host: SlotHost;
   #live: Connection | undefined;
   #liveSinceMs = 0;
+  #pastHeardAtMs = Number.NEGATIVE_INFINITY;
+  /** The connection that is replaced at once if it does not answer after an outage. */
+  #challenged: Connection | undefined;
   #dial: Dial | undefined;
+  #dialSinceMs = 0;
   /** The newest inbound connection that is not yet accepted or refused. */
   #inbound: Inbound | undefined;
   #held = false;
@@ -101,6 +107,27 @@ export class Slot {
 
   get roundTripMs(): number | undefined {
     return this.#live?.roundTripMs ?? this.#roundTripMs;
+  }
+
+  get heardAtMs(): number {
+    return this.#live?.wire.receivedAtMs ?? this.#pastHeardAtMs;
+  }
+
+  get waitingSinceMs(): number | undefined {
+    return this.#dial?.stage === "connecting" ? this.#dialSinceMs : this.#live?.silentSinceMs;
+  }
+
+  recover(outageMs: number, graceMs: number): void {
+    if (this.#live !== undefined) {
+      if (this.#liveSinceMs > outageMs) return;
+      this.#challenged = this.#live;
+      return this.#live.challenge(graceMs);
+    }
+    if (this.#dial?.stage !== "connecting") return this.#reconnect();
+    // Its SYN was lost, and the kernel repeats it only after a second or more.
+    this.#dial.cancel();
+    this.#dial = undefined;
+    this.#startDial();
   }
 
   /** Sends a message, or queues it and dials. Returns false if it was dropped. */
@@ -168,7 +195,7 @@ export class Slot {
   /** Resets the backoff, and dials if the connection was lost or a caller is waiting. */
   redial(): void {
     this.addressesChanged();
-    if (!this.#lost || this.#live !== undefined || this.#connecting) return;
+    if (!this.#lost || this.channel === "join" || this.#live !== undefined || this.#connecting) return;
     if (this.#admitted() && this.#host.addresses(this.peer).length > 0) this.#startDial();
   }
 
@@ -244,6 +271,12 @@ export class Slot {
     );
   }
 
+  /** After an outage all peers dial at once, so bulk connections wait until they are needed. */
+  #reconnect(): void {
+    if (this.channel === "bulk") this.addressesChanged();
+    else this.redial();
+  }
+
   #admitted(): boolean {
     return this.#host.admission(this.peer, this.channel);
   }
@@ -275,6 +308,7 @@ export class Slot {
     const addresses = this.#host.addresses(this.peer);
     if (addresses.length === 0) return this.#fail(new NoAddressError(this.peer));
     const target = { peer: this.peer, channel: this.channel, addresses };
+    this.#dialSinceMs = this.#host.clock.monotonicMs();
     this.#dial = new Dial(target, this.#host.dialOptions(), {
       session: this.#host.session,
       admits: () => this.#admitted(),
@@ -331,6 +365,7 @@ export class Slot {
     connection.onEnd = (reason, cause) => this.#onLiveEnd(connection, reason, cause);
     connection.onStay = () => this.#sendWaiting(connection);
     this.#live = connection;
+    this.remoteAddress = wire.remoteAddress;
     this.#lost = false;
     this.#liveSinceMs = this.#host.clock.monotonicMs();
     this.#host.emit({ type: "connected", peer: this.peer, channel: this.channel });
@@ -352,6 +387,7 @@ export class Slot {
     this.#pastSentBytes += connection.wire.outbox.writtenBytes;
     this.#pastReceivedBytes += connection.wire.receivedBytes;
     this.#roundTripMs = connection.roundTripMs;
+    this.#pastHeardAtMs = connection.wire.receivedAtMs;
     this.#live = undefined;
     this.#lost = reason !== "local";
     const livedMs = this.#host.clock.monotonicMs() - this.#liveSinceMs;
@@ -361,6 +397,8 @@ export class Slot {
     this.#host.emit({ type: "disconnected", peer: this.peer, channel: this.channel, reason });
     // Redials for calls that waited for the answer to `retire`, unless a connection exists by then.
     if (connection.retiring) this.#host.clock.nextTurn(() => this.#dialForWaiting());
+    if (reason === "timeout" && this.#challenged === connection) this.#reconnect();
+    this.#challenged = undefined;
   }
 
   #dialForWaiting(): void {

@@ -32,6 +32,7 @@ import { ClosedError, DuplicateProtocolError, NoAddressError, SelfDialError, Too
 import { resolveLimits, type TransportLimits } from "./limits.ts";
 import { Listener } from "./listener.ts";
 import { checkProtocol, type Offer } from "./offers.ts";
+import { OutageWatch } from "./outage-watch.ts";
 import { probeAddresses } from "./probe.ts";
 import { Slot, type SlotHost } from "./slot.ts";
 import { SocketSet } from "./socket-set.ts";
@@ -95,6 +96,7 @@ class TlsTransport implements Transport {
   readonly #host: SlotHost;
   readonly #meter: TrafficMeter;
   readonly #load: TrafficLoad;
+  readonly #outages: OutageWatch;
   #listener: Listener | undefined;
   #secureContext: SecureContext | undefined;
   #started: Promise<void> | undefined;
@@ -117,6 +119,7 @@ class TlsTransport implements Transport {
       if (parseAddress(address) === undefined)
         throw new InvalidValueError("listen", address, "host:port or [ipv6]:port");
     }
+    this.#outages = this.#makeOutageWatch();
     this.#host = this.#makeHost(options.admission ?? (() => false));
     for (const [peer, addresses] of options.addresses ?? []) this.setAddresses(peer, addresses);
   }
@@ -268,6 +271,21 @@ class TlsTransport implements Transport {
     };
   }
 
+  #makeOutageWatch(): OutageWatch {
+    const clock = this.#clock;
+    return new OutageWatch({
+      clock,
+      channels: (peer) => [...(this.#slots.get(peer)?.values() ?? [])],
+      addresses: (peer) => this.#addresses.get(peer) ?? [],
+      probe: (addresses, timeoutMs, signal) =>
+        probeAddresses(addresses, { clock, sockets: this.#sockets, timeoutMs, signal }),
+      recovered: (peer, silentMs) => {
+        this.#metrics.count("revoada_transport_outages_total");
+        this.#logger.debug("a peer is reachable again", { peer, silentMs: Math.round(silentMs) });
+      },
+    });
+  }
+
   /** A policy that throws denies the peer. */
   #guard(policy: AdmissionPolicy): AdmissionPolicy {
     return (peer, channel) => {
@@ -328,6 +346,7 @@ class TlsTransport implements Transport {
     this.#running = false;
     this.#cancelTick();
     this.#cancelRenewal();
+    this.#outages.stop();
     this.#listener?.close();
     for (const slot of this.#allSlots()) slot.shutdown();
     await this.#sockets.empty();
@@ -375,7 +394,9 @@ class TlsTransport implements Transport {
     const slots = this.#slots.get(peer);
     if (slots === undefined || this.#addresses.has(peer)) return;
     for (const [channel, slot] of slots) if (slot.idle) slots.delete(channel);
-    if (slots.size === 0) this.#slots.delete(peer);
+    if (slots.size > 0) return;
+    this.#slots.delete(peer);
+    this.#outages.forget(peer);
   }
 
   #dialOptions(): DialOptions {
@@ -417,12 +438,13 @@ class TlsTransport implements Transport {
   }
 
   #scheduleTick(dueMs: number): void {
-    const tickMs = this.#limits.pingIntervalMs / 2;
+    const tickMs = this.#limits.pingIntervalMs / 4;
     this.#cancelTick = this.#clock.schedule(tickMs, () => {
       const nowMs = this.#clock.monotonicMs();
       // A late tick means that this host stalled, which must not count against peers.
-      const hostStalled = nowMs - dueMs > 3 * tickMs;
+      const hostStalled = nowMs - dueMs > tickMs + this.#limits.pingIntervalMs;
       for (const slot of this.#allSlots()) slot.tick(nowMs, hostStalled);
+      for (const peer of this.#slots.keys()) this.#outages.check(peer, nowMs);
       this.#meter.tell(this.#allSlots());
       // Polled on every tick to keep its windows short.
       this.#load.perSecond(nowMs);
