@@ -33,6 +33,7 @@ import type { ClusterMachine } from "../machine/machine.ts";
 import { encodeDropOrder, encodeKeepOrder } from "../machine/orders.ts";
 import { openResult } from "../machine/result.ts";
 import type { ClockCheck } from "./clock-check.ts";
+import { OutageGrace } from "./outage-grace.ts";
 import { SwitchWatch } from "./switch-watch.ts";
 import { WaitingShifts, type DroppedShift, type WaitingShift } from "./waiting-shifts.ts";
 
@@ -75,6 +76,7 @@ export class FormationLoop {
   #made: { readonly topology: TopologyStrategy; readonly reactor: TopologyReactor } | undefined;
   readonly #replication = new ReplicationObserver();
   readonly #givenUp: GivenUpReplicas;
+  readonly #outage = new OutageGrace();
   readonly #abort = new AbortController();
   #cancelTick: (() => void) | undefined;
   #running: Promise<void> | undefined;
@@ -102,6 +104,7 @@ export class FormationLoop {
   /** Runs a round now, or right after the one that is running. */
   kick(): void {
     if (this.#abort.signal.aborted) return;
+    this.#noteOutage();
     if (this.#running !== undefined) {
       this.#again = true;
       return;
@@ -115,6 +118,12 @@ export class FormationLoop {
           this.kick();
         }
       });
+  }
+
+  #noteOutage(): void {
+    const { machine, membership, clock } = this.#options;
+    const formation = machine.formation.state?.formation;
+    if (formation !== undefined) this.#outage.note(membership.view(), formation, clock.monotonicMs());
   }
 
   /** Most failures are temporary. A broken topology or policy is not, and blocks all decisions: it is logged as an error, once. */
@@ -333,10 +342,11 @@ export class FormationLoop {
     const { activeDeclaration, membership, time, clock } = this.#options;
     const { strategy } = activeDeclaration.current;
     const { formation, sealing } = state;
+    this.#noteOutage();
     const switchEnd = this.#switches.judge(state, status);
     return {
       observation: {
-        view: membership.view(),
+        view: this.#outage.apply(membership.view(), formation, clock.monotonicMs()),
         formation,
         replication: this.#replication.observe(status, formation, strategy, clock.monotonicMs()),
         strategy,
