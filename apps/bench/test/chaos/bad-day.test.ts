@@ -36,13 +36,12 @@ describe("the verdict", () => {
   };
   const blame = "on node-2, 2.5 s after the start of fault 1 (daemon stall of n2, 4.0 s)";
 
-  test("reports restarts of the Deployment, the singleton and a plain Job without failing", () => {
-    const more = ["deployment", "singleton", "job-3-plain", "job-3-plain"].map((name) => start(name, 3500));
+  test("reports restarts of the Deployment and the singleton without failing", () => {
+    const more = ["deployment", "singleton"].map((name) => start(name, 3500));
     const { findings, report } = judgeDay({ ...day, starts: [...starts, ...more] });
     expect(findings).toEqual([]);
-    expect(report.slice(-6)).toEqual([
-      "Jobs: 2 started, 0 without success, 0 forbidden second runs, 1 allowed ones",
-      `  job-3-plain ran again ${blame}`,
+    expect(report.slice(-5)).toEqual([
+      "Jobs: 1 started, 0 without success, 0 second runs",
       "Deployment of 3 pods: 1 restarts",
       `  ${blame}`,
       "movable singleton: 1 restarts",

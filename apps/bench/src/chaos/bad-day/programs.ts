@@ -20,8 +20,6 @@ const jobKinds = [
   ["no-overlap", { podReplacementPolicy: "Failed" }],
 ] as const;
 
-/** Kubernetes lets a Job without further settings run twice when its node is lost. The other kinds forbid that. */
-export const mayRunTwice = (program: string): boolean => program.endsWith("-plain");
 export const isJob = (program: string): boolean => program.startsWith("job-");
 
 /** PostgreSQL refuses to run as root. */

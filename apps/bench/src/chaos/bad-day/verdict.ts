@@ -1,5 +1,5 @@
 import { describeFault, type Fault } from "./plan.ts";
-import { isJob, mayRunTwice, replicas, type Start } from "./programs.ts";
+import { isJob, replicas, type Start } from "./programs.ts";
 
 export interface InjectedFault extends Fault {
   /** Since the epoch. */
@@ -31,9 +31,7 @@ export function judgeDay(day: Day): { readonly findings: readonly string[]; read
     return `on ${node}, ${((atMs - fault.atMs) / 1000).toFixed(1)} s after the start of ${nameOf(fault)}`;
   };
   const startedJobs = [...new Set(starts.map(({ program }) => program).filter(isJob))];
-  const repeats = startedJobs.flatMap((name) => startsOf(name).slice(1));
-  const reruns = repeats.filter(({ program }) => !mayRunTwice(program));
-  const plainReruns = repeats.filter(({ program }) => mayRunTwice(program));
+  const reruns = startedJobs.flatMap((name) => startsOf(name).slice(1));
   const unfinished = jobs.filter(({ name, hasSucceeded }) => !hasSucceeded || startsOf(name).length === 0);
   const lost = [...new Set(acknowledgedRows).difference(new Set(storedRows))];
   const unseen = faults.filter(({ wasSeen }) => !wasSeen);
@@ -55,8 +53,7 @@ export function judgeDay(day: Day): { readonly findings: readonly string[]; read
         ? []
         : [`slowest recovery: ${(slowest.recoveryMs / 1000).toFixed(1)} s, after ${nameOf(slowest)}`]),
       `PostgreSQL: ${restartsOf("postgres").length} restarts, ${acknowledgedRows.length} rows acknowledged, ${lost.length} lost`,
-      `Jobs: ${startedJobs.length} started, ${unfinished.length} without success, ${reruns.length} forbidden second runs, ${plainReruns.length} allowed ones`,
-      ...plainReruns.map((start) => `  ${start.program} ran again ${when(start)}`),
+      `Jobs: ${startedJobs.length} started, ${unfinished.length} without success, ${reruns.length} second runs`,
       `Deployment of ${replicas.deployment} pods: ${restartsOf("deployment").length} restarts`,
       ...restartsOf("deployment").map((start) => `  ${when(start)}`),
       `movable singleton: ${restartsOf("singleton").length} restarts`,
