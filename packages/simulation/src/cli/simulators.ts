@@ -58,7 +58,8 @@ const workloads: Simulator<WorkloadRunOptions, WorkloadRunResult> = {
   bugs: workloadBugs,
   load: async () => ({ run: (await import("../workloads/run.ts")).runWorkloadSeed }),
   options: chaosOptions,
-  describe: ({ totals }) => `${totals.starts} starts, ${totals.moves} moves`,
+  describe: ({ totals }) =>
+    `${totals.starts} starts, ${totals.moves} moves, ${totals.needlessRestarts} needless restarts`,
 };
 
 /** All simulators. */

@@ -122,6 +122,39 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
       },
     ],
   },
+  {
+    title: "controllers do not wait for a singleton that outlasts its session",
+    breaks: twice,
+    patches: [
+      {
+        file: "workload/src/core/controllers/nodes/claim-release.ts",
+        text: "view.patience.get(node)?.value.get(uid) ?? 0;",
+        replacement: "0;",
+      },
+    ],
+  },
+  {
+    title: "a singleton that becomes movable stays free of its session",
+    breaks: twice,
+    patches: [
+      {
+        file: "workload/src/agent/patience-keeper.ts",
+        text: "if (this.#granted.get(uid) === patienceMs) return;",
+        replacement: "if ((this.#granted.get(uid) ?? -1) >= patienceMs) return;",
+      },
+    ],
+  },
+  {
+    title: "a crashed daemon counts as a dead machine",
+    breaks: ["left-alone"],
+    patches: [
+      {
+        file: "workload/src/driver/witnessed-nodes.ts",
+        text: 'isRunning: answer === "running"',
+        replacement: "isRunning: false",
+      },
+    ],
+  },
 ];
 
 /** The planted bugs of the workload simulator. */

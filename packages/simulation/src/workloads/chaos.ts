@@ -4,25 +4,25 @@ import type { WorkloadEvent } from "./totals.ts";
 import type { WorkloadWorld } from "./world.ts";
 
 /** The target and duration of a fault. */
-interface Strike {
+export interface Strike {
   readonly world: WorkloadWorld;
   readonly machine: Machine;
   readonly durationMs: number;
 }
 
 /** Injects one fault. Returns false if it does not apply now. */
-type Fault = (strike: Strike) => boolean | Promise<boolean>;
+export type Fault = (strike: Strike) => boolean | Promise<boolean>;
 
 function powerLoss({ world, machine, durationMs }: Strike): boolean {
   if (!machine.isOn) return false;
   machine.powerOff();
   world.time.schedule(durationMs, () => {
-    if (!machine.isOn) machine.boot();
+    if (!machine.isOn && world.members.includes(machine)) machine.boot();
   });
   return true;
 }
 
-function daemonKill({ world, machine, durationMs }: Strike): boolean {
+export function daemonKill({ world, machine, durationMs }: Strike): boolean {
   if (!machine.hasDaemon) return false;
   machine.killDaemon();
   world.time.schedule(durationMs, () => {
@@ -47,7 +47,7 @@ function stall({ machine, durationMs }: Strike): boolean {
   return true;
 }
 
-function daemonStall({ machine, durationMs }: Strike): boolean {
+export function daemonStall({ machine, durationMs }: Strike): boolean {
   if (!machine.hasDaemon || machine.isFrozen) return false;
   machine.freezeDaemon(durationMs);
   return true;
@@ -63,6 +63,20 @@ function cut({ world, machine, durationMs }: Strike): boolean {
       0,
     ),
   );
+  return true;
+}
+
+/** No machine reaches any other. */
+export function networkOutage({ world, durationMs }: Strike): boolean {
+  world.network.outages += 1;
+  world.time.schedule(durationMs, () => (world.network.outages -= 1));
+  return true;
+}
+
+/** Every commit takes a second. */
+export function slowDisk({ world, durationMs }: Strike): boolean {
+  world.log.slowDisks += 1;
+  world.time.schedule(durationMs, () => (world.log.slowDisks -= 1));
   return true;
 }
 
@@ -88,6 +102,8 @@ function clockJump({ world, machine }: Strike): boolean {
 
 function removal({ world, machine }: Strike): boolean {
   if (world.network.masters.includes(machine.name) || !machine.isOn) return false;
+  // The removal of a node is the operator's statement that programs which outlast its session have stopped.
+  if (world.mayRunPatientPods(machine.name)) machine.powerOff();
   world.remove(machine.name);
   return true;
 }
@@ -107,13 +123,18 @@ const faults: readonly (readonly [event: WorkloadEvent, weight: number, fault: F
   ["stalls", 3, stall],
   ["daemonStalls", 3, daemonStall],
   ["cuts", 6, cut],
+  ["networkOutages", 2, networkOutage],
   ["slowNetworks", 2, slowNetwork],
+  ["slowDisks", 2, slowDisk],
   ["mistakes", 2, mistake],
   ["clockJumps", 1, clockJump],
   ["updates", 2, asked((world) => world.operator.update())],
   ["scalings", 1, asked((world) => world.operator.scale())],
   ["deletions", 2, asked((world) => world.operator.deletePod(false))],
   ["forcedDeletions", 3, asked((world) => world.operator.deletePod(true))],
+  ["relabellings", 3, asked((world) => world.operator.relabel(world.members.map(({ name }) => name)))],
+  ["claimDeletions", 1, asked((world) => world.operator.deleteClaim())],
+  ["joins", 4, ({ world }) => world.join()],
   ["removals", 0.3, removal],
   ["restores", 0.5, asked((world) => world.restore())],
 ];

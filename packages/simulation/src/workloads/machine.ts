@@ -1,6 +1,15 @@
-import { noLeases, objectCatalog, privateCatalog, silentLogger, type Logger, type NodeId } from "@revoada/fabric";
+import {
+  noLeases,
+  objectCatalog,
+  privateCatalog,
+  sessionTimings,
+  silentLogger,
+  type Logger,
+  type NodeId,
+} from "@revoada/fabric";
 import { jsonObjectCodec, type SeededRandom, type VirtualClock, type VirtualHost } from "@revoada/fabric/memory";
-import { workloadDuty, workloadKeys } from "@revoada/workload";
+import type { WitnessAnswer } from "@revoada/fabric/runtime";
+import { WitnessedNodes, workloadDuty, workloadKeys } from "@revoada/workload";
 import { nodeAgent, type NodeAgent } from "@revoada/workload/agent";
 import type { StartRun } from "@revoada/workload/testing";
 import { DutyHolder } from "./duty-holder.ts";
@@ -87,6 +96,11 @@ export class Machine {
     return this.hasDaemon && !this.isFrozen && this.#dependencies.time.monotonicMs() >= this.#deafUntilMs;
   }
 
+  get witness(): WitnessAnswer {
+    if (this.#supervisor === undefined || this.isFrozen) return "silent";
+    return this.#supervisor.keeper.runs().some(({ record }) => record.state === "running") ? "running" : "refused";
+  }
+
   /** Switches the machine on. */
   boot(): void {
     this.#lives += 1;
@@ -94,6 +108,7 @@ export class Machine {
     const facts = ({ pod, program, run }: StartRun): Parameters<Monitor["started"]>[0] => ({
       machine: this.name,
       pod: this.#held.get(pod)?.pod.name ?? pod,
+      uid: pod,
       run: `${pod}/${program}/${run}`,
     });
     this.#supervisor = new SupervisorProcess({
@@ -138,9 +153,15 @@ export class Machine {
     if (network.masters.includes(this.name)) {
       leader = { name: this.name, host, front: log.frontOf(this.name, clock) };
       const watch = new NodeWatch(this.name, host, network, peers);
+      const nodes = new WitnessedNodes({
+        nodes: watch,
+        ask: ({ id }, timeoutMs) => watch.ask(id, timeoutMs),
+        restartMs: () => sessionTimings().restartMs,
+        clock,
+      });
       const duty = workloadDuty({
         codec,
-        nodes: () => watch,
+        nodes: () => nodes,
         random: random.fork(`${this.name}/duty/${this.#lives}`),
         placement: () => ({ policy: "spread" }),
         leases: catalog.leases,

@@ -14,6 +14,7 @@ export interface ProgramFacts {
   readonly machine: string;
   /** The pod's name. */
   readonly pod: string;
+  readonly uid: string;
   /** A unique id of the run. */
   readonly run: string;
 }
@@ -26,7 +27,7 @@ function identityOf(pod: string): string {
   return pod.startsWith("db-") ? pod : (pod.split("-")[0] as string);
 }
 
-/** Checks that no singleton ever runs twice. */
+/** Checks that no singleton ever runs twice, and counts the restarts that gained nothing. */
 export class Monitor {
   readonly #trace: Trace;
   readonly #totals: WorkloadTotals;
@@ -35,6 +36,10 @@ export class Monitor {
   readonly #running = new Map<string, Running>();
   /** Machines that ran each program so far. */
   readonly #homes = new Map<string, string>();
+  /** The uids of pods that were stopped at their session's deadline. */
+  readonly #expired = new Set<string>();
+  /** True while no program may start or end. */
+  isSteady = false;
   /** The first violated invariant. */
   violation: InvariantViolation | undefined;
 
@@ -51,7 +56,10 @@ export class Monitor {
     this.#isFrozen = options.isFrozen;
   }
 
-  started({ machine, pod, run }: ProgramFacts): void {
+  started({ machine, pod, uid, run }: ProgramFacts): void {
+    if (this.isSteady) this.fail("left-alone", `${pod} started on ${machine} after a short fault`);
+    // It was stopped for a replacement that never came.
+    if (this.#expired.delete(uid)) this.#totals.needlessRestarts += 1;
     this.#trace.record(this.#nowMs(), machine, `starts ${pod}`);
     this.#running.set(`${machine} ${run}`, { machine, pod, run });
     const identity = identityOf(pod);
@@ -62,7 +70,9 @@ export class Monitor {
     this.check();
   }
 
-  ended({ machine, pod, run }: ProgramFacts, isByDeadline = false): void {
+  ended({ machine, pod, uid, run }: ProgramFacts, isByDeadline = false): void {
+    if (this.isSteady) this.fail("left-alone", `${pod} ended on ${machine} after a short fault`);
+    if (isByDeadline) this.#expired.add(uid);
     this.#trace.record(this.#nowMs(), machine, `ended ${pod}${isByDeadline ? " at the session's deadline" : ""}`);
     if (isByDeadline) this.#totals.deadlines += 1;
     this.#running.delete(`${machine} ${run}`);

@@ -3,6 +3,8 @@ import type { SeededRandom } from "@revoada/fabric/memory";
 /** Partitions and latency between machines. */
 export class Network {
   readonly masters: readonly string[];
+  /** While above 0, no machine reaches another. */
+  outages = 0;
   readonly #random: SeededRandom;
   /** The partition of each machine. Default: 0. */
   readonly #sides = new Map<string, number>();
@@ -36,7 +38,13 @@ export class Network {
   }
 
   isOpen(from: string, to: string): boolean {
-    return this.isUp(from) && this.isUp(to) && (this.#sides.get(from) ?? 0) === (this.#sides.get(to) ?? 0);
+    return this.isUp(from) && this.isUp(to) && this.isConnected(from, to);
+  }
+
+  /** True if packets pass between two machines, whether or not their daemons run. */
+  isConnected(from: string, to: string): boolean {
+    if (this.outages > 0 && from !== to) return false;
+    return (this.#sides.get(from) ?? 0) === (this.#sides.get(to) ?? 0);
   }
 
   /** True if a machine reaches a majority of the masters, itself included. */

@@ -4,11 +4,13 @@ import {
   type ClusterNodes,
   type Formation,
   type Generation,
+  type Member,
   type NodeId,
   type NodeRecord,
   type StoreId,
 } from "@revoada/fabric";
 import type { VirtualHost } from "@revoada/fabric/memory";
+import type { WitnessAnswer } from "@revoada/fabric/runtime";
 import type { Network } from "./network.ts";
 
 /** The ground truth behind the simulated failure detector. */
@@ -19,6 +21,8 @@ export interface Peers {
   readonly isResponsive: (name: string) => boolean;
   /** True if the machine's kernel reports that the daemon has exited. */
   readonly isClosed: (name: string) => boolean;
+  /** What the machine's supervisor answers if a question reaches it. */
+  readonly witness: (name: string) => WitnessAnswer;
   /** True while the machine is falsely suspected. */
   readonly isMistaken: (name: string) => boolean;
 }
@@ -26,6 +30,7 @@ export interface Peers {
 const pollMs = 200;
 /** The silence after which a machine counts as dead. */
 const suspicionMs = 3_000;
+const suspectMs = 500;
 
 /** The formation and the failure detector, as one process knows them. */
 export class NodeWatch implements ClusterNodes {
@@ -36,6 +41,7 @@ export class NodeWatch implements ClusterNodes {
   readonly #heardMs = new Map<string, number>();
   readonly #listeners = new Set<() => void>();
   #known = "";
+  #lookedMs = 0;
 
   constructor(self: string, host: VirtualHost, network: Network, peers: Peers) {
     this.#self = self;
@@ -65,7 +71,18 @@ export class NodeWatch implements ClusterNodes {
   }
 
   membership(): ReturnType<ClusterNodes["membership"]> {
-    return { self: this.#peers.idOf(this.#self), members: new Map() };
+    const suspects = this.#peers.names().filter((name) => this.#isAlive(name) && this.#silentMs(name) > suspectMs);
+    const members = new Map(suspects.map((name) => [this.#peers.idOf(name), { status: "suspect" } as Member]));
+    return { self: this.#peers.idOf(this.#self), members };
+  }
+
+  /** Asks a machine's supervisor whether its programs run. */
+  ask(id: string, timeoutMs: number): Promise<WitnessAnswer> {
+    const name = this.#peers.names().find((one) => this.#peers.idOf(one) === id);
+    const isReached = name !== undefined && this.#network.isConnected(this.#self, name);
+    const answer = isReached ? this.#peers.witness(name) : "silent";
+    const delayMs = isReached && answer !== "silent" ? this.#network.delayMs(this.#self, name) : timeoutMs;
+    return new Promise((resolve) => void this.#host.input(delayMs, () => resolve(answer)));
   }
 
   leader(): undefined {
@@ -94,16 +111,21 @@ export class NodeWatch implements ClusterNodes {
   #isAlive(name: string): boolean {
     if (name === this.#self) return true;
     if (this.#peers.isMistaken(name)) return false;
-    const silentMs = this.#host.monotonicMs() - (this.#heardMs.get(name) ?? 0);
-    return silentMs < suspicionMs && !this.#peers.isClosed(name);
+    return this.#silentMs(name) < suspicionMs && !this.#peers.isClosed(name);
+  }
+
+  /** Time in which this process was paused does not count: it has not looked. */
+  #silentMs(name: string): number {
+    return this.#lookedMs - (this.#heardMs.get(name) ?? 0);
   }
 
   #look(): void {
+    this.#lookedMs = this.#host.monotonicMs();
     for (const name of this.#peers.names())
       if (this.#network.isOpen(this.#self, name) && this.#peers.isResponsive(name))
         this.#heardMs.set(name, this.#host.monotonicMs());
     const known = this.list()
-      .map(({ name, isAlive }) => `${name}:${isAlive}`)
+      .map(({ name, isAlive }) => `${name}:${isAlive}:${this.#silentMs(name) > suspectMs}`)
       .join();
     if (known !== this.#known) for (const listener of this.#listeners) listener();
     this.#known = known;

@@ -5,11 +5,14 @@ import {
   refOf,
   singletonAnnotation,
   timestamp,
+  unreachableTaint,
   valueOf,
   type ConfigMap,
   type Deployment,
   type KubernetesObject,
+  type Node,
   type Pod,
+  type PodSpec,
   type PodTemplateSpec,
   type StatefulSet,
 } from "@revoada/workload";
@@ -20,12 +23,25 @@ export interface Wanted {
   readonly db: number;
   readonly queue: number;
   readonly web: number;
+  readonly fixed: number;
+  readonly store: number;
+  readonly patient: number;
 }
 
-function templateOf(name: string, version: number, annotations: Readonly<Record<string, string>>): PodTemplateSpec {
+const singleton = { [singletonAnnotation]: "true" };
+const diskLabel = "disk";
+const toleration = { key: unreachableTaint, operator: "Exists", effect: "NoExecute", tolerationSeconds: 8 } as const;
+
+function templateOf(
+  name: string,
+  version: number,
+  annotations: Readonly<Record<string, string>>,
+  more: Partial<PodSpec> = {},
+): PodTemplateSpec {
   return {
     metadata: { labels: { app: name }, annotations },
     spec: {
+      ...more,
       terminationGracePeriodSeconds: 5,
       containers: [
         // Reading the ConfigMap widens the window between the claim check and the start.
@@ -35,7 +51,10 @@ function templateOf(name: string, version: number, annotations: Readonly<Record<
   };
 }
 
-/** Keeps changing a StatefulSet, a singleton Deployment and a plain Deployment. */
+/**
+ * Keeps changing a StatefulSet (`db`), a singleton Deployment (`queue`) and a plain one (`web`), and three singletons that outlast a session: on
+ * labelled nodes (`fixed`), on a local volume (`store`), and with a toleration (`patient`).
+ */
 export class Operator {
   readonly catalog: NodeCatalog;
   readonly #objects: ObjectCatalog;
@@ -53,7 +72,7 @@ export class Operator {
   }
 
   get wanted(): Wanted {
-    return { db: this.#db, queue: 1, web: 2 };
+    return { db: this.#db, queue: 1, web: 2, fixed: 1, store: 1, patient: 1 };
   }
 
   #sets(): readonly KubernetesObject[] {
@@ -70,14 +89,33 @@ export class Operator {
         template: templateOf("db", this.#version, {}),
       },
     };
-    const deployment = (name: string, replicas: number, annotations: Readonly<Record<string, string>>): Deployment => ({
+    const deployment = (
+      name: string,
+      replicas: number,
+      annotations: Readonly<Record<string, string>>,
+      more?: Partial<PodSpec>,
+    ): Deployment => ({
       apiVersion: "apps/v1",
       kind: "Deployment",
       metadata: metadata(name),
-      spec: { replicas, selector: selector(name), template: templateOf(name, this.#version, annotations) },
+      spec: { replicas, selector: selector(name), template: templateOf(name, this.#version, annotations, more) },
     });
     const settings: ConfigMap = { apiVersion: "v1", kind: "ConfigMap", metadata: metadata("settings"), data: {} };
-    return [settings, set, deployment("queue", 1, { [singletonAnnotation]: "true" }), deployment("web", 2, {})];
+    const store: StatefulSet = {
+      ...set,
+      metadata: metadata("store"),
+      spec: {
+        replicas: 1,
+        selector: selector("store"),
+        template: templateOf("store", this.#version, {}),
+        volumeClaimTemplates: [{ metadata: { name: "data" }, spec: { accessModes: ["ReadWriteOnce"] } }],
+      },
+    };
+    return [
+      ...[settings, set, store, deployment("queue", 1, singleton), deployment("web", 2, {})],
+      deployment("fixed", 1, singleton, { nodeSelector: { [diskLabel]: "fast" } }),
+      deployment("patient", 1, singleton, { tolerations: [toleration] }),
+    ];
   }
 
   /** Applies all manifests as they are now. */
@@ -95,6 +133,27 @@ export class Operator {
   async scale(): Promise<void> {
     this.#db = 1 + this.#random.below(3);
     await this.apply();
+  }
+
+  /** Gives one or two of these nodes the label that `fixed` selects, and takes it from the others. */
+  async relabel(names: readonly string[]): Promise<void> {
+    const chosen = [this.#random.pick(names), ...(this.#random.chance(0.5) ? [this.#random.pick(names)] : [])];
+    for (const name of names)
+      await updateObject(this.#objects, { kind: "Node", name }, (current) => {
+        if (current === undefined) return "keep";
+        const node = objectOf<Node>(current);
+        const labels = { ...node.metadata.labels, [diskLabel]: chosen.includes(name) ? "fast" : "slow" };
+        return valueOf({ ...node, metadata: { ...node.metadata, labels } });
+      });
+  }
+
+  /** Deletes the volume claim of `store` and its pod by force, so that it starts anew on any node. */
+  async deleteClaim(): Promise<void> {
+    const refs = [
+      { kind: "PersistentVolumeClaim", namespace: "default", name: "data-store-0" },
+      { kind: "Pod", namespace: "default", name: "store-0" },
+    ];
+    await this.#objects.write({ writes: refs.map((ref) => ({ type: "delete", ref })) });
   }
 
   /** Deletes a pod, by force or as `kubectl delete` does. */

@@ -5,6 +5,7 @@ import type { Logger } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
 import { InvariantViolation } from "../violation.ts";
 import { injectFaults } from "./chaos.ts";
+import { injectShortFaults } from "./short-faults.ts";
 import { noWorkloadTotals, type WorkloadTotals } from "./totals.ts";
 import { WorkloadWorld } from "./world.ts";
 
@@ -25,7 +26,7 @@ export interface WorkloadRunResult {
   readonly violation?: { readonly invariant: string; readonly message: string; readonly latest: readonly string[] };
 }
 
-/** Runs one seed: starts workloads, injects faults, heals, and checks recovery. Violations are returned, not thrown. */
+/** Runs one seed: starts workloads, injects faults, heals, checks recovery, then injects short faults. Violations are returned, not thrown. */
 export async function runWorkloadSeed({
   seed,
   chaosMs = 60_000,
@@ -34,7 +35,13 @@ export async function runWorkloadSeed({
   const totals = noWorkloadTotals();
   const directory = mkdtempSync(join(tmpdir(), "revoada-workloads-"));
   const random = seededRandom(seed);
-  const world = new WorkloadWorld({ random, totals, directory, ...(logger === undefined ? {} : { logger }) });
+  const world = new WorkloadWorld({
+    random,
+    totals,
+    directory,
+    startsAlone: random.chance(0.2),
+    ...(logger === undefined ? {} : { logger }),
+  });
   const result = (): WorkloadRunResult => ({
     seed,
     totals,
@@ -45,6 +52,7 @@ export async function runWorkloadSeed({
     await world.found();
     await injectFaults(world, chaosMs);
     await world.heal();
+    await injectShortFaults(world);
     return result();
   } catch (error) {
     const invariant = error instanceof InvariantViolation ? error.invariant : "no-crash";

@@ -12,6 +12,7 @@ import type { VirtualHost } from "@revoada/fabric/memory";
 import type { Network } from "./network.ts";
 
 const clusterId = "0".repeat(64) as ClusterId;
+const slowCommitMs = 1_000;
 
 /** The current leader. */
 export interface Leader {
@@ -37,6 +38,8 @@ export class SharedLog {
   #leader: Leader | undefined;
   #index = 0;
   #term = 0 as Term;
+  /** While above 0, a commit takes a second. Reads and renewals need no disk. */
+  slowDisks = 0;
   /** A read-only catalog. */
   readonly reader: CatalogFront;
 
@@ -94,6 +97,7 @@ export class SharedLog {
       leadership,
       readBarrier: () => this.#roundTrip(name, clock),
       propose: async (command) => {
+        if (this.slowDisks > 0) await new Promise<void>((resolve) => void clock.schedule(slowCommitMs, resolve));
         await this.#roundTrip(name, clock);
         return this.#apply(command);
       },

@@ -22,11 +22,14 @@ const maxWaits = 200;
 const outcastSide = 99;
 /** The time allowed for recovery after all faults are healed. Singletons may wait two minutes after a restore. */
 const recoveryMs = 150_000;
+const longestFaultMs = 30_000;
 
 export interface WorldOptions {
   readonly random: SeededRandom;
   readonly totals: WorkloadTotals;
   readonly directory: string;
+  /** One master founds the cluster, and the other machines join later as workers. */
+  readonly startsAlone?: boolean;
   readonly logger?: Logger;
 }
 
@@ -42,26 +45,29 @@ export class WorkloadWorld {
   readonly #monitor: Monitor;
   readonly #machines = new Map<string, Machine>();
   readonly #removed = new Set<string>();
+  readonly #unjoined: Set<string>;
   readonly #mistaken = new Set<string>();
   /** True after fault injection has ended. */
   isCalm = false;
   #backup: readonly Uint8Array[] | undefined;
 
-  constructor({ random, totals, directory, logger }: WorldOptions) {
+  constructor({ random, totals, directory, startsAlone = false, logger }: WorldOptions) {
     this.random = random;
     this.totals = totals;
     const names = Array.from({ length: 3 + random.below(3) }, (_, index) => `node-${index + 1}`);
-    this.network = new Network(names.slice(0, 3), random.fork("network"));
+    this.#unjoined = new Set(startsAlone ? names.slice(1) : []);
+    this.network = new Network(names.slice(0, startsAlone ? 1 : 3), random.fork("network"));
     this.log = new SharedLog(this.network, this.time);
     const { time, trace, network, log } = this;
     const machine = (name: string): Machine => this.machine(name);
     const nowMs = (): number => time.monotonicMs();
     this.#monitor = new Monitor({ trace, totals, nowMs, isFrozen: (name) => machine(name).isFrozen });
     const peers = {
-      names: () => names.filter((name) => !this.#removed.has(name)),
+      names: () => this.members.map(({ name }) => name),
       idOf: (name: string) => machine(name).id,
       isResponsive: (name: string) => machine(name).isResponsive,
       isClosed: (name: string) => machine(name).isOn && !machine(name).hasDaemon,
+      witness: (name: string) => machine(name).witness,
       isMistaken: (name: string) => this.#mistaken.has(name),
     };
     const isCalm = (): boolean => this.isCalm;
@@ -81,7 +87,7 @@ export class WorkloadWorld {
 
   /** Machines that belong to the cluster. */
   get members(): readonly Machine[] {
-    return [...this.#machines.values()].filter(({ name }) => !this.#removed.has(name));
+    return [...this.#machines.values()].filter(({ name }) => !this.#removed.has(name) && !this.#unjoined.has(name));
   }
 
   note(machine: string, event: string): void {
@@ -95,6 +101,30 @@ export class WorkloadWorld {
     void watchForStorms(this.log, () => this.time.monotonicMs(), this.#monitor).catch(() => undefined);
     await this.do(() => foundWorkloads(privateCatalog(this.operator.catalog, workloadKeys)));
     await this.do(() => this.operator.apply());
+    await this.#relabel();
+  }
+
+  #relabel(): Promise<void> {
+    return this.do(() => this.operator.relabel(this.members.map(({ name }) => name)));
+  }
+
+  /** Lets another machine join. Returns false if none is left. */
+  join(): boolean {
+    const [name] = this.#unjoined;
+    if (name === undefined) return false;
+    this.#unjoined.delete(name);
+    this.machine(name).boot();
+    return true;
+  }
+
+  /** True if a machine runs a pod that may outlast its session. */
+  mayRunPatientPods(machine: string): boolean {
+    return this.#monitor.pods([machine]).some((pod) => /^(fixed|store|patient)-/.test(pod));
+  }
+
+  /** From now on, a program that starts or ends is a violation. */
+  expectNoRestarts(): void {
+    this.#monitor.isSteady = true;
   }
 
   /** Advances virtual time. Throws on the first violation. */
@@ -188,6 +218,10 @@ export class WorkloadWorld {
     await this.do(() => this.operator.apply());
     // The last faults may still stop pods, at the end of a grace period or of a session.
     await this.pass(sessionTtlMs);
+    // The node with the label or the volume may have been removed, or the labels restored.
+    await this.pass(longestFaultMs);
+    await this.#relabel();
+    if (this.#removed.size > 0) await this.do(() => this.operator.deleteClaim());
     const untilMs = this.time.monotonicMs() + recoveryMs;
     while (!this.#isWhole() && this.time.monotonicMs() < untilMs) {
       await this.pass(500);
@@ -216,7 +250,7 @@ export class WorkloadWorld {
   }
 
   #isWhole(): boolean {
-    const { db, queue, web } = this.operator.wanted;
+    const { db, ...others } = this.operator.wanted;
     if (this.members.some(({ isResponsive }) => !isResponsive)) return false;
     const pods = this.#running;
     const count = (prefix: string): number => pods.filter((name) => name.startsWith(prefix)).length;
@@ -224,8 +258,7 @@ export class WorkloadWorld {
     return (
       count("db-") === db &&
       named.every((name) => pods.includes(name)) &&
-      count("queue-") === queue &&
-      count("web-") === web
+      Object.entries(others).every(([name, wanted]) => count(`${name}-`) === wanted)
     );
   }
 
