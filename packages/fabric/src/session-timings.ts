@@ -9,7 +9,7 @@ export const sessionSettings: readonly (keyof SessionStrategy)[] = ["stopMs", "k
 /** Fills in the defaults. `stopMs` and `killMs` follow `ttlMs`, so that one setting is enough. */
 export function sessionTimings(sessions: SessionStrategy = {}): SessionTimings {
   const { ttlMs = 10_000, restartMs = 30_000 } = sessions;
-  const { killMs = Math.floor(0.85 * ttlMs) } = sessions;
+  const { killMs = Math.max(0, Math.min(Math.floor(0.85 * ttlMs), ttlMs - 1_000)) } = sessions;
   const { stopMs = Math.min(Math.floor(0.7 * ttlMs), killMs) } = sessions;
   return { stopMs, killMs, ttlMs, restartMs };
 }

@@ -78,7 +78,7 @@ export interface AutopilotStrategy {
 export interface SessionStrategy {
   /** When the node sends SIGTERM to its singletons. Default: 70 % of `ttlMs`. */
   readonly stopMs?: number;
-  /** When it kills them. Default: 85 % of `ttlMs`. */
+  /** When it kills them. Default: 85 % of `ttlMs`, and at least 1 s less. */
   readonly killMs?: number;
   /** When the session expires, and they may start elsewhere. Default: 10 s. */
   readonly ttlMs?: number;

@@ -1,9 +1,12 @@
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { AgentFrame, RunPod, RunSpec, RunStatus } from "@revoada/fabric";
 import type { ProcessRuntime } from "@revoada/workload/agent";
 import { afterAll, describe, expect, test } from "vitest";
+import { askWitness } from "@revoada/fabric/runtime";
 import { startTicksOf } from "../src/supervisor/process-table.ts";
 import { isRoot, processesWith, SharedRuntime, shell } from "./support/process-fixture.ts";
 
@@ -121,6 +124,38 @@ describe("the supervisor", () => {
     await shared.open();
   });
 
+  test("a singleton with patience outlasts the session until its patience is withdrawn", async () => {
+    await using shared = new SharedRuntime();
+    const runtime = await shared.open();
+    const other = { ...pod, id: "other" };
+    await runtime.extendSession(process.hrtime.bigint() + 60_000_000_000n);
+    await runtime.setPatience!(pod.id, Infinity);
+    for (const one of [pod, other]) {
+      await runtime.prepare(one);
+      await runtime.start(one.id, { ...shell("main", "exec sleep 60"), exclusive: true });
+    }
+    const causes = async () => (await runtime.pods()).map(({ runs }) => runs[0]?.cause ?? runs[0]?.state);
+    await runtime.extendSession(0n);
+    await expect.poll(causes).toEqual(["running", "session-ended"]);
+    await runtime.setPatience!(pod.id, 1_000);
+    await expect.poll(causes).toEqual(["session-ended", "session-ended"]);
+  });
+
+  test("the supervisor confirms that programs run while the daemon is gone, and no longer than they do", async () => {
+    const witness = { id: "node", addresses: [await freeUdpAddress()] };
+    await using shared = new SharedRuntime({ witness });
+    const runtime = await shared.open();
+    const ask = () => askWitness(witness, 1_000);
+    expect(await ask()).toBe("refused");
+    await runtime.prepare(pod);
+    const { pid } = await runtime.start(pod.id, shell("main", "exec sleep 60"));
+    await runtime[Symbol.asyncDispose]();
+    await expect.poll(ask).toBe("running");
+    process.kill(pid!, "SIGKILL");
+    await expect.poll(ask).toBe("refused");
+    await shared.open();
+  });
+
   test("a singleton's children die with its supervisor", async ({ skip }) => {
     await using shared = new SharedRuntime();
     const runtime = await shared.open();
@@ -224,4 +259,10 @@ async function supervisorPid(directory: string): Promise<number> {
     if (line.includes("supervisor/main") && line.includes(directory)) return Number(name);
   }
   throw new Error("no supervisor runs");
+}
+
+async function freeUdpAddress(): Promise<string> {
+  await using socket = createSocket("udp4");
+  await once(socket.bind(0, "127.0.0.1"), "listening");
+  return `127.0.0.1:${socket.address().port}`;
 }

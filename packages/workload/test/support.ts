@@ -24,6 +24,7 @@ import {
   type Random,
   type ResourceRef,
   type Revision,
+  type SessionStrategy,
   type StoreId,
   type Term,
 } from "@revoada/fabric";
@@ -167,6 +168,9 @@ export class TestCluster implements AsyncDisposable {
   readonly objects: ObjectCatalog = objectCatalog(this.memory, jsonObjectCodec());
   readonly keys: PrivateCatalog = privateCatalog(this.memory, workloadKeys);
   readonly nodes: TestNodes;
+  /** What the controllers see instead of `nodes`. */
+  members: ClusterNodes | undefined;
+  sessions: SessionStrategy | undefined;
   readonly errors: string[] = [];
   readonly listedLeases: Lease[] = [];
   /** How often an old holder was refused. */
@@ -209,7 +213,8 @@ export class TestCluster implements AsyncDisposable {
     const { certificateAuthority } = this.#options;
     const duty = workloadDuty({
       codec: jsonObjectCodec(),
-      nodes: () => this.nodes,
+      nodes: () => this.members ?? this.nodes,
+      sessions: () => this.sessions,
       random: this.random,
       placement: () => ({ policy: "spread" }),
       leases: { list: async () => this.listedLeases },

@@ -56,7 +56,8 @@ export class Watchdog {
     if (this.#hasLapsed()) this.session += 1;
     this.#termBeforeMs = killBeforeEndMs + graceMs;
     this.#untilNs = untilNs;
-    if (this.#guarded.size > 0) this.#writeDeadlines();
+    // A write can block on a busy disk, so it is left out while no container depends on it.
+    if (this.guarded().some((id) => this.#patience.get(id) !== null)) this.#writeDeadlines();
   }
 
   /** Sets the patience of a pod's later containers, and of those that it has. `recovered` names any that an earlier process started. */
@@ -64,6 +65,7 @@ export class Watchdog {
     if (patienceMs === 0) this.#podPatience.delete(pod);
     else this.#podPatience.set(pod, patienceMs);
     const own = [...this.#guarded].filter((id) => this.#pods.get(id) === pod || recovered.includes(id));
+    if (own.length > 0 && this.#untilNs > 0n) this.#writeDeadlines();
     this.#writePatience(own, patienceMs);
   }
 

@@ -11,6 +11,8 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { askWitness } from "@revoada/fabric/runtime";
 import { podRuntimeContract } from "@revoada/fabric/contract/pod-runtime";
 import { CriClient } from "@revoada/runtime-cri/unstable/testing";
 import { ExecSessions } from "../../src/exec-sessions.ts";
@@ -185,6 +187,43 @@ const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
     frozen[Symbol.dispose]();
     const run = (await (await fixture.reopen()).pods())[0]?.runs[0];
     assert.equal((run?.state === "exited" ? run : await fixture.nextExit())?.cause, "session-ended");
+    await fixture.time.until(() => fixture.processes("watchdog/main") === 0);
+  },
+
+  async "a container with patience outlasts the session, also after a restart, until it is withdrawn"(fixture) {
+    await fixture.runtime.extendSession(inSeconds(120));
+    await fixture.runtime.setPatience?.(pod.id, Infinity);
+    await fixture.start(stubborn, { exclusive: true });
+    const runtime = await fixture.reopen();
+    const other = { ...pod, id: "pod-2", name: "other" };
+    await runtime.extendSession(inSeconds(120));
+    await runtime.prepare(other);
+    await runtime.start(other.id, { ...fixture.shell("main", "sleep 3600"), exclusive: true });
+    for (const { id } of [other, pod]) {
+      const exit = fixture.nextExit();
+      assert.ok(fixture.processes("3601") > 0);
+      await (id === pod.id ? runtime.setPatience?.(id, 0) : runtime.extendSession(1n));
+      const { pod: ended, cause } = (await exit)!;
+      assert.deepEqual([ended, cause], [id, "session-ended"]);
+    }
+  },
+
+  async "the watchdog confirms that containers run while the node is gone, and no longer than they do"(fixture) {
+    const witness = { id: "node", addresses: ["127.0.0.1:17400"] };
+    const answers = async (answer: string): Promise<void> => {
+      for (let tries = 0; (await askWitness(witness, 1_000)) !== answer; tries += 1) {
+        assert.ok(tries < 300, `the answer is not ${answer}`);
+        await setTimeout(100);
+      }
+    };
+    await fixture.reopen({ witness });
+    await fixture.start("exec sleep 3603");
+    await answers("running");
+    await fixture.runtime[Symbol.asyncDispose]();
+    assert.equal(await askWitness(witness, 10_000), "running");
+    for (const pid of fixture.pids("sleep\u00003603")) process.kill(pid, "SIGKILL");
+    await answers("refused");
+    await fixture.reopen({ witness });
     await fixture.time.until(() => fixture.processes("watchdog/main") === 0);
   },
 

@@ -106,8 +106,8 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
     patches: [
       {
         file: "workload/src/agent/session-lease.ts",
-        text: "nanoseconds(leaseMs - (ttlMs - killMs));",
-        replacement: "nanoseconds(2 * leaseMs - (ttlMs - killMs));",
+        text: "nanoseconds(leaseMs - Math.ceil(",
+        replacement: "nanoseconds(2 * leaseMs - Math.ceil(",
       },
     ],
   },

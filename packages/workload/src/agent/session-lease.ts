@@ -158,7 +158,8 @@ export class SessionLease implements AsyncDisposable {
   async #read(): Promise<CatalogEntry | undefined> {
     const { keys, node } = this.#options;
     const held = await keys.get(sessionKey(node.name), { consistency: "linearizable" });
-    const holder = held === undefined ? node.id : parseSession(held.value).node;
+    // A key without a lease comes from a snapshot, and backs no program.
+    const holder = held?.lease === undefined ? node.id : parseSession(held.value).node;
     if (holder !== node.id && node.formerIds?.includes(holder) !== true)
       throw new Error(`the session of ${node.name} belongs to the node ${holder}`);
     return held;
@@ -233,8 +234,10 @@ export class SessionLease implements AsyncDisposable {
   /** Sets the deadline for a lease of `leaseMs` that was renewed after `beforeNs`. */
   async #extend(beforeNs: bigint, leaseMs: number): Promise<void> {
     const { stopMs, killMs, ttlMs } = this.#options.timings();
-    const killNs = beforeNs + nanoseconds(leaseMs - (ttlMs - killMs));
-    const graceMs = killMs - stopMs;
+    // A lease is shorter than the strategy's until it has been replaced after a change.
+    const scale = Math.min(1, leaseMs / ttlMs);
+    const killNs = beforeNs + nanoseconds(leaseMs - Math.ceil(scale * (ttlMs - killMs)));
+    const graceMs = Math.floor(scale * (killMs - stopMs));
     this.#stopNs = killNs - nanoseconds(graceMs);
     if (this.isOpen) this.#renewedNs = beforeNs;
     const untilNs = killNs + nanoseconds(killBeforeEndMs);

@@ -1,9 +1,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { objectCatalog, privateCatalog } from "@revoada/fabric";
+import { objectCatalog, privateCatalog, sessionTimings } from "@revoada/fabric";
 import { jsonObjectCodec, type VirtualHost } from "@revoada/fabric/memory";
-import { workloadKeys } from "@revoada/workload";
+import type { WitnessAnswer } from "@revoada/fabric/runtime";
+import { WitnessedNodes, workloadKeys } from "@revoada/workload";
 import { type NodeAgent, nodeAgent } from "@revoada/workload/agent";
 import { TestCluster, type TestNode } from "../support.ts";
 import { CatalogLink, MemoryLeases } from "./memory-leases.ts";
@@ -23,6 +24,7 @@ export class VirtualMachine implements Disposable {
   #link: CatalogLink | undefined;
   #agent: NodeAgent | undefined;
   #outages = 0;
+  #isReachable = true;
 
   constructor(name: string, cluster: VirtualMachines) {
     this.name = name;
@@ -50,7 +52,11 @@ export class VirtualMachine implements Disposable {
     this.#agent = nodeAgent({
       node: { id: nodes.idOf(this.name), name: this.name, address: "127.0.0.1" },
       objects: objectCatalog(catalog, jsonObjectCodec()),
-      session: { keys: privateCatalog(catalog, workloadKeys), leases: this.#link.leases() },
+      session: {
+        keys: privateCatalog(catalog, workloadKeys),
+        leases: this.#link.leases(),
+        strategy: () => this.#cluster.sessions,
+      },
       runtimes: [this.#runtime],
       directory: join(directory, this.name),
       clock: this.#daemon,
@@ -60,6 +66,7 @@ export class VirtualMachine implements Disposable {
   }
 
   #answers(): void {
+    this.#isReachable = true;
     this.#outages += 1;
     this.#cluster.nodes.set(this.name, { isAlive: true });
   }
@@ -100,6 +107,7 @@ export class VirtualMachine implements Disposable {
   }
 
   cutOff(): void {
+    this.#isReachable = false;
     this.#link?.cut();
     this.#falls(silentMs);
   }
@@ -107,6 +115,11 @@ export class VirtualMachine implements Disposable {
   heal(): void {
     this.#link?.heal();
     this.#answers();
+  }
+
+  get witness(): WitnessAnswer {
+    if (!this.#isReachable) return "silent";
+    return this.#runtime.isRunning ? "running" : "refused";
   }
 
   /** Holds up the node's event loop, as a long garbage collection does. */
@@ -127,6 +140,16 @@ export class VirtualMachines extends TestCluster {
     super(nodes);
     this.ignoresTerm = options.ignoresTerm ?? (() => false);
     this.machines = new Map(nodes.map(({ name }) => [name, new VirtualMachine(name, this)]));
+  }
+
+  /** Lets the controllers ask the machines of silent nodes. Call before `takeDuty`. */
+  useWitnesses(): void {
+    this.members = new WitnessedNodes({
+      nodes: this.nodes,
+      ask: async ({ id }) => this.machines.values().find(({ name }) => this.nodes.idOf(name) === id)!.witness,
+      restartMs: () => sessionTimings(this.sessions).restartMs,
+      clock: this.clock,
+    });
   }
 
   machine(name: string): VirtualMachine {

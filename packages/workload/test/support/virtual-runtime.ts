@@ -39,7 +39,9 @@ export class VirtualRuntime implements PodRuntime {
   readonly #onRun: (run: VirtualRun) => void;
   readonly #pods = new Map<string, { readonly pod: RunPod; readonly runs: Map<string, HeldRun> }>();
   readonly #listeners = new Set<(status: RunStatus | undefined) => void>();
-  #untilMs = 0;
+  readonly #patience = new Map<string, number>();
+  #stopAtMs = 0;
+  #graceMs = 0;
   #cancelSession: () => void = () => undefined;
 
   constructor(
@@ -65,7 +67,7 @@ export class VirtualRuntime implements PodRuntime {
   async start(id: string, spec: RunSpec): Promise<RunStatus> {
     const held = this.#pods.get(id);
     if (held === undefined) throw new PodRuntimeError("RUNTIME_POD_NOT_FOUND", id);
-    if (spec.exclusive && this.#untilMs - this.#clock.monotonicMs() <= 5_000)
+    if (spec.exclusive && this.#stopAtMs <= this.#clock.monotonicMs())
       throw new PodRuntimeError("RUNTIME_SESSION_ENDED", "too late");
     const { name: pod } = held.pod;
     const { environment } = spec;
@@ -74,6 +76,7 @@ export class VirtualRuntime implements PodRuntime {
     const startedMs = this.#clock.wallMs();
     const status: RunStatus = { pod: id, program: spec.name, run: spec.run, state: "running", startedMs, notes: [] };
     held.runs.set(spec.name, { spec, record, status, killAtMs: Number.POSITIVE_INFINITY, waiting: [] });
+    this.#enforce();
     return status;
   }
 
@@ -105,18 +108,34 @@ export class VirtualRuntime implements PodRuntime {
     return () => this.#listeners.delete(listener);
   }
 
-  async extendSession(untilNs: bigint): Promise<void> {
-    this.#untilMs = Number(untilNs) / 1e6;
+  async extendSession(untilNs: bigint, { graceMs } = { graceMs: 2_000 }): Promise<void> {
+    this.#graceMs = graceMs;
+    this.#stopAtMs = Number(untilNs) / 1e6 - 3_000 - graceMs;
+    this.#enforce();
+  }
+
+  async setPatience(pod: string, patienceMs: number): Promise<void> {
+    this.#patience.set(pod, patienceMs);
+    this.#enforce();
+  }
+
+  get isRunning(): boolean {
+    return [...this.#pods.values()].some(({ runs }) => runs.values().some(({ status }) => status.state === "running"));
+  }
+
+  #enforce(): void {
     this.#cancelSession();
-    const leftMs = this.#untilMs - this.#clock.monotonicMs();
-    this.#cancelSession = this.#clock.schedule(leftMs - 5_000, () => {
-      for (const { pod, runs } of this.#pods.values())
-        for (const [program, run] of runs) {
-          if (!run.spec.exclusive) continue;
-          run.status = { ...run.status, cause: "session-ended" };
-          void this.stop(pod.id, program, { graceMs: 2_000 });
-        }
-    });
+    let nextMs = Infinity;
+    for (const { pod, runs } of this.#pods.values()) {
+      const leftMs = this.#stopAtMs + (this.#patience.get(pod.id) ?? 0) - this.#clock.monotonicMs();
+      if (leftMs > 0) nextMs = Math.min(nextMs, leftMs);
+      for (const [program, run] of leftMs > 0 ? [] : runs) {
+        if (!run.spec.exclusive || run.status.state !== "running") continue;
+        run.status = { ...run.status, cause: "session-ended" };
+        void this.stop(pod.id, program, { graceMs: this.#graceMs });
+      }
+    }
+    if (nextMs < Infinity) this.#cancelSession = this.#clock.schedule(Math.ceil(nextMs), () => this.#enforce());
   }
 
   /** Ends everything at once, as a loss of power does. */
