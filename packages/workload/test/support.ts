@@ -56,6 +56,7 @@ export interface TestNode {
   readonly zone?: string;
   readonly role?: "master" | "worker";
   readonly cpu?: number;
+  readonly isVoter?: boolean;
 }
 
 /** Nodes whose liveness the test decides. */
@@ -107,7 +108,7 @@ export class TestNodes implements ClusterNodes {
       {
         state: "active",
         role: node.role ?? "worker",
-        replica: "none",
+        replica: node.isVoter === true ? "voter" : "none",
         storeId: "0".repeat(32) as StoreId,
         generation: 1,
         incarnation: 0,

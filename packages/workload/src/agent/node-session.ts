@@ -2,6 +2,7 @@ import type { ObjectCatalog, Revision } from "@revoada/fabric";
 import { offeredPatienceMs } from "../contract/patience.ts";
 import { claimKey, claimRange, epochKey, fencingToken, parseClaim, subjectOfKey } from "../contract/session.ts";
 import { objectOf } from "../helpers/objects.ts";
+import { isPodFinished } from "../helpers/pods.ts";
 import type { Pod } from "../types/pod.ts";
 import { PatienceKeeper } from "./patience-keeper.ts";
 import type { Admission, SingletonGuard, SingletonVerdict } from "./pod-dependencies.ts";
@@ -28,7 +29,13 @@ export class NodeSession implements SingletonGuard {
     this.patience = new PatienceKeeper({
       ...options,
       nodeName: options.node.name,
-      offered: () => new Map(options.singletons().map((pod) => [pod.metadata.uid ?? "", offeredPatienceMs(pod)])),
+      offered: () =>
+        new Map(
+          options
+            .singletons()
+            .filter((pod) => !isPodFinished(pod))
+            .map((pod) => [pod.metadata.uid ?? "", offeredPatienceMs(pod)]),
+        ),
       hasSession: () => this.lease.isOpen,
     });
   }

@@ -6,7 +6,7 @@ const askEveryMs = 250;
 const firstAnswerMs = 1_000;
 /** A machine that has answered counts as dead after this silence. */
 const silenceMs = 3_000;
-/** After an outage, the time that nodes have to report. */
+/** After an outage and after the start of this process, the time that nodes have to report. */
 const reportMs = 5_000;
 
 /** Options of {@link WitnessedNodes}. */
@@ -46,6 +46,7 @@ export class WitnessedNodes implements ClusterNodes, Disposable {
     this.#options = options;
     this.#unsubscribe = options.nodes.onChange(() => this.#update(true));
     this.#update();
+    for (const absence of this.#absences.values()) absence.reportByMs = options.clock.monotonicMs() + reportMs;
   }
 
   [Symbol.dispose](): void {
