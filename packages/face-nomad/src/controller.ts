@@ -17,7 +17,7 @@ import { scheduleJob } from "./scheduler/schedule.ts";
 import { createDefaults } from "./state/defaults.ts";
 import { deriveJob } from "./state/derive.ts";
 import type { RowChange } from "./state/mirror.ts";
-import { isOpen } from "./state/records.ts";
+import { hasEnded, isOpen } from "./state/records.ts";
 import { Store, type StoreContext } from "./state/store.ts";
 import { jobKey, objectKey, ownerKey, schemas, tableNames } from "./state/tables.ts";
 import type { Transaction } from "./state/transaction.ts";
@@ -104,7 +104,7 @@ class Controller {
         else this.#waiting.delete(row.ID);
         return this.#jobs.add(ownerKey(row));
       case "allocations":
-        if (this.#draining.size > 0) this.#nodes.add("all");
+        if (this.#draining.size > 0 || state.get("nodes", row.NodeID)?.silence === "lost") this.#nodes.add("all");
         return this.#jobs.add(ownerKey(row));
       case "deployments":
       case "services":
@@ -125,6 +125,12 @@ class Controller {
         if (state.get(table, row.ID)?.DrainStrategy) this.#draining.add(row.ID);
         else this.#draining.delete(row.ID);
         this.#nodes.add("all");
+        this.#addJobs(
+          state
+            .by("allocations", "node", row.ID)
+            .filter((one) => !hasEnded(one))
+            .map(ownerKey),
+        );
         return this.#addJobs([...this.#waiting.values(), ...this.#systemJobs]);
       case "scheduler":
         return this.#addJobs([...this.#waiting.values(), ...state.all("jobs").map(jobKey)]);

@@ -13,12 +13,12 @@ import { ApiError, fail, quote } from "../errors.ts";
 import { canonicalize } from "../job/canonicalize.ts";
 import { compareText } from "../names.ts";
 import { clientId, coreMHz, mebibyte } from "../scheduler/nodes.ts";
-import { clientDescriptions } from "../scheduler/observe.ts";
+import { isUnreported } from "../scheduler/disconnect.ts";
 import { noMetrics } from "../scheduler/placement.ts";
 import { freshAllocation } from "../scheduler/plan.ts";
 import { summarizeGroup } from "../state/derive.ts";
 import type { Query } from "../state/mirror.ts";
-import type { Allocation, ClientStatus, Job, TaskState } from "../state/records.ts";
+import { type Allocation, clientDescriptions, type ClientStatus, type Job, type TaskState } from "../state/records.ts";
 import type { State } from "../state/state.ts";
 import { deploymentKey, objectKey, type Rows, schemas, type TableName } from "../state/tables.ts";
 import { toNs } from "../time.ts";
@@ -95,7 +95,7 @@ function taskStateOf({ state: { running, terminated } = {}, restartCount }: Cont
 
 function allocationOf(state: State, job: Job, pod: Pod, slot: number): Allocation {
   const { metadata, spec, status } = pod;
-  const clientStatus = statuses[status?.phase ?? ""] ?? "pending";
+  const clientStatus = isUnreported(pod) ? "unknown" : (statuses[status?.phase ?? ""] ?? "pending");
   return {
     ...freshAllocation,
     ID: metadata.uid ?? "",

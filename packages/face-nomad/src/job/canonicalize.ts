@@ -42,6 +42,13 @@ const spreads = list(
   struct({ Attribute: text, Weight: or(integer, 50), SpreadTarget: list(struct({ Value: text, Percent: integer })) }),
 );
 
+const disconnectStrategy = struct({
+  LostAfter: integer,
+  StopOnClientAfter: optional(integer),
+  Replace: or(flag, true),
+  Reconcile: textOr("best_score"),
+});
+
 const migrateFields = { MaxParallel: integer, HealthCheck: text, MinHealthyTime: integer, HealthyDeadline: integer };
 const migrateDefaults = {
   MaxParallel: 1,
@@ -261,10 +268,11 @@ function taskGroup(job: JobHead): Decoder<TaskGroup> {
       Count: optional(integer),
       RestartPolicy: restart,
       Scaling: struct({ Min: or(integer, 1) }),
+      PreventRescheduleOnLost: flag,
     })(value, path);
     const count = head.Count ?? head.Scaling.Min;
     const target = { Namespace: job.Namespace, Job: job.ID, Group: head.Name };
-    return struct<TaskGroup>({
+    const group = struct<TaskGroup>({
       Name: text,
       Count: () => count,
       Tasks: list(groupTask(job.Name, head.Name, head.RestartPolicy)),
@@ -294,8 +302,9 @@ function taskGroup(job: JobHead): Decoder<TaskGroup> {
       ShutdownDelay: optional(integer),
       StopAfterClientDisconnect: optional(integer),
       MaxClientDisconnect: optional(integer),
-      Disconnect: optional(object),
+      Disconnect: optional(disconnectStrategy),
     })(value, path);
+    return head.PreventRescheduleOnLost ? { ...group, PreventRescheduleOnLost: true } : group;
   };
 }
 

@@ -1,6 +1,7 @@
 // The structured difference between two jobs, which `nomad job plan` and `nomad job history -p` print.
 import { isDeepStrictEqual } from "node:util";
 import { type Fields, isFields, omit, own, pick } from "../decode.ts";
+import { disconnectOf } from "./disconnect.ts";
 import type { JobSpec, Task, TaskGroup } from "./types.ts";
 
 type DiffType = "None" | "Added" | "Deleted" | "Edited";
@@ -143,6 +144,8 @@ export function isDestructive(before: JobSpec, after: JobSpec, name: string): bo
     job.TaskGroups.filter((group) => group.Name === name).map((group) => [
       pick(job, "Meta", "Affinities", "Spreads"),
       pick(group, "Meta", "Affinities", "Spreads", "EphemeralDisk", "Networks", "Volumes"),
+      // The node learns this limit when it starts a task.
+      disconnectOf(group).StopOnClientAfter,
       new Map(group.Tasks.map((task) => [task.Name, fixedPart(task)])),
     ]);
   return !isDeepStrictEqual(fixed(before), fixed(after));

@@ -64,9 +64,6 @@ function* groupRefusals(group: TaskGroup): Generator<string> {
   }
   for (const { HostNetwork } of portsOf(group))
     if (HostNetwork !== "default") yield `host_network ${quote(HostNetwork)} is not supported`;
-  if (group.MaxClientDisconnect) yield "max_client_disconnect is not supported";
-  if (group.StopAfterClientDisconnect) yield "stop_after_client_disconnect is not supported";
-  if (group.Disconnect !== null) yield "the disconnect block is not supported";
   for (const task of group.Tasks) yield* taskRefusals(task).map((reason) => `task ${quote(task.Name)}: ${reason}`);
 }
 

@@ -196,6 +196,13 @@ export interface ScalingPolicy {
   readonly Enabled: boolean;
 }
 
+export interface DisconnectStrategy {
+  readonly LostAfter: number;
+  readonly StopOnClientAfter: number | null;
+  readonly Replace: boolean;
+  readonly Reconcile: string;
+}
+
 export interface TaskGroup {
   readonly Name: string;
   readonly Count: number;
@@ -222,7 +229,9 @@ export interface TaskGroup {
   readonly ShutdownDelay: number | null;
   readonly StopAfterClientDisconnect: number | null;
   readonly MaxClientDisconnect: number | null;
-  readonly Disconnect: Fields | null;
+  /** Absent unless set, so that a stored job from before this field equals the same job submitted again. */
+  readonly PreventRescheduleOnLost?: true;
+  readonly Disconnect: DisconnectStrategy | null;
 }
 
 export interface Periodic {

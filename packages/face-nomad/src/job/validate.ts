@@ -5,6 +5,7 @@ import { errorList, messageOf, quote } from "../errors.ts";
 import { formatDuration, second } from "../time.ts";
 import { constraintErrors } from "./constraints.ts";
 import { expressionsOf, parseCron } from "./cron.ts";
+import { disconnectErrors, olderDisconnectErrors } from "./disconnect.ts";
 import { isBatch, isSystem, portsOf, servicesOf } from "./spec.ts";
 import type {
   Artifact,
@@ -251,6 +252,8 @@ function* groupErrors(job: JobSpec, group: TaskGroup): Errors {
   // Nomad adds the task of a Connect gateway itself. Such a group is refused later, with a better reason.
   if (Tasks.length === 0 && group.Services.every(({ Connect }) => Connect === null))
     yield "Missing tasks for task group";
+  yield* olderDisconnectErrors(job, group);
+  yield* disconnectErrors(job, group);
   yield* placementErrors(job, group);
   yield* nested(restartErrors(group.RestartPolicy));
   if (reschedule !== null && isSystem(job)) yield "System jobs should not have a reschedule policy";

@@ -7,6 +7,7 @@ import {
   type DeploymentGroup,
   isActive,
   isLive,
+  isSuperseded,
   type Job,
   newRecord,
 } from "../state/records.ts";
@@ -112,8 +113,9 @@ export function countDeployment(tx: Transaction, key: string): void {
 }
 
 function healthyCount(state: State, deployment: Deployment, group: string): number {
-  return deploymentAllocations(state, deployment, group).filter((one) => isLive(one) && one.DeploymentStatus?.Healthy)
-    .length;
+  return deploymentAllocations(state, deployment, group).filter(
+    (one) => isLive(one) && !isSuperseded(one) && one.DeploymentStatus?.Healthy,
+  ).length;
 }
 
 /** The groups that lack healthy allocations for their current step: the canaries, or all of them. */
@@ -225,6 +227,19 @@ function hopelessGroups(tx: Transaction, job: Job, deployment: Deployment): read
   });
 }
 
+/** The deadline waits for a restarting node of the job, and starts again when one returns: it could not report progress. */
+function isLate(tx: Transaction, key: string, { RequireProgressBy, ProgressDeadline }: DeploymentGroup): boolean {
+  if (RequireProgressBy === null || !tx.isDue(Date.parse(RequireProgressBy))) return false;
+  return tx
+    .by("allocations", "job", key)
+    .filter(isLive)
+    .flatMap(({ NodeID }) => tx.get("nodes", NodeID) ?? [])
+    .every(
+      ({ silence, returnedMs = -Infinity }) =>
+        silence !== "restarting" && tx.isDue(returnedMs + toMs(ProgressDeadline)),
+    );
+}
+
 /** Fails a running deployment that makes no progress, and promotes one that is set to do so by itself. */
 export function watchDeployment(tx: Transaction, key: string): void {
   const job = tx.pin("jobs", key);
@@ -232,9 +247,7 @@ export function watchDeployment(tx: Transaction, key: string): void {
   if (job === undefined || deployment?.Status !== "running") return;
   const lagging = laggingGroups(tx, deployment);
   const unhealthy = hopelessGroups(tx, job, deployment);
-  const late = lagging.filter(
-    (group) => group.RequireProgressBy !== null && tx.isDue(Date.parse(group.RequireProgressBy)),
-  );
+  const late = lagging.filter((group) => isLate(tx, key, group));
   const waiting = Object.values(deployment.TaskGroups).filter(awaitsPromotion);
   if (unhealthy.length > 0) failDeployment(tx, deployment, unhealthyDescription, unhealthy);
   else if (late.length > 0) failDeployment(tx, deployment, "Failed due to progress deadline", late);

@@ -18,7 +18,8 @@ function canSpare(tx: Transaction, allocation: Allocation): boolean {
     .by("allocations", "job", ownerKey(allocation))
     .filter(
       (one) => one.TaskGroup === group.Name && isStaying(one) && typeof one.DeploymentStatus?.Healthy === "boolean",
-    );
+    )
+    .filter(({ ClientStatus }) => ClientStatus !== "unknown");
   return group.Count - settled.length < group.Migrate.MaxParallel;
 }
 

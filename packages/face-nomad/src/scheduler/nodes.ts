@@ -1,9 +1,10 @@
 import { conditionOf, diskPressureTaint, type Node, parseQuantity, providerPrefix } from "@revoada/workload";
 import { type Fields, mapValues } from "../decode.ts";
-import { apiGroup, formatUuid, nomadVersion, region } from "../names.ts";
-import { type ClientNode, newRecord } from "../state/records.ts";
+import { apiGroup, formatUuid, nomadVersion, region, unreachableTaint } from "../names.ts";
+import { type ClientNode, isLive, newRecord } from "../state/records.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { isoTime } from "../time.ts";
+import { lostAtMs } from "./lost-after.ts";
 
 /** Nomad counts CPU in MHz and the cluster in cores. Every core is worth this much. */
 export const coreMHz = 2500;
@@ -76,7 +77,18 @@ function attributesOf({ metadata, status }: Node, address: string, capacity: Cli
   };
 }
 
-function describe(source: Node, current: ClientNode | undefined, ID: string): ClientNode {
+/** A restarting node stays `ready`. A lost one is `disconnected` until the last `lost_after` of its allocations ends. */
+function standingOf(tx: Transaction, { spec, status }: Node, ID: string): Pick<ClientNode, "Status" | "silence"> {
+  const ready = conditionOf(status?.conditions, "Ready");
+  if (spec?.taints?.some(({ key }) => key === unreachableTaint)) {
+    const isAwaited = tx.by("allocations", "node", ID).some((one) => isLive(one) && !tx.isDue(lostAtMs(tx, one) ?? 0));
+    return { Status: isAwaited ? "disconnected" : "down", silence: "lost" };
+  }
+  if (ready?.reason === "NodeRestarting") return { Status: "ready", silence: "restarting" };
+  return { Status: ready?.status === "True" ? "ready" : "down", silence: null };
+}
+
+function describe(tx: Transaction, source: Node, current: ClientNode | undefined, ID: string): ClientNode {
   const { metadata, spec, status } = source;
   const marks = { ...metadata.labels, ...metadata.annotations };
   const amount = (name: string): number => parseQuantity(status?.allocatable?.[name]) ?? 0;
@@ -93,7 +105,7 @@ function describe(source: Node, current: ClientNode | undefined, ID: string): Cl
     Datacenter: marks[`${apiGroup}/datacenter`] ?? datacenterOf(marks["topology.kubernetes.io/zone"]),
     NodeClass: marks[`${apiGroup}/class`] ?? "",
     NodePool: marks[`${apiGroup}/pool`] ?? "default",
-    Status: conditionOf(status?.conditions, "Ready")?.status === "True" ? "ready" : "down",
+    ...standingOf(tx, source, ID),
     SchedulingEligibility: spec?.unschedulable === true || current?.DrainStrategy ? "ineligible" : "eligible",
     Attributes: attributesOf(source, address, capacity),
     Meta: underPrefix(metaPrefix, marks),
@@ -129,7 +141,8 @@ export function clientId(node: Node | undefined): string {
 /** Brings one node record up to date with its Node object. */
 export function syncNode(tx: Transaction, source: Node): void {
   const current = tx.get("nodes", clientId(source));
-  const node = tx.put("nodes", describe(source, current, clientId(source)));
+  const node = tx.put("nodes", describe(tx, source, current, clientId(source)));
+  if (current?.silence && !node.silence) tx.patch("nodes", node, { returnedMs: tx.nowMs });
   if (node.Status !== current?.Status) {
     const change = node.Status === "ready" ? "Node reregistered by heartbeat" : "Node heartbeat missed";
     tx.patch("nodes", node, { StatusUpdatedAt: Math.floor(tx.nowMs / 1000) });

@@ -1,34 +1,32 @@
 // Follows the pods of a job: the status, health and service registrations of its allocations.
+import type { Pod } from "@revoada/workload";
 import { type Fields, own } from "../decode.ts";
 import { taskVariables } from "./environment.ts";
+import { disconnectOf } from "../job/disconnect.ts";
 import { findGroup, interpolate } from "../job/spec.ts";
 import type { MigrateStrategy, Service, Task, TaskGroup } from "../job/types.ts";
 import {
   type Allocation,
-  type ClientStatus,
+  clientDescriptions,
   hasEnded,
   isActive,
   isLive,
+  isSuperseded,
   type Job,
   newRecord,
   type ServiceRegistration,
   type TaskState,
 } from "../state/records.ts";
+import { groupOf } from "../state/state.ts";
 import type { Transaction } from "../state/transaction.ts";
+import { unreachableTaint } from "../names.ts";
 import { isoTime, toMs } from "../time.ts";
 import { countDeployment } from "./deployments.ts";
+import { cancelFollowup, isUnreported, markLost, markUnknown, mustNotRunAgain, stopsOnClient } from "./disconnect.ts";
 import { evaluate } from "./jobs.ts";
-import { stopReasons } from "./plan.ts";
-import { clientStatusOf, innerPort, podOf, type Report, reportOf } from "./pods.ts";
+import { lostAtMs } from "./lost-after.ts";
+import { clientStatusOf, innerPort, podOf, type Report, reportOf, tolerationsOf } from "./pods.ts";
 import { hasAttemptsLeft } from "./reschedule.ts";
-
-export const clientDescriptions: Readonly<Record<ClientStatus, string>> = {
-  pending: "No tasks have started",
-  running: "Tasks are running",
-  complete: "All tasks have completed",
-  failed: "Failed tasks",
-  lost: "",
-};
 
 function isUp(group: TaskGroup, strategy: MigrateStrategy, { tasks, checksPass }: Report): boolean {
   const isTaskUp = ({ Name, Lifecycle }: Task): boolean => {
@@ -66,26 +64,51 @@ function judgeHealth(tx: Transaction, before: Allocation, group: TaskGroup, repo
   if (report !== undefined && isUp(group, strategy, report))
     upSinceMs = restartsOf(report.tasks) === restartsOf(before.TaskStates) ? (before.upSinceMs ?? tx.nowMs) : tx.nowMs;
   tx.patch("allocations", before, { upSinceMs });
+  const sinceMs = Math.max(before.placedMs, tx.get("nodes", before.NodeID)?.returnedMs ?? 0);
   if (upSinceMs !== null && tx.isDue(upSinceMs + toMs(strategy.MinHealthyTime))) setHealth(tx, before, true);
-  else if (hasFailed || tx.isDue(before.placedMs + toMs(strategy.HealthyDeadline))) setHealth(tx, before, false);
+  else if (hasFailed || tx.isDue(sinceMs + toMs(strategy.HealthyDeadline))) setHealth(tx, before, false);
+}
+
+/** The agent removes a pod after it has stopped it. The cluster deletes those of a removed node, and those that their node must have stopped. */
+function observeMissingPod(tx: Transaction, allocation: Allocation): string | undefined {
+  const node = tx.get("nodes", allocation.NodeID);
+  const isWanted = allocation.DesiredStatus === "run" && allocation.DesiredTransition.Migrate !== true;
+  const wasCutOff = node?.Status !== "ready" || allocation.ClientStatus === "unknown";
+  if (allocation.DesiredStatus === "stop" && !wasCutOff) {
+    tx.patch("allocations", allocation, {
+      ClientStatus: "complete",
+      ClientDescription: clientDescriptions.complete,
+      endedMs: tx.nowMs,
+    });
+    return undefined;
+  }
+  if (isWanted && node?.silence && stopsOnClient(tx, allocation) && !disconnectOf(groupOf(tx, allocation)).Replace) {
+    markUnknown(tx, allocation);
+    return undefined;
+  }
+  markLost(tx, allocation, isWanted && wasCutOff && !isSuperseded(allocation) && mustNotRunAgain(tx, allocation));
+  return "node-update";
+}
+
+/** An unknown allocation is lost when its `lost_after` ends. Only `prevent_reschedule_on_lost` outlasts that, as in Nomad. */
+function awaitReturn(tx: Transaction, allocation: Allocation): string | undefined {
+  if (groupOf(tx, allocation)?.PreventRescheduleOnLost === true || !tx.isDue(lostAtMs(tx, allocation) ?? Infinity))
+    return undefined;
+  markLost(tx, allocation, !isSuperseded(allocation) && mustNotRunAgain(tx, allocation));
+  return "max-disconnect-timeout";
+}
+
+/** Pods of earlier releases lack the toleration, so the cluster would delete them with their node. */
+function ensureToleration(tx: Transaction, pod: Pod, group: TaskGroup | undefined): void {
+  const { tolerations = [] } = pod.spec;
+  if (!tolerations.some(({ key }) => key === unreachableTaint))
+    tx.patch("pods", pod, { spec: { ...pod.spec, tolerations: [...tolerations, ...tolerationsOf(group)] } });
 }
 
 /** Returns the trigger of the evaluation that the change calls for, if any. */
 function observe(tx: Transaction, allocation: Allocation): string | undefined {
   const pod = podOf(tx, allocation);
-  if (pod === undefined) {
-    // The cluster deletes the pods of a dead node. On a live node, the agent removes a pod after it has stopped it.
-    const wasStopped = allocation.DesiredStatus === "stop" && tx.get("nodes", allocation.NodeID)?.Status === "ready";
-    const status = wasStopped ? "complete" : "lost";
-    tx.patch("allocations", allocation, {
-      ClientStatus: status,
-      ClientDescription: clientDescriptions[status],
-      DesiredStatus: "stop",
-      DesiredDescription: allocation.DesiredDescription || stopReasons.lost,
-      endedMs: tx.nowMs,
-    });
-    return wasStopped ? undefined : "node-update";
-  }
+  if (pod === undefined) return observeMissingPod(tx, allocation);
   if (
     pod.metadata.deletionTimestamp !== undefined &&
     isLive(allocation) &&
@@ -95,16 +118,25 @@ function observe(tx: Transaction, allocation: Allocation): string | undefined {
     return "alloc-stop";
   }
   const report = reportOf(pod);
-  const group = findGroup(tx.get("versions", allocation.versionId), allocation.TaskGroup);
-  if (group !== undefined) judgeHealth(tx, allocation, group, report);
-  if (report === undefined) return undefined;
-  const status = clientStatusOf(report.tasks);
+  const group = groupOf(tx, allocation);
+  ensureToleration(tx, pod, group);
+  const status = report === undefined ? "pending" : clientStatusOf(report.tasks);
+  const wasUnknown = allocation.ClientStatus === "unknown";
+  const isStale =
+    !hasEnded({ ClientStatus: status }) && (isUnreported(pod) || Boolean(tx.get("nodes", allocation.NodeID)?.silence));
+  if (isStale && wasUnknown) return awaitReturn(tx, allocation);
+  if (group !== undefined && !isStale) judgeHealth(tx, allocation, group, report);
+  if (report === undefined && !wasUnknown) return undefined;
   tx.patch("allocations", allocation, {
-    TaskStates: report.tasks,
+    TaskStates: report?.tasks ?? null,
     ClientStatus: status,
     ClientDescription: clientDescriptions[status],
     endedMs: hasEnded({ ClientStatus: status }) ? tx.nowMs : null,
   });
+  if (wasUnknown) {
+    cancelFollowup(tx, tx.patch("allocations", allocation, { unknownSinceMs: null }));
+    return "reconnect";
+  }
   return status === "failed" && isLive(allocation) && hasAttemptsLeft(group?.ReschedulePolicy, allocation, tx.nowMs)
     ? "alloc-failure"
     : undefined;
@@ -155,7 +187,7 @@ function registrationsOf(
 function syncServices(tx: Transaction, key: string): void {
   const registrations = tx
     .by("allocations", "job", key)
-    .filter(isLive)
+    .filter((allocation) => isLive(allocation) && !isSuperseded(allocation))
     .flatMap((allocation) => registrationsOf(tx, allocation, tx.get("versions", allocation.versionId)));
   const wanted = new Map(registrations.map((registration) => [registration.ID, registration]));
   for (const { ID } of tx.by("services", "job", key)) if (!wanted.has(ID) && !tx.isFull) tx.delete("services", ID);

@@ -72,7 +72,7 @@ function tally(keys: readonly (string | undefined)[]): Fields<number> {
 }
 
 export function isSchedulable(node: ClientNode): boolean {
-  return node.Status === "ready" && node.SchedulingEligibility === "eligible";
+  return node.Status === "ready" && !node.silence && node.SchedulingEligibility === "eligible";
 }
 
 /** True if the node is in one of the job's datacenters and in its pool. */

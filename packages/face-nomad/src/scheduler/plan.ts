@@ -6,25 +6,19 @@ import {
   type Allocation,
   commitIndex,
   hasEnded,
+  isLive,
   type Job,
   newRecord,
   type PlacementMetrics,
+  stopReasons,
 } from "../state/records.ts";
 import type { Transaction } from "../state/transaction.ts";
+import { isCutOff, markLost } from "./disconnect.ts";
 import { taskVariables } from "./environment.ts";
+import { lostAtMs } from "./lost-after.ts";
 import { findPlacement, isInScope, mismatch, type PlacementRequest } from "./placement.ts";
 import { annotatePod, newPod, stopAnnotation, versionAnnotation } from "./pods.ts";
 import { rescheduleHistory } from "./reschedule.ts";
-
-/** The `DesiredDescription` of a stopped allocation. */
-export const stopReasons = {
-  unneeded: "alloc not needed due to job update",
-  updated: "alloc is being updated due to job update",
-  migrated: "alloc is being migrated",
-  drained: "alloc not needed as node is tainted",
-  rescheduled: "alloc was rescheduled because it failed",
-  lost: "alloc is lost since its node is down",
-} as const;
 
 /** How many allocations of a group a plan treats in which way. */
 export type GroupUpdates = Record<
@@ -135,7 +129,8 @@ export class Plan {
       return;
     }
     const ID = tx.uuid();
-    const hasFailed = previous?.ClientStatus === "failed" && previous.versionId === job.versionId;
+    const isRescheduled =
+      previous?.versionId === job.versionId && (previous.ClientStatus === "failed" || this.#mayReturn(previous));
     const allocation = tx.put("allocations", {
       ID,
       Name: `${job.ID}.${group.Name}[${slot}]`,
@@ -155,7 +150,7 @@ export class Plan {
         request.isCanary === true ? { Healthy: null, Canary: true, Timestamp: null, ModifyIndex: 0 } : null,
       PreviousAllocation: previous?.ID ?? "",
       RescheduleTracker:
-        hasFailed && group.ReschedulePolicy !== null
+        isRescheduled && group.ReschedulePolicy !== null
           ? { Events: rescheduleHistory(group.ReschedulePolicy, previous, tx.nowNs) }
           : null,
       AllocModifyIndex: commitIndex,
@@ -173,8 +168,16 @@ export class Plan {
       "pods",
       newPod(allocation, group, job.ParentID || job.ID, taskVariables({ job, group, allocation, node: chosen.node })),
     );
-    if (previous !== undefined && tx.patch("allocations", previous, { NextAllocation: ID }).DesiredStatus === "run")
-      this.#stop(previous, hasFailed ? stopReasons.rescheduled : stopReasons.updated);
+    if (previous === undefined) return;
+    const replaced = tx.patch("allocations", previous, { NextAllocation: ID });
+    if (replaced.DesiredStatus === "stop" || this.#mayReturn(replaced)) return;
+    if (isCutOff(tx, replaced)) markLost(tx, replaced);
+    else this.#stop(replaced, isRescheduled ? stopReasons.rescheduled : stopReasons.updated);
+  }
+
+  /** True for an allocation that is cut off and within its `lost_after`. */
+  #mayReturn(allocation: Allocation): boolean {
+    return isLive(allocation) && isCutOff(this.tx, allocation) && lostAtMs(this.tx, allocation) !== undefined;
   }
 
   #stop(allocation: Allocation, reason: string): void {

@@ -1,10 +1,18 @@
 // The pod of an allocation, and the annotations through which the controller and the pod's worker talk.
-import { type Container, pendingPod, type Pod, type PodSpec, workerAnnotation } from "@revoada/workload";
+import {
+  type Container,
+  pendingPod,
+  type Pod,
+  type PodSpec,
+  singletonAnnotation,
+  workerAnnotation,
+} from "@revoada/workload";
 import { type Fields, own } from "../decode.ts";
+import { disconnectOf } from "../job/disconnect.ts";
 import { driverConfig } from "../job/driver-config.ts";
 import { interpolate, runtimeOf } from "../job/spec.ts";
 import type { Task, TaskGroup } from "../job/types.ts";
-import { apiGroup, apiVersion, objectName, scoped } from "../names.ts";
+import { apiGroup, apiVersion, objectName, scoped, unreachableTaint } from "../names.ts";
 import type { AllocatedPort, Allocation, ClientStatus, TaskState } from "../state/records.ts";
 import type { State } from "../state/state.ts";
 import { recordUid, schemas, secretName } from "../state/tables.ts";
@@ -101,6 +109,13 @@ function nameResolution(group: TaskGroup, values: Fields<string>): Partial<PodSp
   };
 }
 
+/** The pod stays on a lost node: until `stop_on_client_after` has passed, or else until the controller deletes it. */
+export function tolerationsOf(group: TaskGroup | undefined): NonNullable<PodSpec["tolerations"]> {
+  const { StopOnClientAfter } = disconnectOf(group);
+  const limit = StopOnClientAfter > 0 ? { tolerationSeconds: Math.ceil(StopOnClientAfter / second) } : {};
+  return [{ key: unreachableTaint, operator: "Exists", effect: "NoExecute", ...limit }];
+}
+
 /** `rootJob`: the id of the job, or of its parent. `values`: what interpolations can refer to. */
 export function newPod(allocation: Allocation, group: TaskGroup, rootJob: string, values: Fields<string>): Pod {
   const { ID, Namespace, JobID } = allocation;
@@ -132,7 +147,11 @@ export function newPod(allocation: Allocation, group: TaskGroup, rootJob: string
       uid: ID,
       creationTimestamp: isoTime(toMs(allocation.CreateTime)).replace(/\.\d+/, ""),
       labels: { [`${apiGroup}/job`]: objectName(JobID), [`${apiGroup}/group`]: objectName(group.Name) },
-      annotations: { [workerAnnotation]: "nomad", [versionAnnotation]: String(allocation.JobVersion) },
+      annotations: {
+        [workerAnnotation]: "nomad",
+        [versionAnnotation]: String(allocation.JobVersion),
+        ...(disconnectOf(group).StopOnClientAfter > 0 ? { [singletonAnnotation]: "true" } : {}),
+      },
       ownerReferences: [{ apiVersion, kind, name: ID, uid: recordUid(kind, ID), controller: true }],
     },
     spec: {
@@ -140,6 +159,7 @@ export function newPod(allocation: Allocation, group: TaskGroup, rootJob: string
       runtimeClassName: runtimeOf(group),
       hostNetwork,
       restartPolicy: "Never",
+      tolerations: tolerationsOf(group),
       ...(runtimeOf(group) === "cri" ? nameResolution(group, values) : {}),
       automountServiceAccountToken: false,
       terminationGracePeriodSeconds: Math.max(30, Math.ceil(stopNs / second)),

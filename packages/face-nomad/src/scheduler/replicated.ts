@@ -1,12 +1,24 @@
 import { own } from "../decode.ts";
 import { findGroup, isBatch } from "../job/spec.ts";
 import type { TaskGroup } from "../job/types.ts";
-import { type Allocation, type Deployment, hasEnded, isActive, isLive, type Job } from "../state/records.ts";
+import {
+  type Allocation,
+  type Deployment,
+  hasEnded,
+  isActive,
+  isLive,
+  isSuperseded,
+  type Job,
+  stopReasons,
+} from "../state/records.ts";
 import { jobKey } from "../state/tables.ts";
 import { isoTime, toMs } from "../time.ts";
 import { awaitsPromotion, currentDeployment, joinDeployment } from "./deployments.ts";
+import { isCutOff, markUnknown, mayReplace } from "./disconnect.ts";
 import { evaluate } from "./jobs.ts";
-import { type AllocationRequest, type Plan, stopReasons } from "./plan.ts";
+import { lostAtMs } from "./lost-after.ts";
+import type { AllocationRequest, Plan } from "./plan.ts";
+import { keepsOriginal } from "./reconnect.ts";
 import { rescheduleAtMs } from "./reschedule.ts";
 
 const isCanary = (allocation: Allocation): boolean => allocation.DeploymentStatus?.Canary === true;
@@ -16,6 +28,7 @@ const isCanary = (allocation: Allocation): boolean => allocation.DeploymentStatu
  * batch allocation does so that it is not run again; a new version of the job releases both.
  */
 export function holdsSlot(allocation: Allocation, job: Job): boolean {
+  if (isSuperseded(allocation)) return false;
   if (!hasEnded(allocation) || allocation.DesiredStatus === "stop") return isLive(allocation);
   if (allocation.ClientStatus === "complete" && !isBatch(job)) return false;
   if (allocation.versionId === job.versionId) return true;
@@ -44,6 +57,7 @@ export class ReplicatedGroup {
 
   reconcile(): void {
     const [plan, job, group] = [this.#plan, this.#job, this.#group];
+    this.#reconnect();
     this.#stopSurplus();
     if (plan.tx.isFull) return;
     const outdated = this.#holders().filter((one) => one.versionId !== job.versionId);
@@ -55,7 +69,10 @@ export class ReplicatedGroup {
     if (this.#wantedCanaries() > 0) {
       if (!this.#isHalted()) this.#fill(this.#wantedCanaries(), true);
     } else {
-      const remaining = this.#holders().filter((one) => toReplace.has(one));
+      // An unknown allocation that is still here must not be replaced, or fits nowhere else.
+      const remaining = this.#holders().filter(
+        (one) => toReplace.has(one) && one.ClientStatus !== "unknown" && !isCutOff(plan.tx, one),
+      );
       for (const previous of remaining.slice(0, this.#updateLimit()))
         plan.place({ ...this.#request(), slot: previous.slot, previous }, "DestructiveUpdate");
     }
@@ -109,6 +126,29 @@ export class ReplicatedGroup {
     return !isBatch(this.#job) || versionId === this.#job.versionId || DesiredStatus === "stop";
   }
 
+  /** Stops either an allocation whose node has returned, or the one that took its slot. */
+  #reconnect(): void {
+    const [plan, tx] = [this.#plan, this.#plan.tx];
+    for (const original of this.#allocations().filter(isSuperseded)) {
+      if (tx.isFull) return;
+      if (original.DesiredTransition.Migrate === true) {
+        plan.stop(original, stopReasons.migrated);
+        continue;
+      }
+      if (original.ClientStatus === "unknown" || isCutOff(tx, original)) continue;
+      const holder = this.#holders().find((one) => one.slot === original.slot && isCanary(one) === isCanary(original));
+      if (holder !== undefined && !keepsOriginal(original, holder, this.#group)) {
+        plan.stop(original, stopReasons.unneeded);
+        continue;
+      }
+      if (holder !== undefined) {
+        plan.stop(holder, stopReasons.reconnected);
+        tx.patch("allocations", holder, { NextAllocation: original.ID });
+      }
+      tx.patch("allocations", original, { NextAllocation: "" });
+    }
+  }
+
   #stopSurplus(): void {
     const taken = new Set<number>();
     for (const allocation of this.#holders()) {
@@ -135,7 +175,7 @@ export class ReplicatedGroup {
     });
   }
 
-  /** Fills the empty slots below `count`, and those whose allocation failed and is due to be rescheduled. */
+  /** Fills the empty slots below `count`, and those whose allocation failed or is cut off and is due to be replaced. */
   #fill(count: number, withCanaries: boolean): void {
     const candidates = this.#allocations().filter((one) => isCanary(one) === withCanaries && one.NextAllocation === "");
     const bySlot = Map.groupBy(candidates, ({ slot }) => slot);
@@ -143,7 +183,7 @@ export class ReplicatedGroup {
     for (let slot = 0; slot < count && !this.#plan.tx.isFull; slot += 1) {
       const earlier = (bySlot.get(slot) ?? []).sort((a, b) => b.CreateTime - a.CreateTime);
       const holder = earlier.find((one) => holdsSlot(one, this.#job));
-      if (holder !== undefined && !this.#isRescheduleDue(holder)) continue;
+      if (holder !== undefined && !this.#isReplacementDue(holder)) continue;
       const last = holder ?? earlier[0];
       const previous = last && this.#isSucceeded(last) ? last : undefined;
       const request = isHeldBack ? this.#sameVersion(previous) : this.#request();
@@ -156,10 +196,17 @@ export class ReplicatedGroup {
     }
   }
 
+  /** An allocation that is cut off is replaced at once, or within its `lost_after` like a failed one. */
+  #isReplacementDue(allocation: Allocation): boolean {
+    const { tx } = this.#plan;
+    if (allocation.ClientStatus === "failed") return this.#isRescheduleDue(allocation);
+    if (!isCutOff(tx, allocation) || !mayReplace(tx, allocation)) return false;
+    return lostAtMs(tx, allocation) === undefined || this.#isRescheduleDue(markUnknown(tx, allocation));
+  }
+
   /** Also announces a delayed reschedule as a waiting evaluation. */
   #isRescheduleDue(allocation: Allocation): boolean {
     const { tx, evalId } = this.#plan;
-    if (allocation.ClientStatus !== "failed") return false;
     if (allocation.DesiredTransition.ForceReschedule === true) return true;
     if (this.#isHalted() && allocation.DeploymentID === this.#deployment?.ID) return false;
     const atMs = rescheduleAtMs(this.#group.ReschedulePolicy, allocation);

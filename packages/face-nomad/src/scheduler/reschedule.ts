@@ -4,11 +4,14 @@ import { toMs, toNs } from "../time.ts";
 
 const keptEvents = 5;
 
+/** An unknown allocation is rescheduled as if it had failed when its node was lost. */
+const failedMsOf = ({ endedMs, unknownSinceMs }: Allocation): number => endedMs ?? unknownSinceMs ?? 0;
+
 function nextDelay({ Delay, DelayFunction, MaxDelay }: ReschedulePolicy, failed: Allocation): number {
   const [last, beforeLast] = failed.RescheduleTracker?.Events.toReversed() ?? [];
   if (last === undefined || DelayFunction === "constant") return Delay;
   // An allocation that ran for longer than the longest delay starts a new series.
-  if (toNs(failed.endedMs ?? 0) - last.RescheduleTime > MaxDelay) return Delay;
+  if (toNs(failedMsOf(failed)) - last.RescheduleTime > MaxDelay) return Delay;
   if (DelayFunction === "exponential") return Math.min(MaxDelay, 2 * last.Delay);
   return Math.min(
     MaxDelay,
@@ -30,7 +33,7 @@ export function hasAttemptsLeft(
 
 /** When a failed allocation is replaced; infinity if its attempts are used up. */
 export function rescheduleAtMs(policy: ReschedulePolicy | null, failed: Allocation): number {
-  const failedMs = failed.endedMs ?? 0;
+  const failedMs = failedMsOf(failed);
   return policy !== null && hasAttemptsLeft(policy, failed, failedMs)
     ? failedMs + toMs(nextDelay(policy, failed))
     : Infinity;

@@ -1,11 +1,12 @@
 // Scheduling is level-triggered: it compares a job with its allocations whenever either changes. Evaluations record the outcome.
 import { findGroup, isParent, isSystem } from "../job/spec.ts";
 import { schedulerConfig } from "../state/defaults.ts";
-import { type Evaluation, isLive, isOpen, type Job } from "../state/records.ts";
+import { type Evaluation, isLive, isOpen, type Job, stopReasons } from "../state/records.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { countDeployment, currentDeployment, settleDeployments } from "./deployments.ts";
+import { markCutOff } from "./disconnect.ts";
 import { evaluate, newEvaluation } from "./jobs.ts";
-import { Plan, stopReasons } from "./plan.ts";
+import { Plan } from "./plan.ts";
 import { ReplicatedGroup } from "./replicated.ts";
 import { reconcileSystemGroup } from "./system.ts";
 
@@ -76,6 +77,7 @@ export function scheduleJob(tx: Transaction, key: string): void {
   );
   const evaluation = pending[0] ?? blocked ?? (job && newEvaluation(tx, job, impliedTrigger(tx, job)));
   const plan = job !== undefined && isParent(job) ? new Plan(tx, "") : planJob(tx, key, evaluation?.ID ?? "");
+  markCutOff(tx, key);
   const isPartial = tx.isFull;
   if (!isPartial) settleDeployments(tx, key);
   countDeployment(tx, key);

@@ -1,9 +1,9 @@
 import type { TaskGroup } from "../job/types.ts";
-import { type Allocation, hasEnded, type Job } from "../state/records.ts";
+import { type Allocation, hasEnded, type Job, stopReasons } from "../state/records.ts";
 import { jobKey } from "../state/tables.ts";
 import { toMs } from "../time.ts";
 import { findPlacement, isInScope, isSchedulable, mismatch } from "./placement.ts";
-import { type Plan, stopReasons } from "./plan.ts";
+import type { Plan } from "./plan.ts";
 import { holdsSlot } from "./replicated.ts";
 
 /** How many allocations may be replaced now: `max_parallel` per `stagger`. */

@@ -22,7 +22,7 @@ export function summarizeGroup(allocations: readonly Allocation[], Queued: numbe
     Running: count("running"),
     Starting: count("pending"),
     Lost: count("lost"),
-    Unknown: 0,
+    Unknown: count("unknown"),
   };
 }
 

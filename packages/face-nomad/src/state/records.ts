@@ -149,7 +149,27 @@ export interface RescheduleEvent {
   readonly PrevNodeID: string;
 }
 
-export type ClientStatus = "pending" | "running" | "complete" | "failed" | "lost";
+export type ClientStatus = "pending" | "running" | "complete" | "failed" | "lost" | "unknown";
+
+export const clientDescriptions: Readonly<Record<ClientStatus, string>> = {
+  pending: "No tasks have started",
+  running: "Tasks are running",
+  complete: "All tasks have completed",
+  failed: "Failed tasks",
+  lost: "",
+  unknown: "alloc is unknown since its node is disconnected",
+};
+
+/** The `DesiredDescription` of a stopped allocation. */
+export const stopReasons = {
+  unneeded: "alloc not needed due to job update",
+  updated: "alloc is being updated due to job update",
+  migrated: "alloc is being migrated",
+  drained: "alloc not needed as node is tainted",
+  rescheduled: "alloc was rescheduled because it failed",
+  lost: "alloc is lost since its node is down",
+  reconnected: "alloc not needed due to disconnected client reconnect",
+} as const;
 
 export interface Allocation extends OfJob, Indexed {
   /** Also the uid of its pod. */
@@ -200,6 +220,8 @@ export interface Allocation extends OfJob, Indexed {
   readonly upSinceMs: number | null;
   /** When its client status became terminal. */
   readonly endedMs: number | null;
+  /** Since when its client status has been `unknown`. */
+  readonly unknownSinceMs?: number | null;
   /** The service registrations that an operator deleted. */
   readonly deregistered?: readonly string[];
 }
@@ -272,7 +294,7 @@ export interface ClientNode extends Indexed {
   readonly Datacenter: string;
   readonly NodeClass: string;
   readonly NodePool: string;
-  readonly Status: "ready" | "down";
+  readonly Status: "ready" | "disconnected" | "down";
   readonly StatusUpdatedAt: number;
   readonly SchedulingEligibility: "eligible" | "ineligible";
   readonly Attributes: Fields<string>;
@@ -306,6 +328,10 @@ export interface ClientNode extends Indexed {
   };
   /** The keys of taints that keep pods away. */
   readonly taints: readonly string[];
+  /** Why the node does not answer. The tasks of a restarting one are known to run. */
+  readonly silence?: "restarting" | "lost" | null;
+  /** When its last silence ended. */
+  readonly returnedMs?: number;
 }
 
 export interface Namespace extends Indexed {
@@ -381,11 +407,16 @@ export function served(record: object): Fields {
 
 /** True once no task of the allocation runs or will run. */
 export function hasEnded({ ClientStatus: status }: Pick<Allocation, "ClientStatus">): boolean {
-  return status !== "pending" && status !== "running";
+  return status === "complete" || status === "failed" || status === "lost";
 }
 
 export function isLive(allocation: Allocation): boolean {
   return allocation.DesiredStatus === "run" && !hasEnded(allocation);
+}
+
+/** True for an allocation that was replaced while it was unknown. One of the two is stopped if its node returns. */
+export function isSuperseded({ DesiredStatus, NextAllocation }: Allocation): boolean {
+  return DesiredStatus === "run" && NextAllocation !== "";
 }
 
 export function isActive({ Status }: Deployment): boolean {

@@ -1,3 +1,6 @@
+import { findGroup } from "../job/spec.ts";
+import type { TaskGroup } from "../job/types.ts";
+import type { Allocation } from "./records.ts";
 import { type IndexName, type Rows, schemas, type TableName } from "./tables.ts";
 
 /** Read access to the tables. Lists are in no particular order. */
@@ -5,6 +8,11 @@ export interface State {
   get<Name extends TableName>(table: Name, key: string): Rows[Name] | undefined;
   all<Name extends TableName>(table: Name): readonly Rows[Name][];
   by<Name extends TableName>(table: Name, index: IndexName, value: string): readonly Rows[Name][];
+}
+
+/** The group as the allocation's own version of the job has it. */
+export function groupOf(state: State, allocation: Allocation): TaskGroup | undefined {
+  return findGroup(state.get("versions", allocation.versionId), allocation.TaskGroup);
 }
 
 // A scope is a set of rows that a query can read and wait for: a table, one row, or the rows with one value of an index.

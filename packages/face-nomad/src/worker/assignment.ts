@@ -5,7 +5,7 @@ import { type FaceWorkerContext, sleep } from "@revoada/workload";
 import { findGroup } from "../job/spec.ts";
 import { objectName } from "../names.ts";
 import type { Assignment } from "../scheduler/environment.ts";
-import { hasEnded } from "../state/records.ts";
+import { hasEnded, isSuperseded } from "../state/records.ts";
 import { type Rows, schemas } from "../state/tables.ts";
 import { AllocationDirectory } from "./directory.ts";
 import type { AllocationContext } from "./sandbox.ts";
@@ -41,7 +41,7 @@ export function rootOf(agent: FaceWorkerContext, allocationId: string): string {
   return join(dirname(agent.directory), allocationId, "allocation");
 }
 
-/** Waits until the allocation that this one replaces has ended, and takes over its sticky disk. */
+/** Waits until the allocation that this one replaces has ended, unless it is cut off, and takes over its sticky disk. */
 export async function succeedPrevious(
   { agent, assignment, directory }: AllocationContext,
   signal: AbortSignal,
@@ -54,7 +54,7 @@ export async function succeedPrevious(
   for (;;) {
     if (signal.aborted) return;
     const previous = await read(agent, "allocations", PreviousAllocation);
-    if (previous === undefined || hasEnded(previous)) break;
+    if (previous === undefined || hasEnded(previous) || isSuperseded(previous)) break;
     await sleep(pollMs, { clock: agent.clock, signal });
   }
   const root = rootOf(agent, PreviousAllocation);

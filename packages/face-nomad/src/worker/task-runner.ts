@@ -50,6 +50,11 @@ export class TaskRunner {
     return this.record.state.State === "dead";
   }
 
+  /** Batch work that an outage interrupted is repeated only if its restart policy allows that. */
+  get #isBatch(): boolean {
+    return isBatch(this.#sandbox.context.assignment.job);
+  }
+
   /** Resolves once the task has started for the first time, or never will. */
   get started(): Promise<void> {
     return this.#started.promise;
@@ -133,6 +138,10 @@ export class TaskRunner {
       void this.#renderTemplates(signal);
       return this.#follow(latest);
     }
+    if (latest === undefined && this.isRunning && this.#isBatch) {
+      this.record.event("Terminated", "The task was lost when its machine restarted", { ExitCode: 137 });
+      return "failure";
+    }
     await sleep(this.record.progress.notBeforeMs - clock.wallMs(), { clock, signal });
     try {
       signal.throwIfAborted();
@@ -194,15 +203,17 @@ export class TaskRunner {
 
   async #start(signal: AbortSignal): Promise<RunStatus> {
     const { clock } = this.#agent;
-    const deadlineMs = clock.monotonicMs() + startPatienceMs;
+    let deadlineMs = clock.monotonicMs() + startPatienceMs;
     for (;;) {
       signal.throwIfAborted();
       try {
         this.#starting = this.#agent.start(this.#sandbox.programSpec());
         return await this.#starting;
       } catch (error) {
-        if (!isFabricError(error, "RUNTIME_UNAVAILABLE", "RUNTIME_PORT_IN_USE") || clock.monotonicMs() > deadlineMs)
-          throw error;
+        const isBusy = isFabricError(error, "RUNTIME_UNAVAILABLE", "RUNTIME_PORT_IN_USE");
+        // With `stop_on_client_after`, a task waits for as long as its node is cut off.
+        if (isFabricError(error, "RUNTIME_SESSION_ENDED")) deadlineMs = clock.monotonicMs() + startPatienceMs;
+        else if (!isBusy || clock.monotonicMs() > deadlineMs) throw error;
         await sleep(retryMs, { clock, signal });
       }
     }
@@ -228,17 +239,18 @@ export class TaskRunner {
       Details: { exit_code: String(ExitCode), signal: String(Signal), oom_killed: String(isOom) },
     });
     if (this.#killed.signal.aborted) record.event("Killed", "Task successfully killed");
-    const outcome = this.#requested ?? (ExitCode === 0 ? "success" : "failure");
+    const requested = this.#requested;
     this.#requested = undefined;
-    return outcome;
+    if (exit.cause !== "session-ended") return requested ?? (ExitCode === 0 ? "success" : "failure");
+    const KillReason = "Stopped because the client was disconnected for longer than stop_on_client_after";
+    record.event("Killed", KillReason, { KillReason });
+    return this.#isBatch ? "failure" : "restart";
   }
 
   #restartsAfter(outcome: Outcome, signal: AbortSignal): boolean {
     const { record, task } = this;
     const runsOnce =
-      task.Lifecycle === null
-        ? isBatch(this.#sandbox.context.assignment.job)
-        : !task.Lifecycle.Sidecar || task.Lifecycle.Hook === "poststop";
+      task.Lifecycle === null ? this.#isBatch : !task.Lifecycle.Sidecar || task.Lifecycle.Hook === "poststop";
     if (signal.aborted || (outcome === "success" && runsOnce)) return false;
     if (outcome === "restart") return this.#scheduleRestart(0, "");
     const { window, delayMs, reason } = decideRestart(
