@@ -73,8 +73,7 @@ test("a message survives encoding, and every truncation of it is refused", () =>
 });
 
 describe.skipIf(spawnSync("systemctl", ["--version"]).status !== 0)("unmodified clients", { timeout: 30_000 }, () => {
-  async function serve(files: Record<string, string>) {
-    const context = newContext();
+  async function serve(files: Record<string, string>, context = newContext()) {
     const face = await servedFace({}).start(context);
     onTestFinished(async () => face[Symbol.asyncDispose]());
     await start(context);
@@ -111,6 +110,24 @@ describe.skipIf(spawnSync("systemctl", ["--version"]).status !== 0)("unmodified 
     await run("systemctl start --no-block a@1");
     // Once, before the job is queued.
     expect(settled.mock.calls.filter(([matches]) => matches("a@1.service"))).toHaveLength(1);
+  });
+
+  test("see what a unit waits for while its pod stays on a lost node", async () => {
+    const context = newContext();
+    const run = await serve({ "a.service": "[Service]\nExecStart=true" }, context);
+    const settled = vi.spyOn(ClusterView.prototype, "settled").mockResolvedValue();
+    onTestFinished(() => settled.mockRestore());
+    await run("systemctl start --no-block a");
+    const setReady = async (condition: object) => {
+      const [{ ref, value }] = (await context.objects.list({ kind: "Pod" })).items as [any];
+      const status = { conditions: [{ type: "Ready", ...condition }] };
+      await context.objects.write({ writes: [{ type: "put", ref, value: { ...value, status } }] });
+    };
+    const shown = () => run("systemctl show --value -p StatusText a");
+    await setReady({ status: "False", reason: "NodeLost", message: "node n does not answer" });
+    await expect.poll(shown, { timeout: 20_000 }).toBe("node n does not answer\n");
+    await setReady({ status: "True" });
+    await expect.poll(shown, { timeout: 20_000 }).toBe("\n");
   });
 
   test("introspect the manager", async () => {

@@ -22,6 +22,8 @@ class Cluster {
   readonly results: Record<string, string> = {};
   readonly #processes = new Map<number, { pod: string; program: string }>();
   #lastPid = 0;
+  /** While true, no command reaches a shim. */
+  isCutOff = false;
 
   constructor(files: Record<string, string>) {
     this.manager = newManager(
@@ -81,7 +83,7 @@ class Cluster {
       for (const notice of this.manager.notices)
         if (notice.type === "JobRemoved") this.results[notice.unit] = notice.result;
       this.manager = newManager(this.manager.table.files, this.manager);
-      const busy = this.manager.table.all().filter(({ isBusy }) => isBusy);
+      const busy = this.manager.table.all().filter(({ isBusy }) => isBusy && !this.isCutOff);
       for (const unit of busy) this.#execute(unit, unit.state.pod as ShimLink);
       if (busy.length > 0) continue;
       this.manager.nowMs = Math.max(this.manager.nowMs, Math.min(nextMs, endMs));
@@ -173,6 +175,37 @@ describe("a service", () => {
         .states("a"),
     ).toEqual(["start"]);
     expect(cluster.advance(1000).states("a")).toEqual(["failed timeout"]);
+  });
+});
+
+describe("while a node's daemon is away", () => {
+  const notifying = { a: service("Type=notify", "TimeoutStartSec=5") };
+
+  test.for([
+    ["is not killed if it reported its readiness meanwhile", "READY=1", "running"],
+    ["times out on its return if it is still not ready", "STATUS=busy", "failed timeout"],
+  ] as const)("a starting service %s", ([, text, expected]) => {
+    const cluster = new Cluster(notifying).job("start", "a");
+    cluster.isCutOff = true;
+    expect(cluster.advance(20_000).states("a")).toEqual(["start"]);
+    cluster.isCutOff = false;
+    expect(cluster.emit(cluster.unit("a"), { type: "notify", text }).advance(0).states("a")).toEqual([expected]);
+  });
+
+  test("a stop that was ordered gets the whole TimeoutStopSec= after the return", () => {
+    const cluster = new Cluster({ a: "[Service]\nExecStart=stubborn\nTimeoutStopSec=5" }).job("start", "a");
+    cluster.isCutOff = true;
+    cluster.job("stop", "a").advance(20_000);
+    cluster.isCutOff = false;
+    expect(cluster.advance(4999).states("a")).toEqual(["stop-sigterm"]);
+    expect(cluster.advance(1).states("a")).toEqual(["failed timeout"]);
+  });
+
+  test("a unit on a lost node is shown as node-lost, and a unit that is bound to it stays active", () => {
+    const cluster = new Cluster({ a: service(), "b.target": "[Unit]\nBindsTo=a.service\nAfter=a.service" });
+    (cluster.job("start", "b.target").unit("a").state.pod as ShimLink).outage = "node n does not answer";
+    expect(cluster.advance(60_000).unit("a").shown).toEqual({ active: "activating", sub: "node-lost" });
+    expect([cluster.states("b.target"), cluster.log]).toEqual([["active"], ["a daemon"]]);
   });
 });
 

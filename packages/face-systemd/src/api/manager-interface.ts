@@ -25,7 +25,7 @@ export const managerSignals = {
   Reloading: "b",
 } as const;
 
-function unitRow({ name, settings, definition, active, state: { sub, job } }: Unit): unknown[] {
+function unitRow({ name, settings, definition, shown: { active, sub }, state: { job } }: Unit): unknown[] {
   return [
     name,
     settings.Description || name,
@@ -78,8 +78,8 @@ async function unitOfPid(view: ClusterView, pid: number): Promise<Unit> {
 function lookupMethods(view: ClusterView): Methods {
   const list = async (states: string[] = [], patterns: string[] = []): Promise<unknown[]> => {
     await view.settled((name) => matchesAny(patterns, name));
-    const isInState = ({ definition, active, state }: Unit): boolean =>
-      states.length === 0 || [definition.loadState, active, state.sub].some((one) => states.includes(one));
+    const isInState = ({ definition, shown }: Unit): boolean =>
+      states.length === 0 || [definition.loadState, shown.active, shown.sub].some((one) => states.includes(one));
     return [
       view.table
         .all()

@@ -30,7 +30,7 @@ function propertiesChanged(view: ClusterView, name: string, step?: Notice & { ty
     signature: "sa{sv}as",
     body: [`${serviceName}.${section}`, Object.entries(properties), invalidated[section] ?? []],
   });
-  const { sub, result, job } = step ?? { ...unit.state, job: unit.state.job?.id ?? 0 };
+  const { sub, result, job } = step ?? { ...unit.state, ...unit.shown, job: unit.state.job?.id ?? 0 };
   return [
     ...(unit.type === "target"
       ? []
@@ -66,7 +66,11 @@ export function signalsOfUpdate(view: ClusterView, { before, notices, haveLinksC
   const hasChangedQuietly = (name: string): boolean => {
     const [old, current] = [before.get(name), table.get(name)];
     if (old === undefined || current === undefined || noticed.includes(name)) return false;
-    return old.mainPid !== current.mainPid || (old.state.statusText ?? "") !== (current.state.statusText ?? "");
+    return (
+      old.mainPid !== current.mainPid ||
+      old.state.pod?.outage !== current.state.pod?.outage ||
+      (old.state.statusText ?? "") !== (current.state.statusText ?? "")
+    );
   };
   return [
     ...(haveLinksChanged ? [managerSignal("UnitFilesChanged")] : []),

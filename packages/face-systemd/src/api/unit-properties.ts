@@ -71,11 +71,11 @@ function conditions({ settings, state }: Unit, kind: "Condition" | "Assert"): Va
 
 /** The properties of the Unit interface that `PropertiesChanged` carries. */
 export function unitStateProperties(unit: Unit): Properties {
-  const { sub, job, times, invocationId = "", activation = [] } = unit.state;
+  const { job, times, invocationId = "", activation = [] } = unit.state;
   return {
-    ActiveState: ["s", unit.active],
+    ActiveState: ["s", unit.shown.active],
     FreezerState: ["s", "running"],
-    SubState: ["s", sub],
+    SubState: ["s", unit.shown.sub],
     ...Object.fromEntries(
       timestamps.flatMap((name) => Object.entries(timeProperties(`${name}Timestamp`, times[name]))),
     ),
@@ -186,7 +186,7 @@ function serviceState({ unit }: Subject): Properties {
   return {
     MainPID: ["u", unit.mainPid],
     ControlPID: ["u", control?.pid ?? 0],
-    StatusText: ["s", statusText],
+    StatusText: ["s", unit.state.pod?.outage ?? statusText],
     StatusErrno: ["i", statusErrno],
     ReloadResult: ["s", reloadResult],
     CleanResult: ["s", "success"],

@@ -36,7 +36,7 @@ import {
   unitOf,
   type UnitStatus,
 } from "../store.ts";
-import { endOf, namespace, newPod, podIdLabel, podName, relayTo, shimConfigMap, selectorOf } from "./pods.ts";
+import { endOf, namespace, newPod, outageOf, podIdLabel, podName, relayTo, shimConfigMap, selectorOf } from "./pods.ts";
 
 /** How long a start that somebody waits for may find no machine. */
 const placementTimeoutMs = 8000;
@@ -260,6 +260,9 @@ function observePods(manager: Manager, pods: ReadonlyMap<string, Pod>): number {
     const pod = pods.get(state.pod.id);
     const end = endOf(pod, state.pod);
     if (end !== undefined) ends.set(unit, end);
+    const outage = outageOf(pod);
+    if (outage === undefined) delete state.pod.outage;
+    else state.pod.outage = outage;
     const message = pod?.status?.conditions?.find(
       ({ type, status }) => type === "PodScheduled" && status === "False",
     )?.message;
@@ -289,7 +292,7 @@ function unitWrites({ manager, stored }: Session, pods: ReadonlyMap<string, Pod>
   for (const unit of manager.table.all()) {
     const { name } = objectRef("Unit", unit.name);
     const { loadState: load, warnings, error, notEnforced } = unit.definition;
-    const { sub, pod: link } = unit.state;
+    const { pod: link } = unit.state;
     const { node = "", pod = "" } =
       link === undefined
         ? (wanted.get(name) ?? {})
@@ -297,8 +300,7 @@ function unitWrites({ manager, stored }: Session, pods: ReadonlyMap<string, Pod>
     const problems = [...new Set([...(error === undefined ? [] : [error]), ...warnings])].slice(0, 20);
     wanted.set(name, {
       load,
-      active: unit.active,
-      sub,
+      ...unit.shown,
       node,
       pod,
       warnings: problems,

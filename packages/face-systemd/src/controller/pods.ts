@@ -1,5 +1,6 @@
 import type { AgentAccess, ClusterNodes, RunLimits, RunProcess } from "@revoada/fabric";
 import {
+  conditionOf,
   type ConfigMap,
   isPodFinished,
   type NodeSelectorRequirement,
@@ -181,6 +182,13 @@ export function endOf(pod: Pod | undefined, link: ShimLink): PodEnd | undefined 
   return link.phase === "pending" && !wasStopped
     ? { cause: "refused", message: explainStartFailure(message) }
     : { cause: "lost", message };
+}
+
+/** What a pod on a lost node waits for. */
+export function outageOf(pod: Pod | undefined): string | undefined {
+  const { reason, message } = conditionOf(pod?.status?.conditions, "Ready") ?? {};
+  if (reason !== "NodeLost" && reason !== "WaitingForSessionEnd") return undefined;
+  return message ?? `node ${pod?.spec.nodeName} does not answer`;
 }
 
 export function relayTo(

@@ -73,7 +73,7 @@ export class Manager implements MachineContext, JobOwner {
   settle(): number {
     for (const unit of this.table.all()) {
       if (jobDeadlineMs(unit) <= this.nowMs) this.jobs.finish(unit, "timeout");
-      if (stateDeadlineMs(unit) > this.nowMs) continue;
+      if (stateDeadlineMs(unit) > this.nowMs || probeShim(unit)) continue;
       delete unit.state.deadlineMs;
       if (!isDown(unit.active)) this.machine(unit).onTimeout?.();
     }
@@ -90,6 +90,8 @@ export class Manager implements MachineContext, JobOwner {
     state.sub = sub;
     if (timeoutMs < Infinity) state.deadlineMs = this.nowMs + timeoutMs;
     else delete state.deadlineMs;
+    if (state.pod !== undefined && unit.isBusy && timeoutMs < Infinity) state.pod.pendingTimeoutMs = timeoutMs;
+    else delete state.pod?.pendingTimeoutMs;
     if (isChanged) {
       this.#stamp(unit, before);
       this.#noticeState(unit);
@@ -275,6 +277,19 @@ export class Manager implements MachineContext, JobOwner {
     const isAwaited = ({ state: other }: Unit): boolean => other.job?.type === "start" && other.pod?.phase !== "ready";
     if (pod.phase !== "ready" || !companionsOf(this.table, unit).some(isAwaited)) delete state.pod;
   }
+}
+
+/**
+ * Before a service times out, its shim must answer once more. So the manager has seen what happened while a daemon was
+ * away, and does not kill a program that became ready in time. Returns true if it asked.
+ */
+function probeShim(unit: Unit): boolean {
+  const { pod, deadlineMs, sub } = unit.state;
+  if (unit.type !== "service" || isDown(unit.active) || sub === "auto-restart") return false;
+  if (pod === undefined || deadlineMs === undefined || pod.probedDeadlineMs === deadlineMs) return false;
+  pod.probedDeadlineMs = deadlineMs;
+  unit.send({ op: "hello" });
+  return true;
 }
 
 /** A state does not time out while its commands are still on their way. */

@@ -39,6 +39,11 @@ export function applyShimEvent(manager: Manager, unit: Unit, event: ShimEvent): 
   pod.lastEvent = event.sequence;
   pod.hasProcesses = event.hasProcesses;
   pod.acknowledged += pod.outbox.splice(0, event.acknowledged - pod.acknowledged).length;
+  if (pod.pendingTimeoutMs !== undefined && !unit.isBusy) {
+    if (state.deadlineMs !== undefined)
+      state.deadlineMs = Math.max(state.deadlineMs, manager.nowMs + pod.pendingTimeoutMs);
+    delete pod.pendingTimeoutMs;
+  }
   if (event.type === "failed") {
     state.statusText = event.text;
     manager.logger.warn("a command of a unit failed", { unit: unit.name, reason: event.text });

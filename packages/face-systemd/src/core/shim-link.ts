@@ -70,6 +70,12 @@ export interface ShimLink {
   phase: "pending" | "ready" | "evicted";
   /** The scheduler has found no machine for the pod yet. */
   isUnplaced?: boolean;
+  /** Set while the pod's node is lost: what the unit waits for. */
+  outage?: string;
+  /** The timeout of a state whose commands are still on their way. It starts again once they were executed. */
+  pendingTimeoutMs?: number;
+  /** The deadline at which the shim was last asked for a sign of life. */
+  probedDeadlineMs?: number;
   hasProcesses: boolean;
   lastEvent: number;
   acknowledged: number;

@@ -88,7 +88,7 @@ export interface UnitState {
 const activeStates: readonly (readonly [RegExp, ActiveState])[] = [
   [/^dead$/, "inactive"],
   [/^failed$/, "failed"],
-  [/^(condition|start|auto-restart)/, "activating"],
+  [/^(condition|start|auto-restart|node-lost)/, "activating"],
   [/^(stop|final)/, "deactivating"],
   [/^reload$/, "reloading"],
 ];
@@ -144,6 +144,12 @@ export class Unit {
 
   get active(): ActiveState {
     return activeStateOf(this.state.sub);
+  }
+
+  /** The state that users see. A unit on a lost node is not known to run, although the manager leaves it as it is. */
+  get shown(): { readonly active: ActiveState; readonly sub: string } {
+    const sub = this.state.pod?.outage !== undefined && isUp(this.active) ? "node-lost" : this.state.sub;
+    return { active: activeStateOf(sub), sub };
   }
 
   get isTransient(): boolean {
