@@ -10,6 +10,8 @@ import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { defaultFormats } from "@revoada/format";
 import { refOf, valueOf } from "@revoada/workload";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { reportAnnotation } from "../src/objects.ts";
+import { initialReport } from "../src/process/state.ts";
 import { temporaryDirectory, testSignal } from "./support.ts";
 
 const urlOf = (endpoint?: FaceEndpoint) =>
@@ -102,6 +104,32 @@ test("a process without a node says so, and can be stopped and removed", async (
   expect([await call("stopProcess", "web"), await call("removeProcessGroup", "web")]).toEqual(["1", "1"]);
   await expect.poll(() => list("Pod")).toEqual([]);
 });
+
+test.for([
+  ["NodeLost", /1000 .*UNKNOWN/],
+  ["WaitingForSessionEnd", /10 .*STARTING/],
+] as const)(
+  "a process whose pod has the condition %s is not shown as running, and keeps its pod",
+  async ([reason, state]) => {
+    const { call, reread, list, put } = await serve();
+    await reread("[program:web]\ncommand=x");
+    await call("addProcessGroup", "web");
+    const [{ metadata, spec, ...pod }] = await list("Pod");
+    const report = JSON.stringify({ ...initialReport, state: "RUNNING", serial: 1, pid: 42 });
+    const setReady = (condition: object) =>
+      put({
+        ...pod,
+        metadata: { ...metadata, annotations: { ...metadata.annotations, [reportAnnotation]: report } },
+        spec: { ...spec, nodeName: "n" },
+        status: { conditions: [{ type: "Ready", ...condition }] },
+      });
+    await setReady({ status: "False", reason });
+    await expect.poll(() => call("getProcessInfo", "web")).toContain("node n does not answer");
+    expect(await call("getProcessInfo", "web")).toMatch(state);
+    await setReady({ status: "True" });
+    await expect.poll(() => call("getProcessInfo", "web")).toMatch(/RUNNING.*pid 42/);
+  },
+);
 
 test("a reload that exceeds one transaction applies all groups and replaces all processes", async () => {
   const { call, reread, list, objects } = await serve();

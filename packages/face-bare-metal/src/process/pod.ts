@@ -77,8 +77,9 @@ export function statusFromPod({ status }: Process, pod: Pod | undefined): Proces
   if (!node) return { report: status.report, waiting: condition("PodScheduled")?.message ?? "waiting for a node" };
   const report = reportOf(pod);
   const placed = { report: report ?? status.report, placement: { node, pod: pod.metadata.name } };
-  if (condition("Ready")?.reason === "WaitingForSessionEnd")
-    return { ...placed, waiting: `node ${node} does not answer` };
+  const [reason, silent] = [condition("Ready")?.reason, { ...placed, waiting: `node ${node} does not answer` }];
+  if (reason === "NodeLost") return { ...silent, isUnknown: true };
+  if (reason === "WaitingForSessionEnd") return silent;
   if (pod.metadata.deletionTimestamp !== undefined) return { ...placed, waiting: `moving away from node ${node}` };
   return report === undefined ? { ...placed, waiting: `waiting for node ${node}` } : placed;
 }

@@ -9,6 +9,7 @@ export const stateCodes = {
   STOPPING: 40,
   EXITED: 100,
   FATAL: 200,
+  UNKNOWN: 1000,
 } as const;
 export type ProcessState = keyof typeof stateCodes;
 
@@ -56,6 +57,8 @@ export interface ProcessStatus {
   readonly placement?: { readonly node: string; readonly pod: string };
   /** Why no worker is in charge. `report` is then the last one known. */
   readonly waiting?: string;
+  /** The process stays on a lost node, where it may still run. */
+  readonly isUnknown?: true;
 }
 
 export const initialReport: ProcessReport = {
@@ -79,11 +82,14 @@ export function shouldRun({ request, options }: ProcessSpec, { serial, state, ex
   return autorestart === "unexpected" ? !exitCodes.includes(exitStatus) : autorestart;
 }
 
-/** The state to show: the reported one, unless a request is on its way or the process is between nodes. */
-export function currentState(spec: ProcessSpec, { report, placement, waiting }: ProcessStatus): ProcessState {
+/** The state to show: the reported one, unless a request is on its way, or the process is between nodes or on a lost one. */
+export function currentState(
+  spec: ProcessSpec,
+  { report, placement, waiting, isUnknown }: ProcessStatus,
+): ProcessState {
   const isHandled = report.serial === spec.request.serial;
   if (isHandled && waiting === undefined) return report.state;
-  if (shouldRun(spec, report)) return "STARTING";
+  if (shouldRun(spec, report)) return isUnknown === true ? "UNKNOWN" : "STARTING";
   if (isHandled && report.state !== "STOPPING") return report.state;
   return placement !== undefined && spec.request.serial > 1 ? "STOPPING" : "STOPPED";
 }
