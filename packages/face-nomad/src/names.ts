@@ -7,9 +7,6 @@ export const nomadVersion = "1.6.5";
 /** A cluster is one region. */
 export const region = "global";
 
-/** The taint of a lost node. */
-export const unreachableTaint = "node.kubernetes.io/unreachable";
-
 /** The key of something that is named within a namespace. */
 export function scoped(namespace: string, name: string): string {
   return `${namespace}/${name}`;

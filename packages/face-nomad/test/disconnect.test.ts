@@ -120,6 +120,12 @@ describe("without a disconnect block", () => {
     expect(await states(nomad)).toEqual(["a stop lost", "b run pending"]);
   });
 
+  test("a batch allocation without reschedule attempts is not run again if its pod vanishes from a ready node", async () => {
+    const { nomad } = await onA({ Type: "batch" }, once);
+    await nomad.remove((await nomad.objects("Pod"))[0]);
+    expect(await states(nomad)).toEqual(["a run lost"]);
+  });
+
   test("stopping the job gives up its unknown allocations", async () => {
     const { nomad } = await onA({}, onlyOnA);
     await lose(nomad);

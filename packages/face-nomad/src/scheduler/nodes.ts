@@ -1,6 +1,13 @@
-import { conditionOf, diskPressureTaint, type Node, parseQuantity, providerPrefix } from "@revoada/workload";
+import {
+  conditionOf,
+  diskPressureTaint,
+  type Node,
+  parseQuantity,
+  providerPrefix,
+  unreachableTaint,
+} from "@revoada/workload";
 import { type Fields, mapValues } from "../decode.ts";
-import { apiGroup, formatUuid, nomadVersion, region, unreachableTaint } from "../names.ts";
+import { apiGroup, formatUuid, nomadVersion, region } from "../names.ts";
 import { type ClientNode, isLive, newRecord } from "../state/records.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { isoTime } from "../time.ts";

@@ -1,5 +1,5 @@
 // Follows the pods of a job: the status, health and service registrations of its allocations.
-import type { Pod } from "@revoada/workload";
+import { type Pod, unreachableTaint } from "@revoada/workload";
 import { type Fields, own } from "../decode.ts";
 import { taskVariables } from "./environment.ts";
 import { disconnectOf } from "../job/disconnect.ts";
@@ -19,7 +19,6 @@ import {
 } from "../state/records.ts";
 import { groupOf } from "../state/state.ts";
 import type { Transaction } from "../state/transaction.ts";
-import { unreachableTaint } from "../names.ts";
 import { isoTime, toMs } from "../time.ts";
 import { countDeployment } from "./deployments.ts";
 import { cancelFollowup, isUnreported, markLost, markUnknown, mustNotRunAgain, stopsOnClient } from "./disconnect.ts";
@@ -73,7 +72,7 @@ function judgeHealth(tx: Transaction, before: Allocation, group: TaskGroup, repo
 function observeMissingPod(tx: Transaction, allocation: Allocation): string | undefined {
   const node = tx.get("nodes", allocation.NodeID);
   const isWanted = allocation.DesiredStatus === "run" && allocation.DesiredTransition.Migrate !== true;
-  const wasCutOff = node?.Status !== "ready" || allocation.ClientStatus === "unknown";
+  const wasCutOff = node?.Status !== "ready" || Boolean(node.silence) || allocation.ClientStatus === "unknown";
   if (allocation.DesiredStatus === "stop" && !wasCutOff) {
     tx.patch("allocations", allocation, {
       ClientStatus: "complete",
@@ -86,7 +85,7 @@ function observeMissingPod(tx: Transaction, allocation: Allocation): string | un
     markUnknown(tx, allocation);
     return undefined;
   }
-  markLost(tx, allocation, isWanted && wasCutOff && !isSuperseded(allocation) && mustNotRunAgain(tx, allocation));
+  markLost(tx, allocation, isWanted && !isSuperseded(allocation) && mustNotRunAgain(tx, allocation));
   return "node-update";
 }
 

@@ -5,6 +5,7 @@ import {
   type Pod,
   type PodSpec,
   singletonAnnotation,
+  unreachableTaint,
   workerAnnotation,
 } from "@revoada/workload";
 import { type Fields, own } from "../decode.ts";
@@ -12,7 +13,7 @@ import { disconnectOf } from "../job/disconnect.ts";
 import { driverConfig } from "../job/driver-config.ts";
 import { interpolate, runtimeOf } from "../job/spec.ts";
 import type { Task, TaskGroup } from "../job/types.ts";
-import { apiGroup, apiVersion, objectName, scoped, unreachableTaint } from "../names.ts";
+import { apiGroup, apiVersion, objectName, scoped } from "../names.ts";
 import type { AllocatedPort, Allocation, ClientStatus, TaskState } from "../state/records.ts";
 import type { State } from "../state/state.ts";
 import { recordUid, schemas, secretName } from "../state/tables.ts";
