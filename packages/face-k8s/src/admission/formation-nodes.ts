@@ -28,8 +28,12 @@ export function formationRule(nodes: Pick<ClusterNodes, "list" | "order">): Admi
       if (kind.group !== "" || kind.kind !== "Node" || isDryRun || operation === "CREATE") return;
       const member = memberOf(previous);
       if (member === undefined) return;
-      if (operation === "DELETE") await order("remove", member, { signal });
-      else if (isCordoned(object) !== isCordoned(previous))
+      if (operation === "DELETE") {
+        const isSilent = nodes.list().some(({ id, isAlive }) => id === member && !isAlive);
+        await order("remove", member, { signal });
+        if (isSilent)
+          target.warn("the node does not answer and may still run pods: switch it off, or run revoada reset on it");
+      } else if (isCordoned(object) !== isCordoned(previous))
         await order(isCordoned(object) ? "cordon" : "restore", member, { signal });
     },
   };

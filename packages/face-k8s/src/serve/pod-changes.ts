@@ -65,6 +65,17 @@ export async function bindPod(
   exchange.send(201, done, format);
 }
 
+/** Tells a Job's `podFailurePolicy` that the pod ends by an eviction, and not by a fault of its own. */
+function disrupted(pod: KubeObject, nowMs: number): KubeObject {
+  const type = "DisruptionTarget";
+  const others = listAt(pod, "status", "conditions").filter((one) => textAt(one, "type") !== type);
+  const condition = {
+    ...{ type, status: "True", reason: "EvictionByEvictionAPI", message: "Eviction API: evicting" },
+    ...{ lastProbeTime: null, lastTransitionTime: timestamp(nowMs) },
+  };
+  return { ...pod, status: { ...mapAt(pod, "status"), conditions: [...others, condition] } };
+}
+
 /** Deletes pods unless their disruption budgets forbid it. */
 export class Evictions {
   readonly #registry: KindRegistry;
@@ -95,7 +106,9 @@ export class Evictions {
     const isRunning = phase !== "Succeeded" && phase !== "Failed" && phase !== "Pending";
     if (isRunning && found.object.metadata.deletionTimestamp === undefined)
       await this.#takeFromBudget(call, found.object, options.isDryRun);
-    await this.#dependencies.writer.delete(targetOf(call), options);
+    await this.#dependencies.writer.delete(targetOf(call), options, (pod) =>
+      disrupted(pod, this.#dependencies.nowMs()),
+    );
     exchange.send(201, done, format);
   }
 

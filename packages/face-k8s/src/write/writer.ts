@@ -174,21 +174,26 @@ export class Writer {
     );
   }
 
-  /** Deletes an object, or marks it as terminating. */
+  /** Deletes an object, or marks it as terminating. `amend` changes it in the write that marks it. */
   delete(
     target: WriteTarget,
     options: DeleteOptions,
+    amend: (terminating: KubeObject) => KubeObject = (terminating) => terminating,
   ): Promise<{ readonly object: KubeObject; readonly isGone: boolean }> {
     const { kind, name } = target;
+    let admittedNode: KubeObject | undefined;
     return this.#retries.run(target, async (found, isCurrent) => {
+      // The node controller deletes the Node of a member that admission has removed, and may be first.
+      if (found === undefined && admittedNode !== undefined) return { object: admittedNode, isGone: true };
       if (found === undefined) throw notFound(resourceName(kind), name);
       checkPreconditions(kind, name, found, options);
       // Admission removes a Node's member for good, before the compare could detect a stale copy.
       if (kind.kind === "Node" && !(await isCurrent())) return undefined;
       await this.#admission.review({ target, operation: "DELETE", previous: found.object, isDryRun: options.isDryRun });
+      if (kind.kind === "Node") admittedNode = found.object;
       const outcome = startDeletion(kind, found.object, options, this.#clock.wallMs());
       const isGone = outcome === "gone";
-      const object = typeof outcome === "string" ? found.object : outcome;
+      const object = typeof outcome === "string" ? found.object : amend(outcome);
       if (options.isDryRun || outcome === "unchanged") return (await isCurrent()) ? { object, isGone } : undefined;
       const write = { ref: found.ref, expect: found.revision, ...(!isGone && { object }) };
       const revision = await this.#commit(target, write, found.object);

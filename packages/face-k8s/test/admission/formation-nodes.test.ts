@@ -9,14 +9,18 @@ const id = "ab".repeat(32) as NodeId;
 const member: ClusterNode = { id, name: "n1", addresses: [], isAlive: true, facts: new Map() };
 
 /** The orders that the formation gets for a write. */
-async function ordersFor(request: Partial<AdmissionRequest>): Promise<readonly string[]> {
+async function ordersFor(request: Partial<AdmissionRequest>, isAlive = true): Promise<readonly string[]> {
   const orders: string[] = [];
   const rule = formationRule({
-    list: () => [member],
+    list: () => [{ ...member, isAlive }],
     order: async (verb, node) => void orders.push(`${verb} ${node === id ? "n1" : node}`),
   });
   const kind = new KindRegistry().byKind("", "v1", "Node");
-  const target = { kind, signal: new AbortController().signal } as unknown as AdmissionRequest["target"];
+  const target = {
+    kind,
+    warn: (text: string) => orders.push(text),
+    signal: new AbortController().signal,
+  } as unknown as AdmissionRequest["target"];
   await rule.validate?.({ target, operation: "UPDATE", isDryRun: false, ...request });
   return orders;
 }
@@ -31,6 +35,11 @@ test("cordoning, uncordoning and deleting a node goes through the formation", as
   expect(await ordersFor({ previous: open, object: closed })).toEqual(["cordon n1"]);
   expect(await ordersFor({ previous: closed, object: open })).toEqual(["restore n1"]);
   expect(await ordersFor({ operation: "DELETE", previous: open })).toEqual(["remove n1"]);
+});
+
+test("deleting a node that does not answer warns of its pods", async () => {
+  const orders = await ordersFor({ operation: "DELETE", previous: node({}) }, false);
+  expect(orders).toEqual(["remove n1", expect.stringContaining("may still run pods")]);
 });
 
 test("other changes, dry runs and non-member nodes leave the formation alone", async () => {

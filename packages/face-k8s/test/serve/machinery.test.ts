@@ -3,6 +3,7 @@ import { objectCatalog, type Revision } from "@revoada/fabric";
 import { jsonObjectCodec } from "@revoada/fabric/memory";
 import { at, listAt, textAt } from "../../src/api/object.ts";
 import { adminClient, type Answer, type Client, clientOf, watch, type WatchEvent } from "../support/client.ts";
+import { overtake } from "../support/overtake.ts";
 import { startTestFace, type TestFace } from "../support/test-face.ts";
 
 let face: TestFace;
@@ -100,10 +101,21 @@ test("a disruption budget of one grants one eviction", async () => {
   const evict = (name: string): Promise<Answer> =>
     ask(`${inDefault}/pods/${name}/eviction`, { method: "POST", body: { metadata: { name } } });
   expect((await evict("p1")).status).toBe(201);
+  expect(listAt((await ask(`${inDefault}/pods/p1`)).json, "status", "conditions")).toContainEqual(
+    expect.objectContaining({ type: "DisruptionTarget", status: "True", reason: "EvictionByEvictionAPI" }),
+  );
   expect(await evict("p2")).toMatchObject({
     status: 429,
     json: { details: { causes: [{ reason: "DisruptionBudget" }] } },
   });
+});
+
+test("deleting a Node succeeds if the node controller deletes it first", async () => {
+  await create("/api/v1/nodes", { metadata: { name: "leaving" } });
+  const ref = { kind: "Node", name: "leaving" };
+  overtake(face, "leaving", () => face.context.objects.write({ writes: [{ type: "delete", ref }] }));
+  const remove = async (): Promise<number> => (await ask("/api/v1/nodes/leaving", { method: "DELETE" })).status;
+  expect([await remove(), await remove()]).toEqual([200, 404]);
 });
 
 test("create-on-update requires the create permission", async () => {
