@@ -11,7 +11,7 @@ const notYet = { code: "CLUSTER_NAME_TAKEN", retryable: true };
 
 const namesOf = (node: TestNode) => node.cluster.running().names;
 
-function claim(node: TestNode, name: string, isStarting = true): Promise<void> {
+function claim(node: TestNode, name: string, isStarting = true): Promise<number> {
   return node.kit.run(namesOf(node).claim(name, { isStarting, signal: new AbortController().signal }));
 }
 

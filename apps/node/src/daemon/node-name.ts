@@ -1,6 +1,15 @@
 import { hostname } from "node:os";
-import { nameKey, type Cluster } from "@revoada/cluster";
-import { FabricError, isFabricError, type Catalog, type Clock, type Logger, type NodeId } from "@revoada/fabric";
+import { nameKey, takeoverAfterMs, type Cluster } from "@revoada/cluster";
+import {
+  FabricError,
+  isFabricError,
+  mapAsync,
+  type Catalog,
+  type Clock,
+  type Logger,
+  type NodeId,
+  type ReadOptions,
+} from "@revoada/fabric";
 import { sleep } from "@revoada/workload";
 import type { NodeConfig } from "../config/config.ts";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
@@ -8,6 +17,9 @@ import { NameChangedError, NodeFailedError } from "../errors.ts";
 import { defaultNodeName } from "../faces/cluster-nodes.ts";
 
 const checkMs = 500;
+/** A node that reached the leader less than this long ago cannot have lost its name. */
+const confirmedForMs = takeoverAfterMs - 5_000;
+const claimEveryMs = 5_000;
 /** How long a call of the agent waits for the confirmation of the name. */
 const confirmationWaitMs = 5_000;
 
@@ -50,8 +62,9 @@ export interface NameKeeperOptions {
 /** Has the cluster confirm and commit a node's name, and notices when another machine takes it over. */
 export class NameKeeper {
   readonly #options: NameKeeperOptions;
-  readonly #confirmed = Promise.withResolvers<void>();
-  #isConfirmed = false;
+  #confirmation = Promise.withResolvers<void>();
+  /** When the last successful claim was sent, by the monotonic clock. */
+  #claimedMs: number | undefined;
 
   constructor(options: NameKeeperOptions) {
     this.#options = options;
@@ -60,28 +73,38 @@ export class NameKeeper {
     void this.#run();
   }
 
-  /** Resolves once the cluster has confirmed the name. Rejects with a retryable `RAFT_NO_QUORUM` after a few seconds. */
-  async confirmed(): Promise<void> {
-    if (this.#isConfirmed) return;
-    const { clock, signal } = this.#options;
-    await Promise.race([this.#confirmed.promise, sleep(confirmationWaitMs, { clock, signal })]);
-    if (!this.#isConfirmed)
-      throw new FabricError("RAFT_NO_QUORUM", "no leader has confirmed the name of this node", { retryable: true });
-  }
-
-  /** Holds back the lists and writes of an agent until the name is confirmed. They need a leader anyway. */
+  /**
+   * Holds back an agent's reads, writes and watches while the name may be another machine's: after a start, and after a long time without a leader.
+   * A call that waits for a few seconds rejects with a retryable `RAFT_NO_QUORUM`.
+   */
   guard(catalog: Catalog): Catalog {
+    const guarded = <T>(options: ReadOptions | undefined, call: () => Promise<T>): Promise<T> =>
+      options?.consistency === "stale" || this.#isConfirmed() ? call() : this.#awaitConfirmation().then(call);
     return {
       ...catalog,
-      range: (request, options) =>
-        this.#isConfirmed || options?.consistency === "stale"
-          ? catalog.range(request, options)
-          : this.confirmed().then(() => catalog.range(request, options)),
-      txn: (transaction, options) =>
-        this.#isConfirmed
-          ? catalog.txn(transaction, options)
-          : this.confirmed().then(() => catalog.txn(transaction, options)),
+      get: (key, options) => guarded(options, () => catalog.get(key, options)),
+      range: (request, options) => guarded(options, () => catalog.range(request, options)),
+      txn: (transaction, options) => guarded(undefined, () => catalog.txn(transaction, options)),
+      watch: (request) =>
+        mapAsync(catalog.watch(request), (batch) =>
+          this.#isConfirmed() ? batch : this.#awaitConfirmation().then(() => batch),
+        ),
     };
+  }
+
+  #ageMs(): number {
+    return this.#options.clock.monotonicMs() - (this.#claimedMs ?? Number.NEGATIVE_INFINITY);
+  }
+
+  #isConfirmed(): boolean {
+    return this.#ageMs() < confirmedForMs;
+  }
+
+  async #awaitConfirmation(): Promise<void> {
+    const { clock, signal } = this.#options;
+    await Promise.race([this.#confirmation.promise, sleep(confirmationWaitMs, { clock, signal })]);
+    if (!this.#isConfirmed())
+      throw new FabricError("RAFT_NO_QUORUM", "no leader has confirmed the name of this node", { retryable: true });
   }
 
   #publish(): void {
@@ -89,11 +112,11 @@ export class NameKeeper {
   }
 
   async #run(): Promise<void> {
-    const { cluster, clock, logger, signal } = this.#options;
+    const { cluster, id, name, clock, logger, signal } = this.#options;
     const { names } = cluster.running();
     while (!signal.aborted) {
       try {
-        await this.#check();
+        if (this.#ageMs() >= claimEveryMs || names.of(id) !== name.value) await this.#claim();
       } catch (error) {
         if (isFabricError(error, "CLUSTER_NAME_TAKEN", "CLUSTER_NAME_LOST")) return this.#refused(error);
         logger.debug("failed to confirm the name of this node", { error: String(error) });
@@ -103,16 +126,17 @@ export class NameKeeper {
     }
   }
 
-  async #check(): Promise<void> {
-    const { cluster, data, id, name, signal } = this.#options;
-    const { names } = cluster.running();
-    if (this.#isConfirmed && names.of(id) === name.value) return;
-    await names.claim(name.value, { isStarting: !this.#isConfirmed, signal });
-    if (this.#isConfirmed) return;
-    if (!name.isStored) await data.writeName(name.value);
-    this.#publish();
-    this.#isConfirmed = true;
-    this.#confirmed.resolve();
+  async #claim(): Promise<void> {
+    const { cluster, data, name, signal } = this.#options;
+    const isStarting = this.#claimedMs === undefined;
+    const askedMs = await cluster.running().names.claim(name.value, { isStarting, signal });
+    if (isStarting) {
+      if (!name.isStored) await data.writeName(name.value);
+      this.#publish();
+    }
+    this.#claimedMs = askedMs;
+    this.#confirmation.resolve();
+    this.#confirmation = Promise.withResolvers();
   }
 
   async #refused(refusal: FabricError): Promise<void> {

@@ -32,6 +32,8 @@ export interface NodeNamesOptions extends LeaderTools {
 }
 
 const requestTimeoutMs = 10_000;
+/** Short, so that a request that an outage swallowed is soon repeated. */
+const peerTimeoutMs = 2_000;
 /** How long a node under a leader of an older release waits to hear the names of the other members. */
 const gossipWaitMs = 3_000;
 
@@ -99,34 +101,39 @@ export class NodeNames {
     const replica = replicas[this.#fetches++ % replicas.length];
     if (replica === undefined) return;
     const request = encodeCanonical({ version: 1 });
-    const fetched = decodeNames(await transport.request(replica, protocols.names, request, { timeoutMs: 2_000 }));
+    const fetched = decodeNames(
+      await transport.request(replica, protocols.names, request, { timeoutMs: peerTimeoutMs }),
+    );
     if (fetched.revision > this.#fetched.revision) this.#fetched = fetched;
   }
 
   /**
-   * Has the leader confirm this node's name, and commit it if it can. Waits for a leader until the signal aborts. Rejects with `CLUSTER_NAME_TAKEN`
-   * or `CLUSTER_NAME_LOST`.
+   * Has the leader confirm this node's name, and commit it if it can. Waits for a leader until the signal aborts, and resolves with the monotonic time at
+   * which it sent the request that was answered. Rejects with `CLUSTER_NAME_TAKEN` or `CLUSTER_NAME_LOST`.
    */
-  async claim(name: string, options: { readonly isStarting: boolean; readonly signal: AbortSignal }): Promise<void> {
+  async claim(name: string, options: { readonly isStarting: boolean; readonly signal: AbortSignal }): Promise<number> {
     const { isStarting, signal } = options;
     const claim = { node: this.#options.attestor.identity.id, name, isStarting };
+    let askedMs = 0;
     try {
-      await retryWhileRetryable(this.#options, "claiming the name", signal, () =>
-        askLeader(this.#options, {
+      await retryWhileRetryable(this.#options, "claiming the name", signal, () => {
+        askedMs = this.#options.clock.monotonicMs();
+        return askLeader(this.#options, {
           protocol: protocols.name,
           payload: encodeCanonical({ version: 1, name, isStarting }),
           decode: () => undefined,
           onLeader: () => this.#claimHere(claim),
           signal,
-          timeoutMs: requestTimeoutMs,
-        }),
-      );
+          timeoutMs: peerTimeoutMs,
+        });
+      });
     } catch (error) {
       if (!isFabricError(error, "TRANSPORT_UNSUPPORTED")) throw error;
       // The leader runs an older release.
       if (isStarting) await this.#hearOthers(signal);
       judgeMember(this.#facts(), claim);
     }
+    return askedMs;
   }
 
   /** On the leader: checks a new node's name, has `admit` commit its admission, and commits the name. Rejects with `CLUSTER_NAME_TAKEN`. */
