@@ -128,7 +128,10 @@ export interface NodeClient extends AsyncDisposable {
   /** Queues the enrolment or revocation of an operator key, then rejects with `CLUSTER_AWAITS_OPERATOR`. */
   orderKey(verb: "enrol" | "revoke", key: string): Promise<void>;
   /** Permanently removes a node, given by id or unique id prefix. */
-  removeNode(node: string, options?: { readonly timeoutMs?: number }): Promise<{ readonly removed: string }>;
+  removeNode(
+    node: string,
+    options?: { readonly timeoutMs?: number },
+  ): Promise<{ readonly removed: string; readonly mayStillRun?: boolean }>;
   /** Resolves once the node's next key is committed. The daemon then restarts with it. */
   rotateKey(options?: { readonly timeoutMs?: number }): Promise<{ readonly from: string; readonly to: string }>;
   /** Reads the logs of a pod or runs a command in it, on whatever node it is. Rejects as `AgentAccess` does. */

@@ -2,14 +2,18 @@ import { shiftRoles, shiftVerbs, type Cluster } from "@revoada/cluster";
 import {
   FieldReader,
   InvalidValueError,
+  objectCatalog,
   type ClusterNode,
   type NodeId,
   type PlainValue,
   type TokenRecord,
   type Transition,
 } from "@revoada/fabric";
+import { defaultFormats } from "@revoada/format";
+import { objectOf, type Node } from "@revoada/workload";
 import { AmbiguousIdError, UnknownIdError } from "../errors.ts";
 import { listNodes } from "../faces/cluster-nodes.ts";
+import { storedObjectCodec } from "../faces/object-codec.ts";
 
 /** One join token as `token list` shows it. */
 export interface TokenLine {
@@ -101,10 +105,20 @@ export function registerOperatorControl(answer: Answer, cluster: Cluster, wallMs
       throw new InvalidValueError("node.timeoutMs", timeoutMs, `a whole number from 1 to ${maxTimeoutMs}`);
     const { nodes, tombstones } = cluster.formation();
     const removed = resolveNode(given, new Set([...nodes.keys(), ...tombstones]), membersOf(cluster));
+    const mayStillRun = await mayRunUnseen(cluster, removed);
     await cluster.remove(removed, { timeoutMs });
-    return { removed };
+    return { removed, ...(mayStillRun ? { mayStillRun } : {}) };
   });
   answer("formation.propose", (parameters) => propose(cluster, parameters));
+}
+
+/** True for a node that has a runtime and does not answer. It does not learn of its removal, so its programs go on. */
+async function mayRunUnseen(cluster: Cluster, node: NodeId): Promise<boolean> {
+  const silent = membersOf(cluster).find(({ id, isAlive }) => id === node && !isAlive);
+  if (silent === undefined) return false;
+  const objects = objectCatalog(cluster.catalog(), storedObjectCodec(defaultFormats()));
+  const stored = await objects.get({ kind: "Node", name: silent.name }, { consistency: "stale" });
+  return stored !== undefined && (objectOf<Node>(stored).status?.runtimeHandlers?.length ?? 0) > 0;
 }
 
 /** The members with their names. */

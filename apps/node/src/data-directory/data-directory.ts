@@ -68,6 +68,7 @@ const ownNames = new Set([
   "control.sock",
   "control-socket",
   "faces",
+  "forks",
   "pods",
   "content",
   "manifests",

@@ -42,16 +42,23 @@ export const nodeRemoveCommand: CommandSpec = {
   ],
   examples: [{ command: "revoada node remove 4f1c9a20", meaning: "by name, id or unique id prefix" }],
   run: async (invocation) => {
-    const [id = ""] = invocation.arguments;
+    const [given = ""] = invocation.arguments;
     const timeoutMs = durationFlag(invocation, "timeout");
     const signer = await signerOf(invocation);
     return withNode(invocation, async (node) => {
-      const order = (): Promise<{ readonly removed: string }> =>
-        node.removeNode(id, timeoutMs === undefined ? {} : { timeoutMs });
+      const id = (await node.status()).members.find(({ name }) => name === given)?.id ?? given;
+      const order = (): Promise<{ readonly removed: string; readonly mayStillRun?: boolean }> =>
+        node.removeNode(given, timeoutMs === undefined ? {} : { timeoutMs });
       const isPart = ({ transitions }: Pick<FormationCommand, "transitions">): boolean =>
         transitions.every((step) => (step.verb === "quarantine" || step.verb === "remove") && step.node.startsWith(id));
-      const { removed } = await (signer === undefined ? order() : orderSigned(node, signer, order, isPart));
+      const { removed, mayStillRun } = await (signer === undefined
+        ? order()
+        : orderSigned(node, signer, order, isPart));
       show(invocation, { removed }, () => `node ${removed} was removed permanently\n`);
+      if (mayStillRun === true)
+        invocation.io.stderr.write(
+          "warning: it does not answer and may still run programs: switch it off, or run revoada reset on it\n",
+        );
       return exitCodes.ok;
     });
   },
