@@ -455,6 +455,7 @@ export class Cluster implements AsyncDisposable {
       clock: running.time.verdict(),
       disk: running.disk?.report,
       isRemoved: running.removal.isRemoved(),
+      findings: running.healthWatch.findings(),
     };
   }
 

@@ -2,6 +2,7 @@ import {
   mayVote,
   quorumSizeOf,
   replicasOf,
+  shortId,
   type ConsensusRole,
   type ConsensusStatus,
   type Face,
@@ -18,6 +19,7 @@ import type { ClockVerdict } from "./loop/clock-check.ts";
 import { missingOf } from "./loop/switch-watch.ts";
 import type { FormationState } from "./machine/formation-state.ts";
 import type { DiskReport } from "./disk-space.ts";
+import type { Findings, SlowDisk } from "./health-watch.ts";
 
 /**
  * `forming`: there are not yet enough nodes for the first formation; `degraded`: a loss has not been replaced, or this node needs an operator;
@@ -55,6 +57,8 @@ export interface ClusterHealth {
   readonly state: NodeState | "removed";
   /** The disk that holds this node's log and store; absent if the layers do not report it. */
   readonly disk?: DiskReport;
+  /** The nodes whose disks are slow to sync the log; absent if there are none. */
+  readonly slowDisks?: readonly SlowDisk[];
   /** The condition that a forming cluster waits for. Absent once there are enough nodes. */
   readonly awaits?: string;
   readonly resources: number;
@@ -99,6 +103,7 @@ export interface HealthInput {
   readonly clock: ClockVerdict | undefined;
   readonly disk: DiskReport | undefined;
   readonly isRemoved: boolean;
+  readonly findings: Findings;
 }
 
 function countBy<K extends string>(keys: readonly K[], values: Iterable<K>): Record<K, number> {
@@ -126,12 +131,25 @@ interface ConditionInput {
   readonly status: Pick<ConsensusStatus, "id" | "role" | "quorum" | "storage">;
   readonly disk?: DiskReport | undefined;
   readonly isRemoved?: boolean;
+  readonly findings?: Findings;
 }
 
 const removedText = "this node was removed from the cluster";
 
 function diskText({ freeBytes }: DiskReport): string {
   return `this node's disk is full: ${freeBytes} bytes are free`;
+}
+
+/** The faults that may be another node's, and need an operator. */
+function brokenElsewhere({ forkedLogs: [forked], vacantDuties }: Findings): BrokenInvariant | undefined {
+  if (forked !== undefined) {
+    const message =
+      `the logs have forked: the cluster lacks writes that ${shortId(forked.node)} had committed. They are set aside there in ${forked.path}; ` +
+      "move that folder out of the data directory once you have dealt with the loss";
+    return { name: "one-log", message };
+  }
+  if (vacantDuties.length === 0) return undefined;
+  return { name: "duties-held", message: `no node runs ${vacantDuties.join(", ")}` };
 }
 
 /** How the cluster is, as one node sees it. */
@@ -146,10 +164,13 @@ export function conditionOf(input: ConditionInput): ClusterCondition {
 }
 
 /** The most severe reason why the cluster or this node is degraded; undefined if there is none. */
-function degradedBy({ declaration, formation, status, disk, isRemoved }: ConditionInput): string | undefined {
+function degradedBy(input: ConditionInput): string | undefined {
+  const { declaration, formation, status, disk, isRemoved, findings } = input;
   if (isRemoved === true) return removedText;
   if (disk?.isFull === true) return diskText(disk);
   if (status.storage !== "ok") return `this node's log is ${status.storage}`;
+  const broken = findings && brokenElsewhere(findings);
+  if (broken !== undefined) return broken.message;
   const { topology, strategy } = declaration;
   const records = [...formation.nodes.values()];
   const voters = records.filter(({ replica }) => replica === "voter");
@@ -214,6 +235,7 @@ export function describeHealth(input: HealthInput): ClusterHealth {
     mode: condition === "forming" || condition === "no-quorum" ? "read-only" : "read-write",
     state: input.isRemoved ? "removed" : (formation.nodes.get(input.node)?.state ?? "joining"),
     ...(input.disk === undefined ? {} : { disk: input.disk }),
+    ...(input.findings.slowDisks.length === 0 ? {} : { slowDisks: input.findings.slowDisks }),
     ...(condition === "forming" ? awaitedBy(input) : {}),
     resources: counts.resources,
     subscribers: counts.subscribers,
@@ -254,7 +276,8 @@ export const withheldReasons: Readonly<Record<NonNullable<ConsensusStatus["withh
     "its data directory is an old copy; it votes again once the leader has refilled it, for which every other voter must be up",
   duplicate:
     "another process runs with this node's key and directory; stop one of the two, " +
-    "or empty this data directory and join with a token",
+    "or run revoada reset on the copy, which keeps its volumes, and join it with a token and another --name",
+  forked: "the leader lacks entries that are committed here",
 };
 
 /** A promise of the architecture that does not hold here and now. */
@@ -300,5 +323,7 @@ export function findBrokenInvariant(input: HealthInput): BrokenInvariant | undef
   }
   if (status.withheld === "duplicate" || status.withheld === "outdated")
     return { name: "one-vote-per-identity", message: withheldReasons[status.withheld] };
-  return status.storage === "ok" ? undefined : { name: "storage", message: `the log's storage is ${status.storage}` };
+  if (status.withheld === "forked") return { name: "one-log", message: withheldReasons.forked };
+  if (status.storage !== "ok") return { name: "storage", message: `the log's storage is ${status.storage}` };
+  return brokenElsewhere(input.findings);
 }

@@ -76,3 +76,4 @@ export type {
   StateCheckSettings,
 } from "./parts.ts";
 export type { RunningCluster } from "./running.ts";
+export type { Findings, HealthWatch, HealthWatchOptions, SlowDisk } from "./health-watch.ts";

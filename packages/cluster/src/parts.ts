@@ -133,6 +133,8 @@ export interface ClusterLayers {
   readonly duties?: readonly Duty[];
   /** The room left on the disk that holds the log and the store. Without it a full disk shows only once a write fails. */
   readonly freeBytes?: () => Promise<number>;
+  /** Where this node has set aside a log that had forked, if it is still there. Health fails on every node until it is gone. Called every second. */
+  readonly forkedLog?: () => string | undefined;
   /** Enables the periodic comparison of state hashes between replicas. */
   readonly stateCheck?: StateCheckSettings;
   readonly logger?: Logger;

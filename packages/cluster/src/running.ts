@@ -32,6 +32,7 @@ import { JoinServer } from "./join/join-server.ts";
 import { NodeNames } from "./join/node-names.ts";
 import { gossipedLeadership, publishKey, publishLeadership, replicasByPreference } from "./gossip-keys.ts";
 import { hasPlace } from "./health.ts";
+import { HealthWatch } from "./health-watch.ts";
 import { ClockCheck } from "./loop/clock-check.ts";
 import { FormationLoop } from "./loop/formation-loop.ts";
 import { followMembers } from "./loop/member-connections.ts";
@@ -67,6 +68,8 @@ const openCommands: ReadonlySet<CommandKind> = new Set(["catalog", "leases", "pu
 /** The lease of a singleton lasts for this many election timeouts, so that an election does not end it. */
 const dutyLeaseElections = 10;
 const minDutyLeaseMs = 3_000;
+/** A takeover needs one lease and a few writes. Health allows this many leases for it. */
+const takeoverLeases = 4;
 
 /** The runtime state of a cluster. Layers are built in order and released in reverse. */
 export class RunningCluster {
@@ -100,6 +103,7 @@ export class RunningCluster {
   readonly localFace: Face;
   readonly remoteFace: Face | undefined;
   readonly duties: Duties | undefined;
+  readonly healthWatch: HealthWatch;
   /** The declaration that the layers were built with. */
   readonly #started: ClusterDeclaration;
   readonly #layers: ClusterLayers;
@@ -192,6 +196,7 @@ export class RunningCluster {
     stack.push(() => this.localFace[Symbol.asyncDispose]());
     this.remoteFace = layers.remoteFace?.({ transport, replicas: () => this.#replicas() });
     this.duties = this.#createDuties();
+    this.healthWatch = this.#createHealthWatch();
     stack.push(() => this.remoteFace?.[Symbol.asyncDispose]());
   }
 
@@ -426,6 +431,7 @@ export class RunningCluster {
       electionTimeoutMs: this.#started.strategy.consensus.electionTimeoutMs,
       machine,
       consensus,
+      logger: this.#logger,
     });
     loop.start();
     stack.push(() => loop.stop());
@@ -457,6 +463,8 @@ export class RunningCluster {
     });
     this.#stalls.start();
     stack.push(() => this.#stalls?.stop());
+    this.healthWatch.start();
+    stack.push(() => this.healthWatch.stop());
   }
 
   #replicaChanged(): void {
@@ -483,7 +491,6 @@ export class RunningCluster {
   #createDuties(): Duties | undefined {
     const { duties, attestor, clock, metrics } = this.#layers;
     if (duties === undefined) return undefined;
-    const { electionTimeoutMs } = this.#started.strategy.consensus;
     return new Duties({
       duties: [apiDuty(() => this.localFace), storeDuty(this.consensus), ...duties],
       node: attestor.identity.id,
@@ -495,7 +502,30 @@ export class RunningCluster {
       clock,
       logger: this.#logger,
       metrics,
-      leaseTtlMs: Math.max(minDutyLeaseMs, dutyLeaseElections * electionTimeoutMs),
+      leaseTtlMs: this.#dutyLeaseMs(),
+    });
+  }
+
+  #dutyLeaseMs(): number {
+    return Math.max(minDutyLeaseMs, dutyLeaseElections * this.#started.strategy.consensus.electionTimeoutMs);
+  }
+
+  #createHealthWatch(): HealthWatch {
+    const { consensus, membership, machine, formationView, duties } = this;
+    // Health reports a cluster that is forming or has no quorum as such.
+    const areDutiesDue = (): boolean =>
+      this.holdsReplica()
+        ? machine.formation.state?.formed === true && consensus.status().quorum
+        : [...formationView.formation().nodes.values()].some(({ role }) => role === "master");
+    return new HealthWatch({
+      consensus,
+      membership,
+      formation: () => formationView.formation(),
+      expectedDuties: () => (duties !== undefined && areDutiesDue() ? duties.names() : []),
+      takeoverMs: takeoverLeases * this.#dutyLeaseMs(),
+      forkedLog: this.#layers.forkedLog,
+      clock: this.#layers.clock,
+      logger: this.#logger,
     });
   }
 

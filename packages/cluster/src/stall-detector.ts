@@ -11,7 +11,7 @@ export interface StallDetectorOptions {
 
 const sampleMs = 1_000;
 /** Counted in samples, so that a pause of the whole process is not a stall. */
-const samplesUntilStall = 4;
+const samplesUntilStall = 3;
 
 /** Detects a replica that has entries to apply and makes no progress, as with a full or hung disk. Such a node still answers gossip and renews leases. */
 export class StallDetector {
@@ -44,10 +44,13 @@ export class StallDetector {
     this.#stuckSamples = isStuck ? this.#stuckSamples + 1 : 0;
     this.#appliedIndex = appliedIndex;
     if (this.isStalled) {
-      if (isStuck || (role !== "outsider" && !(await this.#hasCaughtUp()))) return;
+      if (storage === "failed" || (role !== "outsider" && !(await this.#hasCaughtUp()))) return;
       logger.info("the replica is no longer stalled");
     } else {
       if (this.#stuckSamples < samplesUntilStall || !hasOtherLeader()) return;
+      // While the disks of a majority hang too, nothing commits, and no other replica is ahead.
+      if (storage !== "failed" && (await this.#hasCaughtUp())) return;
+      if (this.#stopped.signal.aborted) return;
       logger.error("the replica is stalled; giving up duties and reading from other replicas", { appliedIndex });
     }
     this.isStalled = !this.isStalled;
@@ -57,8 +60,9 @@ export class StallDetector {
   /** Asks the leader, because a follower's commit index ends with its own log. */
   async #hasCaughtUp(): Promise<boolean> {
     const { signal } = this.#stopped;
-    return this.#options.consensus.readBarrier({ timeoutMs: sampleMs, signal }).then(
-      () => !signal.aborted,
+    const { consensus } = this.#options;
+    return consensus.readBarrier({ timeoutMs: sampleMs, signal }).then(
+      (index) => !signal.aborted && index <= consensus.status().appliedIndex,
       () => false,
     );
   }

@@ -122,7 +122,7 @@ test("a master that stops ends its duty first, then revokes the lease", async ()
   expect(world.running).toEqual([order[1]]);
 });
 
-test("a demoted master releases its duties, and a cordoned one keeps them but takes no new ones", async () => {
+test("a demoted master releases its duties, and a cordoned one takes new ones only if no other master can", async () => {
   const { world, order } = masters();
   await world.pass(5_000);
   const [first, second, third] = order as [string, string, string];
@@ -134,10 +134,21 @@ test("a demoted master releases its duties, and a cordoned one keeps them but ta
   await world.pass(2_000);
   expect(world.running).toEqual([third]);
   world.setRecord(third, { flags: ["quarantined"] });
+  await world.pass(2_000);
+  expect(world.running).toEqual([second]);
+  world.setRecord(second, { flags: ["quarantined"] });
   await world.pass(30_000);
   expect(world.running).toEqual([]);
-  world.setRecord(second, { flags: [] });
+});
+
+test("cordoned voters that came back as standbys run the duties while there is no master", async () => {
+  const { world, order } = masters();
+  const [first, second] = order as [string, string];
+  for (const name of order) world.setRecord(name, { state: "standby", flags: ["cordoned"] });
   await world.pass(6_000);
+  expect(world.running).toEqual([first]);
+  world.setRecord(second, { state: "active", flags: [] });
+  await world.pass(2_000);
   expect(world.running).toEqual([second]);
 });
 
@@ -226,9 +237,11 @@ test("all nodes rank the masters alike, and each duty differently", () => {
   const firsts = Array.from({ length: 200 }, (_, place) => ranks(`duty-${place}`).indexOf(0));
   for (let node = 0; node < 9; node += 1) expect(firsts.filter((first) => first === node).length).toBeGreaterThan(8);
   const record = world.records.get(nodeId("n0"))!;
-  expect(dutyStanding(undefined)).toBe("none");
-  expect(dutyStanding({ ...record, role: "arbiter" })).toBe("none");
-  expect(dutyStanding({ ...record, replica: "none" })).toBe("none");
+  expect(dutyStanding(world.formation(), nodeId("stranger"))).toBe("none");
+  for (const other of [{ role: "arbiter" }, { replica: "none" }] as const) {
+    world.records.set(nodeId("n0"), { ...record, ...other });
+    expect(dutyStanding(world.formation(), nodeId("n0"))).toBe("none");
+  }
 });
 
 /** The controllers of one master, over a catalog that the test writes to. */

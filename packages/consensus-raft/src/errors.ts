@@ -17,16 +17,21 @@ export class RaftNotLeaderError extends FabricError {
   }
 }
 
+/** The part of an error message that names a slow disk. Empty if the disk is not slow. */
+export function slowDiskNote(slowSyncMs: number | undefined): string {
+  return slowSyncMs === undefined ? "" : ` (the disk is slow: a sync of the log has taken ${slowSyncMs} ms)`;
+}
+
 /** No leader with a quorum was found in time. Nothing was appended. */
 export class RaftNoQuorumError extends FabricError {
   /** `awaitedIndex` is the index that the leader gave for a read, if this replica has not applied it. */
-  constructor(what: string, waitedMs: number | undefined, awaitedIndex?: number) {
+  constructor(what: string, waitedMs: number | undefined, awaitedIndex?: number, slowSyncMs?: number) {
     const within = waitedMs === undefined ? "in time" : `within ${Math.round(waitedMs)} ms`;
     const cause =
       awaitedIndex === undefined
         ? `no leader took the ${what}`
         : `this replica did not catch up to index ${awaitedIndex}`;
-    super("RAFT_NO_QUORUM", `${cause} ${within}`, { retryable: true });
+    super("RAFT_NO_QUORUM", `${cause} ${within}${slowDiskNote(slowSyncMs)}`, { retryable: true });
   }
 }
 
@@ -99,6 +104,16 @@ export class RaftLogCorruptError extends FabricError {
     super(
       "RAFT_LOG_CORRUPT",
       "the log is corrupt, and no other voter can repair it: `revoada wal repair` shows what can be kept",
+    );
+  }
+}
+
+/** The leader lacks an entry that this replica has committed. The replica has stopped and keeps its log. */
+export class RaftLogForkedError extends FabricError {
+  constructor(leader: NodeId, index: number) {
+    super(
+      "RAFT_LOG_FORKED",
+      `the logs have forked: entry ${index} is committed here, and the leader ${shortId(leader)} has another. Was a voter restored from a copy?`,
     );
   }
 }

@@ -26,6 +26,7 @@ export {
   RaftChangeInProgressError,
   RaftDuplicateGroupError,
   RaftLogCorruptError,
+  RaftLogForkedError,
   RaftMachineBehindError,
   RaftMachineFailedError,
   RaftNewerCommandError,

@@ -84,16 +84,11 @@ test("a failed log is not reopened on another disk, and recovers when its own re
 
 test("a disk that hangs makes the leader step down within bounds", async () => {
   const world = new World();
-  let release: (() => void) | undefined;
+  const { promise: released, resolve: release } = Promise.withResolvers<void>();
   let hangs = false;
   const disk = memoryDisk({
     random: seededRandom("hanging"),
-    onOperation: ({ kind }) => {
-      if (!hangs || kind !== "datasync") return undefined;
-      return new Promise((resolve) => {
-        release = resolve;
-      });
-    },
+    onOperation: ({ kind }) => (hangs && kind === "datasync" ? released : undefined),
   });
   const one = await world.form([1, 2, 3], (n) => (n === 1 ? { disk } : {}));
   hangs = true;
@@ -101,7 +96,7 @@ test("a disk that hangs makes the leader step down within bounds", async () => {
   const next = await world.newLeader(one);
   await world.run(next.consensus.propose("b"));
   hangs = false;
-  release?.();
+  release();
   await world.until(() => one.machine.commands.at(-1) === "b");
   await world.stop();
 });

@@ -469,6 +469,7 @@ test("an appended command superseded by other entries or a snapshot has an unkno
     clock,
     limits: resolveOptions({ clock, codec: textCodec, disk: memoryDisk() } as never).limits,
     metrics: silentMetrics,
+    slowSyncMs: () => undefined,
     electionTimeoutMs: T,
     leaderWaitMs: 4 * T,
     dispatch: (event) => void (event.type === "propose" && offers.push(event.id)),

@@ -178,11 +178,10 @@ describe("a disk without room", () => {
 
   test("hung beyond the watchdog makes the leader step down and loses no acknowledged write", async () => {
     const world = new World();
-    const hung: { release?: () => void; now: boolean } = { now: false };
+    const hung = { ...Promise.withResolvers<void>(), now: false };
     const disk = memoryDisk({
       random: seededRandom("hung"),
-      onOperation: ({ kind }) =>
-        hung.now && kind === "datasync" ? new Promise<void>((resolve) => (hung.release = resolve)) : undefined,
+      onOperation: ({ kind }) => (hung.now && kind === "datasync" ? hung.promise : undefined),
     });
     const one = await world.form([1, 2, 3], (n) => (n === 1 ? { disk } : {}));
     for (let at = 0; at < 5; at += 1) await world.run(one.consensus.propose(`acknowledged ${at}`));
@@ -191,7 +190,7 @@ describe("a disk without room", () => {
     const next = await world.newLeader(one);
     await world.run(next.consensus.propose("meanwhile"));
     hung.now = false;
-    hung.release?.();
+    hung.resolve();
     expect(["committed", "RAFT_OUTCOME_UNKNOWN"]).toContain(await world.run(during));
     await world.until(() => one.machine.commands.at(-1) === "meanwhile");
     expect(one.machine.commands.slice(0, 5)).toEqual(Array.from({ length: 5 }, (_, at) => `acknowledged ${at}`));

@@ -7,6 +7,7 @@ import { defaultStateCheckSeconds } from "../config/parsers.ts";
 import { DataDirectory, dataPaths, readNodeFile } from "../data-directory/data-directory.ts";
 import { FaceDoesNotListenError, NotInitialisedError } from "../errors.ts";
 import { preloadFaces } from "../faces/load.ts";
+import { Forks } from "./forks.ts";
 import { nodeLayers } from "./layers.ts";
 import { createMetrics } from "./metrics.ts";
 import { ReleaseStack } from "./release-stack.ts";
@@ -50,9 +51,13 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
     const { promise: damaged, resolve: onDamage } = Promise.withResolvers<FabricError>();
     const store = (): Promise<MachineStore> =>
       fileStore({ directory: data.paths.store, damaged: "replace", onDamage, logger, metrics });
+    const forks = new Forks(data.paths);
+    // Runs after the cluster has closed log and store.
+    taken.defer(() => (forks.isFound ? forks.setAside({ disk, clock, random, logger }) : undefined));
     const own: { process?: NodeProcess } = {};
     const services = new NodeServices();
     const layers = nodeLayers({
+      forks,
       duties: services.duties(random),
       encryption: services.encryption,
       largeValues: services.content.values,

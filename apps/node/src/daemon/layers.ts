@@ -6,6 +6,7 @@ import {
   type CatalogLayer,
   type ClusterDeclaration,
   type ClusterLayers,
+  type ConsensusParts,
   type HistoryLimits,
 } from "@revoada/cluster";
 import { raft, walLogStore } from "@revoada/consensus-raft";
@@ -13,6 +14,7 @@ import { withLargeValues, withLargeWrites, type ValueBlobs } from "@revoada/cont
 import {
   type Clock,
   type Configuration,
+  type Consensus,
   type Disk,
   type Duty,
   type Generation,
@@ -29,6 +31,7 @@ import { gossipMembership } from "@revoada/membership-gossip";
 import { encryptedFace } from "../access/encrypted-face.ts";
 import type { Encryption } from "../access/encryption.ts";
 import { advertisedAddresses, cachedHostAddresses } from "./addresses.ts";
+import type { Forks } from "./forks.ts";
 import { openedLogStore, walSizes } from "./opened-log.ts";
 import { groupIdOf, type PreparedNode } from "./prepare.ts";
 
@@ -49,6 +52,7 @@ export interface LayerOptions {
   readonly onDeclared: (declaration: ClusterDeclaration) => void;
   /** Opens the store for catalog values above 1 MiB. */
   readonly largeValues: () => Promise<ValueBlobs>;
+  readonly forks: Forks;
   readonly disk: Disk;
   readonly clock: Clock;
   readonly random: Random;
@@ -62,6 +66,8 @@ const raftLimits = {
   appendWindowBytes: 2 * 1024 * 1024,
   commitNoticeDelayMs: 10,
   followerApplyIntervalMs: 10,
+  applyUnsyncedAfterMs: 250,
+  commitRecordDelayMs: 250,
   // Entries that stay cached for long are promoted by the garbage collector. Followers that lag further are served from the log's files.
   cacheBytes: 16 * 1024,
 };
@@ -80,6 +86,7 @@ export function nodeLayers(options: LayerOptions): ClusterLayers {
     metrics,
     origin: () => origin,
     freeBytes: () => options.disk.freeBytes(),
+    forkedLog: () => options.forks.latest(),
     store,
     declarations: options.declarations,
     onDeclared: options.onDeclared,
@@ -104,28 +111,7 @@ export function nodeLayers(options: LayerOptions): ClusterLayers {
       node.finding.follow(membership, isKnown);
       return membership;
     },
-    consensus: ({ declaration, genesis, founding, leaderHint, mayLead, mayPropose }) =>
-      raft({
-        id: attestor.identity.id,
-        transport,
-        clock,
-        random,
-        disk: options.disk,
-        codec: commandCodec,
-        electionTimeoutMs: declaration.strategy.consensus.electionTimeoutMs,
-        snapshotIntervalEntries: declaration.strategy.consensus.snapshotIntervalEntries,
-        limits: raftLimits,
-        coalesceProposals: true,
-        leaseReads: options.leaseReads,
-        ...(founding ? { bootstrap: loneVoter } : {}),
-        logStore: logStores(options, groupIdOf(genesis.clusterId)),
-        groupId: groupIdOf(genesis.clusterId),
-        hintLeader: leaderHint,
-        mayLead,
-        mayPropose,
-        logger,
-        metrics,
-      }),
+    consensus: (parts) => consensusLayer(options, parts),
     catalog: () => catalogLayer(options),
     sharedCatalog: (parts) => withLargeWrites(clusterCatalog({ ...parts, clock, logger }), options.largeValues),
     formats: defaultFormats(),
@@ -136,6 +122,37 @@ export function nodeLayers(options: LayerOptions): ClusterLayers {
     ],
     remoteFace: ({ transport: over, replicas }) => remoteFace({ transport: over, replicas }),
   };
+}
+
+function consensusLayer(options: LayerOptions, parts: ConsensusParts): Consensus<Uint8Array, Uint8Array> {
+  const { node, forks, clock, random, logger, metrics } = options;
+  const { attestor, transport } = node;
+  const { declaration, genesis, founding, leaderHint, mayLead, mayPropose } = parts;
+  const consensus = raft({
+    id: attestor.identity.id,
+    transport,
+    clock,
+    random,
+    disk: options.disk,
+    codec: commandCodec,
+    electionTimeoutMs: declaration.strategy.consensus.electionTimeoutMs,
+    snapshotIntervalEntries: declaration.strategy.consensus.snapshotIntervalEntries,
+    limits: raftLimits,
+    coalesceProposals: true,
+    leaseReads: options.leaseReads,
+    ...(founding ? { bootstrap: loneVoter } : {}),
+    logStore: logStores(options, groupIdOf(genesis.clusterId)),
+    groupId: groupIdOf(genesis.clusterId),
+    hintLeader: leaderHint,
+    mayLead,
+    mayPropose,
+    logger,
+    metrics,
+  });
+  consensus.onChange(({ withheld }) => {
+    if (withheld === "forked") forks.isFound = true;
+  });
+  return consensus;
 }
 
 function loneVoter(self: ReplicaId): Configuration {

@@ -1,4 +1,10 @@
-import { withheldReasons, type Cluster, type ClusterHealth, type DutyReport } from "@revoada/cluster";
+import {
+  withheldReasons,
+  type Cluster,
+  type ClusterHealth,
+  type DutyReport,
+  type RunningCluster,
+} from "@revoada/cluster";
 import type { Formation, Member, NodeId, NodeRecord, PlainValue } from "@revoada/fabric";
 import { nameKey } from "../faces/cluster-nodes.ts";
 import type { FaceReport } from "../faces/face-host.ts";
@@ -75,6 +81,8 @@ export interface NodeStatus {
   /** Why the condition is `degraded`. */
   readonly reason?: string;
   readonly mode: ClusterHealth["mode"];
+  /** The nodes whose disks are slow to sync the log; absent if there are none. */
+  readonly slowDisks?: ClusterHealth["slowDisks"];
   /** What the first shape waits for, while the cluster forms. */
   readonly awaits?: string;
   /** Present while the cluster is on its way to another declaration. */
@@ -148,13 +156,14 @@ export function describeStatus(cluster: Cluster, facts: NodeFacts): NodeStatus {
       joint: consensus.configuration.outgoing !== undefined,
     },
     duties: cluster.duties(),
-    members: describeMembers(formation, running.membership.view().members, leader),
+    members: describeMembers(formation, running, leader),
     formation: { generation: formation.generation, nodes: formation.nodes.size },
     chain: health.chain,
     ...waitingOf(cluster),
     condition: health.condition,
     ...(health.reason === undefined ? {} : { reason: health.reason }),
     mode: health.mode,
+    ...(health.slowDisks === undefined ? {} : { slowDisks: health.slowDisks }),
     ...(health.awaits === undefined ? {} : { awaits: health.awaits }),
     ...(health.switching === undefined ? {} : { switching: health.switching }),
     ...(health.clock === undefined ? {} : { clock: health.clock }),
@@ -172,9 +181,10 @@ function waitingOf(cluster: Cluster): { readonly waitingShifts?: number } {
 
 function describeMembers(
   formation: Formation,
-  members: ReadonlyMap<NodeId, Member>,
+  { membership, names }: RunningCluster,
   leader: NodeId | undefined,
 ): readonly MemberStatusLine[] {
+  const { members } = membership.view();
   const ids = [...new Set([...formation.nodes.keys(), ...members.keys()])].toSorted();
   return ids.map((id) => {
     const [record, member] = [formation.nodes.get(id), members.get(id)];
@@ -185,7 +195,7 @@ function describeMembers(
       ...(record?.role === undefined ? {} : { role: record.role }),
       replica: record?.replica ?? "none",
       zone: record?.zone ?? member?.keys.get("zone") ?? "",
-      ...nameOf(member),
+      ...nameOf(id, member, names),
       addresses: member?.addresses ?? [],
       leader: id === leader,
       restarting: member?.keys.get(restartingKey) === "1",
@@ -193,8 +203,9 @@ function describeMembers(
   });
 }
 
-function nameOf(member: Member | undefined): { readonly name?: string } {
-  const name = member?.keys.get(nameKey);
+/** The committed name, else the gossiped one. A dead member whose name was taken over has none. */
+function nameOf(id: NodeId, member: Member | undefined, names: RunningCluster["names"]): { readonly name?: string } {
+  const name = names.isDisplaced(id) ? undefined : (names.of(id) ?? member?.keys.get(nameKey));
   return name === undefined ? {} : { name };
 }
 

@@ -76,7 +76,7 @@ export class Duties {
           logger,
           metrics,
           leaseTtlMs,
-          standing: () => (options.holdsReplica() ? dutyStanding(options.formation().nodes.get(node)) : "none"),
+          standing: () => (options.holdsReplica() ? dutyStanding(options.formation(), node) : "none"),
           rank: () => dutyRank(options.formation(), duty.name, node),
           isEvicted: (holder) => options.formation().nodes.get(holder)?.state === "failed",
           onChange: () => this.#announce(),
@@ -98,6 +98,10 @@ export class Duties {
   async stop(): Promise<void> {
     this.#unsubscribe();
     await Promise.all(this.#runners.map((runner) => runner.stop()));
+  }
+
+  names(): readonly string[] {
+    return this.#runners.map(({ duty }) => duty.name);
   }
 
   report(): readonly DutyReport[] {

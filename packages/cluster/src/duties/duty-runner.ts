@@ -140,7 +140,7 @@ export class DutyRunner {
         await this.#changeWithin(askAgainMs);
       }
     }
-    // A cordoned node waits until the cordon is lifted.
+    // A cordoned node waits until the cordon is lifted, or no other master is left.
     if (!this.#isClosed && this.#options.standing() === "keeps") await this.#changeWithin(lookAgainMs);
     return undefined;
   }

@@ -17,6 +17,8 @@ const renewShare = 1 / 4;
 /** The pause before a failed renewal is retried, as a share of the lease, with a minimum. */
 const retryShare = 1 / 20;
 const minRetryMs = 50;
+/** How long a grant may take. On a slow disk it may outlast the lease, which begins only once it is applied. */
+const minGrantTimeoutMs = 10_000;
 /** How long giving a lease back is tried: a node that stops is not to wait for a quorum that is gone. */
 const releaseTimeoutMs = 2_000;
 
@@ -42,8 +44,15 @@ export class HeldLease {
   /** Acquires the lease. Rejects as `Leases.grant` does, with `CATALOG_DUTY_HELD` if another node holds it. */
   static async acquire(options: HeldLeaseOptions): Promise<HeldLease> {
     const { leases, clock, duty, holder, ttlMs, signal } = options;
-    const [sentMs, wallOffsetMs] = [clock.monotonicMs(), clock.wallMs() - clock.monotonicMs()];
-    const lease = await leases.grant({ duty, holder, ttlMs }, { signal, timeoutMs: ttlMs });
+    let sentMs = clock.monotonicMs();
+    const wallOffsetMs = clock.wallMs() - sentMs;
+    const timeoutMs = Math.max(ttlMs, minGrantTimeoutMs);
+    const lease = await leases.grant({ duty, holder, ttlMs }, { signal, timeoutMs });
+    // A slow grant has used up much of the time that may be counted on. A renewal needs no disk.
+    if (clock.monotonicMs() - sentMs > ttlMs * renewShare) {
+      sentMs = clock.monotonicMs();
+      await leases.keepAlive(lease.id, { signal, timeoutMs: Math.ceil(ttlMs * renewShare) });
+    }
     return new HeldLease(options, lease, sentMs, wallOffsetMs);
   }
 

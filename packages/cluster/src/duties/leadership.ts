@@ -1,4 +1,11 @@
-import type { Consensus, FabricError, Leadership, LeaseOptions, Term } from "@revoada/fabric";
+import {
+  onAbort,
+  type Consensus,
+  type FabricError,
+  type Leadership,
+  type LeaseOptions,
+  type Term,
+} from "@revoada/fabric";
 import { askLeader, type LeaderLink } from "../ask-leader.ts";
 import { CommandRefusedError } from "../errors.ts";
 import { protocols } from "../protocols.ts";
@@ -40,9 +47,28 @@ export class LogLeadership implements Leadership {
     return before;
   }
 
-  ask(payload: Uint8Array, options: LeaseOptions = {}): Promise<Uint8Array> {
+  /** Gives up as soon as another leader is known, because one that was cut off never answers. */
+  async ask(payload: Uint8Array, options: LeaseOptions = {}): Promise<Uint8Array> {
     const { lease } = protocols;
     const request = { protocol: lease, payload, decode: (answer: Uint8Array): Uint8Array => answer };
-    return askLeader(this.#options, { timeoutMs: defaultTimeoutMs, ...request, ...options });
+    options.signal?.throwIfAborted();
+    const asked = this.#options.leader();
+    const replaced = new AbortController();
+    const unsubscribe = this.#options.consensus.onChange(({ leader }) => {
+      if (leader !== undefined && leader !== asked) replaced.abort(notLeader());
+    });
+    const abort = (): void => replaced.abort(options.signal?.reason);
+    const release = options.signal && onAbort(options.signal, abort);
+    try {
+      return await askLeader(this.#options, {
+        timeoutMs: defaultTimeoutMs,
+        ...request,
+        ...options,
+        signal: replaced.signal,
+      });
+    } finally {
+      release?.();
+      unsubscribe();
+    }
   }
 }

@@ -3,11 +3,30 @@ import type { Formation, NodeId, NodeRecord } from "@revoada/fabric";
 /** `none`: may do no duty. `keeps`: continues its duties and takes no new singleton. `takes`: may do all. */
 export type DutyStanding = "none" | "keeps" | "takes";
 
-/** Whether a node may run duties: active masters may, and cordoned ones start no new ones. */
-export function dutyStanding(record: NodeRecord | undefined): DutyStanding {
-  if (record?.state !== "active" || record.role !== "master" || record.replica === "none") return "none";
-  if (record.flags.includes("quarantined")) return "none";
-  return record.flags.includes("cordoned") ? "keeps" : "takes";
+/**
+ * A node's claim to duties: active masters first, then cordoned ones. A cordoned master that was evicted returns as a standby and is not promoted, so
+ * such voters come last. Undefined if it has no claim.
+ */
+function tierOf(record: NodeRecord | undefined): number | undefined {
+  if (record === undefined || record.replica === "none" || record.flags.includes("quarantined")) return undefined;
+  const isCordoned = record.flags.includes("cordoned");
+  if (record.state === "active" && record.role === "master") return isCordoned ? 1 : 0;
+  return isCordoned && record.state === "standby" && record.replica === "voter" ? 2 : undefined;
+}
+
+/** The nodes with the best claim, which take free singletons. */
+function takersOf({ nodes }: Formation): readonly NodeId[] {
+  let best = Infinity;
+  for (const record of nodes.values()) best = Math.min(best, tierOf(record) ?? Infinity);
+  return [...nodes].filter(([, record]) => tierOf(record) === best).map(([id]) => id);
+}
+
+/** Whether a node may run duties. A cordoned node starts no singleton, unless no other node could. */
+export function dutyStanding(formation: Formation, node: NodeId): DutyStanding {
+  const tier = tierOf(formation.nodes.get(node));
+  if (tier === undefined) return "none";
+  if (tier === 0 || takersOf(formation).includes(node)) return "takes";
+  return tier === 1 ? "keeps" : "none";
 }
 
 /** FNV-1a, 32 bits: spreads duties over nodes, and proves nothing. */
@@ -24,9 +43,8 @@ function spread(text: string): number {
  * differs between duties, which spreads them.
  */
 export function dutyRank(formation: Formation, duty: string, self: NodeId): number {
-  const candidates = [...formation.nodes]
-    .filter(([, record]) => dutyStanding(record) === "takes")
-    .map(([id]) => ({ id, weight: spread(`${duty}/${id}`) }))
+  const candidates = takersOf(formation)
+    .map((id) => ({ id, weight: spread(`${duty}/${id}`) }))
     .toSorted((a, b) => b.weight - a.weight || (a.id < b.id ? -1 : 1));
   return Math.max(
     0,

@@ -64,6 +64,8 @@ const maxActionsPerTick = 12;
 
 /** How often a command is rebuilt after another command was committed first. */
 const maxCommitAttempts = 20;
+/** Allows for slow disks. A leader without a majority gives up sooner. */
+const minCommitTimeoutMs = 10_000;
 
 /**
  * The loop that changes the formation. Only the leader acts: once per reconciliation tick, and at once when leadership or the status of a member
@@ -190,8 +192,8 @@ export class FormationLoop {
   }
 
   async #proposeOrder(body: Uint8Array): Promise<void> {
-    const { consensus, activeDeclaration } = this.#options;
-    const timeoutMs = 20 * activeDeclaration.current.strategy.consensus.electionTimeoutMs;
+    const { consensus } = this.#options;
+    const timeoutMs = this.#commitTimeoutMs();
     const { result } = await consensus.propose(sealEnvelope("order", body), { signal: this.#abort.signal, timeoutMs });
     openResult(result);
   }
@@ -210,6 +212,11 @@ export class FormationLoop {
     }
   }
 
+  #commitTimeoutMs(): number {
+    const { electionTimeoutMs } = this.#options.activeDeclaration.current.strategy.consensus;
+    return Math.max(minCommitTimeoutMs, 20 * electionTimeoutMs);
+  }
+
   #state(): FormationState {
     const { state } = this.#options.machine.formation;
     if (state === undefined) throw new CommandRefusedError("CLUSTER_NO_GENESIS", "the cluster has no genesis yet");
@@ -223,7 +230,7 @@ export class FormationLoop {
     why: Why,
     approval?: OperatorSignature,
   ): Promise<number> {
-    const { attestor, consensus, activeDeclaration, time } = this.#options;
+    const { attestor, consensus, time } = this.#options;
     const decision = encodeDecision({ ...why, transitions, reason });
     const command = attestor.signCommand({
       version: 1,
@@ -237,7 +244,7 @@ export class FormationLoop {
       term: consensus.status().term,
       ...(approval === undefined ? {} : { approval }),
     });
-    const timeoutMs = 20 * activeDeclaration.current.strategy.consensus.electionTimeoutMs;
+    const timeoutMs = this.#commitTimeoutMs();
     const { result } = await consensus.propose(sealEnvelope("decided", encodeDecided(command, decision)), {
       signal: this.#abort.signal,
       timeoutMs,

@@ -16,6 +16,7 @@ export function mayCampaign(core: CoreState): boolean {
 /** Starts a pre-vote (dissertation §9.6), so that an election that cannot be won does not disrupt the leader. */
 export function preCampaign(core: CoreState): void {
   if (!mayCampaign(core)) return restartElectionTimer(core);
+  if (core.role === "candidate") core.lateVotes = core.votes;
   core.role = "pre-candidate";
   giveUpLeader(core);
   core.votes = new Map([[core.self.id, { storeId: core.self.storeId, granted: true }]]);
@@ -33,6 +34,7 @@ export function campaign(core: CoreState, transfer: boolean): void {
   giveUpLeader(core, "leadership was transferred");
   core.setTerm(core.term + 1, core.self.id);
   core.votes = new Map();
+  core.lateVotes = undefined;
   core.ownVoteSeq = core.nextSeq;
   restartElectionTimer(core);
   core.effect({ type: "role-changed" });
@@ -51,11 +53,11 @@ function requestVotes(core: CoreState, pre: boolean, transfer: boolean): void {
   }
 }
 
-function tally(core: CoreState): "won" | "lost" | "pending" {
+function tally(core: CoreState, votes = core.votes): "won" | "lost" | "pending" {
   const configuration = core.configuration;
   if (configuration === undefined) return "lost";
   return voteResult(configuration, (voter) => {
-    const vote = core.votes.get(voter.id);
+    const vote = votes.get(voter.id);
     return vote?.storeId === voter.storeId ? vote.granted : undefined;
   });
 }
@@ -84,6 +86,11 @@ export function handleVoteRequest(core: CoreState, message: Message & { readonly
   const free = core.vote === candidate.id || (core.vote === undefined && core.leader === undefined);
   const granted = (pre ? message.term > core.term : free) && core.log.isUpToDate(message.lastIndex, message.lastTerm);
   if (pre) {
+    // The election of this term is still open, and a later answer could depose its winner.
+    if (core.isTermUnsynced) return;
+    // Of two pre-candidates that hear each other, only one goes on, or they would split the vote.
+    if (granted && core.role === "pre-candidate" && candidate.id < core.self.id)
+      becomeFollower(core, core.term, undefined);
     // A grant names the term asked for; a refusal names the own one, so that a candidate that lags can catch up (etcd#8243).
     const body = { type: "vote-response", pre: true, granted } as const;
     return core.sendAfterTerm(candidate, body, granted ? message.term : core.term);
@@ -96,9 +103,20 @@ export function handleVoteRequest(core: CoreState, message: Message & { readonly
 }
 
 export function handleVoteResponse(core: CoreState, message: Message & { readonly type: "vote-response" }): void {
+  if (!message.pre && core.role === "pre-candidate") return countLateVote(core, message);
   if (core.role !== (message.pre ? "pre-candidate" : "candidate")) return;
   if (message.pre && message.granted && message.term !== core.term + 1) return;
   if (core.votes.has(message.from)) return;
   core.votes.set(message.from, { storeId: message.fromStore, granted: message.granted });
   decide(core);
+}
+
+/** A vote holds for its whole term, however long it took. */
+function countLateVote(core: CoreState, message: Message & { readonly type: "vote-response" }): void {
+  const votes = core.lateVotes;
+  if (votes === undefined || votes.has(message.from)) return;
+  votes.set(message.from, { storeId: message.fromStore, granted: message.granted });
+  if (tally(core, votes) !== "won") return;
+  core.votes = votes;
+  becomeLeader(core);
 }

@@ -1,11 +1,11 @@
-import type { Configuration, LogBase, LogEntry, ReplicaId } from "@revoada/fabric";
+import type { Configuration, LogBase, LogEntry, NodeId, ReplicaId } from "@revoada/fabric";
 import { InvariantError } from "@revoada/fabric";
 import { decodeConfiguration } from "./configuration-codec.ts";
 import { campaign } from "./election.ts";
 import { configurationFollowed } from "./membership.ts";
 import { commitTo, maybeApply } from "./replication.ts";
 import type { CoreState } from "./state.ts";
-import type { Message, RepairState } from "./types.ts";
+import type { Message, MessageBody, RepairState } from "./types.ts";
 
 /** Follower state for the current term. */
 export interface Following {
@@ -39,6 +39,19 @@ function configurationsIn(entries: readonly LogEntry[]): readonly [number, Confi
   return found;
 }
 
+/**
+ * Stops the core if the leader's entry contradicts a committed one. Raft rules that out, unless a voter has forgotten what it acknowledged. Terms
+ * never decrease along a log, so a compacted entry cannot have had a later term than the base.
+ */
+function forks(core: CoreState, leader: NodeId, index: number, term: number): boolean {
+  if (index === 0 || index > core.commitIndex) return false;
+  const own = core.log.term(index);
+  if (own === undefined ? term <= core.log.baseTerm : term === own) return false;
+  core.forked = true;
+  core.effect({ type: "forked", leader, index });
+  return true;
+}
+
 /** AppendEntries, at the receiver (§5.3). */
 export function handleAppend(
   core: CoreState,
@@ -51,8 +64,13 @@ export function handleAppend(
     following.matchedIndex = Math.max(following.matchedIndex, index);
     const body = { type: "append-response", success: true, index, hintIndex: 0, hintTerm: 0, repair } as const;
     core.sendAfterLog(leaderOf(message), body);
+    // Ends a new leader's probe with what is durable, so that entries keep arriving while the disk hangs.
+    if (core.isWriteOverdue && repair === "sound")
+      core.send(leaderOf(message), { ...body, index: Math.min(index, core.log.durableIndex) });
   };
   const { prevIndex, prevTerm, entries } = message;
+  if (forks(core, message.from, prevIndex, prevTerm)) return;
+  if (prevIndex < core.commitIndex && entries.some(({ index, term }) => forks(core, message.from, index, term))) return;
   // Committed entries match the leader's log, so it can continue after the commit index.
   if (prevIndex < core.commitIndex) return accept(core.commitIndex);
   if (!core.log.matches(prevIndex, prevTerm)) return refuse(core, message, repair);
@@ -108,7 +126,16 @@ function refuse(core: CoreState, message: Message & { readonly type: "append" },
     hintTerm,
     repair,
   } as const;
-  core.sendAfterTerm(leaderOf(message), body);
+  answer(core, message, body);
+}
+
+/**
+ * Sends an answer that promises nothing without waiting for an overdue write of the term. A repair is reported only once it is durable. A replica without a durable
+ * entry may have no durable term either, and would not honour the leader's lease after a restart.
+ */
+function answer(core: CoreState, to: Message, body: MessageBody & { readonly repair: RepairState }): void {
+  if (core.isWriteOverdue && body.repair === "sound" && core.log.durableIndex > 0) core.send(leaderOf(to), body);
+  else core.sendAfterTerm(leaderOf(to), body);
 }
 
 /** A heartbeat needs no disk, so its answer does not wait for one (etcd#7617). */
@@ -131,7 +158,9 @@ export function handleHeartbeat(
     core.effect({ type: "role-changed" });
   }
   const body = { type: "heartbeat-response", round: message.round, repair: repairState(core, following) } as const;
-  core.sendAfterTerm(leaderOf(message), body);
+  answer(core, message, body);
+  if (core.isWriteOverdue) maybeApply(core);
+  core.recordCommit();
 }
 
 /** Leadership transfer: campaigns immediately, overriding the leader's lease. */
@@ -141,7 +170,7 @@ export function handleTimeoutNow(core: CoreState): void {
 
 /** Installs a received and verified snapshot, unless the log already covers it. */
 export function handleSnapshotReceived(core: CoreState, following: Following, leader: ReplicaId, base: LogBase): void {
-  if (core.installing !== undefined) return;
+  if (core.installing !== undefined || forks(core, leader.id, base.index, base.term)) return;
   const repair = repairState(core, following);
   const accept = (index: number): void => {
     following.matchedIndex = Math.max(following.matchedIndex, index);

@@ -1,12 +1,12 @@
 import type { NodeId } from "@revoada/fabric";
 import { quorumValue } from "./configuration.ts";
 import { voidLease } from "./lease.ts";
-import { hasDeparted, syncProgress } from "./membership.ts";
+import { handOver, hasDeparted, syncProgress } from "./membership.ts";
 import type { Progress } from "./progress.ts";
 import { advanceRepairs, broadcastHeartbeat, finishRound } from "./reads.ts";
-import { appendOwn, broadcastAppend, maybeCommit, sendAppend, sendEntries } from "./replication.ts";
+import { appendOwn, broadcastAppend, maybeApply, maybeCommit, sendAppend, sendEntries } from "./replication.ts";
 import { quiesceInstead } from "./quiescence.ts";
-import { becomeFollower, longestGapMs, patienceMs } from "./roles.ts";
+import { becomeFollower, longestGapMs, patienceMs, syncAllowanceMs } from "./roles.ts";
 import type { CoreState } from "./state.ts";
 import { entryOverheadBytes, type Message, type RejectReason, type RepairState } from "./types.ts";
 
@@ -16,12 +16,16 @@ const empty = new Uint8Array(0);
 export function becomeLeader(core: CoreState): void {
   core.role = "leader";
   core.leader = core.self.id;
-  core.votes.clear();
+  core.lateVotes = undefined;
+  core.leaderlessTerms = 0;
   core.progress.clear();
   core.uncommittedBytes = core.log.bytesBetween(core.commitIndex + 1, core.log.lastIndex);
   core.termStartIndex = core.log.lastIndex + 1;
   if (core.lease !== undefined) core.lease.isTransferred = false;
   syncProgress(core, core.termStartIndex);
+  // Voters that have just answered get the stall tolerance for their first response too.
+  for (const peer of core.progress.values()) peer.linked = core.votes.has(peer.id);
+  core.votes.clear();
   voidLease(core);
   core.effect({ type: "role-changed" });
   appendOwn(core, "noop", empty);
@@ -44,11 +48,10 @@ export function quorumHeardMs(core: CoreState, tolerant = false): number {
 
 /** Handles a tick on the leader: check-quorum, timeouts and heartbeats. */
 export function tickLeader(core: CoreState): void {
-  const oldest = core.log.oldestWriteMs;
-  const hangs = oldest !== undefined && core.nowMs - oldest >= core.limits.storageStallMs;
+  const hangs = isOutrun(core);
   const alone = core.nowMs - quorumHeardMs(core, true) > core.electionTimeoutMs;
-  // Steps down when a majority has not responded within the election timeout (check-quorum), and when its disk hangs.
-  if (hangs) return becomeFollower(core, core.term, undefined, "its disk did not finish a write in time");
+  // Steps down when a majority has not responded within the election timeout (check-quorum), and when only its disk hangs.
+  if (hangs) return handOver(core, "its disk did not finish a write in time");
   if (alone) return becomeFollower(core, core.term, undefined, "no majority answered within the election timeout");
   if (core.transfer !== undefined && core.nowMs >= core.transfer.deadlineMs) {
     core.effect({ type: "transfer-done", id: core.transfer.id, success: false });
@@ -62,10 +65,28 @@ export function tickLeader(core: CoreState): void {
     }
     if (hasDeparted(core, peer)) forgetPeer(core, peer);
   }
+  if (core.isWriteOverdue) maybeApply(core);
+  core.recordCommit();
   if (core.nowMs < core.heartbeatDueMs || quiesceInstead(core)) return;
   const dueMs = heartbeatDueAfterAppends(core);
   if (dueMs > core.nowMs) core.heartbeatDueMs = dueMs;
   else broadcastHeartbeat(core);
+}
+
+/** With equal disks, one voter's write may take twice as long as another's, because it waits for the sync before it. */
+const outrunFactor = 3;
+
+/**
+ * True if the other voters would do better without this leader: they have committed entries that its disk is much too slow with. A sole voter is
+ * never outrun, and neither is a leader whose followers are as slow.
+ */
+function isOutrun(core: CoreState): boolean {
+  const { durableIndex, oldestWriteMs } = core.log;
+  if (oldestWriteMs === undefined || core.commitIndex <= durableIndex) return false;
+  const waitedMs = core.nowMs - oldestWriteMs;
+  if (core.outrun?.durableIndex !== durableIndex)
+    core.outrun = { durableIndex, patienceMs: Math.max(core.limits.storageStallMs, outrunFactor * waitedMs) };
+  return waitedMs >= core.outrun.patienceMs;
 }
 
 /** Acknowledged appends replace heartbeats, unless a lease, a read or a repair needs a round. */
@@ -221,6 +242,11 @@ function recoverLost(core: CoreState, peer: Progress): void {
   core.send(peer, { type: "append", prevIndex, prevTerm, commit: core.commitIndex, entries: [] });
 }
 
+/** The successor syncs the entries in flight, which may wait for one sync, and then its vote. */
+export function transferAllowanceMs(core: CoreState): number {
+  return 3 * syncAllowanceMs(core);
+}
+
 export function handleTransfer(core: CoreState, id: number, to: NodeId): void {
   if (!core.isLeader) return core.reject(id, "not-leader");
   if (to === core.self.id) return core.effect({ type: "transfer-done", id, success: true });
@@ -228,7 +254,7 @@ export function handleTransfer(core: CoreState, id: number, to: NodeId): void {
   const peer = core.progress.get(to);
   const voter = core.configuration?.voters.some((member) => member.id === to && member.storeId === peer?.storeId);
   if (peer === undefined || voter !== true || peer.corrupt) return core.reject(id, "not-a-voter");
-  core.transfer = { id, to, deadlineMs: core.nowMs + core.electionTimeoutMs, told: false };
+  core.transfer = { id, to, deadlineMs: core.nowMs + core.electionTimeoutMs + transferAllowanceMs(core), told: false };
   peer.probePaused = false;
   sendEntries(core, peer);
   continueTransfer(core, peer);

@@ -7,6 +7,8 @@ interface PendingWrite {
   readonly seq: number;
   sinceMs: number;
   readonly bytes: number;
+  /** False if it only releases messages. */
+  readonly syncs: boolean;
   upTo: number;
 }
 
@@ -29,6 +31,9 @@ export class CoreLog {
   #writes: PendingWrite[] = [];
   /** Bytes held by writes in flight. */
   writingBytes = 0;
+  /** How long the last sync took, and when it ended. */
+  syncMs = 0;
+  syncedAtMs: number = -Infinity;
   baseIndex: number;
   baseTerm: number;
   lastIndex: number;
@@ -120,21 +125,27 @@ export class CoreLog {
     return bytes;
   }
 
-  startWrite(seq: number, nowMs: number, bytes: number): void {
-    this.#writes.push({ seq, sinceMs: nowMs, bytes, upTo: this.lastIndex });
+  startWrite(seq: number, nowMs: number, bytes: number, syncs: boolean): void {
+    this.#writes.push({ seq, sinceMs: nowMs, bytes, syncs, upTo: this.lastIndex });
     this.writingBytes += bytes;
   }
 
   /** Completes a write and all earlier ones. */
-  finishWrite(seq: number): void {
+  finishWrite(seq: number, nowMs: number): void {
     let done = 0;
+    let sinceMs: number | undefined;
     for (const write of this.#writes) {
       if (write.seq > seq) break;
       done += 1;
+      if (write.syncs) sinceMs ??= write.sinceMs;
       this.writingBytes -= write.bytes;
       this.durableIndex = Math.max(this.durableIndex, write.upTo);
     }
     if (done > 0) this.#writes.splice(0, done);
+    if (sinceMs === undefined) return;
+    // Time in the queue belongs to the sync before.
+    this.syncMs = nowMs - Math.max(sinceMs, this.syncedAtMs);
+    this.syncedAtMs = nowMs;
   }
 
   /** Does not count a pause of this process as time that writes took: it could not receive their completions. */

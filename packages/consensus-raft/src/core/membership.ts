@@ -96,10 +96,15 @@ function finishChange(core: CoreState): void {
 
 /** A leader that was voted out keeps its seat until the final change has committed (openraft#2091), and no longer. */
 function stepDownIfRemoved(core: CoreState): void {
+  handOver(core, "it was voted out");
+}
+
+/** Steps down, and tells the most advanced voter to campaign at once. */
+export function handOver(core: CoreState, why: string): void {
   broadcastCommit(core);
   const best = bestSuccessor(core);
   if (best !== undefined) core.send(best, { type: "timeout-now" });
-  becomeFollower(core, core.term, undefined, "it was voted out");
+  becomeFollower(core, core.term, undefined, why);
 }
 
 function broadcastCommit(core: CoreState): void {

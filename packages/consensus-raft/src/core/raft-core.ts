@@ -29,6 +29,7 @@ import {
   quorumHeardMs,
   resumeLeader,
   tickLeader,
+  transferAllowanceMs,
 } from "./leading.ts";
 import { holdsLease } from "./lease.ts";
 import { afterCommit, handleChange } from "./membership.ts";
@@ -47,6 +48,10 @@ import {
 } from "./roles.ts";
 import { CoreState } from "./state.ts";
 import { asIndex, type CoreLimits, type CoreOptions, type Effect, type Event, type Message } from "./types.ts";
+
+/** A sync that takes this long is reported, for `slowDiskMemoryMs` after it. */
+const slowDiskMs = 250;
+const slowDiskMemoryMs = 30_000;
 
 const lossReasons = {
   "storage-failed": "its log failed",
@@ -137,6 +142,24 @@ export class RaftCore {
   get isRetired(): boolean {
     return this.#state.retired;
   }
+  /** True if a leader lacks an entry that is committed here. */
+  get isForked(): boolean {
+    return this.#state.forked;
+  }
+
+  /** What a transfer of leadership needs on top, on disks like this one. */
+  get transferAllowanceMs(): number {
+    return transferAllowanceMs(this.#state);
+  }
+
+  /** How long the current or the last sync of the log has taken, if that is slow. */
+  slowSyncMs(nowMs: number): number | undefined {
+    const { oldestWriteMs = nowMs, syncMs, syncedAtMs } = this.#state.log;
+    const lastMs = nowMs - syncedAtMs < slowDiskMemoryMs ? syncMs : 0;
+    const longestMs = Math.max(lastMs, nowMs - Math.max(oldestWriteMs, syncedAtMs));
+    return longestMs < slowDiskMs ? undefined : Math.round(longestMs);
+  }
+
   /** True once this leader may answer reads and change voters: an entry of its own term has committed. */
   get isSettled(): boolean {
     return this.#state.isLeader && this.#state.commitIndex >= this.#state.termStartIndex;
@@ -217,7 +240,7 @@ export class RaftCore {
     core.nowMs = Math.max(core.nowMs, nowMs);
     if (core.quiescence !== undefined) refreshPresence(core);
     // After a storage failure the log's content is unknown until a new core reopens it.
-    if (core.storage !== "failed" && !core.retired) this.#dispatch(core, event);
+    if (core.storage !== "failed" && !core.retired && !core.forked) this.#dispatch(core, event);
     else if ("id" in event) core.reject(event.id, "not-leader");
     // With a single voter, handling a commit can commit more.
     while (core.commitUnseen) afterCommit(core);
@@ -260,9 +283,7 @@ export class RaftCore {
       case "transfer":
         return handleTransfer(core, event.id, event.to);
       case "persisted":
-        core.finishedWrite(event.seq);
-        ownVoteDurable(core, event.seq);
-        return handlePersisted(core);
+        return this.#persisted(core, event.seq);
       case "applied":
         return handleApplied(core, event.index);
       default:
@@ -312,6 +333,15 @@ export class RaftCore {
     }
   }
 
+  #persisted(core: CoreState, seq: number): void {
+    const wasUnsynced = core.isTermUnsynced;
+    core.finishedWrite(seq);
+    // A vote, or the request for votes, leaves only now.
+    if (wasUnsynced && !core.isTermUnsynced && core.leader === undefined) restartElectionTimer(core);
+    ownVoteDurable(core, seq);
+    handlePersisted(core);
+  }
+
   #resume(core: CoreState): void {
     if (!core.isLeader) return restartElectionTimer(core);
     wake(core);
@@ -322,7 +352,7 @@ export class RaftCore {
     if (isQuiescent(core)) return;
     if (core.isLeader) return tickLeader(core);
     if (core.nowMs < core.electionDeadlineMs || wasHeard(core) || waitsForLeader(core)) return;
-    if (mayCampaign(core)) return preCampaign(core);
+    if (mayCampaign(core) && !core.isTermUnsynced) return preCampaign(core);
     restartElectionTimer(core);
     if (core.leader === undefined) return;
     giveUpLeader(core);

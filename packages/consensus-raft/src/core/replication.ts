@@ -116,11 +116,11 @@ export function commitTo(core: CoreState, index: number): void {
   maybeApply(core);
 }
 
-/** Hands the machine what is both committed and durable here, one batch at a time. */
+/** Hands the machine what is committed, and durable here unless the disk is overdue, one batch at a time. */
 export function maybeApply(core: CoreState): void {
   const { log, limits } = core;
   if (core.applying || core.installing !== undefined || core.storage === "failed") return;
-  const target = Math.min(core.commitIndex, log.durableIndex);
+  const target = core.isWriteOverdue ? core.commitIndex : Math.min(core.commitIndex, log.durableIndex);
   const from = core.appliedIndex + 1;
   if (from > target) return;
   core.applying = true;

@@ -1,9 +1,28 @@
 import type { NodeId } from "@revoada/fabric";
 import { type CoreState, noPendingReads } from "./state.ts";
 
-/** Starts the election timer anew, uniform in [T, 2T): equal timeouts would split votes for ever (§5.2). */
+/** Failed elections that are taken for bad luck, and repeated without a back-off. */
+const freeElections = 2;
+const maxBackoffDoublings = 3;
+/** The most election timeouts that are allowed for a sync. A disk that hung may be fast again. */
+const maxSyncTimeouts = 10;
+
+/** The time to allow for another voter's sync, judging by this replica's last. */
+export function syncAllowanceMs(core: CoreState): number {
+  return Math.min(core.log.syncMs, maxSyncTimeouts * core.electionTimeoutMs);
+}
+
+/**
+ * Starts the election timer anew, uniform in [T, 2T): equal timeouts would split votes for ever (§5.2).
+ *
+ * While an election is open, the timer also allows for the voters' syncs, and its random part doubles with each further term that elects nobody. A
+ * pre-vote raises no term, so a partition causes no back-off.
+ */
 export function restartElectionTimer(core: CoreState): void {
-  core.electionDeadlineMs = core.nowMs + core.electionTimeoutMs * (1 + core.random());
+  const { leaderlessTerms } = core;
+  const syncMs = leaderlessTerms > 0 && core.role !== "pre-candidate" ? syncAllowanceMs(core) : 0;
+  const doublings = Math.min(maxBackoffDoublings, Math.max(0, leaderlessTerms - freeElections));
+  core.electionDeadlineMs = core.nowMs + syncMs + core.electionTimeoutMs * (1 + core.random() * 2 ** doublings);
 }
 
 /** The longest gap decays with a half-life of about 7 s. */
@@ -34,6 +53,7 @@ export function heardLeader(core: CoreState): void {
   core.leaderGapMs = core.leaderLinked ? longestGapMs(core.leaderGapMs, gapMs) : 0;
   core.leaderHeardMs = core.nowMs;
   core.leaderLinked = true;
+  core.leaderlessTerms = 0;
   restartElectionTimer(core);
 }
 
@@ -99,6 +119,7 @@ export function becomeFollower(
   core.role = "follower";
   core.leader = leader;
   core.votes.clear();
+  core.lateVotes = undefined;
   restartElectionTimer(core);
   if (changed) core.effect({ type: "role-changed" });
 }
@@ -109,6 +130,7 @@ function stopLeading(core: CoreState): void {
   }
   core.progress.clear();
   core.uncommittedBytes = 0;
+  core.outrun = undefined;
   core.leaderHeardMs = -Infinity;
   for (const id of [...core.reads.inRound, ...core.reads.queued]) core.reject(id, "not-leader");
   core.reads = noPendingReads();

@@ -76,6 +76,8 @@ export class CoreState {
   storage: "ok" | "corrupt" | "failed";
   /** Another process takes part under this identity. */
   retired = false;
+  /** A leader lacks an entry that is committed here. */
+  forked = false;
 
   electionDeadlineMs = 0;
   /** When a leader of any term was last heard. No vote is granted for an election timeout after it. */
@@ -88,6 +90,10 @@ export class CoreState {
   votes: Map<NodeId, { readonly storeId: string; readonly granted: boolean }> = new Map();
   /** The write that holds the own vote: it counts only once that is durable. */
   ownVoteSeq = 0;
+  /** The votes of this term's election, kept during the next pre-vote: a voter with a slow disk may still answer. */
+  lateVotes: CoreState["votes"] | undefined;
+  /** Terms that have begun since a leader was last known. */
+  leaderlessTerms = 0;
 
   progress: Map<NodeId, Progress> = new Map();
   heartbeatDueMs = 0;
@@ -98,6 +104,8 @@ export class CoreState {
   reads: PendingReads = noPendingReads();
   change: PendingChange | undefined;
   transfer: PendingTransfer | undefined;
+  /** Set while other voters have committed what this leader has not synced: how long its write may take. */
+  outrun: { readonly durableIndex: number; readonly patienceMs: number } | undefined;
   /** The commit index advanced in this step and `afterCommit` has not run yet. */
   commitUnseen = false;
 
@@ -115,6 +123,8 @@ export class CoreState {
   #finishedSeq = 0;
   #hardStateSeq = 0;
   #hardStateDirty = false;
+  #recordedCommit: number;
+  #recordsCommit = false;
   #entries: LogEntry[] = [];
   #entriesBytes = 0;
   #truncateFrom: number | undefined;
@@ -142,6 +152,7 @@ export class CoreState {
     // The stored commit index is only a hint. Clamp it between the applied and the last index.
     const committed = Math.max(log.hardState.commitIndex, options.appliedIndex, log.base.index);
     this.commitIndex = Math.min(committed, log.lastIndex);
+    this.#recordedCommit = log.hardState.commitIndex;
     this.appliedIndex = options.appliedIndex;
     this.storage = log.integrity;
     this.snapshotDueIndex = log.base.index + options.snapshotIntervalEntries;
@@ -174,6 +185,26 @@ export class CoreState {
     return this.role === "leader";
   }
 
+  /** True while the current term or vote is not durable. */
+  get isTermUnsynced(): boolean {
+    return this.#hardStateDirty || this.#finishedSeq < this.#hardStateSeq;
+  }
+
+  /** True if a write has taken so long that committed entries are applied without it. */
+  get isWriteOverdue(): boolean {
+    const oldest = this.log.oldestWriteMs;
+    return oldest !== undefined && this.nowMs - oldest >= (this.limits.applyUnsyncedAfterMs ?? Infinity);
+  }
+
+  /** Writes the commit index if the log has been idle; see {@link CoreLimits.commitRecordDelayMs}. */
+  recordCommit(): void {
+    const { log, limits } = this;
+    const delayMs = limits.commitRecordDelayMs;
+    if (delayMs === undefined || this.commitIndex <= this.#recordedCommit || this.installing !== undefined) return;
+    if (log.hasWrites || this.storage !== "ok") return;
+    this.#recordsCommit = log.syncMs < delayMs && this.nowMs - log.syncedAtMs >= delayMs;
+  }
+
   effect(effect: Effect): void {
     this.#effects.push(effect);
   }
@@ -189,8 +220,7 @@ export class CoreState {
 
   /** Sends once the current term and vote are durable. */
   sendAfterTerm(to: ReplicaId, body: MessageBody, term: number = this.term): void {
-    if (this.#hardStateDirty || this.#finishedSeq < this.#hardStateSeq)
-      this.#release.push(this.#message(to, body, term));
+    if (this.isTermUnsynced) this.#release.push(this.#message(to, body, term));
     else this.send(to, body, term);
   }
 
@@ -204,6 +234,7 @@ export class CoreState {
   setTerm(term: number, vote: NodeId | undefined): void {
     if (term < this.term) throw new InvariantError(`the term cannot decrease from ${this.term} to ${term}`);
     if (term === this.term && this.vote === vote) return;
+    if (term > this.term) this.leaderlessTerms += 1;
     this.term = term;
     this.vote = vote;
     this.#hardStateDirty = true;
@@ -230,13 +261,14 @@ export class CoreState {
 
   finishedWrite(seq: number): void {
     this.#finishedSeq = Math.max(this.#finishedSeq, seq);
-    this.log.finishWrite(seq);
+    this.log.finishWrite(seq, this.nowMs);
   }
 
   /** Ends a step: combines its changes and the messages that depend on them into one write. */
   takeEffects(): Effect[] {
     const changesLog = this.#entries.length > 0 || this.#truncateFrom !== undefined;
-    if (this.#hardStateDirty || changesLog || this.#release.length > 0) this.#writeOut(changesLog);
+    if (this.#hardStateDirty || this.#recordsCommit || changesLog || this.#release.length > 0)
+      this.#writeOut(changesLog);
     const effects = this.#effects;
     this.#effects = [];
     return effects;
@@ -245,7 +277,8 @@ export class CoreState {
   #writeOut(changesLog: boolean): void {
     this.#seq += 1;
     if (this.#hardStateDirty) this.#hardStateSeq = this.#seq;
-    const withHardState = this.#hardStateDirty || changesLog;
+    const withHardState = this.#hardStateDirty || this.#recordsCommit || changesLog;
+    if (withHardState) this.#recordedCommit = this.commitIndex;
     this.#effects.push({
       type: "persist",
       seq: this.#seq,
@@ -254,8 +287,9 @@ export class CoreState {
       entries: this.#entries,
       release: this.#release,
     });
-    this.log.startWrite(this.#seq, this.nowMs, this.#entriesBytes);
+    this.log.startWrite(this.#seq, this.nowMs, this.#entriesBytes, withHardState);
     this.#hardStateDirty = false;
+    this.#recordsCommit = false;
     this.#entries = [];
     this.#entriesBytes = 0;
     this.#truncateFrom = undefined;

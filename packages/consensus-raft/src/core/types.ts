@@ -34,8 +34,18 @@ export interface CoreLimits {
   readonly maxBacklogBytes: number;
   /** Writes in flight beyond which a non-leader drops messages. */
   readonly maxBacklogWrites: number;
-  /** A write that takes longer makes a leader step down: its disk hangs. */
+  /** A leader hands over if a write takes this long, and a majority without it has synced the entries three times as fast. */
   readonly storageStallMs: number;
+  /**
+   * Once a write has taken this long, committed entries are applied without waiting for the local disk, so that reads go on; default: never. A majority
+   * has them on disk. Only with a durable machine, which may then be ahead of its log after a crash.
+   */
+  readonly applyUnsyncedAfterMs?: number;
+  /**
+   * After this long without a write, a commit index that no write has carried gets one of its own, unless the disk is slow; default: never. A replica
+   * that crashes then still knows that its last entries were committed, and notices a leader that lacks them.
+   */
+  readonly commitRecordDelayMs?: number;
   /** A snapshot transfer without progress for this long is aborted. */
   readonly snapshotStallMs: number;
 }
@@ -211,7 +221,7 @@ export type Effect =
       readonly release: readonly Message[];
     }
   | { readonly type: "send"; readonly message: Message }
-  /** Hands committed, durable entries to the machine; without `entries` the driver reads them. One at a time. */
+  /** Hands committed entries to the machine; without `entries` the driver reads them. One at a time. */
   | { readonly type: "apply"; readonly from: number; readonly to: number; readonly entries?: readonly LogEntry[] }
   | {
       readonly type: "read-log";
@@ -240,6 +250,8 @@ export type Effect =
   | { readonly type: "snapshot-cancel"; readonly to: NodeId }
   | { readonly type: "snapshot-install"; readonly base: LogBase }
   | { readonly type: "role-changed" }
+  /** The leader's log has another entry at `index`, which is committed here. The core has stopped, and has changed no entry. */
+  | { readonly type: "forked"; readonly leader: NodeId; readonly index: number }
   /** The group is idle, and host beats could replace its heartbeats to these peers. */
   | { readonly type: "quiesce-asked"; readonly term: number; readonly peers: readonly ReplicaId[] };
 

@@ -26,6 +26,7 @@ export interface OpenedLog {
   readonly store: LogStore;
   readonly storeId: StoreId;
   readonly state: CoreLogState;
+  readonly isOnlyVoter: boolean;
 }
 
 const scanBytes = 4 * 1024 * 1024;
@@ -34,7 +35,7 @@ const scanBytes = 4 * 1024 * 1024;
  * Opens the log and reconciles it with the machine after a crash.
  *
  * Loads the snapshot of a non-durable machine. Resets a log that ends before the machine's position or conflicts with
- * it (an interrupted snapshot install), and one that starts after it if other voters can refill it.
+ * it (an interrupted snapshot install, or entries applied before their sync), and one that starts after it if other voters can refill it.
  *
  * `failed` is the store whose log failed in this process. No other store may replace it, because an unmounted disk
  * looks like an empty one. Rejects with `RAFT_MACHINE_BEHIND`, `RAFT_SNAPSHOT_DAMAGED`, `RAFT_LOG_CORRUPT`,
@@ -63,7 +64,7 @@ export async function openLog<Command, Result>(
       configurations: scanned.filter((known) => known.index > log.base.index && known.index <= log.lastIndex),
       term: (index) => store.term(index as LogIndex),
     };
-    return { store, storeId: log.storeId, state };
+    return { store, storeId: log.storeId, state, isOnlyVoter: isOnlyVoter(options, log, state.configurations) };
   } catch (error) {
     await store.close();
     throw error;
@@ -143,6 +144,8 @@ async function align<Command, Result>(
     ...(keepsVote ? { vote } : {}),
     commitIndex: index,
   };
+  // A machine that ran ahead of a failed log has not flushed what replaces the log.
+  if (machine.durable) await machine.flush();
   await store.reset(base, hardState);
   return { ...log, base, hardState, lastIndex: index };
 }

@@ -18,6 +18,7 @@ import {
   RaftOutcomeUnknownError,
   type RaftStoppedError,
   RaftTooLargeError,
+  slowDiskNote,
 } from "../errors.ts";
 import { answerAheadMs, forwardedError, maxForwardedCommands, type ForwardedOutcome } from "../wire/forward.ts";
 import type { RaftLimits } from "./options.ts";
@@ -56,6 +57,7 @@ export interface ProposalDependencies<Result> {
   /** The leader to forward to, where one is known. */
   leader(): NodeId | undefined;
   notLeader(): Error;
+  slowSyncMs(): number | undefined;
   forward(to: NodeId, commands: readonly Uint8Array[], timeoutMs: number): Promise<readonly ForwardedOutcome[]>;
   decodeResult(bytes: Uint8Array): Result;
 }
@@ -436,7 +438,7 @@ export class Proposals<Result> {
       if (!lost && nowMs < proposal.deadlineMs) return;
       this.#appended.delete(index);
       const why = lost ? "leadership was lost after it was appended" : "it did not commit in time";
-      this.#fail(proposal, new RaftOutcomeUnknownError(why));
+      this.#fail(proposal, new RaftOutcomeUnknownError(why + slowDiskNote(this.#dependencies.slowSyncMs())));
     });
     this.#sweepForwards(nowMs);
     this.flush();
@@ -454,7 +456,7 @@ export class Proposals<Result> {
         ? new RaftBackpressureError(
             leads ? "bytes that have not committed" : `${this.#forwards.size} forwarded requests`,
           )
-        : new RaftNoQuorumError("proposal", nowMs - proposal.sinceMs);
+        : new RaftNoQuorumError("proposal", nowMs - proposal.sinceMs, undefined, dependencies.slowSyncMs());
       this.#fail(proposal, error);
     }
   }

@@ -199,7 +199,8 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
   ): Promise<void> {
     const replica = this.#running();
     if (!replica.isLeader) throw this.#notLeader(replica);
-    const timeoutMs = checkTimeout(options.timeoutMs) ?? 3 * this.#options.electionTimeoutMs;
+    const timeoutMs =
+      checkTimeout(options.timeoutMs) ?? 3 * this.#options.electionTimeoutMs + 2 * replica.transferAllowanceMs;
     await replica.control.transfer(to, timeoutMs, options.signal);
   }
 

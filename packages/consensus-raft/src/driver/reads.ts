@@ -32,6 +32,7 @@ export interface ReadDependencies {
   hasLeader(): boolean;
   notLeader(): Error;
   appliedIndex(): number;
+  slowSyncMs(): number | undefined;
   /** Checks for clock jumps before a lease is used. */
   checkClocks(): void;
   forwardRead(to: NodeId, timeoutMs: number): Promise<number>;
@@ -209,7 +210,10 @@ export class Reads {
     const hasLeader = this.#dependencies.hasLeader();
     const expire = (reader: Reader, awaitedIndex?: number): void => {
       if (nowMs >= (hasLeader ? reader.deadlineMs : reader.leaderlessMs))
-        this.#fail(reader, new RaftNoQuorumError("read", nowMs - reader.sinceMs, awaitedIndex));
+        this.#fail(
+          reader,
+          new RaftNoQuorumError("read", nowMs - reader.sinceMs, awaitedIndex, this.#dependencies.slowSyncMs()),
+        );
     };
     for (const reader of this.#waiting) expire(reader);
     this.#asked.forEach((readers) => readers.forEach((reader) => expire(reader)));

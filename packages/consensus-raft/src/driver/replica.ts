@@ -14,7 +14,7 @@ import {
 } from "@revoada/fabric";
 import { RaftCore } from "../core/raft-core.ts";
 import type { Effect, Event, MessageBody } from "../core/types.ts";
-import { RaftBadFrameError, RaftNotLeaderError, RaftStoppedError } from "../errors.ts";
+import { RaftBadFrameError, RaftLogForkedError, RaftNotLeaderError, RaftStoppedError } from "../errors.ts";
 import { ForeignFrameError } from "../wire/cbor.ts";
 import { decodeMessages } from "../wire/messages.ts";
 import { Applier } from "./applier.ts";
@@ -96,6 +96,7 @@ export class Replica<Command, Result> {
       isLeader: (): boolean => this.isLeader,
       leader: (): NodeId | undefined => this.knownLeader(),
       notLeader: (): Error => new RaftNotLeaderError(this.knownLeader()),
+      slowSyncMs: (): number | undefined => this.#core.slowSyncMs(clock.monotonicMs()),
       watch: (): void => {
         this.#ticker?.armSweep();
         this.#applier.hurry();
@@ -201,6 +202,10 @@ export class Replica<Command, Result> {
     return !this.#stopped && this.#core.isLeader && this.#core.storage === "ok";
   }
 
+  get transferAllowanceMs(): number {
+    return this.#core.transferAllowanceMs;
+  }
+
   /** The known or hinted leader, unless it is this replica. */
   knownLeader(): NodeId | undefined {
     const leader = this.#core.leader ?? this.#options.hintLeader?.();
@@ -211,7 +216,7 @@ export class Replica<Command, Result> {
   async open(): Promise<void> {
     await this.#snapshots.open();
     const log = await openLog(this.#options, this.#runner.machine, this.#storeId);
-    await this.#guard?.open(log.storeId);
+    await this.#guard?.open(log.storeId, log.isOnlyVoter);
     this.#adopt(log);
   }
 
@@ -227,7 +232,9 @@ export class Replica<Command, Result> {
       electionTimeoutMs: this.#options.electionTimeoutMs,
       stallToleranceMs: this.#options.stallToleranceMs,
       snapshotIntervalEntries: this.#options.snapshotIntervalEntries,
-      limits: this.#options.limits,
+      limits: this.#runner.machine.durable
+        ? this.#options.limits
+        : { ...this.#options.limits, applyUnsyncedAfterMs: Infinity },
       random: () => random.float(),
       log: this.#guard?.isOutdated === true ? { ...log.state, integrity: "corrupt" } : log.state,
       appliedIndex: this.#runner.machine.position().index,
@@ -421,6 +428,8 @@ export class Replica<Command, Result> {
         return this.control.onTransferDone(effect);
       case "role-changed":
         return this.#noteRole();
+      case "forked":
+        throw new RaftLogForkedError(effect.leader, effect.index);
       case "quiesce-asked":
         return this.#options.host?.offer(effect.term, effect.peers);
       default:
@@ -604,6 +613,7 @@ export class Replica<Command, Result> {
     // Waits for pending writes, the machine, snapshots and a reopening log.
     const opened = this.#opening?.catch(() => undefined) ?? Promise.resolve();
     const ended = [this.#queue.idle(), this.#runner.idle(), this.#snapshots.idle(), opened];
+    if (this.#guard !== undefined) ended.push(this.#guard.idle());
     await Promise.race([Promise.all(ended), patience]);
     this.#queue.stop();
     this.#runner.stop();

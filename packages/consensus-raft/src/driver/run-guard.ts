@@ -59,6 +59,11 @@ interface Round {
 /** Election timeouts after which one peer's consent is enough, or none for a single voter: the others may be gone, and a configuration old. */
 const patienceTimeouts = 10;
 
+/** Election timeouts between two writes that record only how far the peers' logs have come. */
+const progressSaveTimeouts = 10;
+/** On a slow disk they pause for this multiple of their own duration, to leave it to the log. */
+const progressSavePause = 5;
+
 /**
  * Keeps one identity from voting twice: asks the other replicas before its own takes part, repeats that while it runs, and answers their
  * requests. `core/runs.ts` has the rules.
@@ -79,6 +84,10 @@ export class RunGuard {
   #cancel: (() => void) | undefined;
   #cancelRetry: (() => void) | undefined;
   #saving: Promise<void> = Promise.resolve();
+  /** A save that has not begun, and so covers every change until it does. */
+  #nextSave: Promise<void> | undefined;
+  #nextProgressSaveMs = Number.NEGATIVE_INFINITY;
+  #cancelProgressSave: (() => void) | undefined;
   #withdraw: (() => void)[] = [];
   /** The leader that a peer referred to. */
   #askedLeader: NodeId | undefined;
@@ -109,13 +118,14 @@ export class RunGuard {
   }
 
   /** Starts a run and persists it before announcing it. Continues the last run if that fails, or if the log is only reopened. */
-  async open(storeId: StoreId): Promise<void> {
+  async open(storeId: StoreId, isOnlyVoter: boolean): Promise<void> {
     if (this.#run.number > 0) return;
     const { disk, runFile, random, electionTimeoutMs, logger } = this.#options;
     this.#storeId = storeId;
     const last = await readRunFile(disk, runFile, storeId);
     this.#previousId = last?.run.id ?? "";
-    this.#outdated = last?.outdated ?? false;
+    // Nobody can refill an only voter, so it asks again. It leads if the learners that know better are stopped or were removed.
+    this.#outdated = last?.outdated === true && !isOnlyVoter;
     this.#run = { number: (last?.run.number ?? 0) + 1, id: Buffer.from(random.bytes(16)).toString("hex") };
     this.#register = new RunRegister(electionTimeoutMs, last?.others);
     try {
@@ -148,6 +158,12 @@ export class RunGuard {
     this.#cancel?.();
     this.#cancelRetry?.();
     for (const withdraw of this.#withdraw.splice(0)) withdraw();
+    if (this.#cancelProgressSave !== undefined) this.#save().catch(() => undefined);
+  }
+
+  /** Resolves once the run file is no longer being written. */
+  idle(): Promise<void> {
+    return this.#saving;
   }
 
   /** Returns false for messages from a duplicate process. */
@@ -177,17 +193,45 @@ export class RunGuard {
   }
 
   #save(): Promise<void> {
-    const { disk, runFile } = this.#options;
-    const save = (): Promise<void> => {
+    const { disk, runFile, clock, electionTimeoutMs } = this.#options;
+    this.#cancelProgressSave?.();
+    this.#cancelProgressSave = undefined;
+    if (this.#nextSave !== undefined) return this.#nextSave;
+    const save = async (): Promise<void> => {
+      this.#nextSave = undefined;
+      const startedMs = clock.monotonicMs();
+      this.#nextProgressSaveMs = startedMs + progressSaveTimeouts * electionTimeoutMs;
       const record: RunRecord = {
         ...{ storeId: this.#storeId, run: this.#run, outdated: this.#outdated },
         others: this.#register.remembered(),
       };
-      return writeRunFile(disk, runFile, record);
+      await writeRunFile(disk, runFile, record);
+      const nowMs = clock.monotonicMs();
+      this.#nextProgressSaveMs = Math.max(this.#nextProgressSaveMs, nowMs + progressSavePause * (nowMs - startedMs));
     };
     const saved = this.#saving.then(save);
+    this.#nextSave = saved;
     this.#saving = saved.catch(() => this.#retrySave());
     return saved;
+  }
+
+  /** A copy that was taken while a peer ran has the same run, and is recognized only by its shorter log. */
+  #saveProgress(): void {
+    const { clock } = this.#options;
+    const delayMs = Math.max(0, this.#nextProgressSaveMs - clock.monotonicMs());
+    this.#cancelProgressSave ??= clock.schedule(delayMs, () => void this.#save().catch(() => undefined));
+  }
+
+  /** Waits for the disk for one election timeout at most, because the peer takes no part until it has the answer. */
+  async #saveRunOf(peer: NodeId): Promise<void> {
+    const { clock, electionTimeoutMs, logger } = this.#options;
+    const { promise: over, resolve } = Promise.withResolvers<void>();
+    const cancel = clock.schedule(electionTimeoutMs, resolve);
+    void this.#save()
+      .catch((error: unknown) => logger.warn("failed to record a peer's start", { peer: shortId(peer), error }))
+      .then(resolve);
+    await over;
+    cancel();
   }
 
   /** Retries a failed save, so that the peers' runs and the outdated flag survive a restart. */
@@ -345,7 +389,7 @@ export class RunGuard {
     this.#cancel?.();
     logger.error(
       "another process runs with this node's key and directory; this one has stopped participating. " +
-        "Stop one of the two. To keep this machine as a node of its own, empty its data directory and let it join with a token",
+        "Stop one of the two. To keep this machine, add it as a new member with a key and a log of its own",
       { node: shortId(id), metBy: shortId(peer) },
     );
     metrics.count("revoada_raft_duplicates_total");
@@ -362,11 +406,8 @@ export class RunGuard {
       logger.warn("refused to admit a replica", { peer: shortId(peer), verdict: answer.verdict });
     // Persisted, so that an old copy is still detected after this replica restarts. Run 1 has no older copy, but may replace a clone's.
     const isNews = before === undefined ? claim.run.number > 1 : before.run.id !== claim.run.id;
-    if (answer.verdict === "granted" && isNews) {
-      await this.#save().catch((error: unknown) =>
-        logger.warn("failed to record a peer's start", { peer: shortId(peer), error }),
-      );
-    }
+    if (answer.verdict === "granted" && isNews) await this.#saveRunOf(peer);
+    else if (answer.verdict === "granted" && claim.heldIndex > (before?.heldIndex ?? 0)) this.#saveProgress();
     return encodeRunAnswer(groupId, answer);
   }
 }

@@ -27,6 +27,7 @@ export class StatusReporter<Command, Result> {
     const nowMs = this.#options.clock.monotonicMs();
     this.noteQuorum(core, stopped);
     const leader = core.leader;
+    const slowSyncMs = core.slowSyncMs(nowMs);
     return {
       id: this.#options.id,
       storeId,
@@ -44,7 +45,9 @@ export class StatusReporter<Command, Result> {
       quorumSinceMs: Math.max(0, nowMs - this.#quorum.sinceMs),
       progress: core.progress(nowMs),
       storage: core.storage,
+      ...(slowSyncMs === undefined ? {} : { slowSyncMs }),
       ...(stopped ? {} : this.#withheld()),
+      ...(core.isForked ? { withheld: "forked" } : {}),
     };
   }
 

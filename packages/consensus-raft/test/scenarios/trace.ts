@@ -111,6 +111,8 @@ function effectText(node: TestNode, effect: Effect): string {
       return `tells that transfer ${effect.id} ${effect.success ? "is done" : "failed"}`;
     case "role-changed":
       return `is ${roleText(node)}`;
+    case "forked":
+      return `stops: the logs have forked at ${effect.index}`;
     case "quiesce-asked":
       return `would rest with ${effect.peers.map(member).join(" ")}`;
     default:

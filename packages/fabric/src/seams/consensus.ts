@@ -155,9 +155,12 @@ export interface ConsensusStatus {
   readonly storage: "ok" | "corrupt" | "failed";
   /**
    * Why this replica does not vote although its disk works. `starting`: it waits for the other voters' consent. `outdated`: its directory is an old
-   * copy and is being refilled. `duplicate`: another process uses its identity; this one does not vote until it is restarted.
+   * copy and is being refilled. `duplicate`: another process uses its identity; this one does not vote until it is restarted. `forked`: the leader lacks
+   * an entry that is committed here; the replica has stopped and keeps its log.
    */
-  readonly withheld?: "starting" | "outdated" | "duplicate";
+  readonly withheld?: "starting" | "outdated" | "duplicate" | "forked";
+  /** How long the current or a recent sync of the log has taken. Present only if the disk is slow. */
+  readonly slowSyncMs?: number;
 }
 
 /**

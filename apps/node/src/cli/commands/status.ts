@@ -1,4 +1,4 @@
-import { isFabricError, shortId } from "@revoada/fabric";
+import { isFabricError, shortId, type NodeId } from "@revoada/fabric";
 import type { NodeClient } from "../../client.ts";
 import type { HealthReport } from "../../daemon/control.ts";
 import type { FormationReport, NodeStatus } from "../../daemon/status.ts";
@@ -45,6 +45,13 @@ function declarationFacts(status: NodeStatus): readonly (readonly [string, Cell]
   if (clock?.trusted === false) facts.push(["clock", { text: offClock(clock), style: "red" }]);
   if (unadopted.length > 0) facts.push(["next start", { text: `takes up ${unadopted.join(", ")}`, style: "yellow" }]);
   return facts;
+}
+
+function slowDiskFacts(self: NodeId, slowDisks: NodeStatus["slowDisks"] = []): readonly (readonly [string, Cell])[] {
+  return slowDisks.map(({ node, syncMs }) => {
+    const text = `${node === self ? "this node" : shortId(node)}: a sync of the log takes ${syncMs} ms or more`;
+    return ["slow disk", { text, style: "yellow" }];
+  });
 }
 
 /** Pending operator approvals. */
@@ -110,6 +117,7 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
       ["condition", { text: conditionText(status), style: conditionStyles[condition] }],
       ...(status.awaits === undefined ? [] : [["waiting", { text: status.awaits, style: "yellow" }] as const]),
       ...declarationFacts(status),
+      ...slowDiskFacts(status.id, status.slowDisks),
       ["consensus", `${consensus.role} in term ${consensus.term}, leader ${leader}, ${quorumOf(consensus)}`],
       ...(consensus.withheld === undefined
         ? []
@@ -192,6 +200,7 @@ function renderHealth(report: HealthReport, paint: Paint): string {
           ? "all hold"
           : { text: `${report.broken.name}: ${report.broken.message}`, style: "red" },
       ],
+      ...slowDiskFacts(report.node, report.slowDisks),
       ["face", `${report.face.name} (${report.face.protocol}), ${report.face.running ? "running" : "stopped"}`],
       ["members", count(report.members)],
       ["nodes", count(report.states)],

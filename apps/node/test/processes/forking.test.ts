@@ -1,0 +1,49 @@
+import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { Daemon, formedCluster, revoada, until, workspace, write, written } from "./revoada.ts";
+
+async function kill(node: Daemon): Promise<void> {
+  node.signal("SIGKILL");
+  await node.ended();
+}
+
+test("a voter whose committed write the others lack sets it aside and follows, and health fails until the folder is moved", async () => {
+  const folder = workspace();
+  const [one, two, three] = (await formedCluster(folder, 3)) as [Daemon, Daemon, Daemon];
+  await write(one, "first");
+  await kill(three);
+  await one.until(({ members }) => members.some(({ state }) => state === "failed"));
+  const copy = join(folder, "copy");
+  two.signal("SIGSTOP");
+  cpSync(two.directory, copy, { recursive: true, filter: (path) => !path.endsWith(".sock") && !path.includes("lock") });
+  two.signal("SIGCONT");
+  await write(one, "lost");
+  await written(one);
+  await kill(two);
+  await one.stop();
+  rmSync(two.directory, { recursive: true });
+  renameSync(copy, two.directory);
+
+  const others = [new Daemon(two.directory), new Daemon(three.directory)] as const;
+  await others[0].until(({ consensus }) => consensus.quorum);
+  await write(others[0], "other");
+  const back = new Daemon(one.directory);
+  await back.said(/were set aside/);
+  await back.until(({ consensus }) => consensus.quorum && consensus.storage === "ok");
+  expect(await written(back)).toEqual(["first", "other"]);
+  const forks = join(one.directory, "forks");
+  expect(readdirSync(join(forks, readdirSync(forks)[0]!))).toEqual(["store", "wal"]);
+
+  const healthBecomes = async (code: number, text: RegExp): Promise<void> => {
+    for (const { directory } of [back, ...others]) {
+      await until(`health to exit with ${code}`, async () => {
+        const health = await revoada("health", "--data-dir", directory);
+        return (health.code === code && text.test(health.out)) || undefined;
+      });
+    }
+  };
+  await healthBecomes(1, /the logs have forked/);
+  renameSync(forks, join(folder, "kept"));
+  await healthBecomes(0, /all hold/);
+});
