@@ -18,6 +18,10 @@ export type Fault =
       readonly delayMs: number;
       readonly forMs: number;
     }
+  /** No packet passes between any two nodes. */
+  | { readonly kind: "outage"; readonly forMs: number }
+  /** Without `node`, the disks of all nodes. */
+  | { readonly kind: "slow-disk"; readonly node?: number; readonly syncMs: number; readonly forMs: number }
   | { readonly kind: "stall"; readonly node: number; readonly forMs: number }
   | { readonly kind: "clock-jump"; readonly node: number; readonly byMs: number }
   | { readonly kind: "sync-failure"; readonly node: number; readonly downMs: number };
@@ -36,6 +40,8 @@ const everyKind: readonly Fault["kind"][] = [
   "stall",
   "clock-jump",
   "sync-failure",
+  "outage",
+  "slow-disk",
 ];
 
 function makeFault(kind: Fault["kind"], nodes: number, random: SeededRandom): Fault {
@@ -63,6 +69,15 @@ function makeFault(kind: Fault["kind"], nodes: number, random: SeededRandom): Fa
         delayMs: random.below(60),
         forMs: 1000 + random.below(4000),
       };
+    case "outage":
+      return { kind, forMs: 500 + random.below(4500) };
+    case "slow-disk":
+      return {
+        kind,
+        ...(random.chance(0.5) ? { node } : {}),
+        syncMs: random.pick([300, 1000, 4000]),
+        forMs: 1000 + random.below(5000),
+      };
     case "stall":
       return { kind, node, forMs: 100 + random.below(4000) };
     case "clock-jump":
@@ -77,7 +92,7 @@ function makeFault(kind: Fault["kind"], nodes: number, random: SeededRandom): Fa
  * one before. The first is always the long death of a voter, so that each run changes the voters.
  */
 export function scheduleFaults(nodes: number, durationMs: number, random: SeededRandom): readonly TimedFault[] {
-  const drawn = Array.from({ length: 4 + random.below(6) }, () => random.pick(everyKind));
+  const drawn = Array.from({ length: 2 + random.below(6) }, () => random.pick(everyKind));
   const kinds = random.shuffle([...everyKind, ...drawn]);
   const step = durationMs / (kinds.length + 1);
   const faults = kinds.map((kind, position) => ({

@@ -103,6 +103,7 @@ export class SimulatedNode {
   #ends = new Set<(error: unknown) => void>();
   #peers: readonly NodeId[] = [];
   #atNextSync: (() => void) | undefined;
+  #slow = { syncMs: 0, untilMs: 0 };
 
   /** `machine` distinguishes successive machines in the same slot. */
   constructor(index: number, world: SimulatedWorld, machine = 0) {
@@ -284,6 +285,11 @@ export class SimulatedNode {
     this.#atNextSync = strike;
   }
 
+  /** Makes every sync take `syncMs` for a while, also across restarts. With a `syncMs` of `forMs`, the disk hangs. */
+  slowDown(syncMs: number, forMs: number): void {
+    this.#slow = { syncMs, untilMs: this.#world.clock.monotonicMs() + forMs };
+  }
+
   /** Delays a sync, which is when power cuts tear writes. */
   #beforeSync(latency: SeededRandom): Promise<void> | undefined {
     const strike = this.#atNextSync;
@@ -291,8 +297,9 @@ export class SimulatedNode {
     strike?.();
     const host = this.#host;
     if (host === undefined) return undefined;
+    const slowMs = Math.max(0, Math.min(this.#slow.syncMs, this.#slow.untilMs - this.#world.clock.monotonicMs()));
     return new Promise((resolve) => {
-      host.schedule(0.2 + latency.float() * 2, resolve);
+      host.schedule(slowMs + 0.2 + latency.float() * 2, resolve);
     });
   }
 
@@ -411,7 +418,12 @@ export class SimulatedNode {
       codec: commandCodec,
       // As in the daemon.
       coalesceProposals: true,
-      limits: { commitNoticeDelayMs: 3, followerApplyIntervalMs: 10, minSnapshotIntervalMs: 3_000 },
+      limits: {
+        commitNoticeDelayMs: 3,
+        followerApplyIntervalMs: 10,
+        commitRecordDelayMs: 250,
+        minSnapshotIntervalMs: 3_000,
+      },
       electionTimeoutMs: strategy.electionTimeoutMs,
       snapshotIntervalEntries: strategy.snapshotIntervalEntries,
       ...(parts.founding

@@ -19,7 +19,7 @@ import { Operators } from "./operators.ts";
 import { emptyTotals, type Totals } from "./totals.ts";
 import { Trace } from "../trace.ts";
 import { InvariantViolation, require } from "../violation.ts";
-import { badWeather } from "./weather.ts";
+import { badWeather, cutAll } from "./weather.ts";
 import { Workload } from "./workload.ts";
 
 export interface RunOptions {
@@ -236,6 +236,12 @@ class Run {
         this.#clock.schedule(fault.forMs, () => this.#network.heal(from, to));
         return;
       }
+      case "outage":
+        this.#totals.outages += 1;
+        cutAll(this.#network, this.#nodes);
+        return void this.#clock.schedule(fault.forMs, () => this.#network.heal());
+      case "slow-disk":
+        return this.#slowDown(fault);
       case "weather":
         this.#network.shape(badWeather(fault, this.#random.fork(`weather-${this.#clock.monotonicMs()}`), this.#totals));
         this.#clock.schedule(fault.forMs, () => this.#network.shape(undefined));
@@ -257,6 +263,11 @@ class Run {
         this.#clock.schedule(fault.downMs, () => this.#crash(node, 300, "nothing-lost"));
       }
     }
+  }
+
+  #slowDown({ node, syncMs, forMs }: Extract<Fault, { readonly kind: "slow-disk" }>): void {
+    this.#totals.slowDisks += 1;
+    for (const slow of node === undefined ? this.#nodes : [this.#node(node)]) slow.slowDown(syncMs, forMs);
   }
 
   #partition(minority: readonly number[], forMs: number): void {

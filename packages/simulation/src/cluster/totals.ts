@@ -18,6 +18,8 @@ export const countedEvents = [
   "restarts",
   "partitions",
   "oneWayCuts",
+  "outages",
+  "slowDisks",
   "droppedMessages",
   "duplicatedMessages",
   "delayedMessages",

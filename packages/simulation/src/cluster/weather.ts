@@ -1,4 +1,5 @@
-import type { FrameShaper, SeededRandom } from "@revoada/fabric/memory";
+import type { NodeId } from "@revoada/fabric";
+import type { FrameShaper, MemoryNetwork, SeededRandom } from "@revoada/fabric/memory";
 import type { Totals } from "./totals.ts";
 
 export interface Weather {
@@ -23,4 +24,10 @@ export function badWeather(weather: Weather, random: SeededRandom, totals: Total
     }
     return { delayMs, unordered: frame.kind === "message" && random.chance(0.2) };
   };
+}
+
+/** An outage of the whole network. */
+export function cutAll(network: MemoryNetwork, nodes: readonly { readonly id: NodeId }[]): void {
+  const ids = nodes.map(({ id }) => id);
+  for (const [place, id] of ids.entries()) network.partition([id], ids.slice(place + 1));
 }

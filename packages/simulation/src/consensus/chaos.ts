@@ -57,6 +57,7 @@ export class Chaos {
         return this.#copy(target, fault.forMs, random);
       case "partition":
       case "one-way":
+      case "outage":
       case "weather":
       case "freeze-leader":
         return this.#strikeNetwork(fault, target, random);
@@ -233,6 +234,10 @@ export class Chaos {
         network.partition(ids.slice(0, size), ids.slice(size));
         return this.#last(fault.forMs, () => network.heal());
       }
+      case "outage":
+        totals.outages += 1;
+        for (const replica of replicas) network.partition([replica.id], this.#others(replica));
+        return this.#last(fault.forMs, () => network.heal());
       case "one-way":
         totals.oneWayCuts += 1;
         return this.#cutOneWay(target, fault.forMs, random);
@@ -365,7 +370,7 @@ export class Chaos {
   }
 
   #strikeDisk(fault: Fault, target: SimulatedReplica, random: SeededRandom): void {
-    const { totals, setup } = this.#dependencies;
+    const { totals, setup, replicas } = this.#dependencies;
     const { disk } = target;
     switch (fault.kind) {
       case "failing-sync":
@@ -379,6 +384,12 @@ export class Chaos {
       case "hanging-disk":
         totals.hungDisks += 1;
         return this.#last(fault.forMs, target.hang());
+      case "slow-disks": {
+        totals.allDisksSlow += 1;
+        const slowMs = (1 + random.float() * 7) * setup.electionTimeoutMs;
+        for (const replica of replicas) replica.slowDown(slowMs);
+        return this.#last(fault.forMs, () => replicas.forEach((replica) => replica.slowDown(0)));
+      }
       default:
         totals.slowDisks += 1;
         target.slowDown(random.float() * setup.electionTimeoutMs * 2);

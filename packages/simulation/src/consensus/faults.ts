@@ -24,12 +24,15 @@ export const everyFaultKind = [
   "full-disk",
   "hanging-disk",
   "slow-disk",
+  "slow-disks",
+  "outage",
   "reconfigure",
   "transfer",
 ] as const;
 
 /** Faults that need more than one node. */
 const needOthers: readonly FaultKind[] = [
+  "outage",
   "partition",
   "one-way",
   "weather",
@@ -107,9 +110,11 @@ function lengthOf(kind: FaultKind, random: SeededRandom, electionTimeoutMs: numb
       return (3 + random.float() * 6) * electionTimeoutMs;
     case "partition":
     case "one-way":
+    case "outage":
       return (0.5 + random.float() * 12) * electionTimeoutMs;
     case "hanging-disk":
     case "slow-disk":
+    case "slow-disks":
     case "full-disk":
       return (1 + random.float() * 15) * electionTimeoutMs;
     default:

@@ -75,6 +75,8 @@ function digestOf(entry: LogEntry): number {
  * throwing, which the code under test would handle as its own failure.
  */
 export class ConsensusMonitor {
+  /** Set if replicas may apply what is durable on a majority but not on their own disk. */
+  mayApplyUnsynced = false;
   readonly #totals: ConsensusTotals;
   readonly #trace: Trace;
   readonly #nowMs: () => number;
@@ -560,8 +562,10 @@ export class ConsensusMonitor {
     else if (effect.type === "apply") {
       const to = Number(effect.to);
       const { store } = record;
+      const isDurable = store === undefined || to <= Math.max(store.lastDurable, store.baseIndex);
+      if (!isDurable) this.#totals.unsyncedApplies += 1;
       this.check(
-        store === undefined || to <= Math.max(store.lastDurable, store.baseIndex),
+        isDurable || this.mayApplyUnsynced,
         "applied-within-durable",
         () => `${node.slice(0, 4)} applies up to ${to}, durable is ${store?.lastDurable}`,
       );

@@ -85,7 +85,7 @@ export function drawSetup(random: SeededRandom, options: SetupOptions = {}): Set
     eagerReaders: random.chance(0.7),
     hastyOperator: random.chance(0.4),
     healsFrom: random.pick(["anything", "half-heard-leader", "unsettled-leaders"]),
-    limits: drawLimits(random, electionTimeoutMs),
+    limits: { ...drawLimits(random, electionTimeoutMs), ...drawDiskLimits(random.fork("disk"), electionTimeoutMs) },
     sessions: drawSessions(random.fork("sessions")),
   };
   return { ...setup, ...bearable(setup) };
@@ -117,6 +117,13 @@ function drawSessions(random: SeededRandom): SessionLimits | undefined {
     maxResultBytes,
     maxBytes: maxBytes * random.pick([2, 8, 1000]),
   };
+}
+
+/** Half of the seeds use the limits for slow disks that the daemon sets. */
+function drawDiskLimits(random: SeededRandom, electionTimeoutMs: number): Readonly<Record<string, number>> {
+  if (random.chance(0.5)) return {};
+  const share = (): number => electionTimeoutMs * random.pick([0.05, 0.5, 2]);
+  return { applyUnsyncedAfterMs: share(), commitRecordDelayMs: share() };
 }
 
 /** Draws tiny or large limits, to cover the paths on both sides of each. */

@@ -35,6 +35,8 @@ export const consensusEvents = [
   "fullDisks",
   "hungDisks",
   "slowDisks",
+  "allDisksSlow",
+  "unsyncedApplies",
   "storageFailures",
   "crashes",
   "powerCuts",
@@ -42,6 +44,7 @@ export const consensusEvents = [
   "restarts",
   "partitions",
   "oneWayCuts",
+  "outages",
   "halfHeardLeaders",
   "unsettledLeaders",
   "droppedMessages",
@@ -96,6 +99,8 @@ const faultEvents: readonly ConsensusEvent[] = [
   "fullDisks",
   "hungDisks",
   "slowDisks",
+  "allDisksSlow",
+  "outages",
 ];
 
 /** How many kinds of fault a run has seen. */

@@ -82,6 +82,7 @@ class ConsensusWorld {
     const setup = drawSetup(random.fork("setup"), options);
     this.#setup = setup;
     this.#monitor = new ConsensusMonitor(this.#totals, this.#trace, () => this.#clock.monotonicMs());
+    this.#monitor.mayApplyUnsynced = setup.durableMachines && "applyUnsyncedAfterMs" in setup.limits;
     const links = random.fork("links");
     this.#network = memoryNetwork({
       clock: this.#clock,
