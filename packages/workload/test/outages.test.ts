@@ -50,12 +50,16 @@ const cronJob = {
 };
 
 /** Starts the object's one program, which ignores SIGTERM. */
-async function running(object: any, { nodes = three, prepare = async (_: VirtualMachines) => {} } = {}) {
+async function running(
+  object: any,
+  options: { nodes?: typeof three; prepare?: (cluster: VirtualMachines) => Promise<void> } = {},
+) {
+  const { nodes = three, prepare } = options;
   const cluster = new VirtualMachines(nodes, { ignoresTerm: () => true });
   cluster.useWitnesses();
   await cluster.takeDuty();
   await cluster.clock.advanceAsync(2_000);
-  await prepare(cluster);
+  await prepare?.(cluster);
   await cluster.apply(object);
   await cluster.until(async () => cluster.runs.length === 1, { withinMs: 70_000, stepMs: 250 });
   await cluster.clock.advanceAsync(2_000);
@@ -284,8 +288,8 @@ describe("a manifest that forbids an overlap", () => {
   });
 
   test.each([
-    ["its machine dies", (cluster: Running) => cluster.home.powerOff()],
-    ["its node is cut off", (cluster: Running) => cluster.home.cutOff()],
+    ["its machine dies", async (cluster: Running) => cluster.home.powerOff()],
+    ["its node is cut off", async (cluster: Running) => cluster.home.cutOff()],
     ["it is deleted", evict],
   ])("backoffLimit 0: the Job fails and does not run again if %s", async (_name, harm) => {
     await using cluster = await running(job({ backoffLimit: 0 }));

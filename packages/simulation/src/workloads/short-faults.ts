@@ -5,7 +5,8 @@ import type { WorkloadWorld } from "./world.ts";
 const shortFaults: readonly (readonly [name: string, maxMs: number, fault: Fault])[] = [
   ["daemon crash", 3_500, daemonKill],
   ["daemon stall", 3_500, daemonStall],
-  ["network outage", 4_000, networkOutage],
+  // A sole voter cannot tell an outage from the loss of its only worker.
+  ["network outage", 4_000, (strike) => strike.world.members.length !== 2 && networkOutage(strike)],
   ["slow disk", 10_000, slowDisk],
 ];
 
