@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { observePods } from "../src/controller/driver.ts";
 import { newPod } from "../src/controller/pods.ts";
 import type { Manager } from "../src/core/manager.ts";
 import { applyPodEnds, applyShimEvent } from "../src/core/pod-events.ts";
@@ -199,6 +200,21 @@ describe("while a node's daemon is away", () => {
     cluster.isCutOff = false;
     expect(cluster.advance(4999).states("a")).toEqual(["stop-sigterm"]);
     expect(cluster.advance(1).states("a")).toEqual(["failed timeout"]);
+  });
+
+  test("a start that finds no machine fails only 8 s after the last restarting node is back", () => {
+    const cluster = new Cluster({ a: service() });
+    cluster.isCutOff = true;
+    const link = cluster.job("start", "a").unit("a").state.pod as ShimLink;
+    const pod = newPod(cluster.manager.table, cluster.unit("a"), link, { configMap: "", nowMs: cluster.manager.nowMs });
+    const conditions = [{ type: "PodScheduled", status: "False" as const, message: "0/3 nodes are available" }];
+    const stateAfter = (spanMs: number, isRestarting: boolean) => {
+      const pods = new Map([[link.id, { ...pod, status: { conditions } }]]);
+      observePods(cluster.advance(spanMs).manager, pods, () => isRestarting);
+      return cluster.states("a");
+    };
+    expect([stateAfter(20_000, true), stateAfter(7999, false)]).toEqual([["dead"], ["dead"]]);
+    expect(stateAfter(1, false)).toEqual(["failed resources"]);
   });
 
   test("a unit on a lost node is shown as node-lost, and a unit that is bound to it stays active", () => {

@@ -91,7 +91,7 @@ export class ClusterView extends EventEmitter<{ update: [Update] }> {
 
   /** The pid and command line of each process of a unit. */
   async processes(unit: Unit): Promise<[number, string][]> {
-    if (unit.state.pod?.hasProcesses !== true) return [];
+    if (unit.state.pod?.hasProcesses !== true || unit.state.pod.outage !== undefined) return [];
     const { node, pod } = this.placementOf(unit);
     const signal = AbortSignal.timeout(readTimeoutMs);
     const channel = new ShimChannel(await relayTo(this.context, node, pod)(signal));

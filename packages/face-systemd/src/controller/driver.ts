@@ -3,10 +3,12 @@ import { FabricError, isFabricError, type ObjectWrite, type Revision, updateObje
 import {
   afterDeletion,
   changedRef,
+  conditionOf,
   controllerOf,
   type FaceControllerContext,
   Informer,
   isPodFinished,
+  type Node,
   objectOf,
   type Pod,
   refOf,
@@ -79,6 +81,7 @@ export class Driver {
       { group },
       { group: "", kind: "Pod", namespace },
       { group: "", kind: "ConfigMap", namespace },
+      { group: "", kind: "Node" },
     ]);
     this.#queue = new WorkQueue(context, (key) => (key === "step" ? this.#step() : this.#prunePods()));
     this.#shims = new ShimClients(context, () => this.#queue.add("step"));
@@ -131,6 +134,12 @@ export class Driver {
     );
   }
 
+  #isNodeRestarting(): boolean {
+    return this.#informer
+      .list({ kind: "Node" })
+      .some((one) => conditionOf(objectOf<Node>(one).status?.conditions, "Ready")?.reason === "NodeRestarting");
+  }
+
   async #step(): Promise<number> {
     const { clock } = this.#context;
     let replies: Record<string, Reply> = {};
@@ -140,7 +149,7 @@ export class Driver {
       const pods = this.#pods();
       manager.nowMs = clock.wallMs();
       this.#shims.applyEvents(manager);
-      const recheckMs = observePods(manager, pods);
+      const recheckMs = observePods(manager, pods, () => this.#isNodeRestarting());
       const allowedUnits = Math.max(maxLoadedUnits, manager.table.all().length);
       replies = this.#answerRequests(manager);
       const nextMs = Math.min(manager.settle(), recheckMs);
@@ -251,7 +260,7 @@ function answer(manager: Manager, request: Request): Reply {
 }
 
 /** Tells the manager of pods that ended or find no machine. Returns when to look again. */
-function observePods(manager: Manager, pods: ReadonlyMap<string, Pod>): number {
+export function observePods(manager: Manager, pods: ReadonlyMap<string, Pod>, isNodeRestarting: () => boolean): number {
   const ends = new Map<Unit, PodEnd>();
   let recheckMs = Infinity;
   for (const unit of manager.table.all()) {
@@ -270,7 +279,12 @@ function observePods(manager: Manager, pods: ReadonlyMap<string, Pod>): number {
     if (message === undefined) continue;
     state.statusText = message;
     if (state.job?.isRecovery === true || unit.source.replica !== undefined || message.startsWith("waiting")) continue;
-    const deadlineMs = (timeOf(pod?.metadata.creationTimestamp) ?? 0) + placementTimeoutMs;
+    // A restarting node may be the one that the unit needs, so the time counts from when none was.
+    if (isNodeRestarting()) {
+      state.pod.awaitedNodeMs = manager.nowMs;
+      recheckMs = Math.min(recheckMs, manager.nowMs + placementTimeoutMs / 2);
+    }
+    const deadlineMs = (state.pod.awaitedNodeMs ?? timeOf(pod?.metadata.creationTimestamp) ?? 0) + placementTimeoutMs;
     if (deadlineMs <= manager.nowMs) ends.set(unit, { cause: "refused", message });
     else recheckMs = Math.min(recheckMs, deadlineMs);
   }

@@ -70,6 +70,8 @@ export interface ShimLink {
   phase: "pending" | "ready" | "evicted";
   /** The scheduler has found no machine for the pod yet. */
   isUnplaced?: boolean;
+  /** When the unplaced pod last waited for a restarting node. */
+  awaitedNodeMs?: number;
   /** Set while the pod's node is lost: what the unit waits for. */
   outage?: string;
   /** The timeout of a state whose commands are still on their way. It starts again once they were executed. */
