@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { T, World } from "./support/replicas.ts";
 
 const options = { limits: { commitRecordDelayMs: T } };
+const compacting = { snapshotIntervalEntries: 20, limits: { trailingEntries: 0 } };
 
 /** Node 2 is restored from a copy that was taken while it ran. Node 3 sees it move on for `seenMs`, and then misses a write. Node 1 is down. */
 async function restoredVoter(seenMs: number) {
@@ -17,8 +18,8 @@ async function restoredVoter(seenMs: number) {
   await world.clock.advanceAsync(2 * T);
   const one = world.kill(1);
   world.kill(2);
-  const two = await world.start(2, { disk: copy });
-  await world.start(3, { disk: three.disk });
+  const two = await world.start(2, { ...compacting, disk: copy });
+  await world.start(3, { ...compacting, disk: three.disk });
   return { world, two, returns: () => world.start(1, { disk: one.disk }) };
 }
 
@@ -38,6 +39,9 @@ describe("a voter restored from a copy of its present run", () => {
       const { world, returns } = await restoredVoter(0);
       const leader = await world.newLeader();
       for (let at = 0; at < writes; at += 1) await world.run(leader.consensus.propose(`other${at}`));
+      // After 50 writes the leader has compacted its log, and sends a snapshot.
+      await world.clock.advanceAsync(T);
+      expect(leader.consensus.status().firstIndex > 10).toBe(writes === 50);
       const one = await returns();
       await world.until(() => one.consensus.status().role === "stopped");
       expect(one.consensus.status().withheld).toBe("forked");

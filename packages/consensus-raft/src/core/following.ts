@@ -43,7 +43,7 @@ function configurationsIn(entries: readonly LogEntry[]): readonly [number, Confi
  * Stops the core if the leader's entry contradicts a committed one. Raft rules that out, unless a voter has forgotten what it acknowledged. Terms
  * never decrease along a log, so a compacted entry cannot have had a later term than the base.
  */
-function forks(core: CoreState, leader: NodeId, index: number, term: number): boolean {
+export function forks(core: CoreState, leader: NodeId, index: number, term: number): boolean {
   if (index === 0 || index > core.commitIndex) return false;
   const own = core.log.term(index);
   if (own === undefined ? term <= core.log.baseTerm : term === own) return false;

@@ -11,6 +11,7 @@ import { InvariantError, shortId } from "@revoada/fabric";
 import { isLearner } from "./configuration.ts";
 import { handleVoteRequest, handleVoteResponse, mayCampaign, ownVoteDurable, preCampaign } from "./election.ts";
 import {
+  forks,
   handleAppend,
   handleHeartbeat,
   handleSnapshotInstalled,
@@ -263,6 +264,9 @@ export class RaftCore {
         return wake(core);
       case "message":
         return this.#receive(core, event.message);
+      case "leader-terms":
+        if (event.from === core.leader) event.starts.some(({ index, term }) => forks(core, event.from, index, term));
+        return;
       case "clock-jumped":
         return clockJumped(core);
       case "link-lost":

@@ -67,6 +67,12 @@ export interface IndexedConfiguration {
   readonly configuration: Configuration;
 }
 
+/** The first known entry of a term in the committed log. */
+export interface TermStart {
+  readonly index: number;
+  readonly term: number;
+}
+
 export interface CoreOptions {
   readonly id: NodeId;
   readonly storeId: StoreId;
@@ -156,6 +162,8 @@ export type Event =
   /** Forgets the leader without waiting for the election timeout. */
   | { readonly type: "forget-leader" }
   | { readonly type: "message"; readonly message: Message }
+  /** Committed entries of the leader, which is about to replace this log with a snapshot. */
+  | { readonly type: "leader-terms"; readonly from: NodeId; readonly starts: readonly TermStart[] }
   | { readonly type: "campaign" }
   /** Host beats replace the heartbeats of `leader` in `term`, and the election timer stops. */
   | { readonly type: "quiesce"; readonly leader: NodeId; readonly term: number }

@@ -17,6 +17,7 @@ import type { Effect, Event, MessageBody } from "../core/types.ts";
 import { RaftBadFrameError, RaftLogForkedError, RaftNotLeaderError, RaftStoppedError } from "../errors.ts";
 import { ForeignFrameError } from "../wire/cbor.ts";
 import { decodeMessages } from "../wire/messages.ts";
+import { decodeTermStarts, encodeTermStarts } from "../wire/runs.ts";
 import { Applier } from "./applier.ts";
 import { ClockWatch } from "./clock-watch.ts";
 import { CommitNotice } from "./commit-notice.ts";
@@ -34,6 +35,7 @@ import { RunGuard, type GuardedReplica } from "./run-guard.ts";
 import { snapshotProtocol } from "./snapshot-frames.ts";
 import { Snapshots } from "./snapshots.ts";
 import { StatusReporter } from "./status-reporter.ts";
+import { termsProtocol, withNewTerms } from "./term-history.ts";
 import { Ticker, type TickerTarget } from "./ticker.ts";
 import { WriteQueue } from "./write-queue.ts";
 
@@ -216,7 +218,7 @@ export class Replica<Command, Result> {
   async open(): Promise<void> {
     await this.#snapshots.open();
     const log = await openLog(this.#options, this.#runner.machine, this.#storeId);
-    await this.#guard?.open(log.storeId, log.isOnlyVoter);
+    await this.#guard?.open(log);
     this.#adopt(log);
   }
 
@@ -283,6 +285,10 @@ export class Replica<Command, Result> {
     ];
     const { host } = this.#options;
     if (host === undefined) this.#withdraw.push(transport.onEvent((event) => this.#onTransport(event)));
+    if (host === undefined)
+      this.#withdraw.push(
+        transport.handle(termsProtocol, { onMessage: (payload, { peer }) => this.#receiveTerms(payload, peer) }),
+      );
     if (host !== undefined) this.#withdraw.push(host.attach(this.#hosted()));
     this.dispatch({ type: "start" });
     this.#guard?.start();
@@ -356,6 +362,15 @@ export class Replica<Command, Result> {
     return this.#snapshots.receive(payload, context);
   }
 
+  #sendTerms(to: NodeId): void {
+    const { transport, groupId } = this.#options;
+    if (this.#guard !== undefined) transport.send(to, termsProtocol, encodeTermStarts(groupId, this.#guard.terms));
+  }
+
+  #receiveTerms(payload: Uint8Array, from: NodeId): void {
+    this.dispatch({ type: "leader-terms", from, starts: decodeTermStarts(payload, this.#options.groupId) });
+  }
+
   #mayLead(peer: NodeId): boolean {
     return this.#options.mayLead?.(peer) !== false;
   }
@@ -417,6 +432,7 @@ export class Replica<Command, Result> {
         if (!this.proposals.onRejected(effect) && !this.reads.onRejected(effect)) this.control.onRejected(effect);
         return;
       case "committed":
+        if (this.#guard !== undefined) this.#guard.terms = withNewTerms(this.#guard.terms, this.#core);
         if (!this.#core.isLeader) return;
         this.proposals.onCommitted();
         return this.#commitNotice.schedule(this.proposals.lastForwardedIndex > this.#core.appliedIndex);
@@ -444,6 +460,7 @@ export class Replica<Command, Result> {
       case "snapshot-save":
         return this.#snapshots.save();
       case "snapshot-send":
+        this.#sendTerms(effect.to.id);
         return void this.#snapshots.send(effect);
       case "snapshot-cancel":
         return this.#snapshots.cancel(effect.to);

@@ -1,6 +1,7 @@
 import { crc32 } from "node:zlib";
 import { isFabricError, parseNodeId, parseStoreId, type Disk, type StoreId } from "@revoada/fabric";
 import type { RememberedRun, Run } from "../core/runs.ts";
+import type { TermStart } from "../core/types.ts";
 
 /** The persisted runs of this replica and its peers. */
 export interface RunRecord {
@@ -9,6 +10,8 @@ export interface RunRecord {
   /** The directory is older than what the replica had acknowledged: no vote until it has been refilled. */
   readonly outdated: boolean;
   readonly others: readonly RememberedRun[];
+  /** Absent in the files of earlier releases. */
+  readonly terms: readonly TermStart[];
 }
 
 const formatVersion = 1;
@@ -74,6 +77,10 @@ function decodeRecord(content: string): RunRecord | undefined {
         storeId: parseStoreId(other["storeId"]),
         run: runOf(other["run"] as Fields),
         heldIndex: counter(other["heldIndex"]),
+      })),
+      terms: ((value["terms"] ?? []) as readonly Fields[]).map(({ index, term }) => ({
+        index: counter(index),
+        term: counter(term),
       })),
     };
   } catch {

@@ -10,7 +10,9 @@ import {
 } from "@revoada/fabric";
 import { replicasOf, voteResult } from "../core/configuration.ts";
 import { renewTimeouts, RunRegister, type Run, type RunAnswer, type RunClaim } from "../core/runs.ts";
+import type { TermStart } from "../core/types.ts";
 import { decodeClaim, decodeRunAnswer, encodeClaim, encodeRunAnswer } from "../wire/runs.ts";
+import type { OpenedLog } from "./opening.ts";
 import type { ResolvedOptions } from "./options.ts";
 import { readRunFile, writeRunFile, type RunRecord } from "./run-file.ts";
 
@@ -69,6 +71,8 @@ const progressSavePause = 5;
  * requests. `core/runs.ts` has the rules.
  */
 export class RunGuard {
+  /** Kept in the run file, and written with its next change. */
+  terms: readonly TermStart[] = [];
   readonly #options: GuardOptions;
   readonly #replica: GuardedReplica;
   #register: RunRegister;
@@ -118,11 +122,14 @@ export class RunGuard {
   }
 
   /** Starts a run and persists it before announcing it. Continues the last run if that fails, or if the log is only reopened. */
-  async open(storeId: StoreId, isOnlyVoter: boolean): Promise<void> {
+  async open({ storeId, isOnlyVoter, state }: OpenedLog): Promise<void> {
     if (this.#run.number > 0) return;
     const { disk, runFile, random, electionTimeoutMs, logger } = this.#options;
     this.#storeId = storeId;
     const last = await readRunFile(disk, runFile, storeId);
+    // A log that was repaired or set aside may go on differently.
+    this.terms =
+      last?.terms.filter(({ index }) => index <= Math.min(state.hardState.commitIndex, state.lastIndex)) ?? [];
     this.#previousId = last?.run.id ?? "";
     // Nobody can refill an only voter, so it asks again. It leads if the learners that know better are stopped or were removed.
     this.#outdated = last?.outdated === true && !isOnlyVoter;
@@ -204,6 +211,7 @@ export class RunGuard {
       const record: RunRecord = {
         ...{ storeId: this.#storeId, run: this.#run, outdated: this.#outdated },
         others: this.#register.remembered(),
+        terms: this.terms,
       };
       await writeRunFile(disk, runFile, record);
       const nowMs = clock.monotonicMs();

@@ -1,5 +1,6 @@
 import { parseNodeId } from "@revoada/fabric";
 import type { RunAnswer, RunClaim } from "../core/runs.ts";
+import type { TermStart } from "../core/types.ts";
 import { RaftBadFrameError } from "../errors.ts";
 import { encodeFrameValue, frameVersion, openFrame } from "./cbor.ts";
 import { storeOf } from "./messages.ts";
@@ -56,6 +57,28 @@ export function decodeRunAnswer(bytes: Uint8Array, groupId: Uint8Array): RunAnsw
     default:
       return { verdict };
   }
+}
+
+/** The most terms that a replica remembers and sends. */
+export const maxTermStarts = 128;
+
+export function encodeTermStarts(groupId: Uint8Array, starts: readonly TermStart[]): Uint8Array {
+  return encodeFrameValue([
+    frameVersion,
+    groupId,
+    starts.length,
+    ...starts.flatMap(({ index, term }) => [index, term]),
+  ]);
+}
+
+/** Throws `RAFT_BAD_FRAME`. */
+export function decodeTermStarts(bytes: Uint8Array, groupId: Uint8Array): readonly TermStart[] {
+  const frame = openFrame(bytes, groupId, "a history of terms");
+  const length = frame.counter();
+  if (length > maxTermStarts) throw new RaftBadFrameError(`a history of ${length} terms`);
+  const starts = Array.from({ length }, () => ({ index: frame.counter(), term: frame.counter() }));
+  frame.finish();
+  return starts;
 }
 
 function nodeOf(text: string): ReturnType<typeof parseNodeId> {
