@@ -162,6 +162,16 @@ describe("durability", () => {
     expect(cluster.node(1).core.role).toBe("follower");
   });
 
+  test.each([
+    ["after its reign ends the wait for it", 2, true],
+    ["from before its reign does not", 1, false],
+  ])("a pre-vote of the leader %s", (_, lastTerm, isAnswered) => {
+    const node = new TestNode(1, { configuration: configurationOf(replicas(1, 2, 3)), term: 2 });
+    node.receive(2, 2, { type: "heartbeat", round: 1, commit: 0, repairIndex: 0 });
+    node.receive(2, 3, { type: "vote-request", pre: true, transfer: false, lastIndex: 1, lastTerm });
+    expect(node.takeSent().some((message) => message.type === "vote-response" && message.granted)).toBe(isAnswered);
+  });
+
   test("once storage has failed a node neither votes nor answers", () => {
     const node = new TestNode(1, { configuration: configurationOf(replicas(1, 2, 3)) });
     node.step({ type: "storage-failed" });

@@ -43,6 +43,7 @@ import {
   giveUpLeader,
   hasLiveLeader,
   heardLeader,
+  leaderResigned,
   linkLost,
   restartElectionTimer,
   waitsForLeader,
@@ -395,6 +396,8 @@ export class RaftCore {
   /** False if the message is to be ignored or has been dealt with. */
   #handleLaterTerm(core: CoreState, message: Message): boolean {
     if (message.type === "vote-request") {
+      // The leader itself campaigns with entries of its term, so it has stepped down. Its last heartbeats may have been held up by an outage.
+      if (message.pre && message.from === core.leader && message.lastTerm === core.term) leaderResigned(core);
       // Leader stickiness (dissertation §4.2.3): ignore candidates while the leader is alive.
       if (!message.transfer && hasLiveLeader(core)) return false;
       if (message.pre) {

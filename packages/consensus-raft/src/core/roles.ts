@@ -83,6 +83,14 @@ export function giveUpLeader(core: CoreState, why?: string): void {
   core.leader = undefined;
 }
 
+/** The leader is known to have stepped down, so no lease depends on this voter any more. */
+export function leaderResigned(core: CoreState): void {
+  giveUpLeader(core, "it has stepped down");
+  core.leaderHeardMs = -Infinity;
+  core.leaderLinked = false;
+  core.effect({ type: "role-changed" });
+}
+
 /** The connection to a peer has closed: from now on it may be silent for one election timeout only. */
 export function linkLost(core: CoreState, peer: NodeId): void {
   const progress = core.progress.get(peer);
