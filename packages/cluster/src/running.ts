@@ -68,6 +68,8 @@ const openCommands: ReadonlySet<CommandKind> = new Set(["catalog", "leases", "pu
 /** The lease of a singleton lasts for this many election timeouts, so that an election does not end it. */
 const dutyLeaseElections = 10;
 const minDutyLeaseMs = 3_000;
+/** A lease that is revoked when its holder is evicted can be long enough to outlast stalls and short outages. */
+const minRevocableLeaseMs = 10_000;
 /** A takeover needs one lease and a few writes. Health allows this many leases for it. */
 const takeoverLeases = 4;
 
@@ -503,6 +505,7 @@ export class RunningCluster {
       logger: this.#logger,
       metrics,
       leaseTtlMs: this.#dutyLeaseMs(),
+      revocableLeaseTtlMs: Math.max(minRevocableLeaseMs, this.#dutyLeaseMs()),
     });
   }
 

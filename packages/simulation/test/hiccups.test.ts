@@ -16,6 +16,7 @@ async function formed() {
   const duty: Duty = {
     name: "work",
     kind: "singleton",
+    revokeOnEviction: true,
     async start() {
       if (work.isBroken) throw new Error("broken");
       work.starts += 1;
@@ -66,6 +67,16 @@ describe("three nodes", { timeout: 60_000 }, () => {
     }
     expect(standing()).toEqual(before);
     for (const node of nodes) expect(node.cluster().health().slowDisks).toHaveLength(3);
+  });
+
+  test("that stall in turn for 1.9 s keep their duties and formation", async () => {
+    const { clock, nodes, standing } = await formed();
+    const { starts, generation } = standing();
+    for (const node of [...nodes, ...nodes, ...nodes]) {
+      node.host().stall(1_900);
+      await clock.advanceAsync(2_300);
+    }
+    expect(standing()).toMatchObject({ starts, generation });
   });
 
   test("with two seconds per sync replace the holder of a duty once", async () => {

@@ -52,6 +52,8 @@ export function controllersDuty(limits: HistoryLimits = {}, chain?: ChainLimits)
   return {
     name: "controllers",
     kind: "singleton",
+    // A late compaction repeats what its successor would do, and the state machine checks every drop of blocks.
+    revokeOnEviction: true,
     start: async (context) => {
       const history = new HistoryController(context, keepRevisions, keepMs);
       if (chain === undefined || context.chain === undefined) return history;

@@ -33,6 +33,8 @@ export interface DutiesOptions {
   readonly logger: Logger;
   readonly metrics?: Metrics | undefined;
   readonly leaseTtlMs: number;
+  /** For duties with `revokeOnEviction`, whose takeover does not wait for the lease. Default: `leaseTtlMs`. */
+  readonly revocableLeaseTtlMs?: number;
 }
 
 /** One duty, as one node sees it. */
@@ -75,7 +77,7 @@ export class Duties {
           clock,
           logger,
           metrics,
-          leaseTtlMs,
+          leaseTtlMs: duty.revokeOnEviction === true ? (options.revocableLeaseTtlMs ?? leaseTtlMs) : leaseTtlMs,
           standing: () => (options.holdsReplica() ? dutyStanding(options.formation(), node) : "none"),
           rank: () => dutyRank(options.formation(), duty.name, node),
           isEvicted: (holder) => options.formation().nodes.get(holder)?.state === "failed",
