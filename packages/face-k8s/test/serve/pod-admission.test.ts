@@ -119,6 +119,10 @@ test("the baseline Pod Security level refuses privileged containers and host pro
     'violates PodSecurity "baseline:latest": privileged',
   );
   expect(await refusal(pods, pod("b", { image: undefined, command: ["id"] }))).toContain("host processes");
+  const named = pod("c", { command: ["id"] });
+  expect(await refusal(pods, { ...named, spec: { ...named.spec, runtimeClassName: "process" } })).toContain(
+    "host processes",
+  );
 });
 
 test("a mutating policy injects a sidecar into the pods of a Deployment", async () => {

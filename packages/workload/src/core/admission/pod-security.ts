@@ -1,4 +1,5 @@
 /** The `baseline` and `restricted` levels of the Kubernetes Pod Security Standards. */
+import { runtimeOfPod } from "../../contract/pod-marks.ts";
 import { containersOf } from "../../helpers/pods.ts";
 import type { Container, SecurityContext } from "../../types/container.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
@@ -36,8 +37,10 @@ function containers(rule: string, violates: (context: SecurityContext, container
 }
 
 const baseline: Readonly<Record<string, Check>> = {
-  // A container without an image is a process in the host's namespaces.
-  "host processes": containers("must set image", (_, { image }) => !image),
+  // A process runs in the host's namespaces, whatever image it names.
+  "host processes": (spec) =>
+    containers("must set image", (_, { image }) => !image)(spec) ||
+    (runtimeOfPod({ spec }) === "process" ? 'runtimeClassName must not be "process"' : ""),
   "forbidden AppArmor profile": containers(
     'must not set AppArmor profile type to "Unconfined"',
     (context) => context.appArmorProfile?.type === "Unconfined",
