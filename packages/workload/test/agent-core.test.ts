@@ -3,7 +3,8 @@ import { type Container, type Pod, type PodSpec, withDefaults } from "@revoada/w
 import { describe, expect, test } from "vitest";
 import { defaultBackOff, nextPauseMs } from "../src/core/agent/back-off.ts";
 import { sandboxOf } from "../src/core/agent/container-spec.ts";
-import { environmentOf, expand, type PodSources } from "../src/core/agent/environment.ts";
+import { environmentOf, type PodSources } from "../src/core/agent/environment.ts";
+import { expand } from "../src/core/agent/expand.ts";
 import { type ContainerProgress, noProgress, planPod } from "../src/core/agent/pod-plan.ts";
 import { podStatus } from "../src/core/agent/pod-status.ts";
 import { afterProbe, demandsRestart, firstProbeState } from "../src/core/agent/probe.ts";
@@ -81,6 +82,25 @@ describe("environment", () => {
     ["$A", "$A"],
   ])("%s is expanded to %s", (text, expected) => {
     expect(expand(text, { A: "1" })).toBe(expected);
+  });
+
+  test("variables that double each other are refused at the size that Linux passes", () => {
+    const env = [
+      { name: "A", value: "12345678" },
+      ...Array.from({ length: 40 }, () => ({ name: "A", value: "$(A)$(A)" })),
+    ];
+    expect(() => environment({ env })).toThrow("expand one value beyond 131072 characters");
+  });
+
+  test("many copies of a long variable are refused together", () => {
+    const copies = Array.from({ length: 50 }, (_, at) => ({ name: `B${at}`, value: "$(A)" }));
+    const env = [{ name: "A", value: "x".repeat(100_000) }, ...copies];
+    expect(() => environment({ env })).toThrow("expand all values beyond 4194304 characters");
+  });
+
+  test("a megabyte of unclosed references stays as it is", () => {
+    const text = "$(".repeat(500_000);
+    expect(expand(text, {}) === text).toBe(true);
   });
 
   test("later variables win over earlier ones, and ports of the node over all", () => {

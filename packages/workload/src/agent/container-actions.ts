@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import type { AgentStream, Clock, PodNetwork, PodRuntime } from "@revoada/fabric";
-import { expand } from "../core/agent/environment.ts";
+import { expander } from "../core/agent/expand.ts";
 import { messageOf } from "../helpers/errors.ts";
 import type { Container, LifecycleHandler, Probe } from "../types/container.ts";
 import type { IntOrString } from "../types/meta.ts";
@@ -97,7 +97,7 @@ async function networkResult(
 /** Expands `$(NAME)` with the literal values in `env`, as kubelet does. */
 function probeCommand(command: readonly string[], { env = [] }: Container): readonly string[] {
   const values = Object.fromEntries(env.map(({ name, value = "" }) => [name, value]));
-  return command.map((word) => expand(word, values));
+  return command.map(expander(values));
 }
 
 /** Runs a probe or a hook within `timeoutMs`. A hook's command is not expanded, and it accepts any HTTP status. Never rejects. */

@@ -187,7 +187,7 @@ export class KubernetesPod extends PodWorker {
       if (this.deleted.aborted || this.dependencies.shutdown.aborted) return;
       if (this.runs.latest.size === 0 && this.dependencies.hasPredecessor(this.pod))
         return block("ContainerCreating", "waiting for a deleted pod to stop using the volume");
-      const specs = containers.map((container) => ({ container, spec: this.#runSpec(container, sources) }));
+      const specs = containers.map((container) => ({ container, spec: this.#tryRunSpec(container, sources) }));
       assertAdmitted();
       await Promise.all(specs.map(({ container, spec }) => container.start(spec)));
     } catch (error) {
@@ -199,6 +199,15 @@ export class KubernetesPod extends PodWorker {
       }
       this.event("Warning", "FailedCreatePodSandBox", message);
       block(this.runtime === undefined ? "CreateContainerConfigError" : "ContainerCreating", message);
+    }
+  }
+
+  #tryRunSpec(container: ContainerWorker, sources: PodSources): RunSpec | Unresolved {
+    try {
+      return this.#runSpec(container, sources);
+    } catch (error) {
+      if (!isFabricError(error, "RUNTIME_UNSUPPORTED")) throw error;
+      return { problem: error.message };
     }
   }
 

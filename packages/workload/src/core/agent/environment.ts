@@ -1,6 +1,7 @@
 import type { Container, EnvVar, KeySelector } from "../../types/container.ts";
 import { fencingTokenAnnotation, fencingTokenVariable, isSingletonPod } from "../../contract/pod-marks.ts";
 import type { ConfigMap, Secret } from "../../types/core.ts";
+import { expander } from "./expand.ts";
 import { fieldText, isUnresolved, type PodFacts, resourceText, type Unresolved } from "./fields.ts";
 
 /** The ConfigMaps and Secrets of a pod's namespace, by name. */
@@ -10,16 +11,6 @@ export interface PodSources {
 }
 
 type Values = Readonly<Record<string, string>>;
-
-const reference = /\$(\$|\(([^)]*)\))/g;
-
-/** Expands `$(NAME)` and `$$`. Unknown names are left unchanged. */
-export function expand(text: string, variables: Values): string {
-  return text.replace(reference, (whole, sign: string, name: string) => {
-    if (sign === "$") return "$";
-    return Object.hasOwn(variables, name) ? (variables[name] as string) : whole;
-  });
-}
 
 /** Decodes base64 as UTF-8. */
 export function textOfBase64(text: string): string {
@@ -62,7 +53,7 @@ function keyOf(
 
 function valueOfVariable(
   variable: EnvVar,
-  known: Values,
+  expand: (text: string) => string,
   container: Container,
   facts: PodFacts,
   sources: PodSources,
@@ -74,7 +65,7 @@ function valueOfVariable(
   if (valueFrom?.configMapKeyRef !== undefined)
     return keyOf("ConfigMap", valueFrom.configMapKeyRef, sources, namespace);
   if (valueFrom?.secretKeyRef !== undefined) return keyOf("Secret", valueFrom.secretKeyRef, sources, namespace);
-  return expand(value ?? "", known);
+  return expand(value ?? "");
 }
 
 /** The fencing token of a singleton pod. */
@@ -86,7 +77,7 @@ function tokenVariables({ pod }: PodFacts): Values {
 /**
  * The environment of a container. Later sources win: defaults, `HOSTNAME`, `envFrom`, `env`.
  *
- * Assigned ports and the fencing token cannot be overridden.
+ * Assigned ports and the fencing token cannot be overridden. Throws as `expand` does.
  */
 export function environmentOf(
   container: Container,
@@ -108,9 +99,10 @@ export function environmentOf(
     for (const [key, text] of Object.entries(source === undefined ? {} : textsOf(source)))
       if (!Object.hasOwn(given, prefix + key)) known[prefix + key] = text;
   }
+  const expand = expander(known);
   for (const variable of container.env ?? []) {
     if (Object.hasOwn(given, variable.name)) continue;
-    const value = valueOfVariable(variable, known, container, facts, sources);
+    const value = valueOfVariable(variable, expand, container, facts, sources);
     if (isUnresolved(value)) return value;
     if (value !== undefined) known[variable.name] = value;
   }

@@ -3,7 +3,7 @@ import { isSingletonPod } from "../../contract/pod-marks.ts";
 import { parseQuantity } from "../../helpers/quantity.ts";
 import type { Container } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";
-import { expand } from "./environment.ts";
+import { expander } from "./expand.ts";
 import { roundUp } from "./fields.ts";
 
 /** The declared ports of a pod, except SCTP, which is not supported. */
@@ -53,11 +53,12 @@ export function runSpecOf(
 ): RunSpec {
   const { name, image, command = [], args = [], workingDir, stdin = false } = container;
   const { run, environment, mounts } = resolved;
+  const expand = expander(environment);
   return {
     name,
     run,
-    command: command.map((text) => expand(text, environment)),
-    args: args.map((text) => expand(text, environment)),
+    command: command.map(expand),
+    args: args.map(expand),
     environment,
     user: requestedUser(pod, container),
     limits: limitsOf(container),
