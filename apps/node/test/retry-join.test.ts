@@ -1,4 +1,4 @@
-import { JoinRefusedError, JoinUnreachableError } from "@revoada/cluster";
+import { JoinRefusedError, JoinUnreachableError, NameTakenError } from "@revoada/cluster";
 import { isFabricError } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";
@@ -46,4 +46,10 @@ test("while the cluster may not exist yet, refusals and silence are retried but 
   expect(await asked([never, nobody], { isEarly: true })).toMatchObject({ times: 3, ended: "let in" });
   const broken = new RangeError("no such thing");
   expect(await asked([broken], { isEarly: true })).toMatchObject({ times: 1, ended: broken });
+});
+
+test("a join waits longer for the name of a dead member, and not at all for that of a live one", async () => {
+  const [dead, live] = [new NameTakenError("not dead for long", true), new NameTakenError("alive")];
+  expect(await asked([dead], { letIn: Number.POSITIVE_INFINITY })).toMatchObject({ ended: dead, tookMs: 60_000 });
+  expect(await asked([live], { isEarly: true })).toMatchObject({ times: 1, ended: live });
 });

@@ -1,0 +1,203 @@
+import { execFile, spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished } from "vitest";
+import type { NodeStatus } from "../../src/daemon/status.ts";
+import { stablePort } from "../../src/demo/ports.ts";
+import { Daemon } from "../../src/demo/process.ts";
+import { patientStrategy, revoada, until, workspace, type Finished } from "./revoada.ts";
+
+const postgres = (existsSync("/usr/lib/postgresql") ? readdirSync("/usr/lib/postgresql") : [])
+  .map((version) => `/usr/lib/postgresql/${version}/bin`)
+  .find((directory) => existsSync(join(directory, "initdb")));
+
+/** Volumes of processes need root. */
+export const canRunDatabase: boolean =
+  postgres !== undefined && process.getuid?.() === 0 && spawnSync("kubectl", ["version", "--client"]).status === 0;
+
+const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
+const withinMs = 90_000;
+const nobody = 65_534;
+
+function database(node: string): object {
+  const script = `cd /data
+    [ -d pg ] || { rm -rf new; ${postgres}/initdb --no-sync --no-locale --auth=trust --username=postgres new; mv new pg; }
+    exec ${postgres}/postgres -D pg -h '' -k /data -c dynamic_shared_memory_type=mmap -c shared_buffers=8MB`;
+  const labels = { app: "db" };
+  const container = {
+    name: "db",
+    command: ["sh", "-ec", script],
+    env: [{ name: "PASSWORD", valueFrom: { secretKeyRef: { name: "db", key: "password" } } }],
+    volumeMounts: [{ name: "data", mountPath: "/data" }],
+  };
+  const spec = {
+    nodeSelector: { "kubernetes.io/hostname": node },
+    securityContext: { runAsUser: nobody, runAsGroup: nobody, fsGroup: nobody },
+    containers: [container],
+  };
+  const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+  const set = {
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec },
+    volumeClaimTemplates: [{ metadata: { name: "data" }, spec: claim }],
+  };
+  const items = [
+    { apiVersion: "v1", kind: "Secret", metadata: { name: "db" }, stringData: { password: "example" } },
+    { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "db" }, spec: set },
+  ];
+  return { apiVersion: "v1", kind: "List", items };
+}
+
+/** A node that runs processes and serves the Kubernetes API. It has no `--name` unless a test gives one. */
+export class Machine {
+  readonly daemon: Daemon;
+  readonly directory: string;
+  readonly #settings: string;
+
+  constructor(directory: string, ports: readonly [number, number]) {
+    this.directory = directory;
+    this.daemon = new Daemon(directory, directory, { program: [...program], detached: false });
+    this.#settings = `${directory}.json`;
+    const faces = [{ package: "kubernetes", listen: `127.0.0.1:${ports[1]}` }];
+    const settings = { listen: `127.0.0.1:${ports[0]}`, processes: "on", containers: "off", faces };
+    writeFileSync(this.#settings, JSON.stringify(settings));
+    onTestFinished(async ({ task }) => {
+      if (task.result?.state === "fail") console.error(`log of ${directory}:\n${this.log().slice(-5_000)}`);
+      await this.daemon.kill();
+      await this.daemon.endPrograms();
+    });
+  }
+
+  get name(): string {
+    return readFileSync(join(this.directory, "name"), "utf8").trim();
+  }
+
+  log(): string {
+    return existsSync(this.daemon.logFile) ? readFileSync(this.daemon.logFile, "utf8") : "";
+  }
+
+  configure(change: object): void {
+    writeFileSync(this.#settings, JSON.stringify({ ...JSON.parse(readFileSync(this.#settings, "utf8")), ...change }));
+  }
+
+  /** Starts the daemon and waits until it answers. */
+  async up(...flags: readonly string[]): Promise<void> {
+    this.daemon.start(["--config", this.#settings, ...flags]);
+    await this.until(() => true);
+  }
+
+  /** Starts a daemon that must exit by itself, and returns its exit code. */
+  async refuses(...flags: readonly string[]): Promise<number | null> {
+    this.daemon.start(["--config", this.#settings, ...flags]);
+    await until(`${this.directory} to exit`, async () => (this.daemon.isRunning() ? undefined : true), withinMs);
+    return this.daemon.exitCode;
+  }
+
+  async stop(): Promise<void> {
+    await this.daemon.stop();
+    expect(this.daemon.exitCode).toBe(0);
+  }
+
+  until(fits: (status: NodeStatus) => boolean): Promise<NodeStatus> {
+    let last = "";
+    const look = async (): Promise<NodeStatus | undefined> => {
+      if (!this.daemon.isRunning()) throw new Error(`${this.directory} exited with ${this.daemon.exitCode}`);
+      const status = await this.daemon.status().catch(() => undefined);
+      last = JSON.stringify(status);
+      return status !== undefined && fits(status) ? status : undefined;
+    };
+    return until(() => `${this.directory} to reach a status; the last: ${last}`, look, withinMs);
+  }
+
+  /** Runs a command on this node, and checks its exit code. */
+  async run(command: string, code = 0): Promise<Finished> {
+    const finished = await revoada(...command.split(" "), "--data-dir", this.directory);
+    expect({ command, ...finished }).toMatchObject({ code });
+    return finished;
+  }
+}
+
+/** A cluster with PostgreSQL on a local volume, and a kubectl that keeps its kubeconfig. */
+export class DatabaseCluster {
+  readonly folder: string = workspace();
+  #rows = 0;
+  #startedAt = "";
+
+  async machine(label: string): Promise<Machine> {
+    mkdirSync(join(this.folder, label), { recursive: true });
+    return new Machine(join(this.folder, label, "data"), [await stablePort(), await stablePort()]);
+  }
+
+  founding(strategy: "solo" | "homelab"): readonly string[] {
+    const topology = strategy === "solo" ? ["--topology", "solo"] : [];
+    return ["--bootstrap", ...topology, "--strategy", patientStrategy(this.folder, strategy)];
+  }
+
+  async join(machine: Machine, through: Machine, ...flags: readonly string[]): Promise<void> {
+    const { token } = JSON.parse((await through.run("token create -o json")).out) as { token: string };
+    await machine.up("--join", token, ...flags);
+  }
+
+  /** Waits until each machine is healthy and sees all the others as active. */
+  async settled(...machines: readonly Machine[]): Promise<void> {
+    for (const machine of machines) {
+      await machine.until(
+        ({ condition, members }) =>
+          condition === "healthy" &&
+          members.filter(({ state, status }) => state === "active" && status === "alive").length === machines.length,
+      );
+    }
+  }
+
+  async login(machine: Machine): Promise<void> {
+    await machine.until(({ faces }) => faces[0]?.state === "serving");
+    writeFileSync(join(this.folder, "kubeconfig"), (await machine.run("kubeconfig")).out);
+  }
+
+  kubectl(...words: readonly string[]): Promise<Finished> {
+    const env = { PATH: process.env["PATH"], KUBECONFIG: join(this.folder, "kubeconfig"), HOME: this.folder };
+    return new Promise((resolve) => {
+      execFile("kubectl", words, { env, timeout: withinMs }, (error, out, err) =>
+        resolve({ code: error === null ? 0 : Number(error.code ?? 1), out: out.trim(), err }),
+      );
+    });
+  }
+
+  /** Runs kubectl, and checks its exit code. */
+  async run(command: string, code = 0): Promise<Finished> {
+    const finished = await this.kubectl(...command.split(" "));
+    expect({ command, ...finished }).toMatchObject({ code });
+    return finished;
+  }
+
+  async startDatabase(node: string): Promise<void> {
+    const file = join(this.folder, "db.json");
+    writeFileSync(file, JSON.stringify(database(node)));
+    await this.run(`apply -f ${file}`);
+    await this.#query("create table if not exists rows (id integer primary key)");
+    await this.expectDatabase("restarted");
+  }
+
+  /** Checks through the API that the database has all rows so far, and adds one. */
+  async expectDatabase(process: "undisturbed" | "restarted" | "either"): Promise<void> {
+    this.#rows += 1;
+    const insert = `insert into rows values (${this.#rows}) on conflict do nothing`;
+    const answer = await this.#query(`${insert}; select count(*), pg_postmaster_start_time() from rows`);
+    const [count, startedAt = ""] = answer.split("|");
+    expect(Number(count)).toBe(this.#rows);
+    if (process !== "either") expect(startedAt === this.#startedAt ? "undisturbed" : "restarted").toBe(process);
+    this.#startedAt = startedAt;
+  }
+
+  async #query(sql: string): Promise<string> {
+    let last: Finished | undefined;
+    const psql = [`${postgres}/psql`, "-qAt", "-h", "/data", "-U", "postgres", "-c", sql];
+    const ask = async (): Promise<string | undefined> => {
+      last = await this.kubectl("exec", "db-0", "--request-timeout=10s", "--", ...psql);
+      if (last.code === 0) return last.out;
+      last = { ...last, out: (await this.kubectl("describe", "pod", "db-0", "--request-timeout=5s")).out };
+      return undefined;
+    };
+    return until(() => `the database: ${last?.err}\n${last?.out}`, ask, withinMs);
+  }
+}
