@@ -7,6 +7,7 @@ import { formatUuid, nomadVersion, region, splitAddress } from "../names.ts";
 import { datacenterOf } from "../scheduler/nodes.ts";
 import type { State } from "../state/state.ts";
 import { isoTime } from "../time.ts";
+import { clientIdOf } from "./nodes.ts";
 
 interface Gauge {
   readonly Name: string;
@@ -87,9 +88,9 @@ function self({ api, rights, message }: Request): object {
         known_regions: "1",
       },
       client: {
-        node_id: formatUuid(node.id),
+        node_id: clientIdOf(api, node),
         known_servers: servers.map(addressOf).join(),
-        num_allocations: String(store.state.by("allocations", "node", formatUuid(node.id)).length),
+        num_allocations: String(store.state.by("allocations", "node", clientIdOf(api, node)).length),
       },
       raft: {
         state: isLeader ? "Leader" : "Follower",

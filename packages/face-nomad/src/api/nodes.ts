@@ -1,4 +1,5 @@
 import type { NodeId } from "@revoada/fabric";
+import { providerPrefix } from "@revoada/workload";
 import { flag, integer, map, omit, optional, struct, text, textMap } from "../decode.ts";
 import { fail, quote } from "../errors.ts";
 import { blocking, checkedUuid, checkUuidPrefix, page, sortedById } from "../http/query.ts";
@@ -6,7 +7,15 @@ import type { Request, Routes } from "../http/request.ts";
 import { formatUuid } from "../names.ts";
 import { endDrain } from "../scheduler/drain.ts";
 import { evaluate } from "../scheduler/jobs.ts";
-import { addNodeEvent, metaPrefix, setEligible, syncNode, underPrefix, withPrefix } from "../scheduler/nodes.ts";
+import {
+  addNodeEvent,
+  clientId,
+  metaPrefix,
+  setEligible,
+  syncNode,
+  underPrefix,
+  withPrefix,
+} from "../scheduler/nodes.ts";
 import { isInScope } from "../scheduler/placement.ts";
 import type { ClientNode } from "../state/records.ts";
 import type { State } from "../state/state.ts";
@@ -15,15 +24,23 @@ import type { Transaction } from "../state/transaction.ts";
 import { isoTime, toMs } from "../time.ts";
 import { allocationView, nodeResources, nodeStub, nodeView } from "./views.ts";
 
-/** The cluster's id of a node, of which Nomad's is the first half. */
+/** Nomad's id of a member. */
+export function clientIdOf({ store }: Request["api"], member: { readonly id: NodeId; readonly name: string }): string {
+  const source = store.state.get("kubeNodes", member.name);
+  return source?.spec?.providerID === `${providerPrefix}${member.id}` ? clientId(source) : formatUuid(member.id);
+}
+
+/** The cluster's id of a node that Nomad knows as `nodeId`. */
 export function memberId({ api }: Request, nodeId: string): NodeId {
-  return api.context.nodes.list().find(({ id }) => formatUuid(id) === nodeId)?.id ?? fail(404, "No path to node");
+  return (
+    api.context.nodes.list().find((member) => clientIdOf(api, member) === nodeId)?.id ?? fail(404, "No path to node")
+  );
 }
 
 /** The node that `node_id` names, or the one that serves the request. */
 export function requestedNode(request: Request, id: string = request.param("node_id")): ClientNode {
   const { store, context } = request.api;
-  return store.state.get("nodes", id || formatUuid(context.node.id)) ?? fail(404, `Unknown node ${id}`);
+  return store.state.get("nodes", id || clientIdOf(request.api, context.node)) ?? fail(404, `Unknown node ${id}`);
 }
 
 export function listNodes(request: Request, nodes: readonly ClientNode[]): readonly object[] {

@@ -1,6 +1,7 @@
 import {
   conditionOf,
   diskPressureTaint,
+  firstIdOf,
   type Node,
   parseQuantity,
   providerPrefix,
@@ -140,9 +141,9 @@ export function addNodeEvent(tx: Transaction, node: ClientNode, Subsystem: strin
   });
 }
 
-/** Nomad's id of a node: the first half of the cluster's, as a UUID. */
+/** Nomad's id of a node: the first half of its first id in the cluster, as a UUID. */
 export function clientId(node: Node | undefined): string {
-  return formatUuid(node?.spec?.providerID?.slice(providerPrefix.length) ?? "");
+  return formatUuid(firstIdOf(node));
 }
 
 /** Brings one node record up to date with its Node object. */

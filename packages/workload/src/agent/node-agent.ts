@@ -263,6 +263,7 @@ class RunningAgent implements NodeAgent {
     const { node, runtimes, objects, nodeInfo } = this.#options;
     const registration: NodeRegistration = {
       id: node.id,
+      formerIds: node.formerIds,
       name: node.name,
       capacity: this.#capacity(),
       runtimes: runtimes.map(({ manifest }) => manifest.name),

@@ -6,6 +6,8 @@ import type { Quantity } from "../types/meta.ts";
 /** The facts that an agent reports about its node. */
 export interface NodeRegistration {
   readonly id: NodeId;
+  /** The ids before its last key rotations. */
+  readonly formerIds?: readonly NodeId[] | undefined;
   readonly name: string;
   /** `cpu`, `memory`, `ephemeral-storage`, `pods`. */
   readonly capacity: Readonly<Record<string, Quantity>>;
@@ -20,6 +22,22 @@ export interface NodeRegistration {
 
 /** The prefix of `spec.providerID`; the node's id follows. */
 export const providerPrefix: string = "revoada://";
+
+const firstIdAnnotation = "revoada.dev/first-id";
+
+/** The id under which a machine first registered its Node. It stays through key rotations, but not when another machine takes the name over. */
+export function firstIdOf(node: Node | undefined): string {
+  return node?.metadata.annotations?.[firstIdAnnotation] ?? node?.spec?.providerID?.slice(providerPrefix.length) ?? "";
+}
+
+function metadataOf(current: Node | undefined, { id, name, formerIds = [] }: NodeRegistration): Node["metadata"] {
+  const metadata = { ...current?.metadata, name };
+  const before = current?.spec?.providerID?.slice(providerPrefix.length);
+  if (before === undefined || before === id) return metadata;
+  const { [firstIdAnnotation]: _, ...others } = metadata.annotations ?? {};
+  const first = formerIds.includes(before as NodeId) ? { [firstIdAnnotation]: firstIdOf(current) } : {};
+  return { ...metadata, annotations: { ...others, ...first } };
+}
 
 const runtimeCondition = "RuntimeUnavailable";
 
@@ -48,13 +66,13 @@ export function runtimeProblemOf(node: Node | undefined): string | undefined {
  * ```
  */
 export function registeredNode(current: Node | undefined, registration: NodeRegistration): Node {
-  const { id, name, capacity, allocatable = capacity, runtimes, addresses, nodeInfo = {} } = registration;
+  const { id, capacity, allocatable = capacity, runtimes, addresses, nodeInfo = {} } = registration;
   const conditions = runtimeProblemOf(current) === undefined ? undefined : current?.status?.conditions;
   return {
     apiVersion: "v1",
     kind: "Node",
     ...current,
-    metadata: { ...current?.metadata, name },
+    metadata: metadataOf(current, registration),
     spec: { ...current?.spec, providerID: `${providerPrefix}${id}` },
     status: {
       ...current?.status,
