@@ -238,6 +238,19 @@ describe("patience", () => {
     expectNoOverlap(cluster);
   });
 
+  test("a Job whose start was not reported yet outlasts a short cut", async () => {
+    await using cluster = await running(job({}));
+    cluster.home.cutOff();
+    await cluster.change<Pod>({ ...podRef, name: cluster.first.pod }, (pod) => ({
+      ...pod,
+      status: { phase: "Pending" },
+    }));
+    await cluster.pass(6);
+    cluster.home.heal();
+    await cluster.pass(30);
+    expectUntouched(cluster);
+  });
+
   test("the count starts again after the node has been back", async () => {
     await using cluster = await running(database(tolerating(60)));
     for (let round = 0; round < 3; round += 1) {

@@ -9,7 +9,7 @@ import type { Pod } from "../types/pod.ts";
 import { parseMap, prefixRange } from "./private-keys.ts";
 
 /** A number of seconds, or `unlimited`. Written by controllers. */
-export const patienceAnnotation = "revoada.dev/patience";
+const patienceAnnotation = "revoada.dev/patience";
 const unlimited = "unlimited";
 
 /** Milliseconds by pod uid; `Infinity` for a pod that is never stopped for lack of a session. */

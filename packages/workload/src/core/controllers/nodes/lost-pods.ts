@@ -63,7 +63,8 @@ function whyStays(view: ClusterView, pod: Pod, node: string, plan: Plan): string
   const { wallMs } = plan.moment;
   const tolerated = toleratedMs(pod);
   if (tolerated === undefined) {
-    const isWorking = !isSingleton && pod.status?.phase === "Running" && jobOf(view, pod) !== undefined;
+    // Also while it is pending: it may have started without being able to say so.
+    const isWorking = !isSingleton && jobOf(view, pod) !== undefined;
     const mayReturn = view.sessions.has(node) && view.members.get(node)?.isAlive === false;
     return isWorking && mayReturn ? "the Job waits until the node's session ends" : undefined;
   }
