@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import {
   closeSync,
   constants,
+  existsSync,
   fchmodSync,
   fchownSync,
   fstatSync,
@@ -32,6 +33,10 @@ function pathOf(descriptor: number): string {
   return `/proc/self/fd/${descriptor}`;
 }
 
+function canPin(): boolean {
+  return existsSync("/proc/self/fd");
+}
+
 function closing<Result>(descriptor: number, use: (descriptor: number) => Result): Result {
   try {
     return use(descriptor);
@@ -43,6 +48,8 @@ function closing<Result>(descriptor: number, use: (descriptor: number) => Result
 /**
  * The files of an allocation. Tasks write here and the daemon may be root, so no access follows a symbolic link out of
  * the directory, even one that is created during the access. Paths are relative to the root.
+ *
+ * Without `/proc`, as on macOS, links are checked just before the access.
  */
 export class AllocationDirectory {
   readonly root: string;
@@ -55,7 +62,12 @@ export class AllocationDirectory {
 
   /** Calls `use` with a stable path to an existing file or directory, and with its real path relative to the root. */
   visit<Result>(path: string, use: (stable: string, real: string) => Result): Result {
-    return closing(openSync(join(this.root, this.#inside(join(this.root, path))), pathOnly), (descriptor) =>
+    const absolute = join(this.root, this.#inside(join(this.root, path)));
+    if (!canPin()) {
+      const real = realpathSync(absolute);
+      return use(real, this.#inside(real));
+    }
+    return closing(openSync(absolute, pathOnly), (descriptor) =>
       use(pathOf(descriptor), this.#inside(readlinkSync(pathOf(descriptor)))),
     );
   }
@@ -69,7 +81,7 @@ export class AllocationDirectory {
       const isNew = mkdirSync(child, { recursive: true }) !== undefined;
       return closing(openSync(child, O_RDONLY | O_DIRECTORY | O_NOFOLLOW), (descriptor) => {
         if (isNew) fchmodSync(descriptor, mode);
-        return use(pathOf(descriptor));
+        return use(canPin() ? pathOf(descriptor) : child);
       });
     });
   }

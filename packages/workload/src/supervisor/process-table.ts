@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ControlGroup, sendSignal } from "./control-groups.ts";
 
@@ -12,7 +12,8 @@ const execRetryMs = 5;
 /**
  * All processes of a run: its cgroup, or else its session and the processes whose mark begins with `mark`.
  *
- * Without a cgroup, a process that both leaves the session and clears its environment is not found.
+ * Without a cgroup, a process that both leaves the session and clears its environment is not found. Without `/proc`,
+ * as on macOS, the family is the leader's process group, which can be signalled but not listed.
  */
 export class ProcessFamily {
   readonly #group: ControlGroup | undefined;
@@ -30,6 +31,11 @@ export class ProcessFamily {
     return this.#group?.processes() ?? everyProcess().filter((pid) => this.#includes(pid) === true);
   }
 
+  signal(signal: NodeJS.Signals): void {
+    if (!hasProc()) this.#signalProcessGroup(signal);
+    else for (const pid of this.list()) sendSignal(pid, signal);
+  }
+
   /** Sends SIGKILL to each process, and resolves with whether there was one. Repeat until there is none. */
   async kill(): Promise<boolean> {
     if (this.#group !== undefined) {
@@ -37,6 +43,7 @@ export class ProcessFamily {
       this.#group.kill();
       return true;
     }
+    if (!hasProc()) return this.#signalProcessGroup("SIGKILL");
     let hasFound = false;
     let undecided = everyProcess();
     for (let tries = 0; tries < execTries && undecided.length > 0; tries += 1) {
@@ -49,6 +56,14 @@ export class ProcessFamily {
       });
     }
     return hasFound;
+  }
+
+  #signalProcessGroup(signal: NodeJS.Signals): boolean {
+    try {
+      return this.#leader !== undefined && process.kill(-this.#leader, signal);
+    } catch {
+      return false;
+    }
   }
 
   /** Undefined while the process is inside `execve`. */
@@ -90,6 +105,10 @@ function environmentOf(pid: number): string | undefined {
   const { 20: virtualBytes, 23: startCode, 47: start, 48: end } = statOf(pid) ?? [];
   const isLoading = virtualBytes !== "0" && startCode === "0";
   return isLoading || Number(end) - Number(start) > text.length ? undefined : text;
+}
+
+function hasProc(): boolean {
+  return existsSync("/proc/self/stat");
 }
 
 function everyProcess(): readonly number[] {

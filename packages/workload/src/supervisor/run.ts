@@ -109,8 +109,8 @@ export class ProgramRun implements SupervisedRun {
     const isFirst = this.#cause === undefined;
     if (isFirst || cause === "session-ended") this.#cause = cause;
     if (isFirst && graceMs > 0 && !this.#isMainOver) {
-      const pids = this.spec.stopAsGroup === true ? this.#family.list() : [this.#record.pid];
-      for (const pid of pids) sendSignal(pid, signal);
+      if (this.spec.stopAsGroup === true) this.#family.signal(signal);
+      else sendSignal(this.#record.pid, signal);
     }
     const killAtMs = performance.now() + graceMs;
     if (killAtMs < this.#killAtMs) {

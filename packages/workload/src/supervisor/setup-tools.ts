@@ -30,6 +30,7 @@ export function findTool(name: string): string | undefined {
 }
 
 export function requireTools(names: readonly string[], why: string): void {
+  if (process.platform !== "linux") throw new Error(`${why} need Linux, and this node runs on ${process.platform}`);
   const missing = names.filter((name) => findTool(name) === undefined);
   if (missing.length > 0) throw new Error(`${why} need the programs ${missing.join(", ")} (package util-linux)`);
 }
