@@ -43,6 +43,7 @@ export function renderUnit({ command, config, dataDirectory, isRoot }: UnitOptio
     "# Pods keep running in their own cgroups while the node restarts.",
     "KillMode=process",
     "Delegate=yes",
+    ...(isRoot ? [] : ["# Lets pods have limits. Needs systemd 254; older ones ignore it.", "DelegateSubgroup=daemon"]),
     "Restart=on-failure",
     "RestartSec=1",
     "TimeoutStopSec=60",

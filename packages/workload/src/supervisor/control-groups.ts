@@ -1,4 +1,13 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import {
+  accessSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  writeFileSync,
+} from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import {
@@ -187,8 +196,8 @@ export function sendSignal(pid: number, signal: NodeJS.Signals): boolean {
 /** The root of a supervisor's groups in one hierarchy. */
 interface GroupRoot {
   readonly directory: string;
-  /** The supervisor moves here before it removes the root. */
-  readonly parent: string;
+  /** The supervisor moves to the first of these that accepts it, before it removes the root. */
+  readonly exits: readonly string[];
 }
 
 /** The supervisor's own group, so that it survives a kill of the daemon's cgroup. */
@@ -205,9 +214,10 @@ export class ControlGroups {
   /**
    * Creates the root `name` in every usable hierarchy. Returns undefined without permission.
    *
-   * On a hybrid host, version 2 tracks and kills processes and version 1 limits them.
+   * On a hybrid host, version 2 tracks and kills processes and version 1 limits them. `own` is the path of this
+   * process's group in version 2.
    */
-  static open(name: string, hierarchies: readonly Hierarchy[]): ControlGroups | undefined {
+  static open(name: string, hierarchies: readonly Hierarchy[], own: string = ownGroup()): ControlGroups | undefined {
     const unified = hierarchies.find(({ version }) => version === 2);
     const legacy = hierarchies.filter(({ version }) => version === 1);
     // `pids` first: without version 2 it is the one that tracks processes.
@@ -215,7 +225,7 @@ export class ControlGroups {
     const rank = (one: Hierarchy): number =>
       Math.min(...one.controllers.map((controller) => order.indexOf(controller)));
     const inOrder = [...(unified === undefined ? [] : [unified]), ...legacy.toSorted((a, b) => rank(a) - rank(b))];
-    const roots = inOrder.flatMap((hierarchy) => makeRoot(hierarchy, name) ?? []);
+    const roots = inOrder.flatMap((hierarchy) => makeRoot(hierarchy, name, hierarchy.version === 2 ? own : "/") ?? []);
     return roots.length === 0 ? undefined : new ControlGroups(roots);
   }
 
@@ -223,15 +233,15 @@ export class ControlGroups {
     return this.#roots.map(({ directory }) => directory);
   }
 
-  /** Moves the supervisor out of the daemon's group, in the tracking hierarchy only. */
-  enter(pid: number): void {
-    new ControlGroup(this.group(ownName).directories.slice(0, 1)).add(pid);
+  /** Moves the supervisor out of the daemon's group, in the tracking hierarchy only. Returns false if the kernel refuses. */
+  enter(pid: number): boolean {
+    return new ControlGroup(this.group(ownName).directories.slice(0, 1)).add(pid);
   }
 
   /** Moves the supervisor out and removes all groups. No program may be running. */
   leave(pid: number): void {
-    for (const { directory, parent } of this.#roots) {
-      tryWrite(join(parent, "cgroup.procs"), String(pid));
+    for (const { directory, exits } of this.#roots) {
+      exits.some((exit) => tryWrite(join(exit, "cgroup.procs"), String(pid)));
       removeTree(directory);
     }
   }
@@ -272,10 +282,19 @@ export class ControlGroups {
   }
 }
 
-/** Enables the available controllers for the children of a version 2 group. */
+function ownGroup(): string {
+  return read("/proc/self/cgroup")?.match(/^0::(.*)$/m)?.[1] ?? "/";
+}
+
+/**
+ * Enables the available controllers for the children of a version 2 group, unless it has processes of its own. There
+ * the kernel accepts `pids` and `cpu`, but makes the group threaded, and its children can no longer hold processes.
+ * The top of the hierarchy is exempt; it is the only group without `cgroup.type`.
+ */
 function passControllersOn(directory: string): void {
   const file = join(directory, "cgroup.subtree_control");
   if (!existsSync(file)) return;
+  if (existsSync(join(directory, "cgroup.type")) && read(join(directory, "cgroup.procs")) !== "") return;
   const enabled = (read(file) ?? "").split(" ");
   const available = (read(join(directory, "cgroup.controllers")) ?? "").split(" ");
   for (const controller of ["memory", "pids", "cpu"]) {
@@ -283,12 +302,21 @@ function passControllersOn(directory: string): void {
   }
 }
 
-/** Tries the top of the hierarchy, then this process's own group, which may be delegated to its user. */
-function makeRoot({ version, mountPoint }: Hierarchy, name: string): GroupRoot | undefined {
-  const own = version === 2 ? (read("/proc/self/cgroup") ?? "").match(/^0::(.*)$/m)?.[1] : undefined;
-  for (const parent of [mountPoint, ...(own === undefined ? [] : [join(mountPoint, own)])]) {
+/**
+ * Makes the root in the highest group above `own` that this user may manage: the top of the hierarchy for root, else
+ * the subtree that was delegated, such as `user@1000.service`.
+ */
+function makeRoot({ mountPoint }: Hierarchy, name: string, own: string): GroupRoot | undefined {
+  const parts = own.split("/").filter(Boolean);
+  // A group outside the cgroup namespace is reported with `..`.
+  const path = parts.includes("..") ? [] : parts;
+  for (let depth = 0; depth <= path.length; depth += 1) {
+    const parent = join(mountPoint, ...path.slice(0, depth));
+    if ((read(join(parent, "cgroup.type")) ?? "domain") !== "domain") return undefined;
     let directory = parent;
     try {
+      // Moving a process takes write access to this file in the common ancestor of both groups.
+      accessSync(join(parent, "cgroup.procs"), constants.W_OK);
       for (const part of name.split("/")) {
         passControllersOn(directory);
         directory = join(directory, part);
@@ -296,7 +324,7 @@ function makeRoot({ version, mountPoint }: Hierarchy, name: string): GroupRoot |
         // As with kubelet, all pods together weigh as much as all CPUs.
         new ControlGroup([directory]).weigh(availableParallelism() * 1000);
       }
-      return { directory, parent };
+      return { directory, exits: [parent, join(mountPoint, ...path)] };
     } catch {
       continue;
     }

@@ -42,8 +42,10 @@ export class Supervisor {
     this.#logLimits = options.logLimits;
     this.#onEvent = options.onEvent;
     this.#onNotice = options.onNotice;
-    this.#groups = ControlGroups.open(`revoada/${options.instance}`, parseHierarchies(options.mountInfo));
-    this.#groups?.enter(process.pid);
+    const groups = ControlGroups.open(`revoada/${options.instance}`, parseHierarchies(options.mountInfo));
+    // If the supervisor cannot be moved, neither can programs: they are then tracked by session.
+    if (groups?.enter(process.pid) === true) this.#groups = groups;
+    else groups?.leave(process.pid);
   }
 
   /** Kills the programs of a previous supervisor, whose output and exit codes can no longer be collected. */
