@@ -7,7 +7,12 @@ export const nodeProblemKeys: {
   readonly notReady: string;
   /** The node is low on disk space or inodes. */
   readonly diskPressure: string;
-} = { notReady: "pods.not-ready", diskPressure: "pods.disk-pressure" };
+  /** The node is low on memory. */
+  readonly memoryPressure: string;
+} = { notReady: "pods.not-ready", diskPressure: "pods.disk-pressure", memoryPressure: "pods.memory-pressure" };
+
+/** The `NoSchedule` taint of a node under memory pressure. It keeps only `BestEffort` pods away. */
+export const memoryPressureTaint: string = "node.kubernetes.io/memory-pressure";
 
 /** The `NoSchedule` taint of a node under disk pressure. */
 export const diskPressureTaint: string = "node.kubernetes.io/disk-pressure";

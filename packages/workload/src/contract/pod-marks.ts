@@ -27,7 +27,7 @@ export function isSingletonPod(pod: Pod): boolean {
 /**
  * The runtime that a pod is for: what `runtimeClassName` names, else `process` where no container names an image, else `cri`.
  *
- * Nodes list what they have in `status.runtimeHandlers`.
+ * Nodes list what they have in `status.runtimeHandlers`. Any other name is that of a RuntimeClass, whose pods run on `cri`.
  */
 export function runtimeOfPod(pod: Pick<Pod, "spec">): string {
   const { runtimeClassName, containers, initContainers = [] } = pod.spec;
@@ -35,6 +35,11 @@ export function runtimeOfPod(pod: Pick<Pod, "spec">): string {
   return [...initContainers, ...containers].some(({ image }) => image !== undefined && image !== "")
     ? "cri"
     : "process";
+}
+
+/** True for `process` and `cri`, which a `runtimeClassName` can name without a RuntimeClass. */
+export function isBuiltInRuntime(name: string): boolean {
+  return name === "process" || name === "cri";
 }
 
 /** The port at the pod's address that serves a container port. */

@@ -39,6 +39,18 @@ function metadataOf(current: Node | undefined, { id, name, formerIds = [] }: Nod
   return { ...metadata, annotations: { ...others, ...first } };
 }
 
+type Amounts = NodeRegistration["capacity"];
+
+function isExtended([name]: readonly [string, Quantity]): boolean {
+  return name.includes("/") && !name.includes("kubernetes.io/");
+}
+
+/** Replaces the extended resources of `amounts`, such as `example.org/dongle`, with those of `source`. */
+export function withExtendedResources(amounts: Amounts, source: Amounts | undefined): Amounts {
+  const native = Object.entries(amounts).filter((entry) => !isExtended(entry));
+  return Object.fromEntries([...native, ...Object.entries(source ?? {}).filter(isExtended)]);
+}
+
 const runtimeCondition = "RuntimeUnavailable";
 
 /** Marks a node whose agent cannot start. Controllers treat it as lost until an agent registers it. */
@@ -77,8 +89,9 @@ export function registeredNode(current: Node | undefined, registration: NodeRegi
     status: {
       ...current?.status,
       ...(conditions && { conditions: conditions.filter(({ type }) => type !== runtimeCondition) }),
-      capacity,
-      allocatable,
+      // Operators advertise extended resources by patching the capacity.
+      capacity: { ...withExtendedResources({}, current?.status?.capacity), ...capacity },
+      allocatable: { ...withExtendedResources({}, current?.status?.capacity), ...allocatable },
       addresses,
       nodeInfo,
       runtimeHandlers: runtimes.map((runtime) => ({ name: runtime })),

@@ -55,6 +55,7 @@ export class Members {
         record,
         notReady: (isAlive && facts.get(nodeProblemKeys.notReady)) || undefined,
         diskPressure: facts.get(nodeProblemKeys.diskPressure) || undefined,
+        memoryPressure: facts.get(nodeProblemKeys.memoryPressure) || undefined,
         ...(rack === undefined ? {} : { rack }),
       });
     }

@@ -23,6 +23,7 @@ export function withCondition(
     before.status === condition.status &&
     before.reason === condition.reason &&
     before.message === condition.message &&
+    before.observedGeneration === (condition.observedGeneration ?? before.observedGeneration) &&
     before.lastUpdateTime === (condition.lastUpdateTime ?? before.lastUpdateTime);
   if (isSame) return all;
   const lastTransitionTime =

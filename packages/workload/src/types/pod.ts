@@ -1,4 +1,4 @@
-import type { Container } from "./container.ts";
+import type { Container, ResourceRequirements } from "./container.ts";
 import type {
   Condition,
   IntOrString,
@@ -133,7 +133,7 @@ export interface PodSpec {
   readonly priority?: number;
   readonly preemptionPolicy?: string;
   readonly readinessGates?: readonly { readonly conditionType: string }[];
-  /** Which runtime is to run the pod; see `runtimeOfPod`. */
+  /** The pod's runtime or RuntimeClass; see `runtimeOfPod`. */
   readonly runtimeClassName?: string;
   readonly enableServiceLinks?: boolean;
   readonly overhead?: Readonly<Record<string, Quantity>>;
@@ -169,6 +169,10 @@ export interface ContainerStatus {
   readonly image: string;
   readonly imageID: string;
   readonly containerID?: string;
+  /** The requests for which the node has made room. */
+  readonly allocatedResources?: Readonly<Record<string, Quantity>>;
+  /** The requests and limits in effect. They differ from the spec during a resize. */
+  readonly resources?: ResourceRequirements;
 }
 
 export type PodPhase = "Pending" | "Running" | "Succeeded" | "Failed" | "Unknown";

@@ -1,4 +1,3 @@
-import { runtimeOfPod } from "../../contract/pod-marks.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { resolveIntOrPercent } from "../../helpers/int-or-string.ts";
 import { availableFromMs, isPodActive, isPodFinished, isPodReady } from "../../helpers/pods.ts";
@@ -33,6 +32,8 @@ export interface DaemonSetView {
   readonly revisions: readonly ControllerRevision[];
   /** True if a StatefulSet has the same name. With equal templates, the two would keep overwriting one revision. */
   readonly sharesName: boolean;
+  /** True if a node has the runtime that the set's pods need. */
+  readonly hasRuntime: (node: Node) => boolean;
 }
 
 /** The node that a pod is bound or pinned to. */
@@ -67,12 +68,10 @@ function isWanted({ spec }: DaemonSet, node: Node, hasPod: boolean): boolean {
   const effects = hasPod ? ["NoExecute"] : ["NoExecute", "NoSchedule"];
   const { template } = spec;
   const tolerations = [...(template.spec.tolerations ?? []), ...ownTolerations];
-  const runtimes = (node.status?.runtimeHandlers ?? []).map(({ name }) => name);
   return (
     (template.spec.nodeName || node.metadata.name) === node.metadata.name &&
     isNodeSelected(template.spec, node) &&
-    (node.spec?.taints ?? []).every((taint) => !effects.includes(taint.effect) || tolerates(tolerations, taint)) &&
-    runtimes.includes(runtimeOfPod(template))
+    (node.spec?.taints ?? []).every((taint) => !effects.includes(taint.effect) || tolerates(tolerations, taint))
   );
 }
 
@@ -145,6 +144,7 @@ function statusOf(set: DaemonSet, wanted: PodsByNode, misplaced: number, hash: s
     numberAvailable,
     numberUnavailable: wanted.size - numberAvailable,
     ...(generation === undefined ? {} : { observedGeneration: generation }),
+    ...(set.status?.conditions === undefined ? {} : { conditions: set.status.conditions }),
   };
 }
 
@@ -157,7 +157,9 @@ export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
   const owned = claimOwned(set, set.spec.selector, view.pods, plan);
   const occupied = new Set(owned.map(({ spec }) => spec.nodeName));
   const wantedNodes = new Set(
-    nodes.filter((node) => isWanted(set, node, occupied.has(node.metadata.name))).map(({ metadata }) => metadata.name),
+    nodes
+      .filter((node) => view.hasRuntime(node) && isWanted(set, node, occupied.has(node.metadata.name)))
+      .map(({ metadata }) => metadata.name),
   );
   const wanted = new Map([...wantedNodes].map((name): [string, Pod[]] => [name, []]));
   const misplaced: Pod[] = [];

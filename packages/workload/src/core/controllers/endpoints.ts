@@ -159,9 +159,10 @@ function writeSlices(
   const wanted = new Set<string>();
   for (const { ports, endpoints } of contents) {
     const families = Map.groupBy(endpoints, ({ addresses }) => (addresses[0]?.includes(":") ? "IPv6" : "IPv4"));
+    if (endpoints.length === 0 && selectsPods(service)) families.set("IPv4", []);
     let position = 0;
     for (const [addressType, family] of families) {
-      for (let start = 0; start < family.length; start += sliceSize, position += sliceSize) {
+      for (let start = 0; start < Math.max(1, family.length); start += sliceSize, position += sliceSize) {
         const name = `${service.metadata.name}-${nameHash(JSON.stringify([ports, position]))}`;
         wanted.add(name);
         const before = slices.find((slice) => slice.metadata.name === name);
@@ -224,6 +225,8 @@ export function reconcileService(view: ServiceView, moment: Moment): Plan {
   };
   write(service, next, endpoints, plan);
   const contents = groups.map(({ ports, pods }) => ({ ports, endpoints: pods.map((pod) => endpointOf(pod, view)) }));
+  // An empty slice tells clients that the Service has been processed and has no endpoints.
+  if (contents.length === 0) contents.push({ ports: [], endpoints: [] });
   writeSlices(view, contents, { ...labels, [managerLabel]: manager }, plan);
   return plan;
 }

@@ -34,7 +34,8 @@ export function pendingPod(pod: Pod): Pod {
   const completed = withDefaults(pod);
   const { serviceAccountName = "default" } = completed.spec;
   const spec = { ...completed.spec, serviceAccountName, serviceAccount: serviceAccountName };
-  return { ...completed, spec, status: { phase: "Pending", qosClass: qosClassOf({ spec }) } };
+  const metadata = { generation: 1, ...completed.metadata };
+  return { ...completed, metadata, spec, status: { phase: "Pending", qosClass: qosClassOf({ spec }) } };
 }
 
 /** A new pod controlled by `owner`, by default named after it with a random suffix. */

@@ -16,7 +16,7 @@ const deletionCost = "controller.kubernetes.io/pod-deletion-cost";
 /** The most pods created or deleted in one pass, to keep transactions small. */
 const maxBurst = 50;
 
-/** A template that always exceeds its storage limit would otherwise leave thousands of pods a day. */
+/** A template that always exceeds its storage limit, or names a node whose port is taken, would otherwise leave thousands of pods a day. */
 const keptEvictedPods = 5;
 
 const phaseWorth: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1 };
@@ -57,7 +57,9 @@ function podsToDelete(pods: readonly Pod[], count: number): readonly Pod[] {
 
 function deleteOldEvictedPods(pods: readonly Pod[], plan: Plan): void {
   const createdMs = ({ metadata }: Pod): number => timeOf(metadata.creationTimestamp) ?? 0;
-  const evicted = pods.filter((pod) => pod.status?.reason === "Evicted" && isPodFinished(pod));
+  const evicted = pods.filter(
+    (pod) => ["Evicted", "NodePorts"].includes(pod.status?.reason ?? "") && isPodFinished(pod),
+  );
   for (const pod of evicted.toSorted((one, other) => createdMs(other) - createdMs(one)).slice(keptEvictedPods))
     if (!plan.isFull) plan.remove(pod);
 }

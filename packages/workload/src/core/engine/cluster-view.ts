@@ -22,6 +22,8 @@ export interface ClusterMember {
   readonly notReady?: string | undefined;
   /** What its disk is short of, by its own report. */
   readonly diskPressure?: string | undefined;
+  /** How little memory it has left, by its own report. */
+  readonly memoryPressure?: string | undefined;
 }
 
 /** The value of a private key. Its revision is 0 until it is written. */

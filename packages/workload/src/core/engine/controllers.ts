@@ -25,6 +25,7 @@ import { awakened } from "../../contract/dormant.ts";
 import { adopted } from "../controllers/adoption.ts";
 import { controllerOf, refOf, refText, refTo, valueOf } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
+import { hasRuntimeFor } from "../scheduler/runtimes.ts";
 import { schedule } from "../scheduler/schedule.ts";
 import type { ControllerRevision, DaemonSet, Deployment, ReplicaSet, StatefulSet } from "../../types/apps.ts";
 import type { CronJob, Job } from "../../types/batch.ts";
@@ -139,7 +140,8 @@ const daemonSet = ofObject<DaemonSet>("daemon-set", (set, view, moment) => {
   const nodes = [...view.index.ofKind<Node>("Node")].map(({ object }) => object);
   const pods = view.index.candidates<Pod>(set, "/Pod", set.spec.selector);
   const sharesName = view.index.get({ ...refOf(set), kind: "StatefulSet" }) !== undefined;
-  return reconcileDaemonSet({ set, nodes, pods, sharesName, revisions: revisionsOf(set, view) }, moment);
+  const hasRuntime = (node: Node): boolean => hasRuntimeFor(set.spec.template, node, view.index);
+  return reconcileDaemonSet({ set, nodes, pods, sharesName, hasRuntime, revisions: revisionsOf(set, view) }, moment);
 });
 
 const job = ofObject<Job>("job", (object, { index }, moment) =>

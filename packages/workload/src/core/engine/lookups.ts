@@ -98,3 +98,9 @@ export const volumesByClaim: Lookup<PersistentVolume> = lookup("/PersistentVolum
 export const claimsByVolume: Lookup<PersistentVolumeClaim> = lookup("/PersistentVolumeClaim", ({ spec }) => [
   spec?.volumeName ?? "",
 ]);
+
+/** Unbound pods for which room is being made on a node. */
+export const nominatedPods: Lookup<Pod> = subset(
+  "/Pod",
+  ({ spec, status }) => !spec.nodeName && Boolean(status?.nominatedNodeName),
+);

@@ -4,6 +4,7 @@ import { rootCertificates } from "../controllers/namespace.ts";
 import { mobilityTasks } from "../controllers/nodes/patience.ts";
 import { volumeTasks } from "../controllers/persistent-volume.ts";
 import { serviceTasks } from "../controllers/service-addresses.ts";
+import { isSameDemand } from "../scheduler/demand.ts";
 import { needsClaims } from "../scheduler/schedule.ts";
 import { replicaLimit } from "../scheduler/singletons.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
@@ -84,6 +85,14 @@ function changesTopology(former: Pod | undefined, next: Pod | undefined): boolea
   return former?.spec.nodeName !== next.spec.nodeName || !isSame(former.metadata.labels, next.metadata.labels);
 }
 
+/** True if a pod gave up room that was reserved for it, or was resized. */
+function mayFreeRoom(former: Pod | undefined, next: Pod | undefined): boolean {
+  if (former === undefined) return false;
+  const nominated = former.status?.nominatedNodeName;
+  if (nominated !== undefined && nominated !== next?.status?.nominatedNodeName) return true;
+  return next?.spec.nodeName !== undefined && !isSameDemand(former, next);
+}
+
 function podTasks({ before, after }: IndexChange, view: ClusterView): readonly Task[] {
   const [former, next] = [before?.object as Pod | undefined, after?.object as Pod | undefined];
   const { metadata, spec } = (next ?? former) as Pod;
@@ -96,6 +105,7 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   if (
     (hasEnded && (former.spec.nodeName !== undefined || isSingletonPod(former))) ||
     changesTopology(former, next) ||
+    mayFreeRoom(former, next) ||
     next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp
   )
     tasks.push(scheduling);
@@ -226,6 +236,10 @@ function mobilityTasksAfter({ before, after }: IndexChange, view: ClusterView): 
     .flatMap(tasksOf);
 }
 
+function daemonSetTasks({ index }: ClusterView): readonly Task[] {
+  return [...index.ofKind("DaemonSet", "apps")].flatMap(taskOf);
+}
+
 /** The tasks triggered by one change. */
 export function tasksAfter(change: IndexChange, view: ClusterView): readonly Task[] {
   const { before, after } = change;
@@ -249,13 +263,16 @@ export function tasksAfter(change: IndexChange, view: ClusterView): readonly Tas
   if (kind === "/Endpoints") tasks.push(...endpointsTasks(change, view));
   if (kind === "/Pod") tasks.push(...podTasks(change, view), ...setsWaitingFor(change, view));
   if (kind === "/PersistentVolumeClaim") tasks.push(scheduling, ...setsWaitingFor(change, view));
+  if (kind === "/Namespace" && !isSame(before?.object.metadata.labels, after?.object.metadata.labels))
+    tasks.push(scheduling);
+  if (kind === "node.k8s.io/RuntimeClass") return tasks.concat(scheduling, mobilityTasks(view), daemonSetTasks(view));
   if (kind === "/Node") {
     const { ref } = item;
     tasks.push(scheduling);
     if (view.members.has(ref.name)) tasks.push({ controller: "node", ref });
     if (standingOf(view, ref.name, 0) !== "alive") tasks.push({ controller: "lost-pods", ref });
     tasks.push({ controller: "taint-eviction", ref });
-    for (const one of view.index.ofKind("DaemonSet", "apps")) tasks.push(...taskOf(one));
+    return tasks.concat(daemonSetTasks(view));
   }
   return tasks;
 }

@@ -33,18 +33,22 @@ export function matchesNode(node: Node, { matchExpressions = [], matchFields = [
   );
 }
 
+/** True if a term covers a namespace: one that it lists or selects, or else that of the pod `of`. */
+function coversNamespace(term: PodAffinityTerm, of: Pod, name: string, { index }: NodeState): boolean {
+  const { namespaces = [], namespaceSelector } = term;
+  if (namespaces.includes(name)) return true;
+  if (namespaceSelector === undefined) return namespaces.length === 0 && name === (of.metadata.namespace ?? "");
+  const labels = index.get({ kind: "Namespace", name })?.object.metadata.labels;
+  return matchesLabels(namespaceSelector, { ...labels, "kubernetes.io/metadata.name": name });
+}
+
 /** True if `pod` matches an affinity term of the pod `of`. */
-export function matchesPod(term: PodAffinityTerm, of: Pod, pod: Pod): boolean {
-  const { namespaces = [], namespaceSelector, labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = term;
-  const namespace = pod.metadata.namespace ?? "";
-  // Any `namespaceSelector` matches all namespaces.
-  const isInside =
-    namespaceSelector !== undefined ||
-    (namespaces.length === 0 ? namespace === (of.metadata.namespace ?? "") : namespaces.includes(namespace));
+export function matchesPod(term: PodAffinityTerm, of: Pod, pod: Pod, state: NodeState): boolean {
+  const { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = term;
   const [own, labels] = [of.metadata.labels, pod.metadata.labels];
   return (
-    isInside &&
     matchesLabels(labelSelector, labels) &&
+    coversNamespace(term, of, pod.metadata.namespace ?? "", state) &&
     matchLabelKeys.every((key) => own?.[key] === undefined || own[key] === labels?.[key]) &&
     mismatchLabelKeys.every((key) => own?.[key] === undefined || own[key] !== labels?.[key])
   );
@@ -62,7 +66,7 @@ export function podsInDomain(term: PodAffinityTerm, of: Pod, state: NodeState, a
   let count = 0;
   for (const other of all) {
     if (domainOf(other, term.topologyKey) !== domain) continue;
-    for (const pod of other.pods) if (matchesPod(term, of, pod)) count += 1;
+    for (const pod of other.pods) if (matchesPod(term, of, pod, state)) count += 1;
   }
   return count;
 }

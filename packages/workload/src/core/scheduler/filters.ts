@@ -1,10 +1,13 @@
+import { memoryPressureTaint } from "../../contract/node-problems.ts";
 import { runtimeOfPod } from "../../contract/pod-marks.ts";
 import { matchesLabels } from "../../helpers/selectors.ts";
 import type { Node, Taint } from "../../types/core.ts";
 import type { Pod, PodAffinityTerm, PodSpec, Toleration, TopologySpreadConstraint } from "../../types/pod.ts";
+import { qosClassOf } from "../controllers/new-pod.ts";
 import { domainOf, matchesNode, matchesPod, podsInDomain } from "./affinity.ts";
-import { demandOf, doPortsClash } from "./demand.ts";
+import { demandOf, doPortsClash, exceeds } from "./demand.ts";
 import type { NodeState } from "./node-state.ts";
+import { hasRuntimeFor } from "./runtimes.ts";
 
 /** Returns kube-scheduler's reasons why a pod does not fit on a node, or undefined if it fits. */
 type Filter = (pod: Pod, state: NodeState, all: readonly NodeState[]) => string | readonly string[] | undefined;
@@ -28,7 +31,10 @@ function hasTaint(pod: Pod, { node }: NodeState): string | undefined {
     ? [{ key: "node.kubernetes.io/unschedulable", effect: "NoSchedule" }]
     : [];
   const taint = [...own, ...taints].find(
-    (one) => one.effect !== "PreferNoSchedule" && !tolerates(pod.spec.tolerations, one),
+    (one) =>
+      one.effect !== "PreferNoSchedule" &&
+      !tolerates(pod.spec.tolerations, one) &&
+      (one.key !== memoryPressureTaint || qosClassOf(pod) === "BestEffort"),
   );
   if (taint === undefined) return undefined;
   if (taint.key === "node.kubernetes.io/unschedulable") return "node(s) were unschedulable";
@@ -59,17 +65,17 @@ function isTooSmall(pod: Pod, { allocatable, used }: NodeState): readonly string
     ([name, amount]) =>
       amount > 0 &&
       !(name === "pods" && !allocatable.has(name)) &&
-      (used.get(name) ?? 0) + amount > (allocatable.get(name) ?? 0),
+      exceeds((used.get(name) ?? 0) + amount, allocatable.get(name) ?? 0),
   );
   return short.length === 0
     ? undefined
     : short.map(([name]) => (name === "pods" ? "Too many pods" : `Insufficient ${name}`));
 }
 
-function lacksRuntime(pod: Pod, { runtimes }: NodeState): string | undefined {
-  const runtime = runtimeOfPod(pod);
-  if (runtimes.has(runtime)) return undefined;
-  return runtimes.size === 0 ? "node(s) had no runtime switched on" : `node(s) didn't have the runtime "${runtime}"`;
+function lacksRuntime(pod: Pod, { node, index }: NodeState): string | undefined {
+  if (hasRuntimeFor(pod, node, index)) return undefined;
+  const hasNone = (node.status?.runtimeHandlers ?? []).length === 0;
+  return hasNone ? "node(s) had no runtime switched on" : `node(s) didn't have the runtime "${runtimeOfPod(pod)}"`;
 }
 
 function breaksAntiAffinity(pod: Pod, state: NodeState, all: readonly NodeState[]): string | undefined {
@@ -81,7 +87,11 @@ function breaksAntiAffinity(pod: Pod, state: NodeState, all: readonly NodeState[
     other.exclusive.some((neighbour) =>
       required(neighbour).some((term) => {
         const domain = domainOf(other, term.topologyKey);
-        return domain !== undefined && domain === domainOf(state, term.topologyKey) && matchesPod(term, neighbour, pod);
+        return (
+          domain !== undefined &&
+          domain === domainOf(state, term.topologyKey) &&
+          matchesPod(term, neighbour, pod, state)
+        );
       }),
     ),
   );
@@ -94,7 +104,10 @@ function lacksAffinity(pod: Pod, state: NodeState, all: readonly NodeState[]): s
     if (domainOf(state, term.topologyKey) === undefined) return false;
     if (podsInDomain(term, pod, state, all) > 0) return true;
     // The first pod of a self-affine group may go anywhere.
-    return matchesPod(term, pod, pod) && !all.some((other) => other.pods.some((one) => matchesPod(term, pod, one)));
+    return (
+      matchesPod(term, pod, pod, state) &&
+      !all.some((other) => other.pods.some((one) => matchesPod(term, pod, one, state)))
+    );
   });
   return isMet ? undefined : "node(s) didn't match pod affinity rules";
 }

@@ -4,7 +4,8 @@ import { isPodFinished } from "../../helpers/pods.ts";
 import { parseQuantity } from "../../helpers/quantity.ts";
 import type { Node } from "../../types/core.ts";
 import type { Pod } from "../../types/pod.ts";
-import { demandOf } from "./demand.ts";
+import type { ObjectIndex } from "../engine/object-index.ts";
+import { occupancyOf, priorityOf } from "./demand.ts";
 
 /** A node and its pods, updated as pods are placed. */
 export class NodeState {
@@ -16,7 +17,8 @@ export class NodeState {
   readonly isMaster: boolean;
   readonly labels: Readonly<Record<string, string>>;
   readonly allocatable: ReadonlyMap<string, number>;
-  readonly runtimes: ReadonlySet<string>;
+  /** Finds namespaces and RuntimeClasses. */
+  readonly index: Pick<ObjectIndex, "get">;
   readonly used: Map<string, number> = new Map();
   readonly hostPorts: Set<string> = new Set();
   readonly pods: Pod[] = [];
@@ -24,8 +26,9 @@ export class NodeState {
   readonly exclusive: Pod[] = [];
   /** Pods by their controller's uid. */
   readonly siblings: Map<string, number> = new Map();
+  lowestPriority: number = Infinity;
 
-  constructor(node: Node, isAlive: boolean, isMaster: boolean) {
+  constructor(node: Node, isAlive: boolean, isMaster: boolean, index: Pick<ObjectIndex, "get">) {
     const { status = {}, metadata } = node;
     this.node = node;
     this.name = metadata.name;
@@ -40,11 +43,19 @@ export class NodeState {
         parseQuantity(amount) ?? 0,
       ]),
     );
-    this.runtimes = new Set((status.runtimeHandlers ?? []).flatMap(({ name }) => name ?? []));
+    this.index = index;
+  }
+
+  /** The state that the node would have with these pods instead of its own. */
+  withPods(pods: readonly Pod[]): NodeState {
+    const state = new NodeState(this.node, this.isAlive, this.isMaster, this.index);
+    for (const pod of pods) state.add(pod);
+    return state;
   }
 
   add(pod: Pod): void {
-    const { resources, hostPorts } = demandOf(pod);
+    const { resources, hostPorts } = occupancyOf(pod);
+    this.lowestPriority = Math.min(this.lowestPriority, priorityOf(pod));
     for (const [name, amount] of resources) this.used.set(name, (this.used.get(name) ?? 0) + amount);
     for (const port of hostPorts) this.hostPorts.add(port);
     this.pods.push(pod);
@@ -70,7 +81,7 @@ export function nodeStates(view: ClusterView, wallMs: number): readonly NodeStat
   for (const { object } of view.index.ofKind<Node>("Node")) {
     const { name } = object.metadata;
     const isMaster = view.members.get(name)?.record?.role === "master";
-    const state = new NodeState(object, standingOf(view, name, wallMs) === "alive", isMaster);
+    const state = new NodeState(object, standingOf(view, name, wallMs) === "alive", isMaster, view.index);
     for (const pod of view.index.podsOnNode(name)) if (!isPodFinished(pod.object as Pod)) state.add(pod.object as Pod);
     states.push(state);
   }

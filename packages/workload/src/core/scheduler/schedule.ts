@@ -6,15 +6,14 @@ import { conditionOf, withCondition } from "../../helpers/conditions.ts";
 import { timeOf, timestamp } from "../../helpers/time.ts";
 import { isPodActive } from "../../helpers/pods.ts";
 import type { Condition } from "../../types/meta.ts";
-import type { Pod } from "../../types/pod.ts";
+import type { Pod, PodStatus } from "../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
-import { refusalsOf } from "./filters.ts";
 import { nodeStates, type NodeState } from "./node-state.ts";
+import { Preemption, schedulerName as component } from "./preemption.ts";
 import { compareCosts, costsOf } from "./scores.ts";
 import { groupOfPod, SingletonGroups, withImpliedSingleton } from "./singletons.ts";
 import { bindVolume, boundClaim, chooseVolumes, claimsOfPod, isExclusive, nodeOfClaim } from "./volumes.ts";
 
-const component = "default-scheduler";
 const noVolumes = "node(s) didn't find available persistent volumes to bind";
 
 /** The most pods placed in one pass, to bound the transaction and the event loop turn. */
@@ -26,6 +25,8 @@ const reportPauseMs = 100;
 interface Refusal {
   readonly reason: "Unschedulable" | "SchedulingGated" | "WaitingForFormerPod";
   readonly message: string;
+  /** The node on which room is being made for it. */
+  readonly nominatedNode?: string | undefined;
 }
 
 function isBound({ spec }: Pod): boolean {
@@ -69,11 +70,22 @@ function refusalText(refusals: readonly (readonly string[])[]): string {
   return parts.length === 0 ? `${available}: no node has registered yet.` : `${available}: ${parts.join(", ")}.`;
 }
 
+/** The status with a new `PodScheduled` condition and without a nomination. */
+function scheduledStatus(pod: Pod, verdict: Omit<Condition, "type">, { moment }: Plan): PodStatus {
+  const { nominatedNodeName: _, phase = "Pending", ...status } = pod.status ?? {};
+  const { generation } = pod.metadata;
+  const observed = generation === undefined ? {} : { observedGeneration: generation };
+  const condition = { type: "PodScheduled", ...verdict, ...observed };
+  const conditions = withCondition(status.conditions, condition, timestamp(moment.wallMs));
+  return { ...status, ...(isBound(pod) ? {} : observed), phase, conditions };
+}
+
 /** Places pods one after the other; each sees those before it. */
 class Placement {
   readonly #view: ClusterView;
   readonly #plan: Plan;
   readonly #states: readonly NodeState[];
+  readonly preemption: Preemption;
   #groups: SingletonGroups | undefined;
   /** Claims that got their node in this call, by namespace and name. */
   readonly #claimed = new Map<string, string>();
@@ -84,6 +96,7 @@ class Placement {
     this.#view = view;
     this.#plan = plan;
     this.#states = nodeStates(view, plan.moment.wallMs);
+    this.preemption = new Preemption(view, plan, this.#states);
   }
 
   /** Binds the pod to the best node, or returns why there is none. */
@@ -105,10 +118,10 @@ class Placement {
         : this.#bind(pod, state, claims);
     }
     const absence = this.#volumeNodeProblem(pod, claims);
-    if (absence !== undefined) return { reason: "Unschedulable", message: absence };
-    const best = this.#best(pod, claims);
+    const best = absence === undefined ? this.#best(pod, claims) : { refusals: [] };
     if ("state" in best) return this.#bind(pod, best.state, claims);
-    return { reason: "Unschedulable", message: refusalText(best.refusals) };
+    const nominatedNode = this.preemption.makeRoom(pod, ({ name }) => this.#volumeRefusals(claims, name) === undefined);
+    return { reason: "Unschedulable", message: absence ?? refusalText(best.refusals), nominatedNode };
   }
 
   get #singletons(): SingletonGroups {
@@ -128,7 +141,7 @@ class Placement {
     if (state === undefined)
       return `${waiting}: the node is not a member. To bring the data back, run revoada reset on its machine and join with --name ${home.node}`;
     if (!state.isAlive) return `${waiting}: the node does not answer`;
-    const refusals = refusalsOf(pod, state, this.#states);
+    const refusals = this.preemption.refusals(pod, state);
     return refusals.length === 0 ? undefined : `${waiting}: ${refusals.join(", ")}`;
   }
 
@@ -140,11 +153,13 @@ class Placement {
     const refusals: (readonly string[])[] = [];
     let best: { readonly state: NodeState; readonly costs: readonly number[] } | undefined;
     for (const state of this.#states) {
-      const refusal = this.#volumeRefusals(claims, state.name) ?? refusalsOf(pod, state, this.#states);
+      const refusal = this.#volumeRefusals(claims, state.name) ?? this.preemption.refusals(pod, state);
       if (refusal.length > 0) {
         refusals.push(refusal);
         continue;
       }
+      // Room was made for it there.
+      if (state.name === pod.status?.nominatedNodeName) return { state };
       const costs = costsOf(pod, state, this.#states, this.#view.placement);
       if (best === undefined || compareCosts(costs, best.costs) < 0) best = { state, costs };
     }
@@ -168,13 +183,8 @@ class Placement {
     this.hasTakenVolume = volumes.size > 0 || claims.some(isExclusive);
     const plan = this.#plan;
     const { namespace = "", name, uid = "" } = pod.metadata;
-    const condition: Condition = { type: "PodScheduled", status: "True" };
-    const conditions = withCondition(pod.status?.conditions, condition, timestamp(plan.moment.wallMs));
-    const bound: Pod = {
-      ...pod,
-      spec: { ...pod.spec, nodeName: state.name },
-      status: { ...pod.status, phase: pod.status?.phase ?? "Pending", conditions },
-    };
+    const status = scheduledStatus(pod, { status: "True" }, plan);
+    const bound: Pod = { ...pod, spec: { ...pod.spec, nodeName: state.name }, status };
     plan.put(bound);
     if (!isBound(pod)) state.add(bound);
     for (const claim of claims) {
@@ -196,15 +206,14 @@ class Placement {
 }
 
 /** Records why a pod is pending, unless the reason is unchanged. */
-function reportRefusal(pod: Pod, { reason, message }: Refusal, plan: Plan): void {
+function reportRefusal(pod: Pod, { reason, message, nominatedNode }: Refusal, plan: Plan): void {
   const before = conditionOf(pod.status?.conditions, "PodScheduled");
-  if (before?.status === "False" && before.reason === reason && before.message === message) return;
-  const conditions = withCondition(
-    pod.status?.conditions,
-    { type: "PodScheduled", status: "False", reason, message },
-    timestamp(plan.moment.wallMs),
-  );
-  plan.put({ ...pod, status: { ...pod.status, phase: "Pending", conditions } } as Pod);
+  const isKnown = before?.status === "False" && before.reason === reason && before.message === message;
+  const isObserved = pod.metadata.generation === undefined || before?.observedGeneration === pod.metadata.generation;
+  if (isKnown && isObserved && pod.status?.nominatedNodeName === nominatedNode) return;
+  const status = scheduledStatus(pod, { status: "False", reason, message }, plan);
+  plan.put({ ...pod, status: { ...status, ...(nominatedNode && { nominatedNodeName: nominatedNode }) } } as Pod);
+  if (isKnown) return;
   plan.event({ about: pod, type: "Warning", reason: "FailedScheduling", message, component });
 }
 
@@ -222,9 +231,17 @@ export function schedule(
   const refused: (readonly [Pod, Refusal])[] = [];
   for (const pod of pods) {
     if (placed >= maxPlacements || plan.isFull || placement.hasTakenVolume) return { plan, isDone: false };
+    if (placement.preemption.isVictim(pod)) continue;
     const refusal = placement.place(withImpliedSingleton(view, pod));
+    placement.preemption.nominate(pod, refusal?.nominatedNode);
     if (refusal === undefined) placed += 1;
-    else if (!isBound(pod)) refused.push([pod, refusal]);
+    else if (isBound(pod)) continue;
+    else if (refusal.nominatedNode === pod.status?.nominatedNodeName) refused.push([pod, refusal]);
+    else {
+      // A nomination must commit with the deletion of its victims, or other pods would take the room.
+      reportRefusal(pod, refusal, plan);
+      placed += 1;
+    }
   }
   for (const [pod, refusal] of refused) if (!plan.isFull) reportRefusal(pod, refusal, plan);
   if (plan.isFull) plan.again(moment.wallMs + reportPauseMs);

@@ -66,7 +66,7 @@ function cleanUp(deployment: Deployment, old: readonly Release[], plan: Plan): v
       wanted + active + terminating === 0 && replicaSet.metadata.deletionTimestamp === undefined,
   );
   const surplus = idle.length - (deployment.spec.revisionHistoryLimit ?? 10);
-  const byRevision = idle.toSorted((one, other) => revisionOf(one.replicaSet) - revisionOf(other.replicaSet));
+  const byRevision = idle.toSorted((one, other) => Number(revisionOf(one.replicaSet) - revisionOf(other.replicaSet)));
   for (const { replicaSet } of byRevision.slice(0, Math.max(0, surplus))) plan.remove(replicaSet);
 }
 

@@ -48,9 +48,10 @@ export function currentReplicaSet(deployment: Deployment, replicaSets: readonly 
     )[0];
 }
 
-/** The number that `kubectl rollout history` shows. */
-export function revisionOf({ metadata }: ReplicaSet | Deployment): number {
-  return Number(metadata.annotations?.[revisionAnnotation] ?? 0) || 0;
+/** The number that `kubectl rollout history` shows: a 64-bit integer. */
+export function revisionOf({ metadata }: ReplicaSet | Deployment): bigint {
+  const text = metadata.annotations?.[revisionAnnotation] ?? "";
+  return /^\+?\d{1,19}$/.test(text) ? BigInt(text) : 0n;
 }
 
 /** The desired and maximum replicas, for proportional scaling. */
@@ -70,15 +71,15 @@ export function currentAnnotations(
 ): Annotations {
   const copied = Object.entries(deployment.metadata.annotations ?? {}).filter(([key]) => !ownAnnotations.has(key));
   const before = current?.metadata.annotations ?? {};
-  const number = current === undefined ? 0 : revisionOf(current);
-  const newest = Math.max(0, ...others.map(revisionOf)) + 1;
+  const number = current === undefined ? 0n : revisionOf(current);
+  const newest = others.map(revisionOf).reduce((one, other) => (one > other ? one : other), 0n) + 1n;
   const history = [before[historyAnnotation], number > 0 && number < newest ? String(number) : undefined]
     .filter((part) => part !== undefined && part !== "")
     .join(",");
   return {
     ...before,
     ...Object.fromEntries(copied),
-    [revisionAnnotation]: String(Math.max(number, newest)),
+    [revisionAnnotation]: String(number > newest ? number : newest),
     ...(history === "" ? {} : { [historyAnnotation]: history }),
   };
 }

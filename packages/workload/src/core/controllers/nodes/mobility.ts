@@ -1,7 +1,7 @@
 /** Whether a pod can, and may, be replaced on another node. */
 import { nodeOfClaim } from "../../../contract/local-volume.ts";
 import { notReadyTaint, unreachableTaint } from "../../../contract/node-problems.ts";
-import { runtimeOfPod, singletonAnnotation } from "../../../contract/pod-marks.ts";
+import { singletonAnnotation } from "../../../contract/pod-marks.ts";
 import { controllerOf } from "../../../helpers/objects.ts";
 import type { Deployment } from "../../../types/apps.ts";
 import type { CronJob, Job } from "../../../types/batch.ts";
@@ -13,6 +13,7 @@ import type { ClusterView } from "../../engine/cluster-view.ts";
 import { kindKey } from "../../engine/object-index.ts";
 import { claimRefsOf } from "../../engine/pod-claims.ts";
 import { isNodeSelected, tolerates } from "../../scheduler/filters.ts";
+import { hasRuntimeFor } from "../../scheduler/runtimes.ts";
 
 const templateOwners = ["/ReplicationController", "apps/ReplicaSet", "apps/StatefulSet", "batch/Job"];
 
@@ -34,8 +35,7 @@ function couldRun({ index }: ClusterView, pod: Pod, member: string): boolean {
   const runtimes = node?.status?.runtimeHandlers;
   // Nothing is known of a member before its agent has registered.
   if (node === undefined || !Array.isArray(runtimes)) return node === undefined || isNodeSelected(pod.spec, node);
-  const runtime = runtimeOfPod(pod);
-  return node.status?.runtimeHandlers?.some((one) => one?.name === runtime) === true && isNodeSelected(pod.spec, node);
+  return hasRuntimeFor(pod, node, index) && isNodeSelected(pod.spec, node);
 }
 
 /** Why a replacement of this pod could run on no other node. Undefined if it could. */

@@ -1,5 +1,10 @@
-import { diskPressureTaint, notReadyTaint, unreachableTaint } from "../../../contract/node-problems.ts";
-import { providerPrefix, runtimeProblemOf } from "../../../contract/registered-node.ts";
+import {
+  diskPressureTaint,
+  memoryPressureTaint,
+  notReadyTaint,
+  unreachableTaint,
+} from "../../../contract/node-problems.ts";
+import { providerPrefix, runtimeProblemOf, withExtendedResources } from "../../../contract/registered-node.ts";
 import type { ClusterMember, NodeStanding } from "../../engine/cluster-view.ts";
 import { isSame } from "../../../helpers/canonical.ts";
 import { conditionOf, withCondition } from "../../../helpers/conditions.ts";
@@ -57,6 +62,7 @@ function specOf(node: Node | undefined, member: ClusterMember, standing: NodeSta
     [unreachableTaint, standing === "lost"],
     [notReadyTaint, member.notReady !== undefined],
     [diskPressureTaint, member.diskPressure !== undefined],
+    [memoryPressureTaint, member.memoryPressure !== undefined],
   ]);
   const taints = taintsOf(node, own, now);
   const { unschedulable: _, taints: __, ...rest } = node?.spec ?? {};
@@ -87,17 +93,22 @@ function readyCondition(
   return { type: "Ready", status: "Unknown", reason: "NodeStatusUnknown", message: "the node does not answer" };
 }
 
-/** The condition first appears with pressure, because nodes of older releases do not check their disks. */
-function withDiskPressure(
-  conditions: readonly Condition[],
-  message: string | undefined,
+/** A pressure's condition first appears with the pressure, because nodes of older releases do not check for it. */
+function conditionsOf(
+  node: Node | undefined,
+  ready: Condition,
+  member: ClusterMember,
   now: string,
 ): readonly Condition[] {
-  const type = "DiskPressure";
-  if (message !== undefined)
-    return withCondition(conditions, { type, status: "True", reason: "DiskLow", message }, now);
-  if (conditionOf(conditions, type) === undefined) return conditions;
-  return withCondition(conditions, { type, status: "False", reason: "DiskSufficient" }, now);
+  let conditions = withCondition(node?.status?.conditions, ready, now);
+  for (const [resource, message] of Object.entries({ Disk: member.diskPressure, Memory: member.memoryPressure })) {
+    const type = `${resource}Pressure`;
+    if (message !== undefined)
+      conditions = withCondition(conditions, { type, status: "True", reason: `${resource}Low`, message }, now);
+    else if (conditionOf(conditions, type) !== undefined)
+      conditions = withCondition(conditions, { type, status: "False", reason: `${resource}Sufficient` }, now);
+  }
+  return conditions;
 }
 
 /** Creates or updates a member's Node object from the formation and the failure detector. */
@@ -112,6 +123,7 @@ export function reconcileNode(
   const ready = readyCondition(node, member, standing);
   const { [cordonAnnotation]: _, ...annotations } = node?.metadata.annotations ?? {};
   const isCordoned = (member.record?.flags ?? []).length > 0;
+  const { allocatable, capacity } = node?.status ?? {};
   const next: Node = {
     apiVersion: "v1",
     kind: "Node",
@@ -128,7 +140,8 @@ export function reconcileNode(
     status: {
       addresses: [{ type: "Hostname", address: member.name }],
       ...node?.status,
-      conditions: withDiskPressure(withCondition(node?.status?.conditions, ready, now), member.diskPressure, now),
+      ...(allocatable && { allocatable: withExtendedResources(allocatable, capacity) }),
+      conditions: conditionsOf(node, ready, member, now),
     },
   };
   if (node !== undefined && isSame(node, next)) return plan;

@@ -90,11 +90,18 @@ class Step {
     return true;
   }
 
-  /** Deletes surplus pods from the highest ordinal down. Returns false while any remain. */
+  /**
+   * Deletes surplus pods from the highest ordinal down. Returns false while any remain.
+   *
+   * In an ordered set, a pod that is not available goes only if it is the first such pod. Otherwise the set may be in an outage that another loss would deepen.
+   */
   shrink(): boolean {
     const surplus = [...this.pods].filter(([ordinal]) => !this.#isWanted(ordinal));
+    const unavailable = surplus.filter(([, pod]) => !this.isAvailable(pod)).map(([ordinal]) => ordinal);
     for (const [ordinal, pod] of surplus.toSorted(([one], [other]) => other - one)) {
-      if (pod.metadata.deletionTimestamp === undefined) this.#remove(ordinal, pod);
+      const mustWait =
+        this.#isOrdered && unavailable.length > 1 && unavailable.includes(ordinal) && !isPodFinished(pod);
+      if (pod.metadata.deletionTimestamp === undefined && !mustWait) this.#remove(ordinal, pod);
       if (this.#isOrdered) break;
     }
     return surplus.length === 0;
