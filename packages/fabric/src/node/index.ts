@@ -6,6 +6,7 @@
 export { type DirectoryLock, DirectoryLockedError, lockDirectory } from "./lock-directory.ts";
 export { freeBytesAt } from "./free-bytes.ts";
 export { acceptRequestBeforeDrain } from "./https-keep-alive.ts";
+export { keepCertificate, type KeepCertificateOptions, type ServerCredentials } from "./keep-certificate.ts";
 export { makeDirectories } from "./make-directories.ts";
 export { nodeDisk } from "./node-disk.ts";
 export { systemClock } from "./system-clock.ts";

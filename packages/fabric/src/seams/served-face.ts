@@ -71,28 +71,42 @@ export interface ClusterNodes {
 
 /** A certificate and its private key, both as PEM. */
 export interface ServerCertificate {
+  /** The server's own certificate comes first; certificates that link it to earlier authorities may follow. */
   readonly certificate: string;
   readonly privateKey: string;
   readonly expiresMs: number;
 }
 
-/** The cluster's authority for users. All nodes share one certificate authority and one key for tokens; a node without them asks a master. */
+/**
+ * The cluster's authority for users. All nodes share one certificate authority and one key for tokens; a node without them asks a master.
+ *
+ * Both can be rotated, and single credentials revoked, so a result is valid only until `onChange` reports a change.
+ */
 export interface ClusterAccess {
-  /** The certificate of the cluster's authority, as PEM. */
+  /** The certificate of the cluster's authority, as PEM. During a rotation, those of the previous authorities follow it. */
   certificateAuthority(): Promise<string>;
-  /** A certificate for a server on this node. `names`: DNS names and IP addresses that it is valid for. */
-  serverCertificate(names: readonly string[]): Promise<ServerCertificate>;
+  /**
+   * A certificate for a server on this node. `names`: DNS names and IP addresses that it is valid for. With `signal`, the node is unhealthy if the
+   * latest certificate for these names is about to expire, until the signal aborts. `keepCertificate` of `@revoada/fabric/node` renews it.
+   */
+  serverCertificate(names: readonly string[], options?: { readonly signal?: AbortSignal }): Promise<ServerCertificate>;
   /** Signs a client's PKCS #10 request (PEM) for `user`: its name becomes the CN and its groups the O of the subject. */
   signClient(request: string, user: FaceUser, options: { readonly ttlMs: number }): Promise<string>;
+  /** For a client's certificate (DER) that TLS accepted: false once it is revoked or its authority is retired. */
+  verifyClient?(certificate: Uint8Array): Promise<boolean>;
   /** A signed token (JWT, ES256) with `claims`, `iat`, `exp` and `jti`. */
   issueToken(
     claims: Readonly<Record<string, unknown>>,
     options: { readonly ttlMs: number },
   ): Promise<{ readonly token: string; readonly expiresMs: number }>;
-  /** The claims of a token that this cluster signed and that has not expired; undefined for any other text. */
+  /** The claims of a token that this cluster signed and that is neither expired nor revoked; undefined for any other text. */
   verifyToken(token: string): Promise<Readonly<Record<string, unknown>> | undefined>;
-  /** Public keys of tokens, as a JSON Web Key Set. */
+  /** Public keys of tokens, as a JSON Web Key Set. The first one belongs to new tokens. */
   tokenKeys(): Promise<{ readonly keys: readonly Readonly<Record<string, unknown>>[] }>;
+  /** Calls `listener` after a key changed or a credential was revoked, until the returned function is called. */
+  onChange?(listener: () => void): () => void;
+  /** What an operator should rotate after removing `node`; undefined if it never held the cluster's keys. Ask before the removal. */
+  removalWarning?(node: NodeId): Promise<string | undefined>;
 }
 
 /** The dependencies of a served face. */

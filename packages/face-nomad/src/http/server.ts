@@ -1,12 +1,11 @@
 import { once, setMaxListeners } from "node:events";
-import { writeFile } from "node:fs/promises";
+import { rename, writeFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import { join } from "node:path";
 import type { ServedFaceContext, StartedFace } from "@revoada/fabric";
-import { acceptRequestBeforeDrain } from "@revoada/fabric/node";
-import { retry, sleep } from "@revoada/workload";
+import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
 import { prepareBootstrap } from "../api/acl.ts";
 import { hostAndPort, splitAddress } from "../names.ts";
 import { syncNodes } from "../scheduler/nodes.ts";
@@ -21,11 +20,10 @@ import { serve } from "./router.ts";
 const maxConnections = 16_384;
 /** Longer than the 90 s for which Go's clients reuse an idle connection. */
 const keepAliveMs = 120_000;
-const maxCertificateAgeMs = 86_400_000;
 
 /** Creates an HTTPS server whose certificate is renewed while it runs, and writes `ca.pem` for clients. */
 async function tlsServer({ context, settings }: Api): Promise<Server> {
-  const { access, node, nodes, clock, signal } = context;
+  const { node, nodes } = context;
   const addresses = nodes.list().find(({ id }) => id === node.id)?.addresses ?? [];
   const names = new Set([
     "localhost",
@@ -40,21 +38,12 @@ async function tlsServer({ context, settings }: Api): Promise<Server> {
   ]);
   const server = createTlsServer();
   acceptRequestBeforeDrain(server);
-  let lifetimeMs = 0;
-  const renew = async (): Promise<void> => {
-    const { certificate, privateKey, expiresMs } = await access.serverCertificate([...names]);
-    server.setSecureContext({ cert: certificate, key: privateKey });
-    lifetimeMs = expiresMs - clock.wallMs();
-  };
-  const keepRenewing = async (): Promise<void> => {
-    while (!signal.aborted) {
-      await sleep(Math.min(lifetimeMs / 2, maxCertificateAgeMs), context);
-      await retry("failed to renew the server certificate", context, renew);
-    }
-  };
-  await writeFile(join(node.directory, "ca.pem"), await access.certificateAuthority());
-  await renew();
-  void keepRenewing();
+  const authorityFile = join(node.directory, "ca.pem");
+  await keepCertificate({ ...context, names: [...names] }, async ({ cert, key, ca }) => {
+    await writeFile(`${authorityFile}.new`, ca);
+    await rename(`${authorityFile}.new`, authorityFile);
+    server.setSecureContext({ cert, key });
+  });
   return server;
 }
 
