@@ -59,3 +59,4 @@ export * from "./contract/local-volume.ts";
 export * from "./core/admission/index.ts";
 export { withJobSelector } from "./core/controllers/job/job-pod.ts";
 export { derivedUid } from "./driver/derived-uid.ts";
+export { tokenLifetime } from "./helpers/token-lifetime.ts";

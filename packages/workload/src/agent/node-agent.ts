@@ -37,6 +37,7 @@ import type { PodDependencies, SingletonGuard } from "./pod-dependencies.ts";
 import { SourceReader } from "./pod-sources.ts";
 import type { VolumeDependencies } from "./pod-volumes.ts";
 import { PodWorkers } from "./pod-workers.ts";
+import { KubernetesPod } from "./kubernetes-pod.ts";
 import { isStaticUid, StaticPods } from "./static-pods.ts";
 import { StatusWriter } from "./status-writer.ts";
 
@@ -63,6 +64,8 @@ export interface NodeAgentOptions {
   };
   /** Issues service account tokens. Required for projected token volumes. */
   readonly issueToken?: VolumeDependencies["issueToken"];
+  /** Calls `listener` when `issueToken` may have new tokens, until the returned function is called. Without it, tokens are checked every minute. */
+  readonly onTokenChange?: ((listener: () => void) => () => void) | undefined;
   /** Provides the directory of a PersistentVolumeClaim. Default: one below `directory`. */
   readonly claimDirectory?: VolumeDependencies["claimDirectory"];
   /** Variables that describe Services. A container's own variables override them. */
@@ -155,6 +158,8 @@ class RunningAgent implements NodeAgent {
     const bound = new BoundPods({ ...shared, staticPods: this.#staticPods, session: this.#session });
     this.#statuses = new StatusWriter(objects, bound, context);
     this.#session?.lease.start();
+    const unsubscribe = options.onTokenChange?.(() => this.#refreshVolumes());
+    context.signal.addEventListener("abort", () => unsubscribe?.());
     void this.#staticPods.run(options.staticPods);
     this.#tasks = Promise.all([
       keepWatching("failed to register the node", context, () => this.#stayRegistered()),
@@ -239,6 +244,10 @@ class RunningAgent implements NodeAgent {
       report: (uid) => this.#report(uid),
       recordEvent: (event) => this.#events.record(event),
     };
+  }
+
+  #refreshVolumes(): void {
+    for (const worker of this.#workers.all()) if (worker instanceof KubernetesPod) worker.refresh();
   }
 
   #report(uid: string): void {

@@ -51,6 +51,8 @@ interface Session {
   readonly engine: Engine;
   readonly mirror: Mirror;
   readonly inbox: Inbox;
+  /** Aborts when the session ends. */
+  readonly signal: AbortSignal;
   readonly list: InitialList;
 }
 
@@ -90,10 +92,11 @@ export class WorkloadDriver implements AsyncDisposable {
     let retryMs = minRetryMs;
     while (!this.#signal.aborted) {
       const ending = new AbortController();
-      const inbox = new Inbox(clock, AbortSignal.any([this.#signal, ending.signal]));
+      const signal = AbortSignal.any([this.#signal, ending.signal]);
+      const inbox = new Inbox(clock, signal);
       const stopListening = this.#options.nodes().onChange(() => inbox.nodesChanged());
       try {
-        const session = await this.#read(inbox);
+        const session = { ...(await this.#read(inbox)), signal };
         retryMs = minRetryMs;
         await this.#follow(session);
       } catch (error) {
@@ -118,7 +121,7 @@ export class WorkloadDriver implements AsyncDisposable {
   }
 
   /** Lists the catalog and starts watching it. */
-  async #read(inbox: Inbox): Promise<Session> {
+  async #read(inbox: Inbox): Promise<Omit<Session, "signal">> {
     const { catalog, logger, clock } = this.#context;
     const { codec } = this.#options;
     const activation = await activate({ keys: this.#keys, objects: this.#objects, codec, catalog });
@@ -146,18 +149,24 @@ export class WorkloadDriver implements AsyncDisposable {
     return { state, engine, mirror, inbox, list };
   }
 
-  /** Retries until the CA certificate exists, then publishes it in every namespace. */
-  async #readCertificate({ state, engine, inbox }: Session, ask: () => Promise<string>): Promise<void> {
-    while (!this.#signal.aborted && state.certificateAuthority === undefined) {
+  /** Publishes the CA certificate in every namespace, once it exists and whenever it changes. */
+  async #followCertificate({ state, engine, inbox, signal }: Session, ask: () => Promise<string>): Promise<void> {
+    let changed: PromiseWithResolvers<void> | undefined;
+    const unsubscribe = this.#options.onAuthorityChange?.(() => changed?.resolve());
+    signal.addEventListener("abort", () => changed?.resolve());
+    while (!signal.aborted) {
+      changed = Promise.withResolvers();
       try {
         state.certificateAuthority = await ask();
         for (const { ref } of state.index.ofKind("Namespace")) engine.add({ controller: "namespace", ref });
         inbox.wake();
+        await changed.promise;
       } catch (error) {
         this.#context.logger.debug("the CA certificate is not available yet", { error: String(error) });
         await this.#pause(maxRetryMs);
       }
     }
+    unsubscribe?.();
   }
 
   async #readEpoch(): Promise<void> {
@@ -188,7 +197,7 @@ export class WorkloadDriver implements AsyncDisposable {
       await session.mirror.loadPassive(this.#objects);
       // The first request creates the CA, which a cluster without namespaces does not need.
       if (certificateAuthority !== undefined && [...state.index.ofKind("Namespace")].length > 0) {
-        void this.#readCertificate(session, certificateAuthority);
+        void this.#followCertificate(session, certificateAuthority);
         certificateAuthority = undefined;
       }
       this.#readStrategy(session);

@@ -24,6 +24,8 @@ export interface WorkloadDutyOptions {
   readonly leases?: Pick<Leases, "list">;
   /** The certificate of the cluster's authority, as PEM: each namespace gets a copy in the ConfigMap `kube-root-ca.crt`. */
   readonly certificateAuthority?: () => Promise<string>;
+  /** Calls `listener` when that certificate may have changed, until the returned function is called. */
+  readonly onAuthorityChange?: (listener: () => void) => () => void;
 }
 
 /**
