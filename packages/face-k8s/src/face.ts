@@ -64,6 +64,8 @@ async function startFace(settings: KubernetesSettings, context: ServedFaceContex
     // The real port is known once the server listens.
     let address = `${shownHost}:${port}`;
     const api = await buildApi({ ...context, signal }, { serviceRange, limits, audit, address: () => address });
+    const unsubscribe = access.onChange?.(() => api.reauthenticate());
+    signal.addEventListener("abort", () => unsubscribe?.());
     const server = await ApiServer.start(
       {
         host,

@@ -19,59 +19,83 @@ const maxKnownTokens = 1000;
 /** How long a verified signature is cached. Bound objects are still looked up on every request. */
 const knownTokenMs = 10_000;
 
-const certificateUsers = new WeakMap<TLSSocket, { readonly user: User; readonly expiresMs: number }>();
+type Claims = Readonly<Record<string, unknown>>;
+type Verifier = Pick<ClusterAccess, "verifyToken" | "verifyClient">;
+
+interface ClientCertificate {
+  readonly user: User;
+  readonly expiresMs: number;
+  readonly der: Uint8Array;
+}
+
+/** What each connection presented. */
+const presented = new WeakMap<TLSSocket, ClientCertificate | "none" | "untrusted">();
 
 function textsOf(value: unknown): readonly string[] {
   const all: readonly unknown[] = Array.isArray(value) ? value : [value];
   return all.filter((one): one is string => typeof one === "string");
 }
 
-/** The user of a client certificate: CN is the name, and each O is a group. */
-function certificateUser(socket: unknown, nowMs: number): User | undefined {
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
-  let known = certificateUsers.get(socket);
-  if (known === undefined) {
-    // A closed socket has no certificate any more.
-    if (socket.destroyed) throw unauthorized();
-    const { subject, valid_to: validTo } = socket.getPeerCertificate();
-    const [name] = textsOf(subject?.CN);
-    if (name === undefined || name === "") return undefined;
-    known = {
-      user: { name, groups: [...new Set([...textsOf(subject.O), authenticatedGroup])] },
-      expiresMs: Date.parse(validTo),
-    };
-    certificateUsers.set(socket, known);
-  }
-  // A connection can outlive its certificate.
-  if (nowMs > known.expiresMs) throw unauthorized();
-  return known.user;
+/** Reads a client certificate: CN is the user's name, and each O is a group. */
+function readCertificate(socket: TLSSocket): ClientCertificate | "none" | "untrusted" {
+  // A closed socket has no certificate any more.
+  if (socket.destroyed) throw unauthorized();
+  const { subject, valid_to: validTo, raw: der } = socket.getPeerCertificate();
+  if (!socket.authorized) return der === undefined ? "none" : "untrusted";
+  const [name] = textsOf(subject?.CN);
+  if (name === undefined || name === "") return "none";
+  const user = { name, groups: [...new Set([...textsOf(subject.O), authenticatedGroup])] };
+  return { user, expiresMs: Date.parse(validTo), der };
+}
+
+function certificateOf(socket: unknown): ClientCertificate | "none" | "untrusted" {
+  if (!(socket instanceof TLSSocket)) return "none";
+  let certificate = presented.get(socket);
+  if (certificate === undefined) presented.set(socket, (certificate = readCertificate(socket)));
+  return certificate;
 }
 
 /** Authenticates requests by client certificate or bearer token. */
 export class Authenticator {
-  readonly #access: Pick<ClusterAccess, "verifyToken">;
+  readonly #access: Verifier;
   readonly #find: BoundObjectLookup;
   readonly #nowMs: () => number;
-  readonly #known = new Map<string, { readonly claims: Readonly<Record<string, unknown>>; readonly untilMs: number }>();
+  #known = new Map<string, { readonly claims: Claims; readonly untilMs: number }>();
+  #validCertificates = new WeakSet<ClientCertificate>();
 
-  constructor(access: Pick<ClusterAccess, "verifyToken">, find: BoundObjectLookup, nowMs: () => number) {
+  constructor(access: Verifier, find: BoundObjectLookup, nowMs: () => number) {
     this.#access = access;
     this.#find = find;
     this.#nowMs = nowMs;
   }
 
-  /** Rejects with a 401 for an invalid token. A request without credentials is {@link anonymous}. */
+  /** Drops all cached verdicts. The caches are replaced, so that a check in progress fills the old ones. */
+  forget(): void {
+    this.#known = new Map();
+    this.#validCertificates = new WeakSet();
+  }
+
+  /** Rejects with a 401 for invalid credentials. A request without any is {@link anonymous}. */
   async authenticate(request: IncomingMessage): Promise<User> {
-    const user = certificateUser(request.socket, this.#nowMs());
-    if (user !== undefined) return user;
+    const certificate = certificateOf(request.socket);
+    if (typeof certificate === "object" && (await this.#isValid(certificate))) return certificate.user;
     const token = /^bearer +(\S+) *$/i.exec(request.headers.authorization ?? "")?.[1];
     if (token === undefined) {
-      if (request.headers.authorization !== undefined) throw unauthorized();
+      if (request.headers.authorization !== undefined || certificate !== "none") throw unauthorized();
       return anonymous;
     }
     const found = await this.review(token, [apiAudience]);
     if (found === undefined) throw unauthorized();
     return found.user;
+  }
+
+  /** A connection can outlive its certificate's expiry, revocation or authority. */
+  async #isValid(certificate: ClientCertificate): Promise<boolean> {
+    if (this.#nowMs() > certificate.expiresMs) return false;
+    const valid = this.#validCertificates;
+    if (!valid.has(certificate) && (await this.#access.verifyClient?.(certificate.der)) !== false)
+      valid.add(certificate);
+    return valid.has(certificate);
   }
 
   /** Returns a token's user and its matching audiences; undefined for an invalid token. */
@@ -88,20 +112,21 @@ export class Authenticator {
     return user === undefined ? undefined : { user, audiences: shared };
   }
 
-  async #claims(token: string): Promise<Readonly<Record<string, unknown>> | undefined> {
+  async #claims(token: string): Promise<Claims | undefined> {
     const nowMs = this.#nowMs();
-    const known = this.#known.get(token);
+    const cache = this.#known;
+    const known = cache.get(token);
     if (known !== undefined && known.untilMs > nowMs) return known.claims;
-    this.#known.delete(token);
+    cache.delete(token);
     const claims = await this.#access.verifyToken(token);
     if (claims === undefined) return undefined;
     const expiresMs = typeof claims["exp"] === "number" ? claims["exp"] * 1000 : nowMs;
-    if (this.#known.size >= maxKnownTokens) this.#known.delete(this.#known.keys().next().value as string);
-    this.#known.set(token, { claims, untilMs: Math.min(expiresMs, nowMs + knownTokenMs) });
+    if (cache.size >= maxKnownTokens) cache.delete(cache.keys().next().value as string);
+    cache.set(token, { claims, untilMs: Math.min(expiresMs, nowMs + knownTokenMs) });
     return claims;
   }
 
-  async #userOf(claims: Readonly<Record<string, unknown>>): Promise<User | undefined> {
+  async #userOf(claims: Claims): Promise<User | undefined> {
     const bound = claims["kubernetes.io"];
     const name = textAt(claims, "sub");
     if (bound === undefined) {
@@ -125,6 +150,10 @@ export class Authenticator {
         extra["authentication.kubernetes.io/pod-name"] = [textAt(reference, "name")];
         extra["authentication.kubernetes.io/pod-uid"] = [textAt(reference, "uid")];
       }
+    }
+    for (const field of ["name", "uid"]) {
+      const value = textAt(bound, "node", field);
+      if (value !== "") extra[`authentication.kubernetes.io/node-${field}`] = [value];
     }
     return { ...serviceAccountUser(namespace, textAt(account, "name"), textAt(account, "uid")), extra };
   }

@@ -1,4 +1,4 @@
-import { isFabricError, type ClusterNodes, type NodeId } from "@revoada/fabric";
+import { isFabricError, type ClusterAccess, type ClusterNodes, type NodeId } from "@revoada/fabric";
 import { providerPrefix } from "@revoada/workload";
 import { at, type KubeObject, textAt } from "../api/object.ts";
 import { conflict } from "../api/status.ts";
@@ -7,7 +7,10 @@ import type { AdmissionPlugin } from "./admission.ts";
 const isCordoned = (node: KubeObject | undefined): boolean => at(node, "spec", "unschedulable") === true;
 
 /** Applies cordon, uncordon and deletion of a Node to the formation before the object changes. */
-export function formationRule(nodes: Pick<ClusterNodes, "list" | "order">): AdmissionPlugin {
+export function formationRule(
+  nodes: Pick<ClusterNodes, "list" | "order">,
+  access: Pick<ClusterAccess, "removalWarning"> = {},
+): AdmissionPlugin {
   const order = async (...given: Parameters<ClusterNodes["order"]>): Promise<void> => {
     try {
       await nodes.order(...given);
@@ -30,7 +33,9 @@ export function formationRule(nodes: Pick<ClusterNodes, "list" | "order">): Admi
       if (member === undefined) return;
       if (operation === "DELETE") {
         const isSilent = nodes.list().some(({ id, isAlive }) => id === member && !isAlive);
+        const warning = await access.removalWarning?.(member);
         await order("remove", member, { signal });
+        if (warning !== undefined) target.warn(warning);
         if (isSilent)
           target.warn("the node does not answer and may still run pods: switch it off, or run revoada reset on it");
       } else if (isCordoned(object) !== isCordoned(previous))

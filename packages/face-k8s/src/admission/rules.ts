@@ -85,7 +85,7 @@ function admissionPolicies(
 /** The admission chain: built-in plugins first, then policies and webhooks. */
 export function clusterAdmission(
   cluster: Cluster,
-  { random, logger, nodes }: Pick<ServedFaceContext, "random" | "logger" | "nodes">,
+  { random, logger, nodes, access }: Pick<ServedFaceContext, "random" | "logger" | "nodes" | "access">,
   {
     schemas,
     serviceRange,
@@ -128,6 +128,6 @@ export function clusterAdmission(
     }),
     nodePorts,
     // Last, because a change of the formation cannot be undone if a later plugin denies the request.
-    formationRule(nodes),
+    formationRule(nodes, access),
   ]);
 }

@@ -114,5 +114,7 @@ export function publishApiEndpoints(cluster: Cluster, context: ServedFaceContext
   });
   const resync = (): void => queue.add("kubernetes");
   signal.addEventListener("abort", nodes.onChange(resync));
+  const unsubscribe = access.onChange?.(resync);
+  signal.addEventListener("abort", () => unsubscribe?.());
   services.onChange(({ ref }) => ref.name === "kubernetes" && resync());
 }

@@ -12,6 +12,8 @@ export interface Completion {
   isPending(object: unknown): boolean;
   /** May resolve with the delay before the next attempt. */
   complete(found: Found): Promise<number | void>;
+  /** Calls `listener` when unchanged objects may have become pending. */
+  onOutdated?(listener: () => void): void;
 }
 
 /** Runs a {@link Completion} on the primary API server, without caching the kind. */
@@ -31,10 +33,15 @@ export function completePending(store: Store, context: ServedFaceContext, comple
       // An object that cannot be decoded or decrypted must not block the others.
     }
   };
+  const scan = async (): Promise<Revision> => {
+    const { revision, items } = await store.snapshot(kind, "", { signal });
+    items.forEach(consider);
+    return revision as Revision;
+  };
+  const rescans = new WorkQueue(context, async () => void (await scan()));
+  completion.onOutdated?.(() => rescans.add(kind.plural));
   void keepWatching(`failed to watch ${kind.plural}`, context, async () => {
-    const listed = await store
-      .snapshot(kind, "", { signal })
-      .then(({ revision, items }) => (items.forEach(consider), revision));
+    const listed = await scan();
     for await (const batch of objects.watch(
       { group: kind.group, kind: kind.kind },
       { fromRevision: (listed + 1) as Revision, signal },

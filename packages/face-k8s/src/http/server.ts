@@ -1,8 +1,9 @@
+import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
 import type { Duplex } from "node:stream";
 import type { Clock, ClusterAccess, Logger } from "@revoada/fabric";
-import { acceptRequestBeforeDrain } from "@revoada/fabric/node";
+import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
 import type { ServerLimits } from "./limits.ts";
 
 export interface ServerOptions {
@@ -11,7 +12,7 @@ export interface ServerOptions {
   /** Names and addresses that the certificate is for, besides `host`. */
   readonly names: readonly string[];
   readonly limits: ServerLimits;
-  readonly access: Pick<ClusterAccess, "certificateAuthority" | "serverCertificate">;
+  readonly access: Pick<ClusterAccess, "certificateAuthority" | "serverCertificate" | "onChange">;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -32,8 +33,6 @@ const serviceNames = [
   "kubernetes.default.svc.cluster.local",
 ];
 
-const dayMs = 86_400_000;
-const maxCertificateMs = 20 * dayMs;
 const closeMs = 2_000;
 
 /** The HTTPS server. Client certificates are optional, since clients may use tokens. */
@@ -41,7 +40,7 @@ export class ApiServer implements AsyncDisposable {
   readonly #options: ServerOptions;
   readonly #server: Server;
   readonly #sockets = new Set<Duplex>();
-  #cancelRenewal = (): void => undefined;
+  readonly #stop = new AbortController();
 
   private constructor(options: ServerOptions, server: Server) {
     this.#options = options;
@@ -66,21 +65,13 @@ export class ApiServer implements AsyncDisposable {
 
   /** Starts listening. Rejects if the port is in use. */
   static async start(options: ServerOptions, handlers: Handlers): Promise<ApiServer> {
-    const { limits, access } = options;
+    const { limits } = options;
     const names = [...new Set([options.host, ...serviceNames, ...options.names])].filter(
       (name) => name !== "0.0.0.0" && name !== "::",
     );
-    const [authority, certificate] = await Promise.all([
-      access.certificateAuthority(),
-      access.serverCertificate(names),
-    ]);
     const server = createServer({
-      ca: authority,
-      cert: certificate.certificate,
-      key: certificate.privateKey,
       requestCert: true,
       rejectUnauthorized: false,
-      minVersion: "TLSv1.2",
       maxHeaderSize: limits.headerBytes,
       handshakeTimeout: 30_000,
       headersTimeout: 30_000,
@@ -92,15 +83,16 @@ export class ApiServer implements AsyncDisposable {
     const self = new ApiServer(options, server);
     server.on("request", handlers.onRequest);
     server.on("upgrade", handlers.onUpgrade);
-    await new Promise<void>((resolve, reject) => {
-      server.once("error", reject);
-      server.listen(options.port, options.host, () => {
-        server.off("error", reject);
-        resolve();
-      });
-    });
+    try {
+      await keepCertificate({ ...options, names, signal: self.#stop.signal }, (credentials) =>
+        server.setSecureContext({ ...credentials, minVersion: "TLSv1.2" }),
+      );
+      await once(server.listen(options.port, options.host), "listening");
+    } catch (error) {
+      self.#stop.abort();
+      throw error;
+    }
     server.on("error", (error) => options.logger.warn("the API server reported an error", { error: error.message }));
-    self.#renewAt(certificate.expiresMs, authority, names);
     return self;
   }
 
@@ -110,29 +102,11 @@ export class ApiServer implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#cancelRenewal();
+    this.#stop.abort();
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#server.closeIdleConnections();
     const cancel = this.#options.clock.schedule(closeMs, () => this.#sockets.forEach((socket) => socket.destroy()));
     await closed;
     cancel();
-  }
-
-  /** Renews the certificate after two thirds of its lifetime, at most after 20 days. Retries within a day. */
-  #renewAt(expiresMs: number, authority: string, names: readonly string[]): void {
-    const { access, clock, logger } = this.#options;
-    const delayMs = Math.min(Math.max(((expiresMs - clock.wallMs()) * 2) / 3, 60_000), maxCertificateMs);
-    this.#cancelRenewal = clock.schedule(delayMs, () => {
-      access.serverCertificate(names).then(
-        (next) => {
-          this.#server.setSecureContext({ ca: authority, cert: next.certificate, key: next.privateKey });
-          this.#renewAt(next.expiresMs, authority, names);
-        },
-        (error: unknown) => {
-          logger.warn("failed to renew the serving certificate", { error });
-          this.#renewAt(clock.wallMs() + dayMs, authority, names);
-        },
-      );
-    });
   }
 }

@@ -1,4 +1,4 @@
-import { KeyObject } from "node:crypto";
+import { KeyObject, X509Certificate } from "node:crypto";
 import type { Duplex } from "node:stream";
 import type { ClusterAccess } from "@revoada/fabric";
 import { type Condition, type TaskContext, timestamp, withCondition, WorkQueue } from "@revoada/workload";
@@ -25,7 +25,7 @@ export interface AggregatorOptions extends TaskContext {
   readonly registry: KindRegistry;
   readonly writer: Writer;
   readonly dial: ServiceDialer;
-  readonly access: Pick<ClusterAccess, "signClient">;
+  readonly access: Pick<ClusterAccess, "signClient" | "verifyClient">;
   readonly isPrimary: () => boolean;
 }
 
@@ -76,7 +76,9 @@ export class Aggregator {
   /** The kinds of available APIServices, by name. */
   readonly #discovered = new Map<string, readonly Kind[]>();
   #generation = 0;
-  #credentials: { readonly cert: string; readonly key: string; readonly renewMs: number } | undefined;
+  #credentials:
+    | { readonly cert: string; readonly key: string; readonly der: Uint8Array; readonly issuedMs: number }
+    | undefined;
 
   constructor(options: AggregatorOptions) {
     this.#options = options;
@@ -173,9 +175,18 @@ export class Aggregator {
 
   async #connect(spec: Json, signal: AbortSignal): Promise<Duplex> {
     const { dial, access, clock } = this.#options;
-    if (this.#credentials === undefined || clock.wallMs() > this.#credentials.renewMs)
-      this.#credentials = { ...(await frontProxyCredentials(access)), renewMs: clock.wallMs() + certificateTtlMs / 2 };
-    const { cert, key } = this.#credentials;
+    let credentials = this.#credentials;
+    // The wall clock may have been set in either direction.
+    if (
+      credentials === undefined ||
+      Math.abs(clock.wallMs() - credentials.issuedMs) > certificateTtlMs / 2 ||
+      (await access.verifyClient?.(credentials.der)) === false
+    ) {
+      const issued = await frontProxyCredentials(access);
+      credentials = { ...issued, der: new X509Certificate(issued.cert).raw, issuedMs: clock.wallMs() };
+      this.#credentials = credentials;
+    }
+    const { cert, key } = credentials;
     return connectBackend(spec, dial, signal, {
       cert,
       key,

@@ -54,6 +54,8 @@ export class Api {
   readonly #reads: ConcurrencyLimit;
   readonly #longRunning: ConcurrencyLimit;
   readonly #inFlight = new Set<AbortController>();
+  /** How to cut off each long-running request. */
+  readonly #streams = new Map<Exchange, () => void>();
   #turn: Promise<void> | undefined;
 
   constructor(parts: ApiDependencies) {
@@ -69,6 +71,14 @@ export class Api {
   stop(): void {
     const stopping = new StatusError(503, "ServiceUnavailable", "the server is stopping");
     for (const request of this.#inFlight) request.abort(stopping);
+  }
+
+  /** Authenticates watches and streams again, and cuts off those whose credentials are no longer valid. */
+  reauthenticate(): void {
+    const { authenticator } = this.#dependencies;
+    authenticator.forget();
+    for (const [{ request }, cutOff] of this.#streams)
+      authenticator.authenticate(request).catch((error: unknown) => statusOf(error).httpStatus === 401 && cutOff());
   }
 
   /** Handles a protocol upgrade. */
@@ -94,12 +104,14 @@ export class Api {
     const id = exchange.header("audit-id") ?? randomUid(random);
     exchange.setHeader("audit-id", id);
     const cancel = isLong(exchange) ? undefined : clock.schedule(limits.requestMs, () => ended.abort(timedOut));
+    if (cancel === undefined) this.#streams.set(exchange, () => this.#streams.has(exchange) && connection.destroy());
     try {
       await this.#serve(exchange);
     } catch (error) {
       this.#refuse(exchange, signal.aborted ? signal.reason : error);
     } finally {
       this.#inFlight.delete(ended);
+      this.#streams.delete(exchange);
       // Streams and watches may have started work that ends only with the signal.
       if (cancel === undefined) ended.abort(clientClosed);
       else cancel();

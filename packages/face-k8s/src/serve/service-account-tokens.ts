@@ -1,5 +1,5 @@
 import type { ClusterAccess } from "@revoada/fabric";
-import { timestamp } from "@revoada/workload";
+import { timestamp, tokenLifetime } from "@revoada/workload";
 import { negotiate } from "../api/accept.ts";
 import { invalid } from "../api/field-error.ts";
 import { isMap, type Json, listAt, numberAt, textAt } from "../api/object.ts";
@@ -42,15 +42,16 @@ export class ServiceAccountTokens {
     const { name = "", uid = "" } = account.object.metadata;
     const audiences = listAt(spec, "audiences").map(String);
     const bound = isMap(spec) && isMap(spec["boundObjectRef"]) ? spec["boundObjectRef"] : undefined;
+    const aud = audiences.length === 0 ? [apiAudience] : audiences;
+    const binding = bound === undefined ? {} : await this.#bound(call, bound);
+    const nowMs = this.#dependencies.nowMs();
+    const isForPod = "pod" in binding && aud.every((audience) => audience === apiAudience);
+    const { ttlMs, claims: extension } = tokenLifetime({ ttlMs: seconds * 1000, isForPod, nowMs });
     const claims = {
       iss: tokenIssuer,
       sub: serviceAccountUser(info.namespace, name).name,
-      aud: audiences.length === 0 ? [apiAudience] : audiences,
-      "kubernetes.io": {
-        namespace: info.namespace,
-        serviceaccount: { name, uid },
-        ...(bound === undefined ? {} : await this.#bound(call, bound)),
-      },
+      aud,
+      "kubernetes.io": { namespace: info.namespace, serviceaccount: { name, uid }, ...binding, ...extension },
     };
     const isDryRun = exchange.query.has("dryRun");
     const object = {
@@ -59,8 +60,7 @@ export class ServiceAccountTokens {
       spec: { audiences: claims.aud, expirationSeconds: seconds, boundObjectRef: bound ?? null },
     };
     await this.#dependencies.admission.reviewCreation(targetOf(call), object, isDryRun);
-    const issued = isDryRun ? undefined : await this.#access.issueToken(claims, { ttlMs: seconds * 1000 });
-    const nowMs = this.#dependencies.nowMs();
+    const issued = isDryRun ? undefined : await this.#access.issueToken(claims, { ttlMs });
     exchange.send(
       201,
       {
@@ -68,7 +68,7 @@ export class ServiceAccountTokens {
         metadata: { name, namespace: info.namespace, creationTimestamp: timestamp(nowMs) },
         status: {
           token: issued?.token ?? "",
-          expirationTimestamp: timestamp(issued?.expiresMs ?? nowMs + seconds * 1000),
+          expirationTimestamp: timestamp(nowMs + seconds * 1000),
         },
       },
       format,
@@ -89,7 +89,16 @@ export class ServiceAccountTokens {
     const actual = found.object.metadata.uid ?? "";
     if (uid !== "" && uid !== actual)
       throw badRequest(`the UID in the bound object reference (${uid}) does not match the UID in record (${actual})`);
-    return { [type.toLowerCase()]: { name, uid: actual } };
+    const node = type === "Pod" ? await this.#nodeClaim(textAt(found.object, "spec", "nodeName"), exchange.signal) : {};
+    return { [type.toLowerCase()]: { name, uid: actual }, ...node };
+  }
+
+  /** Names the node of a pod. The token does not depend on that Node's existence. */
+  async #nodeClaim(name: string, signal: AbortSignal): Promise<Json> {
+    const kind = this.#registry.byKind("", "v1", "Node");
+    if (name === "" || kind === undefined) return {};
+    const uid = (await this.#dependencies.store.get(kind, "", name, { signal }))?.object.metadata.uid;
+    return { node: { name, ...(uid === undefined ? {} : { uid }) } };
   }
 }
 

@@ -9,12 +9,19 @@ const id = "ab".repeat(32) as NodeId;
 const member: ClusterNode = { id, name: "n1", addresses: [], isAlive: true, facts: new Map() };
 
 /** The orders that the formation gets for a write. */
-async function ordersFor(request: Partial<AdmissionRequest>, isAlive = true): Promise<readonly string[]> {
+async function ordersFor(
+  request: Partial<AdmissionRequest>,
+  isAlive = true,
+  warning?: string,
+): Promise<readonly string[]> {
   const orders: string[] = [];
-  const rule = formationRule({
-    list: () => [{ ...member, isAlive }],
-    order: async (verb, node) => void orders.push(`${verb} ${node === id ? "n1" : node}`),
-  });
+  const rule = formationRule(
+    {
+      list: () => [{ ...member, isAlive }],
+      order: async (verb, node) => void orders.push(`${verb} ${node === id ? "n1" : node}`),
+    },
+    { removalWarning: async () => (orders.length === 0 ? warning : undefined) },
+  );
   const kind = new KindRegistry().byKind("", "v1", "Node");
   const target = {
     kind,
@@ -40,6 +47,10 @@ test("cordoning, uncordoning and deleting a node goes through the formation", as
 test("deleting a node that does not answer warns of its pods", async () => {
   const orders = await ordersFor({ operation: "DELETE", previous: node({}) }, false);
   expect(orders).toEqual(["remove n1", expect.stringContaining("may still run pods")]);
+});
+
+test("deleting a node that held the keys says what to rotate", async () => {
+  expect(await ordersFor({ operation: "DELETE", previous: node({}) }, true, "rotate")).toEqual(["remove n1", "rotate"]);
 });
 
 test("other changes, dry runs and non-member nodes leave the formation alone", async () => {

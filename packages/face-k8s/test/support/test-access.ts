@@ -9,7 +9,7 @@ import {
   Pkcs10CertificateRequest,
   Pkcs10CertificateRequestGenerator,
   SubjectAlternativeNameExtension,
-  type X509Certificate,
+  X509Certificate,
   X509CertificateGenerator,
 } from "../../src/access/x509.ts";
 
@@ -34,6 +34,9 @@ export class TestAccess implements ClusterAccess {
   readonly #authority: X509Certificate;
   readonly #keys: webcrypto.CryptoKeyPair;
   readonly #pem: string;
+  readonly #revoked = new Set<string>();
+  readonly #listeners = new Set<() => void>();
+  #keyId = "first";
 
   private constructor(authority: X509Certificate, keys: webcrypto.CryptoKeyPair, pem: string) {
     this.#authority = authority;
@@ -45,7 +48,7 @@ export class TestAccess implements ClusterAccess {
     const { keys, pem } = await newKeys();
     const authority = await X509CertificateGenerator.createSelfSigned({
       serialNumber: serial(),
-      name: "CN=test",
+      name: `CN=test-${serial()}`,
       ...period(),
       keys,
       signingAlgorithm: algorithm,
@@ -75,12 +78,13 @@ export class TestAccess implements ClusterAccess {
   ): Promise<{ readonly token: string; readonly expiresMs: number }> {
     const expiresMs = Date.now() + ttlMs;
     const times = { iat: Math.floor(Date.now() / 1000), exp: Math.floor(expiresMs / 1000), jti: serial() };
-    const text = `${encodePart({ alg: "ES256", typ: "JWT" })}.${encodePart({ ...claims, ...times })}`;
+    const text = `${encodePart({ alg: "ES256", typ: "JWT", kid: this.#keyId })}.${encodePart({ ...claims, ...times })}`;
     const signature = sign("sha256", Buffer.from(text), { key: this.#pem, dsaEncoding: "ieee-p1363" });
     return { token: `${text}.${signature.toString("base64url")}`, expiresMs };
   }
 
   async verifyToken(token: string): Promise<Readonly<Record<string, unknown>> | undefined> {
+    if (this.#revoked.has(token)) return undefined;
     const [head = "", body = "", signature = ""] = token.split(".");
     const key = { key: this.#authority.publicKey.toString("pem"), dsaEncoding: "ieee-p1363" as const };
     if (!verify("sha256", Buffer.from(`${head}.${body}`), key, Buffer.from(signature, "base64url"))) return undefined;
@@ -88,8 +92,29 @@ export class TestAccess implements ClusterAccess {
     return Number(claims["exp"]) * 1000 > Date.now() ? claims : undefined;
   }
 
-  async tokenKeys(): Promise<{ readonly keys: readonly [] }> {
-    return { keys: [] };
+  async tokenKeys(): ReturnType<ClusterAccess["tokenKeys"]> {
+    return { keys: [{ kid: this.#keyId }] };
+  }
+
+  async verifyClient(certificate: Uint8Array): Promise<boolean> {
+    return !this.#revoked.has(new X509Certificate(Uint8Array.from(certificate)).toString("pem"));
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Revokes a token, or a certificate in PEM. */
+  revoke(credential: string): void {
+    this.#revoked.add(credential);
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Gives new tokens another key id. */
+  renameTokenKey(keyId: string): void {
+    this.#keyId = keyId;
+    for (const listener of this.#listeners) listener();
   }
 
   /** The token of a user. */
