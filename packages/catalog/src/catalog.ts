@@ -182,12 +182,13 @@ class LocalFront implements CatalogFront {
     this.#pacer = new CompactionPacer(options.clock);
     this.#unsubscribe = options.machine.subscribe({
       committed: (revisions = []) => {
-        const { base } = this.#hub.state;
+        const before = this.#hub.state.revision;
         this.#pacer.committed(revisions);
         const span = spanOf(revisions);
         if (span !== undefined) this.#lastChanges.addAll(revisions, span);
         this.#hub.committed(revisions, span);
-        if (this.#hub.state.base !== base) this.#lastChanges.reset(this.#hub.state.revision);
+        // A restore or a recovery replaces history.
+        if (this.#hub.state.floor > before) this.#lastChanges.reset(this.#hub.state.revision);
       },
       restored: () => {
         this.#hub.restored();

@@ -231,6 +231,12 @@ export function catalogMachine(): CatalogMachine {
     name: "catalog",
     trees: allTrees,
     apply: (transaction, command, context) => applyAll(transaction, [{ command, context }], "full")[0] as Uint8Array,
+    skipRevisions(transaction, count) {
+      const state = readState(transaction);
+      const revision = state.revision + count;
+      transaction.put(metaTree, stateKey, encodeState({ ...state, revision, floor: revision }));
+      changed = true;
+    },
     committed() {
       if (!changed) return;
       changed = false;

@@ -58,7 +58,7 @@ describe("the only voter by the formation, while the log still names others", ()
     const kit = shrinking();
     const plan = await planRecovery(stopped(kit));
     expect(plan).toMatchObject({ node: nodeId("a"), lost: [nodeId("b"), nodeId("c")].toSorted() });
-    expect(plan.batch.entries.map(({ kind }) => kind)).toEqual(["configuration", "command"]);
+    expect(plan.batch.entries.map(({ kind }) => kind)).toEqual(["configuration", "command", "command"]);
     kit.apply(kit.configuration(["a"]));
     await expect(planRecovery(stopped(kit))).rejects.toThrow(refused);
   });

@@ -15,6 +15,7 @@ import type { Kind } from "./kinds/kind.ts";
 import { KindRegistry } from "./kinds/registry.ts";
 import { Informer } from "./store/informer.ts";
 import { Store } from "./store/store.ts";
+import { VersionFormat } from "./store/version-format.ts";
 
 /** The API server's view of the cluster: the store, the served kinds and the informers. */
 export class Cluster {
@@ -51,9 +52,9 @@ export class Cluster {
     return this.endpoints.toService({ user: apiServerUser, signal }, service, String(port));
   };
 
-  private constructor(context: ServedFaceContext) {
+  private constructor(context: ServedFaceContext, versions: VersionFormat) {
     this.#context = context;
-    this.store = new Store(context.objects, webhookConverter(this.dial, context.signal), context.clock);
+    this.store = new Store(context.objects, webhookConverter(this.dial, context.signal), context.clock, versions);
     this.streams = new PodStreams(this.store, context.agents, context.nodes);
     this.endpoints = new Endpoints(this.store, this.kind("", "Pod"), this.streams);
     const rbac = "rbac.authorization.k8s.io";
@@ -90,7 +91,9 @@ export class Cluster {
 
   /** Creates the initial objects and waits for the informers to sync. */
   static async open(context: ServedFaceContext, serviceRange: AddressRange): Promise<Cluster> {
-    const cluster = new Cluster(context);
+    const versions = new VersionFormat();
+    await versions.start(context);
+    const cluster = new Cluster(context, versions);
     await createInitialObjects(cluster, context, serviceRange);
     await Promise.all(cluster.#informers.map((informer) => informer.ready));
     context.signal.throwIfAborted();

@@ -1,5 +1,6 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import type { Revision } from "@revoada/fabric";
 import { expect, test } from "vitest";
 import { Daemon, formedCluster, joinAll, revoada, workspace, write, written } from "./revoada.ts";
 
@@ -30,6 +31,7 @@ test("after three of five nodes are lost, one recovers and the other rejoins", a
   const [survivor, other] = survivors as [Daemon, Daemon];
   const self = states[nodes.indexOf(survivor)]?.id ?? "";
   await write(survivor, "before");
+  const { revision } = await survivor.ask((node) => node.face.list({}));
   const oldToken = await survivor.ask((node) => node.createToken());
   await untilReplicated(survivors, lost);
 
@@ -59,6 +61,13 @@ test("after three of five nodes are lost, one recovers and the other rejoins", a
   expect(consensus.voters).toEqual([self]);
   await write(alone, "after");
   expect(await written(alone)).toEqual(["after", "before"]);
+  // A client that knows a revision of the lost nodes has to list again.
+  const resumed = await alone.ask(async ({ face }) => {
+    const options = { fromRevision: (revision + 100) as Revision, signal: AbortSignal.timeout(10_000) };
+    for await (const event of face.watch({}, options)) return event;
+    return undefined;
+  });
+  expect(resumed).toMatchObject({ type: "reset", reason: "compacted" });
 
   // The other one is nobody here any more, and enters as a new node, with a token that names what happened.
   expect((await other.stop()).code).toBe(0);

@@ -24,6 +24,8 @@ export const commandKinds = {
   hints: 13,
   /** Commits the name of a node. Versions without committed names stop at it. */
   name: 14,
+  /** Follows a recovery, and skips the revisions that lost entries may have had. Versions that do not skip them stop at it. */
+  skip: 15,
 } as const;
 export type CommandKind = keyof typeof commandKinds;
 

@@ -69,6 +69,8 @@ export async function planRecovery(options: OfflineOptions): Promise<RecoveryPla
     term: offline.term,
   });
   offline.addCommand("formation", command);
+  // Clients may hold revisions that only the lost nodes had.
+  offline.addCommand("skip", new Uint8Array(0));
   const { lastIndex, hardState } = recovered;
   const commitIndex = Math.min(hardState.commitIndex, lastIndex);
   return { node, formation, configuration, voters, lost, lastIndex, commitIndex, batch: offline.batch(node) };

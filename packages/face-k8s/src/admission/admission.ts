@@ -1,7 +1,8 @@
-import type { ResourceRef, Revision } from "@revoada/fabric";
+import type { ResourceRef } from "@revoada/fabric";
 import { refOf } from "@revoada/workload";
 import { type Json, type KubeObject, mapAt, typed } from "../api/object.ts";
 import type { WriteOptions } from "../api/options.ts";
+import { revisionOfVersion } from "../api/resource-version.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Freshness, Precondition } from "../store/store.ts";
 import type { WriteTarget } from "../write/writer.ts";
@@ -94,7 +95,7 @@ export class Admission {
       const { name, resourceVersion } = parent.metadata;
       // Parents are cluster-scoped, whatever their stored metadata says.
       const ref = refOf(typed({ ...parent, metadata: { name: name ?? "" } }));
-      conditions.push({ ref, revision: Number(resourceVersion) as Revision });
+      conditions.push({ ref, revision: revisionOfVersion(resourceVersion) });
     }
     return conditions;
   }

@@ -9,15 +9,20 @@ export interface Continuation {
   readonly name: string;
   /** The number of objects that follow, if known. Counting them again would read all changes since `revision`. */
   readonly remaining: number | undefined;
+  /** When the first page was read, by the wall clock. Absent in tokens of earlier releases. */
+  readonly startedMs: number | undefined;
 }
 
 const encodedVersion = "meta.k8s.io/v1";
 
 /** Encodes a continue token. `after` is the last object of the page. */
-export function encodeContinuation(after: ResourceRef, revision: Revision | undefined, remaining?: number): string {
+export function encodeContinuation(
+  after: ResourceRef,
+  { revision, remaining, startedMs }: Pick<Continuation, "revision" | "remaining" | "startedMs">,
+): string {
   const start = after.namespace === undefined ? after.name : `${after.namespace}/${after.name}`;
   // The trailing zero byte matches kube-apiserver's token format.
-  const token = { v: encodedVersion, rv: revision ?? -1, start: `${start}\u0000`, remaining };
+  const token = { v: encodedVersion, rv: revision ?? -1, start: `${start}\u0000`, remaining, startedMs };
   return Buffer.from(JSON.stringify(token)).toString("base64url");
 }
 
@@ -26,7 +31,7 @@ export function decodeContinuation(token: string): Continuation {
   const refuse = (why: string): never => {
     throw badRequest(`invalid continue token: continue key is not valid: ${why}`);
   };
-  let fields: Partial<Record<"v" | "rv" | "start" | "remaining", unknown>>;
+  let fields: Partial<Record<"v" | "rv" | "start" | "remaining" | "startedMs", unknown>>;
   try {
     const value: unknown = JSON.parse(Buffer.from(token, "base64url").toString());
     if (typeof value !== "object" || value === null) return refuse("not a map");
@@ -34,7 +39,7 @@ export function decodeContinuation(token: string): Continuation {
   } catch {
     return refuse("not base64 of JSON");
   }
-  const { v, rv, start, remaining } = fields;
+  const { v, rv, start, remaining, startedMs } = fields;
   if (v !== encodedVersion) return refuse(`server does not recognize this encoded version ${String(v)}`);
   if (typeof rv !== "number" || !Number.isSafeInteger(rv) || rv === 0)
     return refuse("incorrect encoded start resourceVersion (version meta.k8s.io/v1)");
@@ -47,5 +52,6 @@ export function decodeContinuation(token: string): Continuation {
     namespace: parts[0] ?? "",
     name,
     remaining: Number.isSafeInteger(remaining) ? (remaining as number) : undefined,
+    startedMs: typeof startedMs === "number" ? startedMs : undefined,
   };
 }

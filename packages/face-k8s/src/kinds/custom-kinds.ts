@@ -1,4 +1,5 @@
 import { at, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
+import { revisionOfVersion } from "../api/resource-version.ts";
 import type { CustomKind, Kind, PrinterColumn, ScalePaths, Subresource } from "./kind.ts";
 
 /** Holds a definition until its objects are gone. */
@@ -21,7 +22,7 @@ function customOf(definition: KubeObject, version: Json, storageVersion: string)
   return {
     definition: definition.metadata.name ?? "",
     storageVersion,
-    revision: Number(definition.metadata.resourceVersion ?? 0),
+    revision: revisionOfVersion(definition.metadata.resourceVersion),
     conversionWebhook:
       at(definition, "spec", "conversion", "strategy") === "Webhook"
         ? at(definition, "spec", "conversion", "webhook", "clientConfig")

@@ -93,9 +93,9 @@ export class ListWriter {
     for (const chunk of this.#chunks.splice(0)) await this.#exchange.write(chunk);
   }
 
-  async end(revision: number, token?: string, remaining?: number): Promise<void> {
+  async end(resourceVersion: string, token?: string, remaining?: number): Promise<void> {
     const metadata = {
-      resourceVersion: String(revision),
+      resourceVersion,
       ...(token === undefined ? {} : { continue: token }),
       ...(remaining === undefined ? {} : { remainingItemCount: remaining }),
     };

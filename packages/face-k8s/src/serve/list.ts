@@ -3,6 +3,7 @@ import { isFabricError } from "@revoada/fabric";
 import { decodeContinuation, encodeContinuation } from "../api/continue-token.ts";
 import type { Json, KubeObject } from "../api/object.ts";
 import type { ListOptions } from "../api/options.ts";
+import { parseVersion } from "../api/resource-version.ts";
 import { badRequest, StatusError, tooLargeVersion } from "../api/status.ts";
 import type { Exchange } from "../http/exchange.ts";
 import { type Kind, refOf } from "../kinds/kind.ts";
@@ -16,6 +17,9 @@ const expiredText = "The resourceVersion for the provided list is too old.";
 const expiredTokenText =
   "The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.";
 
+/** As in kube-apiserver, whose history is compacted at this interval. */
+const continueMs = 5 * 60_000;
+
 /** The position and revision at which a list starts. */
 interface Start {
   readonly freshness: Freshness;
@@ -23,35 +27,32 @@ interface Start {
   readonly after?: CatalogObject["ref"];
   /** The number of objects from there on, if known. */
   readonly remaining?: number | undefined;
-}
-
-/** Parses a resource version. Throws a 400 if it is invalid. */
-export function parseVersion(text: string): Revision {
-  if (/^\d{1,15}$/.test(text)) return Number(text) as Revision;
-  const why = `strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax`;
-  throw badRequest(`invalid resource version: resourceVersion: Invalid value: ${JSON.stringify(text)}: ${why}`);
+  readonly startedMs?: number | undefined;
+  /** The version that an exact list was asked for, and reports. */
+  readonly exactVersion?: string;
 }
 
 function startOf(kind: Kind, selection: Selection, options: ListOptions): Start {
   if (options.continue !== "") {
-    const { revision, namespace, name, remaining } = decodeContinuation(options.continue);
+    const { revision, namespace, name, remaining, startedMs } = decodeContinuation(options.continue);
     if (options.resourceVersion !== "" && options.resourceVersion !== "0")
       throw badRequest("specifying resource version is not allowed when using continue");
     const after = refOf(kind, namespace || selection.namespace, name);
-    return { freshness: "newest", after, remaining, ...(revision === undefined ? {} : { revision }) };
+    return { freshness: "newest", after, remaining, startedMs, ...(revision === undefined ? {} : { revision }) };
   }
   if (options.resourceVersion === "") return { freshness: "newest" };
-  const revision = parseVersion(options.resourceVersion);
+  const { revision } = parseVersion(options.resourceVersion);
   if (revision === 0) return { freshness: "any" };
   // Without resourceVersionMatch, a limit implies Exact, and no limit implies NotOlderThan.
   const isExact = options.match === "Exact" || (options.match === "" && options.limit > 0);
-  return isExact ? { freshness: { notBefore: revision }, revision } : { freshness: { notBefore: revision } };
+  return { freshness: { notBefore: revision }, ...(isExact && { revision, exactVersion: options.resourceVersion }) };
 }
 
 function expired(options: ListOptions, selection: Selection, kind: Kind): StatusError {
   if (options.continue === "") return new StatusError(410, "Expired", expiredText);
-  const { namespace, name } = decodeContinuation(options.continue);
-  const token = encodeContinuation(refOf(kind, namespace || selection.namespace, name), undefined);
+  const { namespace, name, remaining } = decodeContinuation(options.continue);
+  const after = refOf(kind, namespace || selection.namespace, name);
+  const token = encodeContinuation(after, { revision: undefined, remaining, startedMs: undefined });
   return new StatusError(410, "Expired", expiredTokenText, undefined, { continue: token });
 }
 
@@ -72,6 +73,10 @@ export class Lister {
     presentation: Presentation,
   ): Promise<void> {
     const start = startOf(kind, selection, options);
+    const nowMs = this.#store.clock.wallMs();
+    const { startedMs = nowMs } = start;
+    if (nowMs - startedMs > continueMs) throw expired(options, selection, kind);
+    const versionOf = (revision: Revision): string => start.exactVersion ?? this.#store.versions.ofList(revision);
     // Like the watch cache of kube-apiserver, `resourceVersion=0` ignores the limit.
     const limit = start.freshness === "any" || options.limit === 0 ? Infinity : options.limit;
     const rows = new ListWriter(exchange, presentation);
@@ -82,7 +87,7 @@ export class Lister {
       isWhole && labels ? await this.#unchanged(kind, selection.namespace, start, exchange.signal) : undefined;
     if (unchanged !== undefined) {
       for (const item of unchanged.items) if (labels?.matches(item.labels) && rows.add(item.json)) await rows.flush();
-      return rows.end(unchanged.revision);
+      return rows.end(versionOf(unchanged.revision));
     }
     /** Undefined if the list cannot be cached. */
     let cached: EncodedItem[] | undefined = isWhole && labels ? [] : undefined;
@@ -110,11 +115,15 @@ export class Lister {
         if (rows.add(row)) await rows.flush();
         if (++count < limit || (item === items.at(-1) && next === undefined)) continue;
         const rest = isCounted && remaining !== undefined && remaining > count ? remaining - count : undefined;
-        return rows.end(revision, encodeContinuation(item.ref, revision, rest), rest);
+        return rows.end(
+          versionOf(revision),
+          encodeContinuation(item.ref, { revision, remaining: rest, startedMs }),
+          rest,
+        );
       }
       if (next !== undefined) continue;
       if (cached !== undefined) this.#cache.keepList(kind, selection.namespace, { revision, items: cached });
-      await rows.end(revision);
+      await rows.end(versionOf(revision));
     }
   }
 

@@ -1,4 +1,4 @@
-import type { ResourceRef } from "@revoada/fabric";
+import type { ResourceRef, Revision } from "@revoada/fabric";
 import { timestamp } from "@revoada/workload";
 import type { Admission } from "../admission/admission.ts";
 import { negotiate } from "../api/accept.ts";
@@ -7,6 +7,7 @@ import { invalid } from "../api/field-error.ts";
 import { at, type Json, type KubeObject, textAt } from "../api/object.ts";
 import { deleteOptions, listOptions, writeOptions, type WriteOptions } from "../api/options.ts";
 import type { ResourceRequest } from "../api/request-info.ts";
+import { parseVersion } from "../api/resource-version.ts";
 import {
   badRequest,
   conflict,
@@ -25,7 +26,7 @@ import { checkDepth, parseText } from "../write/body.ts";
 import type { KindSchemas } from "../write/kind-schemas.ts";
 import type { ObjectReader } from "../write/read-object.ts";
 import type { Writer, WriteTarget, Written } from "../write/writer.ts";
-import { type Lister, parseVersion } from "./list.ts";
+import type { Lister } from "./list.ts";
 import { ListWriter } from "./list-writer.ts";
 import { Presentation } from "./presentation.ts";
 import { Selection } from "./selection.ts";
@@ -130,7 +131,7 @@ export class Resources {
     const { exchange, info, kind } = call;
     const presentation = this.#presentation(call);
     const version = exchange.query.get("resourceVersion") ?? "";
-    const revision = parseVersion(version === "" ? "0" : version);
+    const { revision } = parseVersion(version === "" ? "0" : version);
     const freshness: Freshness = version === "" ? "newest" : revision === 0 ? "any" : { notBefore: revision };
     const found = await this.#dependencies.store.get(kind, info.namespace, info.name, {
       freshness,
@@ -246,7 +247,7 @@ export class Resources {
     const options = deleteOptions(exchange.query, await reader.deleteOptions(exchange));
     const rows = new ListWriter(exchange, presentation);
     const selected: ResourceRef[] = [];
-    let revision = 0;
+    let revision = 0 as Revision;
     for await (const page of store.pages(kind, selection, { signal: exchange.signal })) {
       ({ revision } = page);
       for (const item of page.items) if (selection.matches(store.present(kind, item))) selected.push(item.ref);
@@ -266,7 +267,7 @@ export class Resources {
       const deleted = await Promise.all(selected.slice(first, first + deletionsAtOnce).map(remove));
       for (const item of deleted.flat()) rows.add(item);
     }
-    await rows.end(revision);
+    await rows.end(store.versions.ofList(revision));
   }
 }
 

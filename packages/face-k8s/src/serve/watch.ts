@@ -1,12 +1,13 @@
 import type { Clock, ObjectChange, Random, Revision } from "@revoada/fabric";
+import { sleep } from "@revoada/workload";
 import type { Json, KubeObject } from "../api/object.ts";
 import type { ListOptions } from "../api/options.ts";
+import { endOfRevision, parseVersion, positionOf, type ResourceVersion } from "../api/resource-version.ts";
 import { StatusError, statusBody, statusOf } from "../api/status.ts";
 import type { Exchange } from "../http/exchange.ts";
 import { apiVersionOf, type Kind } from "../kinds/kind.ts";
-import { FeedBehindError } from "../store/feed.ts";
+import { type FeedBatch, FeedBehindError, refOfChange } from "../store/feed.ts";
 import { isCompacted, type Store } from "../store/store.ts";
-import { parseVersion } from "./list.ts";
 import type { Presentation } from "./presentation.ts";
 import type { Selection } from "./selection.ts";
 
@@ -33,6 +34,9 @@ const minWatchMs = 30 * 60_000;
 
 const maxWatchMs = 7 * 86_400_000;
 const flushLength = 65_536;
+
+/** How long a watch from a version that the cluster has not reached stays open. kube-apiserver lets a list wait as long. */
+const futureVersionMs = 3_000;
 
 const initialEnd = "k8s.io/initial-events-end";
 
@@ -69,8 +73,8 @@ export class Watcher {
     const stream = new EventStream(exchange, presentation);
     try {
       const start = options.sendInitialEvents
-        ? await this.#sendCurrent(stream, kind, selection, options, signal)
-        : version || (await this.#store.latestRevision(signal));
+        ? { revision: await this.#sendCurrent(stream, kind, selection, options, signal), position: endOfRevision }
+        : await this.#startOf(version, signal);
       await this.#follow(stream, kind, selection, { after: start, bookmarks: options.allowBookmarks, signal });
     } catch (error) {
       const expired = new StatusError(410, "Expired", "The resourceVersion for the provided watch is too old.");
@@ -79,6 +83,52 @@ export class Watcher {
       cancel();
     }
     exchange.end();
+  }
+
+  async #startOf(version: ResourceVersion, signal: AbortSignal): Promise<ResourceVersion> {
+    if (version.revision !== 0 && version.revision <= this.#store.revision()) return version;
+    const latest = await this.#store.latestRevision(signal);
+    if (version.revision === 0) return { revision: latest, position: endOfRevision };
+    if (version.revision <= latest) return version;
+    // It is from a history that was lost, so the client has objects that do not exist.
+    await sleep(futureVersionMs, { clock: this.#clock, signal });
+    throw new FeedBehindError(version.revision);
+  }
+
+  /** The changes after a version, which may be in the middle of its revision. */
+  async *#changesAfter(
+    kind: Kind,
+    selection: Selection,
+    { revision, position }: ResourceVersion,
+    signal: AbortSignal,
+  ): AsyncGenerator<FeedBatch, void, undefined> {
+    let isFirst = true;
+    try {
+      for await (const batch of this.#store.follow(kind, (revision - 1) as Revision, signal, selection)) {
+        const changes = isFirst ? this.#unseen(kind, selection, batch.changes, revision, position) : batch.changes;
+        isFirst = false;
+        yield { revision: batch.revision, changes };
+      }
+    } catch (error) {
+      // The revision of a restore has no events. If lists have no position either, 410 would only lead the client back here.
+      if (!isFirst || !isCompacted(error) || this.#store.versions.hasPositions) throw error;
+      yield* this.#store.follow(kind, revision, signal, selection);
+    }
+  }
+
+  /** Drops the changes that a client has seen. If several events have its version, it may have seen only one, and gets them again. */
+  #unseen(
+    kind: Kind,
+    selection: Selection,
+    changes: readonly ObjectChange[],
+    revision: Revision,
+    position: number | undefined,
+  ): readonly ObjectChange[] {
+    const distance = (change: ObjectChange): number =>
+      revisionOf(change) - revision || (position === undefined ? 0 : positionOf(refOfChange(change)) - position);
+    const same = changes.filter((change) => distance(change) === 0);
+    const isAmbiguous = same.length > 1 && same.filter((change) => this.#event(kind, selection, change)).length > 1;
+    return changes.filter((change) => distance(change) >= (isAmbiguous ? 0 : 1));
   }
 
   /** Sends the current objects as ADDED events, and resolves with their revision. */
@@ -97,7 +147,8 @@ export class Watcher {
         if (selection.matches(object)) await stream.object("ADDED", object);
       }
     }
-    if (options.allowBookmarks) await stream.bookmark(kind, revision, { [initialEnd]: "true" });
+    if (options.allowBookmarks)
+      await stream.bookmark(kind, this.#store.versions.ofList(revision), { [initialEnd]: "true" });
     return revision;
   }
 
@@ -105,10 +156,15 @@ export class Watcher {
     stream: EventStream,
     kind: Kind,
     selection: Selection,
-    options: { readonly after: Revision; readonly bookmarks: boolean; readonly signal: AbortSignal },
+    options: { readonly after: ResourceVersion; readonly bookmarks: boolean; readonly signal: AbortSignal },
   ): Promise<void> {
     let markedMs = this.#clock.monotonicMs();
-    for await (const { revision, changes } of this.#store.follow(kind, options.after, options.signal, selection)) {
+    const { after, signal } = options;
+    const batches =
+      after.position === endOfRevision
+        ? this.#store.follow(kind, after.revision, signal, selection)
+        : this.#changesAfter(kind, selection, after, signal);
+    for await (const { revision, changes } of batches) {
       const lines: Buffer[] = [];
       let length = 0;
       for (const change of changes) {
@@ -126,7 +182,7 @@ export class Watcher {
       if (length > 0) await stream.write(Buffer.concat(lines));
       if (!options.bookmarks || this.#clock.monotonicMs() - markedMs < bookmarkMs) continue;
       markedMs = this.#clock.monotonicMs();
-      await stream.bookmark(kind, revision);
+      await stream.bookmark(kind, this.#store.versions.ofList(revision));
     }
   }
 
@@ -134,10 +190,7 @@ export class Watcher {
    * The event for one selection. An object that stops matching is DELETED, with its old content and the new version.
    */
   #event(kind: Kind, selection: Selection, change: ObjectChange): WatchEvent | undefined {
-    if (selection.namespace !== "") {
-      const ref = change.type === "put" ? change.object.ref : change.ref;
-      if (ref.namespace !== selection.namespace) return undefined;
-    }
+    if (selection.namespace !== "" && refOfChange(change).namespace !== selection.namespace) return undefined;
     const events = this.#eventsOf(kind, change);
     const { added, modified } = events;
     const { previous } = change;
@@ -173,8 +226,8 @@ function revisionOf(change: ObjectChange): Revision {
   return change.type === "put" ? change.object.revision : change.revision;
 }
 
-function versionOf(text: string): Revision {
-  if (text === "") return 0 as Revision;
+function versionOf(text: string): ResourceVersion {
+  if (text === "") return { revision: 0 as Revision };
   try {
     return parseVersion(text);
   } catch (error) {
@@ -216,12 +269,12 @@ class EventStream {
     await this.write(eventText(type, object));
   }
 
-  async bookmark(kind: Kind, revision: Revision, annotations?: Record<string, string>): Promise<void> {
+  async bookmark(kind: Kind, resourceVersion: string, annotations?: Record<string, string>): Promise<void> {
     const object: KubeObject = {
       kind: kind.kind,
       apiVersion: apiVersionOf(kind),
       metadata: {
-        resourceVersion: String(revision),
+        resourceVersion,
         creationTimestamp: null,
         ...(annotations === undefined ? {} : { annotations }),
       },

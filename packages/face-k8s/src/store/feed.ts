@@ -3,9 +3,11 @@ import {
   FabricError,
   type ObjectCatalog,
   type ObjectChange,
+  type ResourceRef,
   type ResourceSelector,
   type Revision,
 } from "@revoada/fabric";
+import { positionOf } from "../api/resource-version.ts";
 import { anyObject, type Scope, ScopeIndex } from "./scope-index.ts";
 
 /** All changes in the reader's scope since the previous batch, up to `revision`, and possibly others. Empty for a progress notification. */
@@ -19,6 +21,19 @@ export class FeedBehindError extends FabricError {
   constructor(revision: Revision) {
     super("K8S_WATCH_BEHIND", `the changes after revision ${revision} are no longer available`, { retryable: true });
   }
+}
+
+export function refOfChange(change: ObjectChange): ResourceRef {
+  return change.type === "put" ? change.object.ref : change.ref;
+}
+
+/** Orders the changes of one revision as their resource versions. */
+function inOrder(changes: readonly ObjectChange[]): readonly ObjectChange[] {
+  if (changes.length === 1) return changes;
+  return changes
+    .map((change) => ({ change, position: positionOf(refOfChange(change)) }))
+    .sort((one, other) => one.position - other.position)
+    .map(({ change }) => change);
 }
 
 /** The batches that may wait for one reader. */
@@ -76,7 +91,7 @@ export class KindFeed {
   async *#readHistory(after: Revision, signal: AbortSignal): AsyncGenerator<FeedBatch, Revision> {
     for await (const batch of this.#objects.watch(this.#selector, { fromRevision: (after + 1) as Revision, signal })) {
       if (batch.revision <= after) continue;
-      yield { revision: batch.revision, changes: batch.type === "changes" ? batch.changes : [] };
+      yield { revision: batch.revision, changes: batch.type === "changes" ? inOrder(batch.changes) : [] };
       if (this.#isCaughtUp(batch.revision)) return batch.revision;
     }
     if (signal.aborted) return after;
@@ -122,7 +137,7 @@ export class KindFeed {
       })) {
         if (signal.aborted) break;
         if (batch.type === "changes") shared.revision = batch.revision;
-        this.#publish(batch.type === "changes" ? batch : { revision: batch.revision, changes: [] });
+        this.#publish({ revision: batch.revision, changes: batch.type === "changes" ? inOrder(batch.changes) : [] });
         if (!signal.aborted && this.#areAllBusy()) await new Promise<void>((resolve) => (this.#resume = resolve));
       }
     } catch {
@@ -144,8 +159,7 @@ export class KindFeed {
       this.#broadcastDueMs = nowMs + broadcastMs;
       this.#readers.forEach(deliver);
     } else {
-      for (const change of batch.changes)
-        this.#byScope.forEachMatch(change.type === "put" ? change.object.ref : change.ref, deliver);
+      for (const change of batch.changes) this.#byScope.forEachMatch(refOfChange(change), deliver);
     }
   }
 

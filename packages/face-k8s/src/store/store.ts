@@ -18,6 +18,7 @@ import { inStoredVersion, inVersion } from "../kinds/conversion.ts";
 import { apiVersionOf, refOf, type Kind } from "../kinds/kind.ts";
 import { KindFeed, type FeedBatch } from "./feed.ts";
 import type { Scope } from "./scope-index.ts";
+import type { VersionFormat } from "./version-format.ts";
 import type { Converter } from "../kinds/conversion-webhook.ts";
 import { completeCustomValue } from "../schema/index.ts";
 
@@ -64,15 +65,17 @@ const conversionBatch = 50;
 
 /** Reads and writes catalog objects in their API representation. */
 export class Store {
+  readonly clock: Clock;
+  readonly versions: VersionFormat;
   readonly #objects: ObjectCatalog;
   readonly #converter: Converter;
-  readonly #clock: Clock;
   readonly #feeds = new Map<string, KindFeed>();
   /** Results of conversion webhooks, by API version. */
   readonly #converted = new WeakMap<CatalogObject, Map<string, KubeObject>>();
 
-  constructor(objects: ObjectCatalog, converter: Converter, clock: Clock) {
-    this.#clock = clock;
+  constructor(objects: ObjectCatalog, converter: Converter, clock: Clock, versions: VersionFormat) {
+    this.versions = versions;
+    this.clock = clock;
     this.#objects = objects;
     this.#converter = converter;
   }
@@ -135,7 +138,7 @@ export class Store {
         ...(ref.namespace === undefined ? {} : { namespace: ref.namespace }),
         ...(metadata["uid"] === undefined ? { uid: derivedUid(stored) } : {}),
         ...(metadata["creationTimestamp"] === undefined ? { creationTimestamp: null } : {}),
-        resourceVersion: String(revision),
+        resourceVersion: this.versions.ofObject(revision, ref),
       },
     };
   }
@@ -267,7 +270,7 @@ export class Store {
     const key = `${kind.storageGroup}/${kind.kind}`;
     let feed = this.#feeds.get(key);
     if (feed === undefined) {
-      feed = new KindFeed(this.#objects, this.#selector(kind, ""), this.#clock);
+      feed = new KindFeed(this.#objects, this.#selector(kind, ""), this.clock);
       this.#feeds.set(key, feed);
     }
     const batches = feed.follow(after, signal, scope);

@@ -1,8 +1,9 @@
-import type { Clock, Random, Revision } from "@revoada/fabric";
+import type { Clock, Random, ResourceRef, Revision } from "@revoada/fabric";
 import { timestamp } from "@revoada/workload";
 import { invalid } from "../api/field-error.ts";
 import { copy, equal, type KubeObject } from "../api/object.ts";
 import type { DeleteOptions, WriteOptions } from "../api/options.ts";
+import { revisionOfVersion } from "../api/resource-version.ts";
 import { alreadyExists, badRequest, conflict, invalidObject, notFound, StatusError } from "../api/status.ts";
 import { type Authorizer, requirePermission } from "../access/authorizer.ts";
 import type { User } from "../access/user.ts";
@@ -197,7 +198,9 @@ export class Writer {
       if (options.isDryRun || outcome === "unchanged") return (await isCurrent()) ? { object, isGone } : undefined;
       const write = { ref: found.ref, expect: found.revision, ...(!isGone && { object }) };
       const revision = await this.#commit(target, write, found.object);
-      return revision === undefined ? undefined : { object: isGone ? object : withVersion(object, revision), isGone };
+      return revision === undefined
+        ? undefined
+        : { object: isGone ? object : this.#withVersion(object, found.ref, revision), isGone };
     });
   }
 
@@ -246,7 +249,7 @@ export class Writer {
       return { object: next, isNew: true };
     }
     const revision = await this.#commit({ ...target, name: ref.name }, { ref, expect: 0, object: next });
-    return revision === undefined ? undefined : { object: withVersion(next, revision), isNew: true };
+    return revision === undefined ? undefined : { object: this.#withVersion(next, ref, revision), isNew: true };
   }
 
   #checkIdentity(target: WriteTarget, given: KubeObject, found: Found): void {
@@ -268,7 +271,7 @@ export class Writer {
     const wanted = given.metadata.resourceVersion ?? "";
     if (!/^\d*$/.test(wanted))
       throw new StatusError(500, "", `strconv.ParseUint: parsing ${JSON.stringify(wanted)}: invalid syntax`);
-    if (Number(wanted) !== 0 && Number(wanted) !== found.revision) throw conflict(resourceName(kind), name);
+    if (Number(wanted) !== 0 && revisionOfVersion(wanted) !== found.revision) throw conflict(resourceName(kind), name);
   }
 
   async #prepareChanged(
@@ -307,11 +310,13 @@ export class Writer {
     const isFinished = isReleased(target.kind, next, previous);
     const settled = this.#schemas.sameButTimes(next, previous) ? previous : next;
     if (options.isDryRun || (settled === previous && !isFinished))
-      return (await isCurrent()) ? { object: withVersion(settled, found.revision), isNew: false } : undefined;
+      return (await isCurrent())
+        ? { object: this.#withVersion(settled, found.ref, found.revision), isNew: false }
+        : undefined;
     const write = { ref: found.ref, expect: found.revision, ...(isFinished ? {} : { object: settled }) };
     const revision = await this.#commit(target, write, previous);
     if (revision === undefined) return undefined;
-    return { object: withVersion(next, isFinished ? found.revision : revision), isNew: false };
+    return { object: this.#withVersion(next, found.ref, isFinished ? found.revision : revision), isNew: false };
   }
 
   /** Commits an object together with its companions, quota charges and node ports. */
@@ -338,6 +343,11 @@ export class Writer {
         commit([stored, ...companions, ...quotas, ...ports]),
       ),
     );
+  }
+
+  #withVersion(object: KubeObject, ref: ResourceRef, revision: Revision): KubeObject {
+    const resourceVersion = this.#store.versions.ofObject(revision, ref);
+    return { ...object, metadata: { ...object.metadata, resourceVersion } };
   }
 
   #newIdentity(): Pick<KubeObject["metadata"], "uid" | "creationTimestamp"> {
@@ -405,10 +415,6 @@ function generationOf({ kind, subresource }: WriteTarget, next: KubeObject, prev
   return equal(counted(next), counted(previous)) ? generation : generation + 1;
 }
 
-function withVersion(object: KubeObject, revision: Revision): KubeObject {
-  return { ...object, metadata: { ...object.metadata, resourceVersion: String(revision) } };
-}
-
 function checkPreconditions(kind: Kind, name: string, { object, revision }: Found, options: DeleteOptions): void {
   const refuse = (what: string, wanted: string, actual: string, guess: string): StatusError => {
     const text = `the ${what} in the precondition (${wanted}) does not match the ${what} in record (${actual}). The object might have been ${guess}`;
@@ -417,6 +423,6 @@ function checkPreconditions(kind: Kind, name: string, { object, revision }: Foun
   const uid = object.metadata.uid ?? "";
   if (options.uid !== undefined && options.uid !== uid)
     throw refuse("UID", options.uid, uid, "deleted and then recreated");
-  if (options.resourceVersion !== undefined && options.resourceVersion !== String(revision))
-    throw refuse("ResourceVersion", options.resourceVersion, String(revision), "modified");
+  if (options.resourceVersion !== undefined && revisionOfVersion(options.resourceVersion) !== revision)
+    throw refuse("ResourceVersion", options.resourceVersion, object.metadata.resourceVersion ?? "", "modified");
 }

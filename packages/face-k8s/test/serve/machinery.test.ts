@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { objectCatalog, type Revision } from "@revoada/fabric";
+import { objectCatalog } from "@revoada/fabric";
 import { jsonObjectCodec } from "@revoada/fabric/memory";
 import { at, listAt, textAt } from "../../src/api/object.ts";
+import { revisionOfVersion } from "../../src/api/resource-version.ts";
 import { adminClient, type Answer, type Client, clientOf, watch, type WatchEvent } from "../support/client.ts";
 import { overtake } from "../support/overtake.ts";
 import { startTestFace, type TestFace } from "../support/test-face.ts";
@@ -49,7 +50,7 @@ test("a watch with initial events ends them with a bookmark", async () => {
 
 test("a watch from a compacted version gets 410 Expired", async () => {
   const { json } = await create(configMaps, { metadata: { name: "newest" } });
-  face.catalog.compact(Number(textAt(json, "metadata", "resourceVersion")) as Revision);
+  face.catalog.compact(revisionOfVersion(textAt(json, "metadata", "resourceVersion")));
   const [event] = await take("/api/v1/secrets?watch=1&resourceVersion=1", 1);
   expect(event).toMatchObject({ type: "ERROR", object: { kind: "Status", code: 410, reason: "Expired" } });
 });
@@ -66,7 +67,7 @@ test("pages share one version, and an expired token offers a continuation", asyn
   const second = await ask(`${path}?limit=1${next(first)}`);
   expect([names(second), at(second.json, "metadata", "remainingItemCount")]).toEqual([["c"], 1]);
   const { json } = await create(path, { metadata: { name: "e" } });
-  face.catalog.compact(Number(textAt(json, "metadata", "resourceVersion")) as Revision);
+  face.catalog.compact(revisionOfVersion(textAt(json, "metadata", "resourceVersion")));
   const expired = await ask(`${path}?limit=5${next(second)}`);
   expect([expired.status, expired.json["reason"]]).toEqual([410, "Expired"]);
   expect(names(await ask(`${path}?limit=5${next(expired)}`))).toEqual(["d", "e"]);

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { AgentAccess, Logger, ServedFaceContext, ServedFaceSettings } from "@revoada/fabric";
+import type { AgentAccess, Clock, Logger, ServedFaceContext, ServedFaceSettings } from "@revoada/fabric";
 import { memoryCatalog, memoryFaceContext, type MemoryCatalog } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { defaultFormats } from "@revoada/format";
@@ -14,6 +14,7 @@ export interface TestFaceOptions {
   readonly agents?: AgentAccess;
   readonly nodes?: readonly string[];
   readonly logger?: Logger;
+  readonly clock?: Clock;
   /** The catalog of another face, to serve one cluster twice. */
   readonly catalog?: MemoryCatalog;
   /** Runs the cluster's controllers too. */
