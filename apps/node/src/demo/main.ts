@@ -75,16 +75,15 @@ async function main(): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), "revoada-"));
   const timeline = new Timeline((line) => process[json ? "stderr" : "stdout"].write(`${line}\n`));
   const end = interrupted();
-  await using stack = new AsyncDisposableStack();
-  if (!keep) stack.defer(() => rm(directory, { recursive: true, force: true }));
-  const fleet = stack.use(
-    new Fleet({
-      directory,
-      size: 5,
-      // The demonstration's pods run as the current user.
-      extraArguments: ["--processes", "own-user", "--face", "kubernetes?listen=127.0.0.1:0"],
-    }),
-  );
+  await using _ = {
+    [Symbol.asyncDispose]: async () => (keep ? undefined : rm(directory, { recursive: true, force: true })),
+  };
+  await using fleet = new Fleet({
+    directory,
+    size: 5,
+    // The demonstration's pods run as the current user.
+    extraArguments: ["--processes", "own-user", "--face", "kubernetes?listen=127.0.0.1:0"],
+  });
   const outcome = await Promise.race([demonstrate(fleet, directory, timeline), end]);
   if (outcome === undefined) {
     process.exitCode = 130;

@@ -92,17 +92,21 @@ export class AllocationDirectory {
 
   /** Replaces a file atomically, before it returns. Resolves once the content would survive a power loss. */
   async write(path: string, content: string | Uint8Array, mode: number, owner?: FileOwner): Promise<void> {
-    using open = new DisposableStack();
     const written = this.inDirectory(dirname(path), (parent) => {
       const temporary = join(parent, `.${randomUUID()}`);
-      const descriptor = open.adopt(openSync(temporary, "wx", 0o600), closeSync);
-      writeFileSync(descriptor, content);
-      if (owner !== undefined) fchownSync(descriptor, owner.uid, owner.gid);
-      fchmodSync(descriptor, mode & 0o777);
-      renameSync(temporary, join(parent, basename(path)));
-      return descriptor;
+      const descriptor = openSync(temporary, "wx", 0o600);
+      try {
+        writeFileSync(descriptor, content);
+        if (owner !== undefined) fchownSync(descriptor, owner.uid, owner.gid);
+        fchmodSync(descriptor, mode & 0o777);
+        renameSync(temporary, join(parent, basename(path)));
+        return descriptor;
+      } catch (error) {
+        closeSync(descriptor);
+        throw error;
+      }
     });
-    await promisify(fsync)(written);
+    await promisify(fsync)(written).finally(() => closeSync(written));
   }
 
   readText(path: string): string {

@@ -13,16 +13,16 @@ export class CallSlots {
   async take(): Promise<Disposable> {
     if (this.#free > 0) this.#free -= 1;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    const slot = new DisposableStack();
-    slot.adopt(
-      setTimeout(() => slot.dispose(), maxHoldMs),
-      clearTimeout,
-    );
-    slot.defer(() => {
+    let isHeld = true;
+    const release = (): void => {
+      if (!isHeld) return;
+      isHeld = false;
+      clearTimeout(timer);
       const next = this.#waiting.shift();
       if (next === undefined) this.#free += 1;
       else next();
-    });
-    return slot;
+    };
+    const timer = setTimeout(release, maxHoldMs);
+    return { [Symbol.dispose]: release };
   }
 }

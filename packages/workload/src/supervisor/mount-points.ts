@@ -39,7 +39,10 @@ async function bindEntries(
   entries: readonly Dirent[],
   copy: string,
 ): Promise<void> {
-  await using pins = new AsyncDisposableStack();
+  const pins: NamespaceFile[] = [];
+  await using _ = {
+    [Symbol.asyncDispose]: async () => void (await Promise.all(pins.map((pin) => pin[Symbol.asyncDispose]()))),
+  };
   let table = "";
   for (const entry of entries) {
     const target = join(copy, entry.name);
@@ -48,8 +51,9 @@ async function bindEntries(
       if (link !== undefined) symlinkSync(link, namespace.outside(target));
       continue;
     }
-    const source = pins.use(await namespace.pin(directory, entry.name).catch(ignoreUnusable));
+    const source = await namespace.pin(directory, entry.name).catch(ignoreUnusable);
     if (source === undefined) continue;
+    pins.push(source);
     if (source.stats.isDirectory()) mkdirSync(namespace.outside(target));
     else writeFileSync(namespace.outside(target), "", { flag: "wx" });
     table += `${field(source.operand)} ${field(target)} none rbind,nofail 0 0\n`;
