@@ -1,10 +1,12 @@
 /**
- * Building blocks for pod runtimes: CRI log files, frame streams, pinned paths, port forwarding, the session deadline and the witness.
+ * Building blocks for pod runtimes: CRI log files, frame streams, pinned paths, tmpfs mounts, port forwarding, the session deadline and the witness.
  *
  * @packageDocumentation
  */
 export * from "./frame-stream.ts";
 export { countLines, logFilesOf, readLog, type RunEnd } from "./log-reader.ts";
+export * from "./memory-mounts.ts";
+export * from "./mount-table.ts";
 export * from "./pinned-path.ts";
 export * from "./port-forward.ts";
 export * from "./remove-tree.ts";

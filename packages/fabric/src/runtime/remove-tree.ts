@@ -1,5 +1,6 @@
 import { constants } from "node:fs";
 import { open, readdir, rm, rmdir, unlink } from "node:fs/promises";
+import { unmountMemory } from "./memory-mounts.ts";
 
 /** Each level holds a descriptor. */
 const maxDepth = 2_048;
@@ -26,9 +27,10 @@ async function remove(path: Buffer, depth: number): Promise<void> {
 
 /**
  * Deletes a directory that programs could write to, if it exists. Unlike Node's `rm`, on Linux it follows no link that
- * appears meanwhile, and leaves room in the thread pool for other work.
+ * appears meanwhile, and leaves room in the thread pool for other work. It unmounts what `mountMemory` has mounted there.
  */
 export async function removeTree(path: string): Promise<void> {
-  if (process.platform === "linux") await remove(Buffer.from(path), 0).catch(ignoreMissing);
-  else await rm(path, { recursive: true, force: true });
+  if (process.platform !== "linux") return rm(path, { recursive: true, force: true });
+  await unmountMemory({ below: path });
+  await remove(Buffer.from(path), 0).catch(ignoreMissing);
 }

@@ -1,6 +1,6 @@
 import { FabricError } from "../errors.ts";
 import type { AgentCall, AgentFrame, AgentStream } from "./agent.ts";
-import type { RunContainer, RunSandbox } from "./pod-sandbox.ts";
+import type { RunContainer, RunIsolation, RunSandbox } from "./pod-sandbox.ts";
 
 export type * from "./pod-sandbox.ts";
 
@@ -84,6 +84,7 @@ export interface RunProcess {
   readonly maxProcesses?: number;
   /** The number of runs whose logs are kept. */
   readonly keptRuns?: number;
+  readonly isolation?: RunIsolation;
 }
 
 /** One program of a pod, with everything resolved: a runtime looks nothing up. */
@@ -136,6 +137,8 @@ export interface RunStatus {
   readonly hasLostLogs?: boolean;
   /** Messages about requested settings that are not enforced. */
   readonly notes: readonly string[];
+  /** True if the runtime has enforced `RunProcess.isolation`, except for what `notes` names. */
+  readonly isIsolated?: boolean;
 }
 
 /** A pod that a runtime holds, with the newest run of each of its programs. */
@@ -183,6 +186,11 @@ export interface RunStartOptions {
   readonly signal?: AbortSignal;
   /** Reports progress, such as `Pulling`, as an event of the pod. */
   readonly onEvent?: (reason: string, message: string) => void;
+}
+
+/** Options of {@link PodRuntime.mountMemory}. */
+export interface MemoryMountOptions {
+  readonly sizeBytes: number;
 }
 
 /** Options of {@link PodRuntime.logs}. */
@@ -235,6 +243,11 @@ export interface PodRuntime extends AsyncDisposable {
   forward(pod: string, containerPort: number): Promise<AgentStream>;
   statistics(): Promise<readonly RunUsage[]>;
   readonly storage?: RuntimeStorage | undefined;
+  /**
+   * Mounts a tmpfs on an empty directory, with its mode and owner, for use as the source of a {@link RunMount}. It outlasts
+   * the daemon; `removeTree` unmounts it. Rejects with `RUNTIME_UNSUPPORTED`, whose message is the reason.
+   */
+  mountMemory?(directory: string, options: MemoryMountOptions): Promise<void>;
   /**
    * The node may run exclusive programs until `untilNs`, an absolute `process.hrtime.bigint()`. They are killed 3 s before it and get SIGTERM
    * `graceMs` earlier (default: 2 s), whatever their own grace period, also while this process is dead or stopped.

@@ -69,3 +69,36 @@ export interface RunContainer {
   /** Requested features that the seam cannot express. The runtime refuses to start the container. */
   readonly unsupported?: readonly string[];
 }
+
+/** What a process may do with a path of the node and everything below it. */
+export interface RunPathRule {
+  /** `%h`, `%u`, `%U`, `%G`, `%t`, `%S`, `%C`, `%L` and `%E` are replaced for the program's user, as in systemd.unit(5). */
+  readonly path: string;
+  /** `writable` is an exception to a rule further up, and grants nothing more. `private` is an empty directory for this run. */
+  readonly access: "read-only" | "writable" | "hidden" | "private";
+  /** A missing path is no error. */
+  readonly isOptional?: boolean;
+  /** Creates a missing path with the rights of the program's user. */
+  readonly create?: { readonly type: "file" | "directory"; readonly mode: number };
+  /** For a file that a program which `switchesUser` would open before: the rule applies only if it cannot. It adds access and never takes any. */
+  readonly isOpening?: boolean;
+}
+
+/** Restrictions of a process. What a node cannot enforce, or does not grant, is named in `RunStatus.notes`. */
+export interface RunIsolation {
+  /** Fails with `RUNTIME_FORBIDDEN_USER` instead of running as root. */
+  readonly refusesRoot?: boolean;
+  /** Setuid programs and file capabilities have no effect. */
+  readonly noNewPrivileges?: boolean;
+  /** The only capabilities that it and its children can ever have, such as `NET_RAW`. */
+  readonly boundingCapabilities?: readonly string[];
+  /** Capabilities that it has although it is not root. All but `NET_BIND_SERVICE` need a node that lets programs run as root. */
+  readonly ambientCapabilities?: readonly string[];
+  /** The rule with the longest path decides. Volumes are not affected. */
+  readonly paths?: readonly RunPathRule[];
+  /**
+   * On a node that lets programs run as root, it starts as root, and must switch to what these variables name by number:
+   * `SWITCH_IDS` (user, group, supplementary groups), `SWITCH_BOUNDING` if set, and `SWITCH_AMBIENT`.
+   */
+  readonly switchesUser?: boolean;
+}
