@@ -25,7 +25,11 @@ const checkGroup = partCheck(
   /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/,
   "a DNS name of at most 253 characters",
 );
-const checkKind = partCheck("kind", /^[A-Za-z][A-Za-z0-9]{0,62}$/, "1 to 63 letters and digits, a letter first");
+const checkKind = partCheck(
+  "kind",
+  /^[A-Za-z](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/,
+  "1 to 63 letters, digits and inner hyphens, a letter first",
+);
 const checkNamespace = partCheck(
   "namespace",
   /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/,
@@ -40,7 +44,7 @@ const checkName = partCheck(
 /**
  * Checks an untrusted reference, once and for all faces: lengths, alphabet, no `..`, no NUL, no separators.
  *
- * Group: a DNS name of at most 253 characters, absent or empty for the core group. Kind: 1–63 letters and digits. Name: 1–253 of
+ * Group: a DNS name of at most 253 characters, absent or empty for the core group. Kind: 1–63 letters, digits and inner hyphens. Name: 1–253 of
  * letters, digits, `.`, `_`, `:`, `@`, `-`. Namespace: a DNS label, absent or empty for none. Throws `FABRIC_INVALID_VALUE`.
  */
 export function parseResourceRef(value: unknown, path = "resource"): ResourceRef {

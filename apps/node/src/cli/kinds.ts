@@ -92,7 +92,7 @@ async function storedKind(
 ): Promise<KnownKind | undefined> {
   const capital = name.charAt(0).toUpperCase() + name.slice(1);
   for (const kind of new Set([name, capital, capital.replace(/s$/, ""), capital.replace(/ies$/, "y")])) {
-    if (!/^[A-Za-z][A-Za-z0-9]{0,62}$/.test(kind)) continue;
+    if (!/^[A-Za-z](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/.test(kind)) continue;
     const selector = { kind, ...(group === undefined ? {} : { group }) };
     const { items } = await face.list(selector, { consistency: "stale", limit: 1, signal });
     const [first] = items;

@@ -55,6 +55,26 @@ function certificateOf(socket: unknown): ClientCertificate | "none" | "untrusted
   return certificate;
 }
 
+/** Browsers cannot set headers on a WebSocket, and offer their token as a subprotocol. */
+const tokenProtocol = "base64url.bearer.authorization.k8s.io.";
+
+function protocolsOf(header: string | undefined): readonly string[] {
+  return header?.split(",").map((protocol) => protocol.trim()) ?? [];
+}
+
+/** A `Sec-WebSocket-Protocol` header without the subprotocol that holds a token. */
+export function withoutToken(header: string | undefined): string {
+  return protocolsOf(header)
+    .filter((protocol) => !protocol.startsWith(tokenProtocol))
+    .join(", ");
+}
+
+function tokenOf({ headers }: IncomingMessage): string | undefined {
+  if (headers.authorization !== undefined) return /^bearer +(\S+) *$/i.exec(headers.authorization)?.[1];
+  const offered = protocolsOf(headers["sec-websocket-protocol"]).find((one) => one.startsWith(tokenProtocol));
+  return offered && Buffer.from(offered.slice(tokenProtocol.length), "base64url").toString();
+}
+
 /** Authenticates requests by client certificate or bearer token. */
 export class Authenticator {
   readonly #access: Verifier;
@@ -79,7 +99,7 @@ export class Authenticator {
   async authenticate(request: IncomingMessage): Promise<User> {
     const certificate = certificateOf(request.socket);
     if (typeof certificate === "object" && (await this.#isValid(certificate))) return certificate.user;
-    const token = /^bearer +(\S+) *$/i.exec(request.headers.authorization ?? "")?.[1];
+    const token = tokenOf(request);
     if (token === undefined) {
       if (request.headers.authorization !== undefined || certificate !== "none") throw unauthorized();
       return anonymous;

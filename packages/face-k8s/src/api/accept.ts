@@ -67,11 +67,16 @@ export function notAcceptable(): StatusError {
 
 /**
  * Negotiates the response format, preferring JSON and YAML to protobuf, which is slower to encode here. Throws a 406 if
- * no media type is supported.
+ * no media type is supported. `transforms` is false for objects that are neither tables nor metadata, such as reviews.
  */
-export function negotiate(header: string | undefined): ResponseFormat {
+export function negotiate(
+  header: string | undefined,
+  { transforms = true }: { readonly transforms?: boolean } = {},
+): ResponseFormat {
   if (header === undefined || header === "") return { encoding: "json" };
-  const answers = mediaRanges(header).flatMap((range) => answerOf(range) ?? []);
+  const answers = mediaRanges(header)
+    .flatMap((range) => answerOf(range) ?? [])
+    .filter(({ as }) => transforms || as === undefined);
   const [first] = answers;
   if (first === undefined) throw notAcceptable();
   if (first.encoding !== "protobuf") return first;

@@ -2,12 +2,12 @@
 import type { IncomingMessage, RequestOptions } from "node:http";
 import { nodeHttp } from "./node-http.ts";
 import { isIP } from "node:net";
-import { type Duplex, Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
+import type { Duplex } from "node:stream";
 import { connect, type ConnectionOptions } from "node:tls";
 import { isMap, type Json, numberAt, textAt } from "../api/object.ts";
-import { messageOf, StatusError } from "../api/status.ts";
-import type { Exchange } from "./exchange.ts";
+import { messageOf } from "../api/status.ts";
+
+export { forward } from "./forward.ts";
 
 /** Opens a connection to a Service. */
 export type ServiceDialer = (
@@ -16,9 +16,6 @@ export type ServiceDialer = (
 ) => Promise<Duplex>;
 
 const maxResponseBytes = 32 * 1024 * 1024;
-/** Hop-by-hop headers (RFC 9110 §7.6.1), credentials, and headers that assert an identity. */
-const privateHeader =
-  /^(authorization|connection|host|keep-alive|te|trailer|transfer-encoding|upgrade|(impersonate|x-remote)-.*)$/;
 
 /** The URL of a webhook's `clientConfig` or an APIService's `spec`. */
 export function backendUrl(config: unknown): URL {
@@ -60,16 +57,13 @@ export async function connectBackend(
   return secure(await dial(serviceOf(config), signal), options);
 }
 
-function send(
-  connection: Duplex,
-  options: RequestOptions,
-  body: string | Readable | undefined,
-): Promise<IncomingMessage> {
+function send(connection: Duplex, options: RequestOptions, body: string | undefined): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     // Node uses `createConnection` only if `agent` is not set.
-    const request = nodeHttp.request({ ...options, createConnection: () => connection }, resolve).on("error", reject);
-    if (body instanceof Readable) body.pipe(request);
-    else request.end(body);
+    nodeHttp
+      .request({ ...options, createConnection: () => connection }, resolve)
+      .on("error", reject)
+      .end(body);
   });
 }
 
@@ -103,40 +97,17 @@ export async function callWebhook(
   const timeout = AbortSignal.timeout(options.timeoutMs);
   const signal = AbortSignal.any([options.signal, timeout]);
   const url = backendUrl(config);
+  url.searchParams.set("timeout", `${Math.ceil(options.timeoutMs / 1000)}s`);
   const headers = { host: url.host, "content-type": "application/json", accept: "application/json" };
   try {
     const connection = await connectBackend(config, options.dial, signal);
-    return await requestJson(connection, { method: "POST", path: url.pathname, headers, signal }, review);
+    return await requestJson(
+      connection,
+      { method: "POST", path: `${url.pathname}${url.search}`, headers, signal },
+      review,
+    );
   } catch (error) {
     const reason = timeout.aborted ? "context deadline exceeded" : messageOf(error);
     throw new Error(`failed to call webhook: Post "${url.href}": ${reason}`, { cause: error });
-  }
-}
-
-function publicHeaders({ headers }: IncomingMessage): IncomingMessage["headers"] {
-  return Object.fromEntries(Object.entries(headers).filter(([name]) => !privateHeader.test(name)));
-}
-
-/** Proxies a request over `connection`, streams the response back, and closes the connection. */
-export async function forward(
-  exchange: Exchange,
-  connection: Duplex,
-  path: string,
-  added: IncomingMessage["headers"],
-): Promise<void> {
-  const { request, response, method, signal } = exchange;
-  // Node sends the body of a GET or DELETE unframed by default, and the backend would read it as a second request.
-  const framing = request.headers["transfer-encoding"] === undefined ? {} : { "transfer-encoding": "chunked" };
-  const headers = { ...publicHeaders(request), ...framing, ...added };
-  try {
-    const upstream = await send(connection, { method, path, headers, signal }, request);
-    response.writeHead(upstream.statusCode ?? 502, publicHeaders(upstream)).flushHeaders();
-    await pipeline(upstream, response);
-  } catch (cause) {
-    throw new StatusError(503, "ServiceUnavailable", `error trying to reach service: ${messageOf(cause)}`, undefined, {
-      cause,
-    });
-  } finally {
-    connection.destroy();
   }
 }

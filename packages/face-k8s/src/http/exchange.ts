@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Http2ServerRequest } from "node:http2";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { PlainValue } from "@revoada/fabric";
@@ -70,12 +71,26 @@ export class Exchange {
     return this.#upgrade !== undefined;
   }
 
+  /** True if the request has a body without a Content-Length. */
+  get hasUnsizedBody(): boolean {
+    const { headers, httpVersionMajor } = this.request;
+    if (httpVersionMajor < 2) return headers["transfer-encoding"] !== undefined;
+    return (
+      headers["content-length"] === undefined && !(this.request as unknown as Http2ServerRequest).stream.endAfterHeaders
+    );
+  }
+
   /** Detaches the socket. No HTTP response can be sent afterwards. */
   takeSocket(): { readonly socket: Duplex; readonly head: Buffer } {
     if (this.#upgrade === undefined) throw new TypeError("not an upgrade request");
     this.response.detachSocket(this.#upgrade.socket as Socket);
     this.#isTaken = true;
     return this.#upgrade;
+  }
+
+  /** Ends a detached socket, whose protocol has no other way to report a failure. */
+  closeSocket(): void {
+    this.#upgrade?.socket.destroy();
   }
 
   /** True once the socket is detached. */

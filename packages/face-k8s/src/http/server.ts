@@ -4,6 +4,7 @@ import { createServer, type Server } from "node:https";
 import type { Duplex } from "node:stream";
 import type { Clock, ClusterAccess, Logger } from "@revoada/fabric";
 import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
+import { addHttp2, applicationProtocols, idleMs } from "./http2.ts";
 import type { ServerLimits } from "./limits.ts";
 
 export interface ServerOptions {
@@ -76,13 +77,15 @@ export class ApiServer implements AsyncDisposable {
       handshakeTimeout: 30_000,
       headersTimeout: 30_000,
       requestTimeout: limits.requestMs,
-      keepAliveTimeout: 120_000,
+      keepAliveTimeout: idleMs,
+      ALPNProtocols: applicationProtocols,
     });
     acceptRequestBeforeDrain(server);
     server.maxConnections = limits.connections;
     const self = new ApiServer(options, server);
     server.on("request", handlers.onRequest);
     server.on("upgrade", handlers.onUpgrade);
+    self.#stop.signal.addEventListener("abort", addHttp2(server, options, handlers.onRequest));
     try {
       await keepCertificate({ ...options, names, signal: self.#stop.signal }, (credentials) =>
         server.setSecureContext({ ...credentials, minVersion: "TLSv1.2" }),

@@ -98,8 +98,14 @@ const allocatable = (next: KubeObject): void => {
 const counted: Behaviour = { hasGeneration: true };
 const versioned: Behaviour = { hasGeneration: true, needsVersion: true };
 const returned: Behaviour = { returnsDeleted: true };
-/** Volumes and claims start as Pending. */
-const pending: Behaviour = { ...returned, prepare: (object) => void (object["status"] = { phase: "Pending" }) };
+/** Volumes and claims start as Pending, with the finalizer that keeps them while they are in use. */
+const pending = (finalizer: string): Behaviour => ({
+  ...returned,
+  prepare: (object) => {
+    object["status"] = { phase: "Pending" };
+    object.metadata.finalizers = [...new Set(object.metadata.finalizers).add(finalizer)];
+  },
+});
 const made: Behaviour = { createsOnUpdate: true };
 
 function storageVersions(object: KubeObject): readonly string[] {
@@ -147,8 +153,8 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
     },
     prepareUpdate: allocatable,
   },
-  "/PersistentVolume": pending,
-  "/PersistentVolumeClaim": pending,
+  "/PersistentVolume": pending("kubernetes.io/pv-protection"),
+  "/PersistentVolumeClaim": pending("kubernetes.io/pvc-protection"),
   "/Pod": pod,
   "/PodTemplate": { ...returned, ...counted },
   "/ReplicationController": { ...counted, fields: replicaFields },

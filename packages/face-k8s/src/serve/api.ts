@@ -125,10 +125,11 @@ export class Api {
     const status = statusOf(error);
     if (status.httpStatus === 500 && status.reason === "InternalError")
       this.#dependencies.logger.error("request failed", { method: exchange.method, path: exchange.path, error });
-    if (exchange.isTaken || exchange.response.writableEnded || exchange.response.destroyed) return;
-    // The unread body would be parsed as the next request.
+    if (exchange.isTaken) return exchange.closeSocket();
+    if (exchange.response.writableEnded || exchange.response.destroyed) return;
     if (!exchange.request.complete && !exchange.response.headersSent) {
-      exchange.setHeader("connection", "close");
+      // In HTTP/1.1, the unread body would be parsed as the next request.
+      if (exchange.request.httpVersionMajor < 2) exchange.setHeader("connection", "close");
       exchange.request.resume();
     }
     exchange.refuse(status);

@@ -5,9 +5,12 @@ import { flag } from "../api/request-info.ts";
 import { badRequest, forbiddenStatus, internalError, notFound, StatusError } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
 import type { Store } from "../store/store.ts";
-import { openTerminal, type RemoteTerminal } from "../stream/remote-command.ts";
+import { channelsOf } from "../stream/channels.ts";
+import { logOutput } from "../stream/output.ts";
+import { forwardPorts, portChannelProtocols, portsOf } from "../stream/port-channels.ts";
+import { type ExitStatus, openTerminal, type RemoteTerminal } from "../stream/remote-command.ts";
 import { SpdyConnection, type SpdyStream } from "../stream/spdy-connection.ts";
-import { upgrade } from "../stream/upgrade.ts";
+import { isWebSocket, upgrade, upgradeToWebSocket, webSocketProtocol } from "../stream/upgrade.ts";
 import { webSocketWire } from "../stream/wire.ts";
 import type { ResourceCall } from "./resources.ts";
 
@@ -24,7 +27,7 @@ export interface Caller {
 const success = { metadata: {}, status: "Success" };
 
 /** Converts an exit frame to a Status. */
-function exitStatus(frame: Uint8Array): Readonly<Record<string, unknown>> {
+function exitStatus(frame: Uint8Array): ExitStatus {
   const exit = JSON.parse(Buffer.from(frame).toString()) as { code?: number; signal?: string; error?: string };
   if (exit.code === 0) return success;
   if (exit.error !== undefined)
@@ -75,9 +78,9 @@ export class PodStreams {
       ...sinceOf(query),
       ...(stream === "stdout" || stream === "stderr" ? { stream } : {}),
     });
-    exchange.begin(200, "text/plain");
-    for await (const { channel, bytes } of logs.receive()) if (channel !== "exit") await exchange.write(bytes);
-    exchange.end();
+    const output = await logOutput(exchange);
+    for await (const { channel, bytes } of logs.receive()) if (channel !== "exit") await output.write(bytes);
+    output.end();
   }
 
   async exec(call: ResourceCall): Promise<void> {
@@ -105,8 +108,14 @@ export class PodStreams {
   /** Clients open a data stream and an error stream for each forwarded connection. */
   async portForward(call: ResourceCall): Promise<void> {
     const pod = await this.#pod(call);
-    const protocols = { webSocket: ["SPDY/3.1+portforward.k8s.io"], spdy: ["portforward.k8s.io"] };
-    const upgraded = await upgrade(call.exchange, protocols);
+    const { exchange } = call;
+    const tunnel = "SPDY/3.1+portforward.k8s.io";
+    if (isWebSocket(exchange) && webSocketProtocol(exchange, [tunnel, ...portChannelProtocols]) !== tunnel) {
+      const ports = portsOf(exchange.query);
+      const { socket, protocol } = await upgradeToWebSocket(exchange, portChannelProtocols);
+      return forwardPorts(channelsOf(socket, protocol), ports, (port) => this.connect(exchange, pod, port));
+    }
+    const upgraded = await upgrade(exchange, { webSocket: [tunnel], spdy: ["portforward.k8s.io"] });
     const wire = upgraded.type === "websocket" ? webSocketWire(upgraded.socket) : upgraded.wire;
     const errors = new Map<string, SpdyStream>();
     const connection = new SpdyConnection(wire, (stream) => {
@@ -158,7 +167,7 @@ export class PodStreams {
       flag(query, "tty") ? [...wanted.filter((one) => one !== "stderr"), "resize"] : wanted,
     );
     void forwardInput(terminal, program);
-    let status: Readonly<Record<string, unknown>> = success;
+    let status: ExitStatus = success;
     for await (const { channel, bytes } of program.receive()) {
       if (channel === "exit") status = exitStatus(bytes);
       else if (channel === "stdout" || channel === "stderr") await terminal.output(channel, bytes);
@@ -201,7 +210,11 @@ type PodCall = AgentCall extends infer Call
 
 async function forwardInput(terminal: RemoteTerminal, program: AgentStream): Promise<void> {
   try {
-    for await (const frame of terminal.receive()) await program.send(frame);
+    await Promise.all(
+      terminal.receive().map(async (frames) => {
+        for await (const frame of frames) await program.send(frame);
+      }),
+    );
     // The client disconnected.
     await program[Symbol.asyncDispose]();
   } catch {

@@ -50,7 +50,7 @@ export class Reviews {
 
   async serve(call: ResourceCall): Promise<void> {
     const { exchange, kind } = call;
-    const format = negotiate(exchange.header("accept"));
+    const format = negotiate(exchange.header("accept"), { transforms: false });
     const review = await this.#reader.object(exchange, kind, "Warn");
     const status = await this.#respond(call, review);
     exchange.send(201, { ...review, metadata: { creationTimestamp: null, ...review.metadata }, status }, format);

@@ -8,6 +8,7 @@ import type { Exchange } from "../http/exchange.ts";
 import { apiVersionOf, type Kind } from "../kinds/kind.ts";
 import { type FeedBatch, FeedBehindError, refOfChange } from "../store/feed.ts";
 import { isCompacted, type Store } from "../store/store.ts";
+import { type Output, watchOutput } from "../stream/output.ts";
 import type { Presentation } from "./presentation.ts";
 import type { Selection } from "./selection.ts";
 
@@ -62,6 +63,7 @@ export class Watcher {
     presentation: Presentation,
   ): Promise<void> {
     const version = versionOf(options.resourceVersion);
+    const output = await watchOutput(exchange);
     const timeout = new AbortController();
     const timeoutMs =
       options.timeoutSeconds === undefined || options.timeoutSeconds <= 0
@@ -69,8 +71,7 @@ export class Watcher {
         : Math.min(options.timeoutSeconds * 1000, maxWatchMs);
     const cancel = this.#clock.schedule(timeoutMs, () => timeout.abort());
     const signal = AbortSignal.any([exchange.signal, timeout.signal]);
-    exchange.begin(200, "application/json");
-    const stream = new EventStream(exchange, presentation);
+    const stream = new EventStream(output, presentation);
     try {
       const start = options.sendInitialEvents
         ? { revision: await this.#sendCurrent(stream, kind, selection, options, signal), position: endOfRevision }
@@ -82,7 +83,7 @@ export class Watcher {
     } finally {
       cancel();
     }
-    exchange.end();
+    output.end();
   }
 
   async #startOf(version: ResourceVersion, signal: AbortSignal): Promise<ResourceVersion> {
@@ -241,12 +242,12 @@ function eventText(type: string, object: Json): string {
 }
 
 class EventStream {
-  readonly #exchange: Exchange;
+  readonly #output: Output;
   readonly #presentation: Presentation;
   #isFirst = true;
 
-  constructor(exchange: Exchange, presentation: Presentation) {
-    this.#exchange = exchange;
+  constructor(output: Output, presentation: Presentation) {
+    this.#output = output;
     this.#presentation = presentation;
   }
 
@@ -283,6 +284,6 @@ class EventStream {
   }
 
   async write(text: string | Buffer): Promise<void> {
-    await this.#exchange.write(text);
+    await this.#output.write(text);
   }
 }

@@ -87,7 +87,7 @@ export class Store {
   /** The API representation of a stored object. Nested values are shared: copy before changing them. */
   present(kind: Kind, stored: CatalogObject, revision: Revision = stored.revision): KubeObject {
     const { custom } = kind;
-    if (custom === undefined) return inVersion(kind, this.#withMetadata(kind, stored, revision));
+    if (custom === undefined) return withRawFields(kind, inVersion(kind, this.#withMetadata(kind, stored, revision)));
     const converted = this.#converted.get(stored)?.get(kind.version);
     const object = inVersion(kind, this.#withMetadata(kind, stored, revision, converted));
     return stored.revision < custom.revision ? (completeCustomValue(custom.schema, object) as KubeObject) : object;
@@ -330,6 +330,23 @@ export class Store {
     const latest = await this.latestRevision(signal);
     if (revision > latest) throw tooLargeVersion(String(revision), latest);
   }
+}
+
+/** Clients compare the data of a ControllerRevision byte by byte with their own encoding, which has sorted keys. */
+function withRawFields({ type }: Kind, object: KubeObject): KubeObject {
+  return type === "apps.v1.ControllerRevision" && "data" in object
+    ? { ...object, data: sorted(object["data"]) }
+    : object;
+}
+
+function sorted(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sorted);
+  if (!isMap(value)) return value;
+  return Object.fromEntries(
+    Object.keys(value)
+      .toSorted()
+      .map((key) => [key, sorted(value[key])]),
+  );
 }
 
 /** The stored form: the storage version, without `resourceVersion`. */

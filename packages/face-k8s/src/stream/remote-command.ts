@@ -1,8 +1,8 @@
-import type { WebSocket } from "ws";
 import type { Exchange } from "../http/exchange.ts";
+import { type Channels, channelsOf } from "./channels.ts";
 import { SpdyConnection, type SpdyStream } from "./spdy-connection.ts";
 import { upgrade } from "./upgrade.ts";
-import { messagesOf, sendMessage, type Wire } from "./wire.ts";
+import type { Wire } from "./wire.ts";
 
 /** Standard input, or a terminal size as JSON. Empty input means EOF. */
 export interface ClientFrame {
@@ -10,36 +10,49 @@ export interface ClientFrame {
   readonly bytes: Uint8Array;
 }
 
+export type ExitStatus = Readonly<Record<string, unknown>> & { readonly message?: string };
+
 /** The client's streams of an exec or attach. */
 export interface RemoteTerminal {
-  receive(): AsyncIterable<ClientFrame>;
+  /** The inputs, to be read concurrently. Each ends when the client disconnects. */
+  receive(): readonly AsyncIterable<ClientFrame>[];
   output(channel: "stdout" | "stderr", bytes: Uint8Array): Promise<void>;
   /** Sends the exit Status and closes the connection. */
-  end(status: Readonly<Record<string, unknown>>): Promise<void>;
+  end(status: ExitStatus): Promise<void>;
 }
 
-const webSocketProtocols = ["v5.channel.k8s.io", "v4.channel.k8s.io"];
-const spdyProtocols = ["v5.channel.k8s.io", "v4.channel.k8s.io"];
+const spdyProtocols = ["v5.", "v4.", "v3.", "v2.", ""].map((version) => `${version}channel.k8s.io`);
+const webSocketProtocols = ["", ...["v5.", "v4.", "v4.base64.", "base64.", ""].map((kind) => `${kind}channel.k8s.io`)];
 
-const channels = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
+const numbers = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
 
-function webSocketTerminal(socket: WebSocket): RemoteTerminal {
-  const send = (channel: number, bytes: Uint8Array): Promise<void> =>
-    sendMessage(socket, Buffer.concat([Uint8Array.of(channel), bytes]));
+/** What the error channel carries: a Status since v4, and before that only the message of a failure. */
+function exitText(protocol: string, status: ExitStatus): Buffer {
+  return Buffer.from(/^v[45]\./.test(protocol) ? JSON.stringify(status) : (status.message ?? ""));
+}
+
+async function* framesOf(channels: Channels): AsyncGenerator<ClientFrame, void, undefined> {
+  for await (const { channel, bytes } of channels.receive()) {
+    if (channel === numbers.stdin && bytes.length > 0) yield { channel: "stdin", bytes };
+    else if (channel === numbers.resize) yield { channel: "resize", bytes: resizeOf(bytes) };
+    else if (channel === numbers.close && bytes[0] === numbers.stdin)
+      yield { channel: "stdin", bytes: new Uint8Array() };
+  }
+}
+
+function webSocketTerminal(channels: Channels, protocol: string, wanted: readonly string[]): RemoteTerminal {
+  // Clients wait for an empty message on the first channel that they read.
+  const first = (["stdout", "stderr"] as const).find((stream) => wanted.includes(stream)) ?? "error";
+  channels.send(numbers[first], new Uint8Array()).catch(() => undefined);
   return {
-    async *receive() {
-      for await (const message of messagesOf(socket)) {
-        const [channel, ...rest] = message;
-        if (channel === channels.stdin && rest.length > 0) yield { channel: "stdin", bytes: message.subarray(1) };
-        else if (channel === channels.resize) yield { channel: "resize", bytes: resizeOf(message.subarray(1)) };
-        else if (channel === channels.close && message[1] === channels.stdin)
-          yield { channel: "stdin", bytes: new Uint8Array() };
-      }
+    receive: () => [framesOf(channels)],
+    async output(channel, bytes) {
+      if (wanted.includes(channel)) await channels.send(numbers[channel], bytes);
     },
-    output: (channel, bytes) => send(channels[channel], bytes),
     async end(status) {
-      await send(channels.error, Buffer.from(JSON.stringify(status)));
-      socket.close(1000);
+      const text = exitText(protocol, status);
+      if (text.length > 0) await channels.send(numbers.error, text);
+      channels.close();
     },
   };
 }
@@ -58,10 +71,12 @@ function resizeOf(bytes: Uint8Array): Uint8Array {
 class SpdyTerminal implements RemoteTerminal {
   readonly #streams = new Map<string, SpdyStream>();
   readonly #wire: Wire;
+  readonly #protocol: string;
   readonly #complete = Promise.withResolvers<void>();
   readonly #closed: Promise<void>;
 
-  constructor(wire: Wire, wanted: readonly string[]) {
+  constructor(wire: Wire, protocol: string, wanted: readonly string[]) {
+    this.#protocol = protocol;
     this.#wire = wire;
     const connection = new SpdyConnection(wire, (stream) => {
       this.#streams.set(stream.headers.get("streamtype") ?? "", stream);
@@ -76,15 +91,22 @@ class SpdyTerminal implements RemoteTerminal {
     return this.#complete.promise;
   }
 
-  async *receive(): AsyncGenerator<ClientFrame, void, undefined> {
+  receive(): readonly AsyncIterable<ClientFrame>[] {
+    return [this.#input(), this.#sizes()];
+  }
+
+  async *#input(): AsyncGenerator<ClientFrame, void, undefined> {
     const input = this.#streams.get("stdin");
-    const resize = this.#streams.get("resize");
     if (input !== undefined) {
       for await (const bytes of input.read()) yield { channel: "stdin", bytes };
       yield { channel: "stdin", bytes: new Uint8Array() };
     }
-    if (resize !== undefined)
-      for await (const bytes of resize.read()) yield { channel: "resize", bytes: resizeOf(bytes) };
+    await this.#closed;
+  }
+
+  async *#sizes(): AsyncGenerator<ClientFrame, void, undefined> {
+    for await (const bytes of this.#streams.get("resize")?.read() ?? [])
+      yield { channel: "resize", bytes: resizeOf(bytes) };
     await this.#closed;
   }
 
@@ -92,8 +114,9 @@ class SpdyTerminal implements RemoteTerminal {
     await this.#streams.get(channel)?.write(bytes);
   }
 
-  async end(status: Readonly<Record<string, unknown>>): Promise<void> {
-    await this.#streams.get("error")?.write(Buffer.from(JSON.stringify(status)));
+  async end(status: ExitStatus): Promise<void> {
+    const text = exitText(this.#protocol, status);
+    if (text.length > 0) await this.#streams.get("error")?.write(text);
     for (const stream of this.#streams.values()) await stream.end();
     this.#wire.close();
   }
@@ -102,8 +125,11 @@ class SpdyTerminal implements RemoteTerminal {
 /** Upgrades the connection for exec or attach. `streams` are the requested channels. */
 export async function openTerminal(exchange: Exchange, streams: readonly string[]): Promise<RemoteTerminal> {
   const upgraded = await upgrade(exchange, { webSocket: webSocketProtocols, spdy: spdyProtocols });
-  if (upgraded.type === "websocket") return webSocketTerminal(upgraded.socket);
-  const terminal = new SpdyTerminal(upgraded.wire, ["error", ...streams]);
+  const { protocol } = upgraded;
+  if (upgraded.type === "websocket") return webSocketTerminal(channelsOf(upgraded.socket, protocol), protocol, streams);
+  const hasResize = /^v[345]\./.test(protocol);
+  const opened = streams.filter((stream) => hasResize || stream !== "resize");
+  const terminal = new SpdyTerminal(upgraded.wire, protocol, ["error", ...opened]);
   await terminal.ready;
   return terminal;
 }

@@ -67,11 +67,10 @@ export async function* messagesOf(socket: WebSocket): AsyncGenerator<Uint8Array,
   }
 }
 
-export function sendMessage(socket: WebSocket, bytes: Uint8Array): Promise<void> {
+/** Sends a string as a text message, and bytes as a binary one. */
+export function sendMessage(socket: WebSocket, message: string | Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
-    socket.send(bytes, { binary: true }, (error) =>
-      error === undefined || error === null ? resolve() : reject(error),
-    );
+    socket.send(message, (error) => (error === undefined || error === null ? resolve() : reject(error)));
   });
 }
 

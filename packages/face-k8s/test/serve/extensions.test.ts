@@ -25,7 +25,7 @@ function convert(review: unknown) {
 
 const backend = createServer({ cert, key, ca, requestCert: true, rejectUnauthorized: false }, (request, response) => {
   const reply = (body: unknown) => response.end(JSON.stringify(body));
-  if (request.url === "/convert") void json(request).then(convert).then(reply);
+  if (request.url === "/convert?timeout=30s") void json(request).then(convert).then(reply);
   else if (request.url === "/apis/remote.example/v1")
     reply({ resources: [{ name: "things", kind: "Thing", verbs: ["list"] }] });
   else reply({ headers: request.headers, client: (request.socket as TLSSocket).getPeerCertificate().subject.CN });
@@ -90,7 +90,7 @@ test("a conversion webhook converts writes, reads, lists and watch events", asyn
     spec: {
       group: "example.com",
       scope: "Cluster",
-      names: { plural: "boxes", kind: "Box" },
+      names: { plural: "boxes", kind: "Tea-box" },
       versions: [version("v1", "size"), version("v2", "width")],
       conversion: { strategy: "Webhook", webhook },
     },
@@ -99,14 +99,16 @@ test("a conversion webhook converts writes, reads, lists and watch events", asyn
   await eventually(ask, boxes).toHaveProperty("items");
   const { metadata } = await created(ask, boxes, {
     apiVersion: "example.com/v2",
-    kind: "Box",
+    kind: "Tea-box",
     metadata: { name: "a" },
     spec: { width: 1 },
   });
   await ask(`${boxes}/a`, mergePatch({ spec: { width: 2 } }));
-  expect((await face.context.objects.get({ group: "example.com", kind: "Box", name: "a" }))?.value["spec"]).toEqual({
-    size: 2,
-  });
+  expect((await face.context.objects.get({ group: "example.com", kind: "Tea-box", name: "a" }))?.value["spec"]).toEqual(
+    {
+      size: 2,
+    },
+  );
   expect((await ask(boxes)).json).toHaveProperty("items.0.spec", { width: 2 });
   const events = watch(face, `${boxes}?watch=1&resourceVersion=${metadata.resourceVersion}`);
   expect((await events.next()).value).toMatchObject({ type: "MODIFIED", object: { spec: { width: 2 } } });

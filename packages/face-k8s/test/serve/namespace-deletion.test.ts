@@ -43,3 +43,26 @@ test.each([
   await face.context.objects.write({ writes: [{ type: "put", ref: { kind: "Namespace", name }, value }] });
   await eventually(ask, path).toMatchObject({ metadata: { uid }, spec: { finalizers } });
 });
+
+test("a namespace's pods go first, and nothing replaces them", async () => {
+  const path = "/api/v1/namespaces/ordered";
+  await created(ask, "/api/v1/namespaces", { metadata: { name: "ordered" } });
+  await eventually(ask, `${path}/serviceaccounts/default`).toMatchObject({ kind: "ServiceAccount" });
+  const [labels, spec] = [{ app: "web" }, { containers: [{ name: "main", image: "web:1" }] }];
+  await created(ask, `${path}/configmaps`, { metadata: { name: "settings" } });
+  await created(ask, `${path}/pods`, { metadata: { name: "slow", finalizers: ["example.org/hold"] }, spec });
+  await created(ask, `${path}/replicationcontrollers`, {
+    metadata: { name: "web" },
+    spec: { template: { metadata: { labels }, spec } },
+  });
+  await eventually(ask, `${path}/pods`).toHaveProperty("items.length", 2);
+  await ask(path, { method: "DELETE" });
+  await eventually(ask, path).toHaveProperty("status.conditions");
+  await eventually(ask, `${path}/pods`).toMatchObject({
+    items: [{ metadata: { deletionTimestamp: expect.any(String) } }],
+  });
+  for (const kept of ["configmaps/settings", "serviceaccounts/default"])
+    expect((await ask(`${path}/${kept}`)).status).toBe(200);
+  await ask(`${path}/pods/slow`, mergePatch({ metadata: { finalizers: null } }));
+  await eventually(ask, path).toMatchObject({ code: 404 });
+});

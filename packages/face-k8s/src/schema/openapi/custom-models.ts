@@ -11,37 +11,52 @@ function customModelName({ group, version, kind }: Pick<Kind, "group" | "version
 /** Keywords that OpenAPI v2 lacks. */
 const onlyInVersion3: ReadonlySet<string> = new Set(["anyOf", "oneOf", "allOf", "not", "nullable", "default"]);
 
+/** kubectl validates by this document, and would refuse a null or an unknown field wherever it finds a type or properties. */
 function versionTwo(schema: CustomSchema): Json {
-  if (schema["x-kubernetes-preserve-unknown-fields"] === true || schema["x-kubernetes-int-or-string"] === true) {
-    const { description } = schema;
-    return { ...(description === undefined ? {} : { description }), "x-kubernetes-preserve-unknown-fields": true };
-  }
   const result: Json = {};
   for (const [key, value] of Object.entries(schema)) if (!onlyInVersion3.has(key)) result[key] = value;
-  const { properties, items, additionalProperties } = schema;
+  const { properties, items, additionalProperties, required } = schema;
+  if (typeof additionalProperties === "object") result["additionalProperties"] = versionTwo(additionalProperties);
+  if (required !== undefined) result["required"] = required.filter((name) => properties?.[name]?.nullable !== true);
+  if (schema.nullable === true || schema["x-kubernetes-preserve-unknown-fields"] === true) {
+    const { type: _, items: __, properties: ___, ...untyped } = result;
+    return untyped;
+  }
   if (properties !== undefined)
     result["properties"] = Object.fromEntries(
       Object.entries(properties).map(([name, field]) => [name, versionTwo(field)]),
     );
   if (items !== undefined) result["items"] = versionTwo(items);
-  if (typeof additionalProperties === "object") result["additionalProperties"] = versionTwo(additionalProperties);
   return result;
+}
+
+/** Adds the fields of every resource to the root and to embedded resources. */
+function withResourceFields(schema: CustomSchema, collector: ModelCollector, isRoot = false): CustomSchema {
+  const inner = (field: CustomSchema): CustomSchema => withResourceFields(field, collector);
+  const { properties, items, additionalProperties } = schema;
+  const fields = properties && Object.fromEntries(Object.entries(properties).map(([name, one]) => [name, inner(one)]));
+  const own = {
+    apiVersion: { type: "string", description: "APIVersion defines the group and version of the object's schema." },
+    kind: { type: "string", description: "Kind is the type of the object, in CamelCase." },
+    metadata: { ...collector.reference("meta.v1.ObjectMeta"), description: "Standard object's metadata." },
+  };
+  return {
+    ...schema,
+    ...(fields && { properties: fields }),
+    ...((isRoot || schema["x-kubernetes-embedded-resource"] === true) && { properties: { ...fields, ...own } }),
+    ...(items && { items: inner(items) }),
+    ...(typeof additionalProperties === "object" && { additionalProperties: inner(additionalProperties) }),
+  };
 }
 
 /** Adds the schema of a custom kind and refers to it. */
 export function customReference(collector: ModelCollector, kind: Kind, dialect: Dialect): Json {
-  const given = (kind.custom?.schema ?? {}) as CustomSchema;
-  const schema = dialect === "v3" ? { ...given } : versionTwo(given);
+  const given = withResourceFields((kind.custom?.schema ?? {}) as CustomSchema, collector, true);
+  const isOpen = given["x-kubernetes-preserve-unknown-fields"] === true;
   const { group, version, kind: name } = kind;
   return collector.add(customModelName(kind), {
-    ...schema,
+    ...(dialect === "v3" ? given : isOpen ? {} : versionTwo(given)),
     type: "object",
-    properties: {
-      apiVersion: { type: "string" },
-      kind: { type: "string" },
-      ...(schema["properties"] as Json | undefined),
-      metadata: collector.reference("meta.v1.ObjectMeta"),
-    },
     "x-kubernetes-group-version-kind": [{ group, kind: name, version }],
   });
 }

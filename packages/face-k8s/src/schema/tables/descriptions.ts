@@ -301,7 +301,7 @@ meta.v1.LabelSelectorRequirement.operator In, NotIn, Exists or DoesNotExist.
 meta.v1.LabelSelectorRequirement.values Values that the label must have, or must not.
 meta.v1.ObjectMeta Metadata common to all objects.
 meta.v1.ObjectMeta.annotations Arbitrary metadata that selectors ignore.
-meta.v1.ObjectMeta.creationTimestamp When the object was created; set by the server.
+meta.v1.ObjectMeta.creationTimestamp CreationTimestamp is a timestamp that the server sets when it creates the object.
 meta.v1.ObjectMeta.deletionTimestamp When the object's deletion is due; set by the server.
 meta.v1.ObjectMeta.finalizers Deletion waits until this list is empty.
 meta.v1.ObjectMeta.generateName The beginning of a name that the server completes.

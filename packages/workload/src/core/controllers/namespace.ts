@@ -76,11 +76,20 @@ function remainingConditions(remaining: readonly KubernetesObject[]): readonly C
   ];
 }
 
+/** Pods, and the objects from which the controllers would make new ones. */
+function isWorkload({ apiVersion, kind }: KubernetesObject): boolean {
+  if (apiVersion === "v1") return kind === "Pod" || kind === "ReplicationController";
+  return /^(apps|batch|(.*\.)?revoada\.dev)\//.test(apiVersion);
+}
+
+/** Deletes the pods first, so that they keep their tokens, Services and configuration while they stop. */
 function terminate({ namespace, content, isContentComplete }: NamespaceView, plan: Plan): void {
+  const objects = [...content];
+  const hasPods = objects.some(({ apiVersion, kind }) => apiVersion === "v1" && kind === "Pod");
   const remaining: KubernetesObject[] = [];
-  for (const object of content) {
+  for (const object of objects) {
     if (plan.isFull) return;
-    if (object.metadata.deletionTimestamp === undefined) plan.remove(object);
+    if (object.metadata.deletionTimestamp === undefined && (!hasPods || isWorkload(object))) plan.remove(object);
     if (!plan.drops(object)) remaining.push(object);
   }
   if (!isContentComplete) return;
