@@ -2,7 +2,8 @@ import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/p
 import { isIPv4 } from "node:net";
 import { join } from "node:path";
 import { formatCidr } from "./core/ipv4.ts";
-import { bridgeName, type Topology } from "./links.ts";
+import { bridgeName } from "./core/nft-table.ts";
+import type { Topology } from "./links.ts";
 
 /** Runtimes use the first configuration in lexical order. */
 export const cniFileName = "00-revoada.conflist";

@@ -19,4 +19,4 @@ export {
 } from "./kernel-network.ts";
 export { type NetworkState, NodePortProxy } from "./node-port-proxy.ts";
 export { withdrawNode } from "./pod-range.ts";
-export { readResolvConf, type ResolvConf } from "./resolv-conf.ts";
+export { readResolvConf, readUpstreams, type ResolvConf } from "./resolv-conf.ts";

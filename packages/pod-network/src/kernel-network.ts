@@ -12,9 +12,11 @@ import { type HostPort, type PortRules, RuleCache } from "./core/port-rules.ts";
 import { dnsPort, type RuleInput, serviceRules } from "./core/service-rules.ts";
 import { DnsServer } from "./dns-server.ts";
 import { Firewall } from "./firewall.ts";
+import { droppingFirewall, whyTooOld } from "./host-checks.ts";
 import {
   findUnderlay,
   removeLinks,
+  routeLoopback,
   syncBridge,
   syncRoutes,
   type Topology,
@@ -53,15 +55,14 @@ export interface KernelNetworkState extends NetworkState {
   readonly upstreams: readonly string[];
 }
 
-/** Why {@link KernelNetwork} cannot work on this host; undefined if it can. Changes nothing. */
+/** Why {@link KernelNetwork} cannot work on this host; undefined if it can. Leaves the host as it was. */
 export async function whyNoKernelNetwork(address: string): Promise<string | undefined> {
   if (process.platform !== "linux") return "nftables needs Linux";
   if (process.getuid?.() !== 0) return "nftables needs root";
   if (!isIPv4(address)) return `the pod network needs an IPv4 address, not ${address}`;
-  return Promise.all([run("nft list tables"), run("ip -Version")]).then(
-    () => undefined,
-    (error: Error) => error.message,
-  );
+  return Promise.all([run("nft list tables"), run("ip -Version")])
+    .then(() => whyTooOld())
+    .catch((error: Error) => error.message);
 }
 
 /** Removes the links, routes, rules and files that a {@link KernelNetwork} with this directory created. Does nothing if it created none. */
@@ -69,6 +70,7 @@ export async function removeKernelNetwork(directory: string): Promise<void> {
   const cniFile = await readFile(join(directory, receiptName), "utf8").catch(() => undefined);
   if (cniFile === undefined) return;
   if (cniFile.endsWith(cniFileName)) await rm(cniFile, { force: true });
+  routeLoopback(false);
   await new Firewall(directory).remove();
   await removeLinks();
   await rm(directory, { recursive: true, force: true });
@@ -89,6 +91,7 @@ export class KernelNetwork implements AsyncDisposable {
   #dns: { readonly host: string; readonly server: DnsServer } | undefined;
   /** The topology that the kernel has, as JSON. */
   #applied = "";
+  #droppingTable: string | undefined;
   #rules: (RuleInput & NetworkState) | undefined;
   #ready: { readonly podRange: string; readonly nameServers: readonly string[] } | undefined;
 
@@ -105,6 +108,11 @@ export class KernelNetwork implements AsyncDisposable {
   /** Defined once pods can start. The second name server is another node's, in case this one crashes. */
   get ready(): { readonly podRange: string; readonly nameServers: readonly string[] } | undefined {
     return this.#ready;
+  }
+
+  /** The nftables table of a host firewall that seems to drop the packets of pods, as of the last `recheck`. */
+  get droppingTable(): string | undefined {
+    return this.#droppingTable;
   }
 
   /** Applies what has changed. On a node without a range, it claims one and expects another call with the updated Node. Calls must not overlap. */
@@ -140,6 +148,7 @@ export class KernelNetwork implements AsyncDisposable {
   async recheck(): Promise<void> {
     this.#applied = "";
     await this.#firewall.verify();
+    this.#droppingTable = await droppingFirewall(formatCidr(this.#range)).catch(() => undefined);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -158,6 +167,7 @@ export class KernelNetwork implements AsyncDisposable {
       await setImmediate();
     }
     await this.#firewall.apply(serviceRules(parts, input));
+    routeLoopback(input.hostPorts.some(({ hostIp }) => hostIp === "" || isLoopback(hostIp)));
   }
 
   async #stopDns(): Promise<void> {

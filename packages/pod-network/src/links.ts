@@ -2,9 +2,9 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { FabricError } from "@revoada/fabric";
 import { run, succeeds } from "./command.ts";
 import { addressAt, type Cidr, formatCidr, overlaps, parseCidr } from "./core/ipv4.ts";
+import { bridgeName } from "./core/nft-table.ts";
 import { gatewayOf, isDirect, type NetworkNode } from "./core/nodes.ts";
 
-export const bridgeName = "revoada0";
 const vxlanName = "revoada-vxlan";
 const vxlanSettings = "id 7276 dstport 4789 nolearning";
 export const vxlanOverheadBytes = 50;
@@ -72,6 +72,13 @@ async function enableForwarding(): Promise<void> {
   if (readFileSync(forwarding, "utf8").trim() !== "1") writeFileSync(forwarding, "1");
   // Without it, replies between two pods on the bridge bypass the translation of Service addresses.
   if (!existsSync("/proc/sys/net/bridge")) await run("modprobe br_netfilter");
+}
+
+/** Lets connections to loopback be forwarded to pods. The table's chain `guard-loopback` must exist first, or pods could reach the host's loopback. */
+export function routeLoopback(isEnabled: boolean): void {
+  const path = `/proc/sys/net/ipv4/conf/${bridgeName}/route_localnet`;
+  const value = isEnabled ? "1" : "0";
+  if (existsSync(path) && readFileSync(path, "utf8").trim() !== value) writeFileSync(path, value);
 }
 
 function linkCommands(

@@ -13,10 +13,36 @@ function decode(bytes: Buffer): string {
   return new TextDecoder(encoding).decode(bytes);
 }
 
-/** Reads the named file, or else the host's. With systemd-resolved that is its list of upstream servers, because pods cannot reach its stub. */
-export function readResolvConf(path?: string): ResolvConf {
-  const file = path ?? ["/run/systemd/resolve/resolv.conf", "/etc/resolv.conf"].find((one) => existsSync(one));
-  const lines = (file === undefined ? "" : decode(readFileSync(file))).split(/[\r\n]/).map((line) =>
+/** The host's files: systemd-resolved's list of upstream servers, and the one that programs read. */
+const hostFiles = ["/run/systemd/resolve/resolv.conf", "/etc/resolv.conf"] as const;
+
+/** Reads the named file, or else the host's. With systemd-resolved that is its list of upstream servers, if it has any, because pods cannot reach its stub. */
+export function readResolvConf(path?: string, files: readonly string[] = hostFiles): ResolvConf {
+  if (path !== undefined) return parse(decode(readFileSync(path)));
+  const found = readExisting(files);
+  return found.find(({ servers }) => servers.length > 0) ?? found[0] ?? parse("");
+}
+
+/**
+ * The servers to which the node's DNS server, at the address `own`, forwards. It runs on the host and so can use a stub resolver, which knows
+ * the domains of VPNs. A stub that asks this server in turn is passed over.
+ */
+export function readUpstreams(
+  own: string | undefined,
+  path?: string,
+  files: readonly string[] = hostFiles,
+): readonly string[] {
+  const { servers } = readResolvConf(path, files);
+  if (path !== undefined || servers.includes(own ?? "")) return servers;
+  return readResolvConf(undefined, files.toReversed()).servers;
+}
+
+function readExisting(files: readonly string[]): readonly ResolvConf[] {
+  return files.filter((file) => existsSync(file)).map((file) => parse(decode(readFileSync(file))));
+}
+
+function parse(text: string): ResolvConf {
+  const lines = text.split(/[\r\n]/).map((line) =>
     line
       .replace(/[#;].*/, "")
       .trim()

@@ -4,7 +4,14 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { DnsServer, type NetworkObject, readResolvConf, readServices, type SocketAddress } from "@revoada/pod-network";
+import {
+  DnsServer,
+  type NetworkObject,
+  readResolvConf,
+  readUpstreams,
+  readServices,
+  type SocketAddress,
+} from "@revoada/pod-network";
 import dns from "dns-packet";
 import { expect, onTestFinished, test } from "vitest";
 import { service } from "./objects.ts";
@@ -111,4 +118,28 @@ test.for(["utf8", "utf16le"] as const)("a resolv.conf in %s with a BOM and CRLF 
     encoding,
   );
   expect(readResolvConf(path)).toEqual({ servers: ["192.0.2.1"], searches: ["lan"], options: ["edns0"] });
+});
+
+test("a name without records exists if there are names below it", async () => {
+  const { resolver } = await serve(service("web", {}));
+  for (const name of ["", "svc.", "shop.svc.", "_tcp.web.shop.svc.", "pod.", "shop.pod."])
+    await expect(resolver.resolve4(`${name}cluster.local`), name).rejects.toMatchObject({ code: "ENODATA" });
+  for (const name of ["other.svc", "_udp.web.shop.svc", "other"])
+    await expect(resolver.resolve4(`${name}.cluster.local`), name).rejects.toMatchObject({ code: "ENOTFOUND" });
+});
+
+test.for([
+  { upstream: "nameserver 192.0.2.1", pods: ["192.0.2.1"], daemon: ["127.0.0.53"] },
+  { upstream: "# No DNS servers known.", pods: ["127.0.0.53"], daemon: ["127.0.0.53"] },
+  { upstream: "nameserver 10.244.0.1", pods: ["10.244.0.1"], daemon: ["10.244.0.1"] },
+])("with $upstream behind a stub, pods get $pods and the daemon asks $daemon", ({ upstream: text, pods, daemon }) => {
+  const directory = mkdtempSync(join(tmpdir(), "revoada-resolv-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const files = [join(directory, "upstream"), join(directory, "stub")] as const;
+  writeFileSync(files[0], text);
+  writeFileSync(files[1], "nameserver 127.0.0.53");
+  expect([readResolvConf(undefined, files).servers, readUpstreams("10.244.0.1", undefined, files)]).toEqual([
+    pods,
+    daemon,
+  ]);
 });

@@ -146,3 +146,35 @@ test("a pod gets variables for the Services of its own namespace only", () => {
     MY_WEB_PORT_80_TCP: "tcp://10.96.0.20:80",
   });
 });
+
+test("host ports answer on loopback, except for a daemon's port and for Services", () => {
+  const port = (hostIp: string, hostPort: number) =>
+    ({ protocol: "TCP", hostIp, hostPort, address: "10.244.0.2", containerPort: 80 }) as const;
+  const hostPorts = [port("127.0.0.2", 81), port("", 82), port("192.0.2.1", 83), port("", 7400)];
+  const services = readServices(service("web", { externalIPs: ["127.0.0.1"] }));
+  const { table } = serviceRules(new RuleCache().rulesOf(services, input), { ...input, hostPorts });
+  const forwarded = [...(table.sets.get("loopback")?.elements ?? [])].filter(([, verdict]) => verdict !== "accept");
+  expect(forwarded.map(([key]) => key)).toEqual(["127.0.0.2 . tcp . 81", "127.0.0.1 . tcp . 82"]);
+});
+
+test.skipIf(inKernel().status !== 0)(
+  "a firewall that drops forwarded packets is found until it has an exception, and an old kernel with the features passes (needs root and nft)",
+  () => {
+    const program = `const { droppingFirewall, whyTooOld } = await import(process.argv[1]);
+      const found = [await whyTooOld("4.18.0-553.el8")];
+      for (const command of ["flush ruleset", "table ip filter { chain FORWARD { type filter hook forward priority 0; policy drop; }; }", "add rule ip filter FORWARD iifname revoada0 accept"]) {
+        child_process.execFileSync("nft", [command]);
+        found.push(await droppingFirewall("10.244.0.0/16"));
+      }
+      console.log(JSON.stringify(found));`;
+    const node = [
+      process.execPath,
+      "--conditions=@revoada/source",
+      "-e",
+      program,
+      import.meta.dirname + "/../src/host-checks.ts",
+    ];
+    const { stdout, stderr } = spawnSync("unshare", ["--net", ...node], { encoding: "utf8" });
+    expect(stdout.trim(), stderr).toBe('[null,null,"ip filter",null]');
+  },
+);

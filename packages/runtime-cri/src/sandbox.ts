@@ -201,8 +201,8 @@ export class Sandbox {
       hostsFile(this.pod, this.address, readIfPresent("/etc/hosts")),
     ];
     await mkdir(this.#directory, { recursive: true });
-    // Running containers may have appended to it.
-    if (!readIfPresent(path).startsWith(hosts)) await writeShared(path, hosts, 0o644);
+    // Running containers may have appended to it. Earlier releases wrote it without the first line, a comment.
+    if (!readIfPresent(path).includes(hosts.slice(hosts.indexOf("\n") + 1))) await writeShared(path, hosts, 0o644);
     this.id = id;
     this.#attempt = attempt;
     this.isStopped = false;

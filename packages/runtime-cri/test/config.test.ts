@@ -73,7 +73,9 @@ test("without cluster DNS a pod gets the node's resolver", () => {
 
 test("a pod on the host's network gets the node's hosts file and its aliases", () => {
   const sandbox = { hostAliases: [{ ip: "192.0.2.9", hostnames: ["db"] }] };
-  expect(hostsFile({ ...pod, hostNetwork: true, sandbox }, "", "# node")).toBe("# node\n192.0.2.9\tdb\n");
+  expect(hostsFile({ ...pod, hostNetwork: true, sandbox }, "", "# node")).toBe(
+    "# Kubernetes-managed hosts file (host network).\n# node\n192.0.2.9\tdb\n",
+  );
 });
 
 test("runAsNonRoot admits only a numeric user other than root", () => {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { virtualClock } from "@revoada/fabric/memory";
 import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";
 import { type Container, isPodReady, type PodSpec } from "@revoada/workload";
+import type { NodeAgentOptions } from "@revoada/workload/agent";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { VirtualRuntime } from "./support/virtual-runtime.ts";
@@ -12,7 +13,7 @@ const container = (name: string, more: Partial<Container> = {}): Container => ({
 const check = { exec: { command: ["check"] }, periodSeconds: 1 };
 
 /** Runs a pod in virtual time. Its programs ignore SIGTERM, and its commands exit as `commands.exit` says. */
-async function run(spec: PodSpec) {
+async function run(spec: PodSpec, options: Partial<NodeAgentOptions> = {}) {
   const clock = virtualClock();
   const directory = mkdtempSync(join(tmpdir(), "revoada-lifecycle-"));
   const runtime = new VirtualRuntime("one", clock, { ignoresTerm: () => true, onRun: () => undefined });
@@ -24,7 +25,7 @@ async function run(spec: PodSpec) {
     return queuedStream({ queue, send: async () => undefined, close: async () => undefined });
   }) as never;
   const [start, stop] = [vi.spyOn(runtime, "start"), vi.spyOn(runtime, "stop")];
-  const fixture = new AgentFixture(directory, [runtime], { clock });
+  const fixture = new AgentFixture(directory, [runtime], { clock, ...options });
   onTestFinished(async () => {
     await Promise.all([fixture[Symbol.asyncDispose](), clock.advanceAsync(1_000)]);
     rmSync(directory, { recursive: true });
@@ -151,4 +152,83 @@ test("a shutdown runs hooks, stops sidecars last, and neither restarts nor finis
     ["a 5000", "proxy 2000"],
   ]);
   expect(status?.containerStatuses?.[0]?.state).toHaveProperty("running");
+});
+
+test("a new image starts at once, however long the back-off has grown", async () => {
+  const { runtime, fixture, after, started } = await run({
+    runtimeClassName: "process",
+    containers: [container("main", { image: "one" })],
+  });
+  for (let runs = 0; runs < 8; runs += 1) await after(10_000).then(() => runtime.kill());
+  const [pod, runs] = [await after(1), started().length];
+  expect(pod.status?.containerStatuses?.[0]?.state?.waiting?.reason).toBe("CrashLoopBackOff");
+  await fixture.put({ ...pod, spec: { ...pod.spec, containers: [container("main", { image: "two" })] } } as never);
+  await after(10);
+  runtime.kill();
+  await after(10);
+  expect(started()).toHaveLength(runs + 2);
+});
+
+test("a pod is rejected if another keeps its host port, and not if that one is being deleted", async () => {
+  const spec = { containers: [container("main", { ports: [{ containerPort: 80, hostPort: 8080 }] })] };
+  const { fixture, after, remove } = await run(spec);
+  await fixture.create("later", spec);
+  await after(5_000);
+  expect((await fixture.pod("later", () => true)).status).toMatchObject({ phase: "Failed", reason: "NodePorts" });
+  expect((await fixture.event("NodePorts", "later")).source?.component).toBe("kubelet");
+  await remove();
+  await fixture.create("successor", spec);
+  await after(5_000);
+  expect((await fixture.pod("successor", () => true)).status?.phase).toBe("Running");
+});
+
+test("the status and its conditions name the generation that they describe", async () => {
+  const { fixture, after } = await run({ containers: [container("main")] });
+  const pod = await after(10);
+  await fixture.put({ ...pod, metadata: { ...pod.metadata, generation: 7 } });
+  const { status } = await after(10);
+  expect([status, ...(status?.conditions ?? [])].map((one) => one?.observedGeneration)).toEqual(Array(6).fill(7));
+});
+
+test("an init container that waits for a volume is initializing", async () => {
+  const { fixture, after } = await run({ containers: [container("main")] });
+  const volumes = [{ name: "late", configMap: { name: "not-yet" } }];
+  await fixture.create("waiting", { initContainers: [container("first")], containers: [container("main")], volumes });
+  await after(100);
+  const { status } = await fixture.pod("waiting", () => true);
+  expect(status?.initContainerStatuses?.[0]?.state?.waiting).toMatchObject({
+    reason: "PodInitializing",
+    message: expect.stringContaining("not-yet"),
+  });
+});
+
+test("under memory pressure pods above their request are evicted by priority, until the shortage ends", async () => {
+  const [mebibyte, reports] = [2 ** 20, [] as string[]];
+  let availableBytes = 500 * mebibyte;
+  const memory = {
+    reserveBytes: 100 * mebibyte,
+    availableBytes: () => availableBytes,
+    onPressure: (text: string) => reports.push(text),
+  };
+  const { runtime, fixture, after } = await run(
+    { containers: [container("main", { resources: { requests: { memory: "1Gi" } } })] },
+    { memory },
+  );
+  const sizes = { web: 900, critical: 900, important: 800, batch: 200, small: 10 };
+  for (const [name, priority] of Object.entries({ critical: 2e9, important: 10, batch: 0, small: -1 }))
+    await fixture.create(name, { priority, containers: [container("main")] });
+  await after(100);
+  const pods = fixture.agent.pods().map(({ metadata }) => ({ ...metadata, name: metadata.name as keyof typeof sizes }));
+  runtime.statistics = async () =>
+    pods.map(({ uid, name }) => ({ pod: uid, memoryBytes: sizes[name] * mebibyte })) as never;
+  availableBytes = 50 * mebibyte;
+  runtime.onExit(() => (availableBytes += 30 * mebibyte));
+  const evicted = async () =>
+    fixture.agent.pods().flatMap(({ metadata, status }) => (status?.reason === "Evicted" ? metadata.name : []));
+  await after(2_500);
+  expect(await evicted()).toEqual(["batch"]);
+  await after(40_000);
+  expect(await evicted()).toEqual(["important", "batch"]);
+  expect(reports).toEqual(["the node has less than 100Mi of memory available", ""]);
+  expect((await fixture.pod("batch", () => true)).status?.message).toContain("used 200Mi with a request of 0Ki");
 });

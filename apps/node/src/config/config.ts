@@ -48,8 +48,9 @@ export interface NodeConfig {
   readonly faces?: readonly FaceSetting[];
   /** Default: `off`. */
   readonly processes?: ProcessMode;
-  /** Further user and group ids that programs may run as, each as `FROM-TO`. */
   readonly diskReserve?: number;
+  readonly memoryReserve?: number;
+  /** Further user and group ids that programs may run as, each as `FROM-TO`. */
   readonly processIds?: readonly string[];
   readonly containers?: string;
   readonly podNetwork?: (typeof podNetworkModes)[number];

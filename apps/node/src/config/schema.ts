@@ -157,6 +157,7 @@ const shapes: Readonly<Record<SettingName, Schema>> = {
   contentQuota: size,
   contentUploadLimit: size,
   diskReserve: { anyOf: [size, { const: 0 }] },
+  memoryReserve: { anyOf: [size, { const: 0 }] },
   upgradeVersion: { type: "string", minLength: 1, maxLength: 64, examples: ["1.10.2"] },
   historyRevisions: { type: "integer", minimum: 1, maximum: 1_000_000_000 },
   stateCheckSeconds: { type: "integer", minimum: 1, maximum: 604_800 },

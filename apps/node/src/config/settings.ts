@@ -284,6 +284,15 @@ export const settings: Settings = {
     },
     parse: (value) => (value === 0 || value === "0" ? 0 : parseSize(value)),
   },
+  memoryReserve: {
+    flag: {
+      name: "memory-reserve",
+      value: "SIZE",
+      summary:
+        "available memory below which the node evicts pods that use more than they request; 0 turns this off (default: 100Mi, at most a tenth of the memory)",
+    },
+    parse: (value) => (value === 0 || value === "0" ? 0 : parseSize(value)),
+  },
   containers: {
     flag: {
       name: "containers",

@@ -11,6 +11,7 @@ import {
   KernelNetwork,
   NodePortProxy,
   readResolvConf,
+  readUpstreams,
   removeKernelNetwork,
   type Service,
   serviceEnvironment,
@@ -74,6 +75,7 @@ export class NodeNetwork implements AsyncDisposable {
   #syncing: Promise<number> | undefined;
   #checkedMs: number;
   #error: string | undefined;
+  #hasNoUpstreams = false;
 
   private constructor(options: NodeNetworkOptions, proxyReason: string | undefined) {
     const { podNetwork: mode = "auto", podRange: range = "10.244.0.0/16" } = options.config;
@@ -111,11 +113,12 @@ export class NodeNetwork implements AsyncDisposable {
     const kernel = this.#kernel && `nftables, pods in ${this.#kernel.ready?.podRange ?? "no range yet"}`;
     const proxy = this.#proxy && `proxy for NodePorts only: ${this.#proxyReason}`;
     const state = this.#isReady() ? "running" : "starting";
+    const error = this.#error ?? this.#hostProblem();
     return {
       name: "services",
       state,
       detail: kernel ?? proxy ?? "off",
-      ...(this.#error === undefined ? {} : { error: this.#error }),
+      ...(error === undefined ? {} : { error }),
     };
   }
 
@@ -138,7 +141,7 @@ export class NodeNetwork implements AsyncDisposable {
 
   /** Processes get Service variables only where they can reach cluster IPs. */
   environment(pod: Pod): Readonly<Record<string, string>> {
-    if (this.#kernel === undefined && runtimeOfPod(pod) !== "cri") return {};
+    if (this.#kernel === undefined && runtimeOfPod(pod) === "process") return {};
     const namespace = pod.spec.enableServiceLinks === false ? undefined : (pod.metadata.namespace ?? "default");
     return serviceEnvironment(this.#index.list(), namespace);
   }
@@ -153,6 +156,20 @@ export class NodeNetwork implements AsyncDisposable {
     await this.#syncing;
     this.#proxy?.[Symbol.dispose]();
     await this.#kernel?.[Symbol.asyncDispose]();
+  }
+
+  #upstreams(): readonly string[] {
+    return readUpstreams(this.#kernel?.ready?.nameServers[0], this.#options.config.resolvConf);
+  }
+
+  /** What keeps pods from reaching others, although the network is set up. */
+  #hostProblem(): string | undefined {
+    const table = this.#kernel?.droppingTable;
+    if (table !== undefined)
+      return `the firewall's table "${table}" drops forwarded packets and has no exception for the pod range: see "Host firewalls" in docs/containers.md`;
+    return this.#hasNoUpstreams
+      ? "no name server is configured, so pods resolve only names of the cluster: set --resolv-conf"
+      : undefined;
   }
 
   #isReady(): boolean {
@@ -199,11 +216,13 @@ export class NodeNetwork implements AsyncDisposable {
       ),
     };
     await this.#proxy?.sync(state);
+    const upstreams = this.#kernel === undefined ? undefined : this.#upstreams();
+    this.#hasNoUpstreams = upstreams?.length === 0;
     await this.#kernel?.sync({
       ...state,
       hostPorts: hostPorts(),
       reserved: members.flatMap(({ addresses }) => addresses),
-      upstreams: this.dns().node.servers,
+      upstreams: upstreams ?? [],
     });
   }
 }

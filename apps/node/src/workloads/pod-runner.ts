@@ -1,5 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import {
   privateCatalog,
@@ -77,6 +78,11 @@ export interface RuntimeReport {
   /** The version or mode. */
   readonly detail?: string;
   readonly error?: string;
+}
+
+/** The OOM killer spares `Guaranteed` pods, and would pick the daemon before them. Only root can lower its score. */
+function outliveGuaranteedPods(): void {
+  writeFile("/proc/self/oom_score_adj", "-999").catch(() => undefined);
 }
 
 export interface PodRunnerOptions {
@@ -345,13 +351,17 @@ export class PodRunner implements AsyncDisposable {
     const claims = { ...this.#context, node: node.name, objects, random, directory: join(volumes, "claims") };
     const info = this.#containers?.info;
     if (this.#hasRuntime()) void reclaimVolumes(claims);
-    const onPressure = (message: string): void => this.#announce("diskPressure", message);
+    if (this.#hasRuntime()) outliveGuaranteedPods();
+    const evictions = {
+      disk: { reserveBytes: config.diskReserve, onPressure: this.#announce.bind(this, "diskPressure") },
+      memory: { reserveBytes: config.memoryReserve, onPressure: this.#announce.bind(this, "memoryPressure") },
+    };
     this.#agent = nodeAgent({
       ...agentExtensions({ faces: config.faces, processes: config.processes, directory }),
       node: { id: node.id, name: node.name, address: this.#address, formerIds: node.formerIds },
       runtimes: [this.#processes, this.#containers].filter((runtime) => runtime !== undefined),
       directory: volumes,
-      ...(this.#hasRuntime() ? { disk: { reserveBytes: config.diskReserve, onPressure } } : {}),
+      ...(this.#hasRuntime() ? evictions : {}),
       claimDirectory: (namespace, name) => claimDirectory(claims, namespace, name),
       serviceEnvironment: (pod) => this.#network?.environment(pod) ?? {},
       drainMs: (pod) => this.#network?.drainMs(pod) ?? 0,

@@ -142,6 +142,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     for (const address of Object.values(addresses))
       for (const port of [80, 30_080]) expect(await eventually(() => fromOutside(`${address}:${port}`))).toBe("solo");
     expect(await fromOutside(`${addresses.a}:8081`)).toBe("solo");
+    expect(await cluster.a.run("busybox", "wget", "-qO-", "127.0.0.1:8081")).toBe("solo\n");
     expect(await cluster.exec("solo", "wget -qO- solo.default")).toBe("solo\n");
     const stored = (await cluster.list<Service>("Service")).find((one) => one.metadata.name === "solo");
     expect(await cluster.c.run("busybox", "wget", "-qO-", `${stored?.spec?.clusterIP}`)).toBe("solo\n");

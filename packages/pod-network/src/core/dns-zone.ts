@@ -28,6 +28,9 @@ export class DnsZone {
   constructor(services: readonly Service[], serverAddress: string) {
     this.#services = services;
     this.#byName = Map.groupBy(services, ({ name }) => name);
+    this.#addName(`pod.${clusterDomain}`);
+    for (const namespace of new Set(services.map((service) => service.namespace)))
+      this.#addName(`${namespace}.svc.${clusterDomain}`);
     this.#add(`dns-version.${clusterDomain}`, { type: "TXT", data: "1.1.0" });
     if (this.lookup(resolverName) === undefined) this.#addHost(resolverName, serverAddress);
   }
@@ -36,6 +39,7 @@ export class DnsZone {
   lookup(name: string): readonly DnsRecord[] | undefined {
     const address = /^([\d-]+)\.[^.]+\.pod\.cluster\.local$/i.exec(name)?.[1]?.replaceAll("-", ".");
     if (isAddress(address)) return [{ type: "A", data: address }];
+    if (/^[^.]+\.pod\.cluster\.local$/i.test(name)) return [];
     for (const service of this.#ownersOf(name.toLowerCase())) {
       if (!this.#loaded.has(service)) this.#addService(service);
       this.#loaded.add(service);
@@ -83,8 +87,16 @@ export class DnsZone {
   }
 
   #add(name: string, record: DnsRecord): void {
+    this.#addName(name).set(JSON.stringify(record), record);
+  }
+
+  /** The names above it exist too, without records. After NXDOMAIN for one of them, a resolver may deny all names below (RFC 8020). */
+  #addName(name: string): Map<string, DnsRecord> {
     const records = this.#records.get(name) ?? new Map<string, DnsRecord>();
-    this.#records.set(name, records.set(JSON.stringify(record), record));
+    this.#records.set(name, records);
+    const parent = name.slice(name.indexOf(".") + 1);
+    if (isClusterName(parent) && !this.#records.has(parent)) this.#addName(parent);
+    return records;
   }
 }
 

@@ -1,4 +1,5 @@
 export const tableName = "ip revoada";
+export const bridgeName = "revoada0";
 
 export interface Chain {
   /** The declaration of a base chain. */

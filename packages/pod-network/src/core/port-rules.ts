@@ -1,5 +1,5 @@
 import { positiveInteger } from "./fields.ts";
-import { type Cidr, contains, formatCidr, isAddress } from "./ipv4.ts";
+import { type Cidr, contains, formatCidr, isAddress, isLoopback } from "./ipv4.ts";
 import type { Chain } from "./nft-table.ts";
 import type { NetworkNode } from "./nodes.ts";
 import { type Backend, backendsOf, type Service, type ServicePort } from "./services.ts";
@@ -28,7 +28,7 @@ export interface PortContext {
 
 /** A destination that clients connect to. */
 interface Frontend {
-  readonly map: "addresses" | "node-ports";
+  readonly map: "addresses" | "node-ports" | "loopback";
   readonly key: string;
   readonly verdict: string;
   /** The `conntrack` filters of the frontend and of its backends. */
@@ -100,7 +100,10 @@ export class PortRules {
     const protocol = rest.protocol === "UDP" ? "udp" : "tcp";
     const backend = { address, port: containerPort, node: this.#context.self.name };
     const verdict = this.#chain(`host/${address}/${protocol}/${containerPort}`, [this.#dnat(protocol, backend)]);
-    this.#listen(hostIp, protocol, hostPort, verdict, [backend]);
+    if (!isLoopback(hostIp)) this.#listen(hostIp, protocol, hostPort, verdict, [backend]);
+    // Of the loopback addresses, a port of all addresses takes only the usual one: systemd-resolved keeps 127.0.0.53.
+    if (hostIp === "" || isLoopback(hostIp))
+      this.#listen(hostIp || "127.0.0.1", protocol, hostPort, verdict, [backend], "loopback");
   }
 
   /** Each rule takes its share of what the rules before it left. An anonymous map per Service would make every `nft` call slower. */
@@ -135,9 +138,16 @@ export class PortRules {
   }
 
   /** An empty address means all of this node's. */
-  #listen(address: string, protocol: string, port: number, verdict: string, backends: readonly Backend[]): void {
+  #listen(
+    address: string,
+    protocol: string,
+    port: number,
+    verdict: string,
+    backends: readonly Backend[],
+    map: Frontend["map"] = address === "" ? "node-ports" : "addresses",
+  ): void {
     this.frontends.push({
-      map: address === "" ? "node-ports" : "addresses",
+      map,
       key: `${address === "" ? "" : `${address} . `}${protocol} . ${port}`,
       verdict,
       udpFlows:

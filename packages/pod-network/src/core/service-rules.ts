@@ -1,6 +1,6 @@
 import { positiveInteger } from "./fields.ts";
 import { formatCidr, isAddress } from "./ipv4.ts";
-import type { Chain, Table } from "./nft-table.ts";
+import { bridgeName, type Chain, type Table } from "./nft-table.ts";
 import { gatewayOf } from "./nodes.ts";
 import { type HostPort, masqueradeBit, type PortContext, PortRules } from "./port-rules.ts";
 
@@ -25,12 +25,17 @@ export interface Rules {
 /** Assembles the table. The first packet of a connection is looked up in a verdict map, so its cost does not grow with the number of Services. */
 export function serviceRules(services: readonly PortRules[], input: RuleInput): Rules {
   const table: Table = { chains: baseChains(input), sets: new Map() };
-  const maps = { addresses: new Map<string, string>(), "node-ports": new Map<string, string>() };
+  const maps = {
+    addresses: new Map<string, string>(),
+    "node-ports": new Map<string, string>(),
+    loopback: new Map<string, string>(),
+  };
   const hairpins = new Map<string, string>();
   const udpFlows = new Map<string, readonly string[]>();
   for (const [address, port] of input.reserved.map((one) => one.split(":")))
     if (isAddress(address) && positiveInteger(Number(port), 65_535) !== undefined)
       maps.addresses.set(`${address} . tcp . ${Number(port)}`, "accept");
+  for (const key of maps.addresses.keys()) maps.loopback.set(key.replace(/^\S+/, "127.0.0.1"), "accept");
   const hostPorts = new PortRules(input);
   for (const port of input.hostPorts) hostPorts.addHostPort(port);
   for (const part of [...services, hostPorts]) {
@@ -51,6 +56,7 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
       type: "ipv4_addr . inet_proto . inet_service : verdict",
       elements: maps.addresses,
     })
+    .set("loopback", { kind: "map", type: "ipv4_addr . inet_proto . inet_service : verdict", elements: maps.loopback })
     .set("node-ports", { kind: "map", type: "inet_proto . inet_service : verdict", elements: maps["node-ports"] })
     .set("hairpins", { kind: "set", type: "ipv4_addr . ipv4_addr", elements: hairpins });
   return { table, udpFlows };
@@ -69,14 +75,23 @@ function baseChains(input: RuleInput): Map<string, Chain> {
       "fib daddr type local meta l4proto . th dport vmap @node-ports",
     ],
   });
-  for (const hook of ["prerouting", "output"])
-    chains.set(`nat-${hook}`, { hook: `type nat hook ${hook} priority -100`, rules: ["goto services"] });
+  chains.set("nat-prerouting", { hook: "type nat hook prerouting priority -100", rules: ["goto services"] });
+  chains.set("nat-output", {
+    hook: "type nat hook output priority -100",
+    rules: ["ip daddr . meta l4proto . th dport vmap @loopback", "goto services"],
+  });
+  // Runs before address translation, when replies to loopback still have the gateway's address.
+  chains.set("guard-loopback", {
+    hook: "type filter hook prerouting priority -300",
+    rules: ["saddr", "daddr"].map((field) => `ip ${field} 127.0.0.0/8 iifname "${bridgeName}" drop`),
+  });
   chains.set("nat-postrouting", {
     hook: "type nat hook postrouting priority 100",
     rules: [
       // The bit is cleared, or the enclosing VXLAN packet would be masqueraded as well.
       `meta mark & ${masqueradeBit} != 0 meta mark set meta mark ^ ${masqueradeBit} masquerade fully-random`,
       "ip saddr . ip daddr @hairpins masquerade",
+      `ip saddr 127.0.0.0/8 oifname "${bridgeName}" masquerade`,
       `ip saddr ${range} ip daddr != ${range} ip daddr != 224.0.0.0/4 masquerade fully-random`,
     ],
   });

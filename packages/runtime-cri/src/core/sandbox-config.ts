@@ -56,7 +56,8 @@ export function hostsFile(pod: RunPod, address: string, nodeHosts: string): stri
     [address, ...hostNames(pod)].join("\t"),
   ];
   const aliases = (pod.sandbox?.hostAliases ?? []).map(({ ip, hostnames = [] }) => [ip, ...hostnames].join("\t"));
-  return [...(pod.hostNetwork ? [nodeHosts] : own), ...aliases, ""].join("\n");
+  const marker = `# Kubernetes-managed hosts file${pod.hostNetwork ? " (host network)" : ""}.`;
+  return [marker, ...(pod.hostNetwork ? [nodeHosts] : own), ...aliases, ""].join("\n");
 }
 
 export function namespacesOf({ hostNetwork, sandbox = {} }: RunPod): Message {

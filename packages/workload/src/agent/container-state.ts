@@ -49,6 +49,12 @@ export class ContainerState {
     if (this.progress.obstacle !== undefined) this.progress = { ...this.progress, notBeforeMs: 0 };
   }
 
+  /** Forgets the back-off, because the container's definition has changed. */
+  resetBackOff(): void {
+    const { pauseMs: _, ...rest } = this.progress;
+    this.progress = { ...rest, notBeforeMs: 0 };
+  }
+
   /** Adds a termination message to the newest run. */
   setMessage(message: string): void {
     const { run } = this.progress;

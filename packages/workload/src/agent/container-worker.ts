@@ -53,7 +53,7 @@ export class ContainerWorker {
     this.#spec = spec;
     if (!hasNewImage) return;
     this.#pullFailures = 0;
-    this.state.unblock();
+    this.state.resetBackOff();
     this.#restart("definition changed");
   }
 

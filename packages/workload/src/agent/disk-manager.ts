@@ -6,16 +6,15 @@ import {
   type DiskUse,
   exceededLimit,
   formatAmount,
-  isCritical,
   type Shortage,
   storageLimitsOf,
   totalOf,
 } from "../core/agent/eviction.ts";
 import { retry, sleep, type TaskContext } from "../helpers/retry.ts";
 import { reserveOf, shortageAt } from "./disk-usage.ts";
+import { evictablePods, evictPod } from "./evict-pod.ts";
 import { measurePods, runtimeWaitMs } from "./pod-disk-usage.ts";
 import type { PodWorker } from "./pod-worker.ts";
-import { isStaticUid } from "./static-pods.ts";
 import { waitAtMost } from "./wait-at-most.ts";
 
 const pollMs = 1_000;
@@ -24,8 +23,6 @@ const limitsMs = 10_000;
 const settleMs = 5_000;
 /** Pressure outlasts the shortage by this long, so that an evicted pod's replacement goes elsewhere. */
 const holdMs = 30_000;
-/** Deleting a large volume can take this long. */
-const evictionWaitMs = 60_000;
 
 /** How an agent protects the disks of its directory and its runtimes. */
 export interface DiskOptions {
@@ -150,19 +147,11 @@ export class DiskManager {
   }
 
   #evictable(): readonly PodWorker[] {
-    return this.#options
-      .workers()
-      .filter(({ uid, pod, isEvictable }) => isEvictable && !isStaticUid(uid) && !isCritical(pod));
+    return evictablePods(this.#options.workers());
   }
 
-  async #evict(worker: PodWorker, message: string, isDisruption: boolean): Promise<void> {
-    const { namespace, name: pod } = worker.pod.metadata;
-    const logger = this.#options.logger.child({ namespace, pod });
-    logger.warn(worker.isFinished ? "deleting the files of a finished pod" : "evicting a pod", { reason: message });
+  #evict(worker: PodWorker, message: string, isDisruption: boolean): Promise<void> {
     this.#evicted.add(worker);
-    const evicted = worker
-      .evict({ reason: "Evicted", message, isDisruption })
-      .catch((error: unknown) => logger.warn("failed to evict a pod", { error }));
-    await waitAtMost(evictionWaitMs, evicted, this.#options);
+    return evictPod(worker, { message, isDisruption }, this.#options);
   }
 }

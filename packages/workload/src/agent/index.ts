@@ -20,3 +20,4 @@ export type { PortRange } from "./host-ports.ts";
 export { type ProcessRuntime, processRuntime, type ProcessRuntimeOptions } from "./process-runtime.ts";
 export type { LogLimits } from "../supervisor/log-file.ts";
 export { staticPodProblem } from "./static-pods.ts";
+export type { MemoryOptions } from "./memory-manager.ts";

@@ -7,6 +7,7 @@ import { isSidecar, noProgress, planPod, type PodPlan } from "../core/agent/pod-
 import { podStatus, type Verdict } from "../core/agent/pod-status.ts";
 import { processOptionsOf } from "../core/agent/process-options.ts";
 import { runSpecOf } from "../core/agent/run-spec.ts";
+import { demandOf, doPortsClash } from "../core/scheduler/demand.ts";
 import type { PodDirectory } from "../faces/worker.ts";
 import { messageOf } from "../helpers/errors.ts";
 import { containersOf, isPodFinished } from "../helpers/pods.ts";
@@ -19,6 +20,7 @@ import type { PodDependencies } from "./pod-dependencies.ts";
 import type { RecoveredPod } from "./pod-runs.ts";
 import { PodVolumes, removeDirectory } from "./pod-volumes.ts";
 import { PodWorker, retryMs } from "./pod-worker.ts";
+import { isStaticUid } from "./static-pods.ts";
 
 /** How often volumes with service account tokens are rewritten. */
 const tokenRefreshMs = 60_000;
@@ -35,6 +37,7 @@ export class KubernetesPod extends PodWorker {
   readonly #volumes: PodVolumes;
   readonly #runsBeforeBoot: RunsBeforeBoot;
   #verdict: Verdict | undefined;
+  #conflictSinceMs: number | undefined;
   /** When the volumes must next be updated, on the monotonic clock. Their sources may have changed while the daemon was down. */
   #volumesDueMs = 0;
 
@@ -178,6 +181,8 @@ export class KubernetesPod extends PodWorker {
     };
     try {
       const runtime = this.requireRuntime();
+      const conflict = this.#portConflict();
+      if (conflict !== undefined) return this.#onPortConflict(conflict, block);
       // An image pull can take minutes. Processes start at once, which saves this write.
       if (runtime.manifest.images) this.dependencies.report(this.uid);
       await Promise.all(containers.map(({ exitRecorded }) => exitRecorded));
@@ -200,6 +205,32 @@ export class KubernetesPod extends PodWorker {
       this.event("Warning", "FailedCreatePodSandBox", message);
       block(this.runtime === undefined ? "CreateContainerConfigError" : "ContainerCreating", message);
     }
+  }
+
+  /** Names the host port of a new pod that another pod has and keeps. A port that is about to be free is only waited for. */
+  #portConflict(): string | undefined {
+    const wanted = demandOf(this.pod).hostPorts;
+    const hasRun = [...this.#containers.values()].some(({ state }) => state.nextRun > 0);
+    if (wanted.length === 0 || hasRun || this.network !== undefined || isStaticUid(this.uid)) return undefined;
+    const taken = this.dependencies
+      .workers()
+      .filter((other) => other !== this && other.network !== undefined && !other.deleted.aborted)
+      .flatMap((other) =>
+        demandOf(other.pod).hostPorts.length === 0 || other.isFinished ? [] : demandOf(other.pod).hostPorts,
+      );
+    const [protocol, , port] = wanted.find((one) => taken.some((other) => doPortsClash(one, other)))?.split("/") ?? [];
+    return port === undefined ? undefined : `another pod has ${protocol} port ${port} of the node`;
+  }
+
+  /** Fails the pod at the second attempt. The pause slows a controller that keeps creating it on this node. */
+  #onPortConflict(conflict: string, block: (reason: string, message: string) => void): void {
+    this.#conflictSinceMs ??= this.dependencies.clock.monotonicMs();
+    block("HostPortConflict", conflict);
+    if (this.dependencies.clock.monotonicMs() - this.#conflictSinceMs < retryMs / 2) return;
+    const message = `Pod was rejected: ${conflict}`;
+    this.event("Warning", "NodePorts", message);
+    this.fail({ reason: "NodePorts", message });
+    this.wake();
   }
 
   #tryRunSpec(container: ContainerWorker, sources: PodSources): RunSpec | Unresolved {

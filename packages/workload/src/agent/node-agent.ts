@@ -31,6 +31,7 @@ import { AgentError } from "./call-errors.ts";
 import { DiskManager, type DiskOptions } from "./disk-manager.ts";
 import { EventWriter } from "./event-writer.ts";
 import { bootId, hostInfo } from "./host-info.ts";
+import { MemoryManager, type MemoryOptions } from "./memory-manager.ts";
 import { NodeSession } from "./node-session.ts";
 import { callPod, podStatistics } from "./pod-calls.ts";
 import type { PodDependencies, SingletonGuard } from "./pod-dependencies.ts";
@@ -82,6 +83,8 @@ export interface NodeAgentOptions {
   readonly capacity?: NodeRegistration["capacity"];
   /** Enables `ephemeral-storage`, its limits, and eviction under disk pressure. */
   readonly disk?: DiskOptions;
+  /** Enables eviction under memory pressure. */
+  readonly memory?: MemoryOptions;
   /** Extra fields of `status.nodeInfo`, such as `kubeletVersion`. */
   readonly nodeInfo?: Readonly<Record<string, string>>;
   readonly backOff?: Partial<BackOffLimits>;
@@ -166,6 +169,8 @@ class RunningAgent implements NodeAgent {
       keepWatching("failed to watch pods", context, () => bound.watch(this.#listed.resolve)),
       this.#watchClaims(),
       this.#disk?.run(),
+      options.memory &&
+        new MemoryManager({ ...options.memory, ...context, runtimes, workers: () => this.#workers.all() }).run(),
     ]);
   }
 
@@ -239,6 +244,7 @@ class RunningAgent implements NodeAgent {
       volumes: { directory: join(directory, "pods"), issueToken, claimDirectory },
       sources: new SourceReader(objects, this.#context),
       singletons: this.#session ?? noSessions,
+      workers: () => this.#workers.all(),
       hasPredecessor: (pod) => this.#workers.hasPredecessor(pod),
       backOff: { ...defaultBackOff, ...backOff },
       report: (uid) => this.#report(uid),

@@ -5,6 +5,7 @@ import type { FaceWorkerModule } from "../faces/worker.ts";
 import type { Pod } from "../types/pod.ts";
 import type { SourceReader } from "./pod-sources.ts";
 import type { VolumeDependencies } from "./pod-volumes.ts";
+import type { PodWorker } from "./pod-worker.ts";
 
 /** Permission to start a singleton pod, or the reason why it must wait. */
 export type SingletonVerdict = Admission | { readonly obstacle: string };
@@ -48,6 +49,8 @@ export interface PodDependencies {
   readonly singletons: SingletonGuard;
   /** True while programs of a deleted pod may still use one of this pod's volume claims. */
   readonly hasPredecessor: (pod: Pod) => boolean;
+  /** The workers of all pods on this node. */
+  readonly workers: () => readonly PodWorker[];
   readonly backOff: BackOffLimits;
   readonly clock: Clock;
   readonly logger: Logger;

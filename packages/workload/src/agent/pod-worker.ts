@@ -227,7 +227,7 @@ export abstract class PodWorker {
   event(type: "Normal" | "Warning", reason: string, message: string, container?: string): void {
     const { nodeName: host, recordEvent } = this.dependencies;
     const field = container === undefined ? {} : { fieldPath: `spec.containers{${container}}` };
-    recordEvent({ about: this.#pod, type, reason, message, component: "agent", host, ...field });
+    recordEvent({ about: this.#pod, type, reason, message, component: "kubelet", host, ...field });
   }
 
   /** Throws `RUNTIME_UNSUPPORTED` if this node lacks the pod's runtime. */

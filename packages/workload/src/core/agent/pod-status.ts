@@ -77,7 +77,10 @@ function stateOf(container: Container, facts: StatusFacts): ContainerState {
   const { pod, plan, monotonicMs } = facts;
   const { run, obstacle, notBeforeMs, pauseMs = 0 } = facts.progress(container.name);
   if (run?.state === "running") return { running: { startedAt: timestamp(run.startedMs) } };
-  if (obstacle !== undefined && facts.verdict === undefined) return { waiting: obstacle };
+  const waiting =
+    (pod.spec.initContainers?.length ?? 0) > 0 && !plan.isInitialized ? "PodInitializing" : "ContainerCreating";
+  if (obstacle !== undefined && facts.verdict === undefined)
+    return { waiting: obstacle.reason === "ContainerCreating" ? { ...obstacle, reason: waiting } : obstacle };
   if (run !== undefined) {
     const isInit = pod.spec.initContainers?.includes(container) === true && !isSidecar(container);
     const again = !(isInit && run.exitCode === 0) && runsAgain(container, pod.spec, run);
@@ -87,9 +90,7 @@ function stateOf(container: Container, facts: StatusFacts): ContainerState {
     const message = `back-off ${duration(pauseMs)} restarting failed container=${container.name} pod=${name}_${namespace}(${uid})`;
     return { waiting: { reason: "CrashLoopBackOff", message } };
   }
-  const reason =
-    (pod.spec.initContainers?.length ?? 0) > 0 && !plan.isInitialized ? "PodInitializing" : "ContainerCreating";
-  return { waiting: { reason } };
+  return { waiting: { reason: waiting } };
 }
 
 function statusOf(container: Container, facts: StatusFacts): ContainerStatus {
@@ -115,7 +116,7 @@ function statusOf(container: Container, facts: StatusFacts): ContainerStatus {
 
 function condition(
   type: string,
-  problem: { readonly reason: string; readonly message?: string } | undefined,
+  problem: { readonly reason?: string; readonly message?: string } | undefined,
 ): Condition {
   return problem === undefined ? { type, status: "True" } : { type, status: "False", ...problem };
 }
@@ -143,6 +144,7 @@ function conditionsOf(facts: StatusFacts, statuses: readonly ContainerStatus[]):
   };
   return [
     condition("PodScheduled", undefined),
+    condition("PodReadyToStartContainers", facts.network === undefined || isOver ? {} : undefined),
     condition("Initialized", plan.isInitialized ? undefined : initializing),
     condition("ContainersReady", containers),
     condition("Ready", containers ?? (gates.length > 0 ? gated : undefined)),
@@ -185,11 +187,14 @@ export function podStatus(facts: StatusFacts): PodStatus {
     statusOf(container, facts),
   );
   const sidecars = (pod.spec.initContainers ?? []).filter(isSidecar).map((container) => statusOf(container, facts));
+  const { generation } = pod.metadata;
+  const observed = generation === undefined ? {} : { observedGeneration: generation };
   let conditions = pod.status?.conditions ?? [];
   for (const one of conditionsOf(facts, [...sidecars, ...containerStatuses]))
-    conditions = withCondition(conditions, one, timestamp(nowMs));
+    conditions = withCondition(conditions, { ...one, ...observed }, timestamp(nowMs));
   return {
     ...pod.status,
+    ...observed,
     phase: phaseOf(facts),
     conditions,
     startTime: pod.status?.startTime ?? timestamp(nowMs),
