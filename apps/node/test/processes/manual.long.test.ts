@@ -1,0 +1,172 @@
+/** Types the first example of each page of the manual into a machine of its own. */
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { expect, test, vi } from "vitest";
+
+vi.setConfig({ maxConcurrency: 3 });
+
+const app = join(import.meta.dirname, "../..");
+const docs = join(app, "../../docs");
+const node = `${process.execPath} --conditions=@revoada/source`;
+
+/** The programs of the examples. `revoada up` goes to the background, as if it had a terminal of its own. */
+const programs = {
+  revoada: `
+    [ "$1" = up ] || exec ${node} ${app}/src/main.ts "$@"
+    directory=$(echo "$*" | sed -n 's/.*--data-dir \\([^ ]*\\).*/\\1/p')
+    ${node} ${app}/src/main.ts "$@" >>daemon.log 2>&1 &
+    eventually test -S "\${directory:-revoada-data}/control.sock"
+    eventually sh -c "revoada status --data-dir \${directory:-revoada-data} -o json | grep -q quorum"
+    case "$*" in *--face*) eventually grep -q 'serving a face' daemon.log;; esac`,
+  eventually: `
+    for try in $(seq 150); do "$@" >last 2>&1 && exec cat last; sleep 0.2; done
+    tail last daemon.log >&2; exit 1`,
+  sudo: 'exec "$@"',
+  apt: `shift; for package; do grep -qw "$package" ${app}/../../.ci/install; done`,
+  systemctl: `
+    [ "$*" = "restart containerd" ] || exec /bin/systemctl "$@"
+    containerd >containerd.log 2>&1 &
+    eventually ctr version`,
+};
+
+const solo = "revoada up --bootstrap --topology solo --strategy solo";
+const job = `
+variable "count" { default = 1 }
+variable "word" { default = "hello" }
+job "web" {
+  group "web" {
+    count = var.count
+    update { min_healthy_time = "1s" }
+    task "web" {
+      driver = "raw_exec"
+      config {
+        command = "/bin/sh"
+        args    = ["-c", "echo \${var.word}; sleep 600"]
+      }
+    }
+  }
+}`;
+
+interface Setting {
+  /** Files that the page leaves to its reader. */
+  readonly files?: Record<string, string>;
+  readonly before?: string;
+  /** Fills in what the page abbreviates. */
+  readonly edit?: (example: string) => string;
+  readonly after?: string;
+  readonly output: RegExp;
+}
+
+const settings: Record<string, Setting> = {
+  "chain.md": {
+    before: solo,
+    edit: (example) =>
+      example.replace("9f2c…", `"$(revoada identity -o json | sed -n 's/.*"cluster": *"\\([0-9a-f]*\\)".*/\\1/p')"`),
+    output: /verifie[sd]|valid/,
+  },
+  "containers.md": {
+    before: `mkdir /run/upper /run/work; mount -t overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work etc /etc; mount -t tmpfs opt /opt
+      ip link add eth0 up type veth peer other; ip link set other up; ip address add 192.0.2.11/24 dev eth0`,
+    after: "eventually sh -c 'revoada status | grep services..nftables'",
+    output: /cri \(containerd/,
+  },
+  "content.md": {
+    files: { "model.bin": "weights" },
+    before: solo,
+    after: "rm model.bin; revoada content get model.bin ./model.bin; cat model.bin",
+    output: /weights$/,
+  },
+  "errors.md": {
+    before: solo,
+    edit: (example) => `import { connectNode } from "@revoada/node";
+      await using client = await connectNode("revoada-data");
+      const cluster = client.face;
+      const body = { format: "yaml", body: Buffer.from("{ apiVersion: v1, kind: ConfigMap, metadata: { name: written } }") };
+      ${example}`,
+    after: "node example.ts; revoada get configmap written",
+    output: /written/,
+  },
+  "files.md": {
+    files: { "web.nomad.hcl": job, "production.hcl": 'word = "production"' },
+    before: solo,
+    after: "revoada get nomadjobs web -o json",
+    output: /"Count": 3[^]*echo production|echo production[^]*"Count": 3/,
+  },
+  "kubernetes.md": {
+    after:
+      "revoada kubeconfig --data-dir ./node >kubeconfig; eventually kubectl --kubeconfig kubeconfig get namespace default",
+    output: /default +Active/,
+  },
+  "nomad.md": { files: { "web.nomad.hcl": job }, output: /^hello$/m },
+  "operations.md": { after: "revoada status --data-dir /var/lib/revoada || true", output: /forming/ },
+  "plugins.md": {
+    edit: (example) => `${example}
+      import { topologyStrategyContract } from "@revoada/fabric/contract/topology-strategy";
+      for (const { run } of topologyStrategyContract(() => topology({ name: "own", parameters: new Map() }))) await run();
+      console.log("follows the contract");`,
+    after: "node example.ts",
+    output: /follows the contract/,
+  },
+  "programs.md": {
+    before: `mount -t tmpfs srv /srv; mkdir -m 755 /srv/www; ${solo} --processes on`,
+    after: "revoada apply -f example.yaml; eventually sh -c 'revoada get deployments | grep 3/3'",
+    output: /web +3\/3/,
+  },
+  "secrets.md": { before: solo, output: /key/ },
+  "shapes.md": { after: "revoada status || true", output: /homelab/ },
+  "supervisor.md": { after: "supervisorctl -s unix:///run/revoada-supervisor.sock version", output: /^4\.\d/m },
+  "systemd.md": {
+    files: { "web.service": "[Service]\nExecStart=/bin/sh -c 'echo hello; sleep 600'\n" },
+    output: /active \(running\)/,
+  },
+};
+
+const examples = readdirSync(docs)
+  .filter((page) => page.endsWith(".md"))
+  .flatMap((page) => {
+    const [, language, text] = /^```(sh|ts|yaml)\n(.*?)^```$/ms.exec(readFileSync(join(docs, page), "utf8")) ?? [];
+    return text === undefined ? [] : [{ page, language, text }];
+  });
+
+test("each page with an example has a setting here", () => {
+  expect(examples.map(({ page }) => page)).toEqual(Object.keys(settings));
+});
+
+test.skipIf(whyNoContainers() !== undefined).concurrent.for(examples)(
+  "the first example of $page runs",
+  async ({ page, language, text }, { onTestFinished }) => {
+    const { files, before = "", edit = String, after = "", output } = settings[page] as Setting;
+    const folder = mkdtempSync(join(tmpdir(), "revoada-manual-"));
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    chmodSync(folder, 0o755);
+    await using machine = new Machine(folder);
+    mkdirSync(join(folder, "bin"));
+    for (const [name, script] of Object.entries({ ...programs, node: `exec ${node} "$@"` }))
+      writeFileSync(join(folder, "bin", name), `#!/bin/sh -e\n${script}\n`, { mode: 0o755 });
+    for (const [name, content] of Object.entries({
+      ...files,
+      [`example.${language}`]: edit(text),
+      "package.json": '{"type":"module"}',
+    }))
+      writeFileSync(join(folder, name), content);
+    mkdirSync(join(folder, "node_modules/@revoada"), { recursive: true });
+    symlinkSync(app, join(folder, "node_modules/@revoada/node"));
+    symlinkSync(join(app, "node_modules/@revoada/fabric"), join(folder, "node_modules/@revoada/fabric"));
+    await machine.powerOn();
+    // The nodes end with their machines, and would leave their cgroups behind.
+    const prelude = "cd; export PATH=$PWD/bin:$PATH CHECKPOINT_DISABLE=1; umount --recursive --lazy /sys/fs/cgroup";
+    const script = [prelude, before, language === "sh" ? ". ./example.sh" : "", after].join("\n");
+    expect(await machine.run("sh", "-ec", script)).toMatch(output);
+  },
+);
