@@ -2,10 +2,10 @@ import { existsSync } from "node:fs";
 import { open, rename, stat } from "node:fs/promises";
 import { constants } from "node:os";
 import { join } from "node:path";
-import type { AgentFrame, AgentStream, RunExecOptions, RunLogOptions, RunStatus } from "@revoada/fabric";
+import type { AgentFrame, AgentStream, RunExecOptions, RunLimits, RunLogOptions, RunStatus } from "@revoada/fabric";
 import { PodRuntimeError } from "@revoada/fabric";
 import { countLines, readLog, type RunEnd } from "@revoada/fabric/runtime";
-import { stdinLabel, ttyLabel } from "./core/container-config.ts";
+import { resourcesOf, stdinLabel, ttyLabel } from "./core/container-config.ts";
 import { containerState, type ContainerStatus } from "./core/messages.ts";
 import { type CriClient, ignoreNotFound } from "./cri/client.ts";
 import { commandStream } from "./cri/streams.ts";
@@ -130,6 +130,10 @@ export class Container implements RunEnd {
       .call("StopContainer", request, { timeoutMs: graceMs + stopTimeoutMs })
       .catch(ignoreNotFound);
     await this.refresh();
+  }
+
+  async resize(limits: RunLimits): Promise<void> {
+    await this.#context.client.call("UpdateContainerResources", { id: this.id, linux: resourcesOf(limits) });
   }
 
   async exec({ command, stdin, tty }: RunExecOptions): Promise<AgentStream> {

@@ -9,9 +9,11 @@ import {
   type PodNetwork,
   type PodRuntime,
   PodRuntimeError,
+  type PodRuntimeManifest,
   type RunExecOptions,
   type RunLogOptions,
   type RunPod,
+  type RunResizeOptions,
   type RunSpec,
   type RunStartOptions,
   type RunStatus,
@@ -30,7 +32,7 @@ import { inspectRuntime, type RuntimeInfo } from "./inspect.ts";
 import { cgroupOf, ownerOf, removeCgroups } from "./owner.ts";
 import { Sandbox, type SandboxContext } from "./sandbox.ts";
 import { unstageMounts } from "./staged-mounts.ts";
-import { signalProcess } from "./watchdog/cgroup.ts";
+import { readIfPresent, signalProcess } from "./watchdog/cgroup.ts";
 import { Watchdog } from "./watchdog/watchdog.ts";
 
 /** CRI has no exit events before containerd 1.7, so main processes are polled often and the runtime rarely. */
@@ -96,7 +98,7 @@ function overlaps(a: PortMapping, b: PortMapping): boolean {
 }
 
 class Runtime implements CriRuntime {
-  readonly manifest = { name: "cri", images: true, memoryLimits: true, containment: true, sessions: true };
+  readonly manifest: PodRuntimeManifest;
   readonly info: RuntimeInfo;
   storage: RuntimeStorage | undefined;
   readonly #options: CriRuntimeOptions;
@@ -111,6 +113,8 @@ class Runtime implements CriRuntime {
     const directory = resolve(options.directory);
     const client = new CriClient(options.socket);
     const owner = ownerOf(directory);
+    const features = { images: true, imageMounts: true, memoryLimits: true, containment: true, sessions: true };
+    this.manifest = { name: "cri", engine: info.name, ...features };
     this.info = info;
     this.#options = options;
     this.#context = {
@@ -118,6 +122,8 @@ class Runtime implements CriRuntime {
       owner,
       directory,
       hostAddress: options.address,
+      isContainerd: info.name === "containerd",
+      hasUnifiedMemory: readIfPresent("/sys/fs/cgroup/cgroup.controllers").split(/\s/).includes("memory"),
       cgroupParent: { cgroupfs: cgroupOf(owner), systemd: "revoada.slice", default: "" }[
         info.cgroupDriver ?? "default"
       ],
@@ -187,6 +193,10 @@ class Runtime implements CriRuntime {
     const { pid } = this.#runningContainer(pod, program).status;
     if (pid === undefined) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `${this.info.name} reports no process ids`);
     signalProcess(pid, signal);
+  }
+
+  async resize(pod: string, program: string, { limits }: RunResizeOptions): Promise<void> {
+    await this.#runningContainer(pod, program).resize(limits);
   }
 
   async release(pod: string): Promise<void> {

@@ -7,6 +7,7 @@ import { containerConfig } from "./core/container-config.ts";
 import { type ContainerItem, type Message, type SandboxItem, sandboxReady } from "./core/messages.ts";
 import { hostsFile, ownerLabel, type PodDns, sandboxConfig } from "./core/sandbox-config.ts";
 import { ignoreNotFound } from "./cri/client.ts";
+import { ImageVolumes, type PulledMount } from "./image-volumes.ts";
 import type { Images } from "./images.ts";
 import { stageMounts, unstageMounts } from "./staged-mounts.ts";
 import { killContainer, readIfPresent } from "./watchdog/cgroup.ts";
@@ -18,6 +19,8 @@ export interface SandboxContext extends ContainerContext {
   readonly directory: string;
   readonly hostAddress: string;
   readonly cgroupParent: string;
+  readonly isContainerd: boolean;
+  readonly hasUnifiedMemory: boolean;
   readonly dns: () => PodDns;
 }
 
@@ -51,6 +54,7 @@ export class Sandbox {
   readonly #directory: string;
   /** Outside the pod's directory, which is deleted recursively. */
   readonly #stage: string;
+  readonly #imageVolumes: ImageVolumes;
   #attempt = -1;
   /** A start failed midway, so the runtime may have a container that is not tracked here. */
   #isUncertain = false;
@@ -62,6 +66,8 @@ export class Sandbox {
     this.#context = context;
     this.#directory = join(context.directory, "pods", pod.id);
     this.#stage = join(context.directory, "mounts", pod.id);
+    const place = { key: `${context.owner}-${pod.id}`, directory: this.#directory, stage: this.#stage };
+    this.#imageVolumes = new ImageVolumes(context.client, context.images, place);
   }
 
   held(): HeldPod {
@@ -87,18 +93,20 @@ export class Sandbox {
       const config = this.#config(attempt);
       await this.#removeSandboxes(existing);
       await mkdir(join(this.#directory, "logs"), { recursive: true });
-      await this.#adopt((await this.#context.client.call("RunPodSandbox", { config })).id, attempt);
+      const { id } = await this.#context.client.call("RunPodSandbox", { config, handler: this.pod.handler });
+      await this.#adopt(id, attempt);
     });
   }
 
   async start(spec: RunSpec, options: RunStartOptions): Promise<RunStatus> {
-    const { client, images, watchdog } = this.#context;
+    const { client, images, watchdog, isContainerd, hasUnifiedMemory } = this.#context;
     assertName(spec.name);
     const known = this.#existingRun(spec);
     if (known !== undefined) return known;
     if (spec.exclusive) watchdog.assertSession();
     const session = watchdog.session;
     const image = await images.ensure(spec.image ?? "", spec.container ?? {}, options);
+    const pulled = await this.#pullVolumes(spec, options);
     const files = {
       hosts: join(this.#directory, "hosts"),
       terminationMessage: terminationMessagePath(this.#logDirectory(spec.name), spec.run),
@@ -109,9 +117,11 @@ export class Sandbox {
       if (this.#isUncertain) await this.#recoverContainers((await client.call("ListContainers")).items);
       const recovered = this.#existingRun(spec);
       if (recovered !== undefined) return recovered;
+      const setting = { hasUnifiedMemory, targetId: this.#targetId(spec), imageMounts: isContainerd ? [] : pulled };
       try {
-        const mounts = await stageMounts(this.#stage, spec.mounts);
-        const id = await this.#create(spec, containerConfig(this.pod, { ...spec, mounts }, image, files));
+        const views = await this.#imageVolumes.stage(isContainerd ? pulled : []);
+        const mounts = await stageMounts(this.#stage, [...spec.mounts, ...views]);
+        const id = await this.#create(spec, containerConfig(this.pod, { ...spec, mounts }, image, files, setting));
         options.onEvent?.("Created", `Created container: ${spec.name}`);
         if (spec.exclusive) await watchdog.guard(id, session, this.pod.id);
         await client.call("StartContainer", { id });
@@ -122,6 +132,7 @@ export class Sandbox {
         throw startError(error);
       } finally {
         await unstageMounts(this.#stage);
+        await this.#imageVolumes.unstage();
       }
     });
   }
@@ -144,12 +155,37 @@ export class Sandbox {
         await this.#removeSandboxes(await this.#list());
       });
       await unstageMounts(this.#stage);
+      await this.#imageVolumes.remove();
       await rm(this.#directory, { recursive: true, force: true });
     });
   }
 
   running(): readonly Container[] {
     return [...this.containers.values()].filter((container) => !container.isOver());
+  }
+
+  async #pullVolumes(
+    { imageMounts = [], container }: RunSpec,
+    options: RunStartOptions,
+  ): Promise<readonly PulledMount[]> {
+    const mounts: PulledMount[] = [];
+    for (const mount of imageMounts) {
+      assertName(mount.volume);
+      const pulled = await this.#context.images.ensure(
+        mount.image,
+        { ...container, pullPolicy: mount.pullPolicy },
+        options,
+      );
+      mounts.push({ ...mount, pulled });
+    }
+    return mounts;
+  }
+
+  #targetId({ target }: RunSpec): string | undefined {
+    if (target === undefined) return undefined;
+    const container = this.containers.get(target);
+    if (container?.isOver() === false) return container.id;
+    throw new PodRuntimeError("RUNTIME_NOT_RUNNING", `the target container ${target} is not running`);
   }
 
   #existingRun({ name, run }: RunSpec): RunStatus | undefined {

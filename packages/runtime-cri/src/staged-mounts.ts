@@ -8,7 +8,7 @@ import { pinPath, resolveMountSource } from "@revoada/fabric/runtime";
 const toolTimeoutMs = 30_000;
 
 /** Without `--no-canonicalize`, the tool would turn a pinned path back into a name. */
-async function run(tool: "mount" | "umount", ...args: readonly string[]): Promise<void> {
+export async function runMountTool(tool: "mount" | "umount", ...args: readonly string[]): Promise<void> {
   try {
     await promisify(execFile)(tool, ["--no-mtab", "--no-canonicalize", ...args], { timeout: toolTimeoutMs });
   } catch (cause) {
@@ -35,11 +35,11 @@ export async function stageMounts(directory: string, mounts: readonly RunMount[]
   await mkdir(directory, { recursive: true });
   // A runtime that does not see this process's mounts finds these links. It would otherwise create empty directories.
   for (const { source, target } of binds) await symlink(source, target);
-  await run("mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", directory);
+  await runMountTool("mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", directory);
   for (const { source, target } of binds) {
     await using pinned = await pinPath("/", source);
     await (pinned.stats.isDirectory() ? mkdir(target) : writeFile(target, ""));
-    await run("mount", "--rbind", pinned.path, target);
+    await runMountTool("mount", "--rbind", pinned.path, target);
   }
   return mounts.map((mount, index) => (mount.within === undefined ? mount : { ...mount, source: targetOf(index) }));
 }
@@ -50,8 +50,8 @@ export async function unstageMounts(directory: string): Promise<void> {
   if (stats === undefined) return;
   if (stats.dev !== (await stat(dirname(directory))).dev) {
     // Otherwise the unmount would propagate to the mounts below a source.
-    await run("mount", "--make-rprivate", directory);
-    await run("umount", "--lazy", directory);
+    await runMountTool("mount", "--make-rprivate", directory);
+    await runMountTool("umount", "--lazy", directory);
   }
   // Never recursive: a remaining mount leads into a volume.
   for (const name of await readdir(directory)) await unlink(join(directory, name));

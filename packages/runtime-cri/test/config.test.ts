@@ -8,7 +8,7 @@ const pod: RunPod = { id: "1", namespace: "shop", name: "web", ports: [], hostNe
 const digest = `@sha256:${"a".repeat(64)}`;
 const node = { servers: ["192.0.2.53"], searches: ["lan"], options: [] };
 
-function configOf(spec: Partial<RunSpec>, image = {}) {
+function configOf(spec: Partial<RunSpec>, image = {}, setting = {}) {
   const base = {
     name: "main",
     run: 0,
@@ -26,6 +26,7 @@ function configOf(spec: Partial<RunSpec>, image = {}) {
     { ...base, ...spec },
     { id: "i", size: 1, uid: null, username: "", pinned: false, ...image },
     files,
+    setting,
   );
 }
 
@@ -105,4 +106,20 @@ test("unsupported features and profiles outside their directory are refused", ()
   expect(() =>
     configOf({ container: { security: { seccompProfile: { type: "Localhost", localhostProfile: "../x" } } } }),
   ).toThrow("invalid security profile");
+});
+
+test("on cgroup v2 the OOM killer takes a container as a whole, and a runtime other than containerd mounts images itself", () => {
+  const pulled = { id: "sha256:1", size: 0, uid: null, username: "", pinned: false };
+  const imageMounts = [
+    { volume: "v", image: "tools", pullPolicy: "Never", path: "/t", subPath: "bin", pulled } as const,
+  ];
+  const config = configOf({}, {}, { hasUnifiedMemory: true, imageMounts });
+  expect(config).toMatchObject({ linux: { resources: { unified: { "memory.oom.group": "1" } } } });
+  expect(config["mounts"]).toContainEqual({
+    containerPath: "/t",
+    readonly: true,
+    image: { image: "sha256:1" },
+    imageSubPath: "bin",
+  });
+  expect(JSON.stringify(configOf({}))).not.toContain("oom.group");
 });

@@ -25,6 +25,8 @@ export interface RunPod {
   /** Uses the node's network without remapping ports. */
   readonly hostNetwork: boolean;
   readonly sandbox?: RunSandbox;
+  /** The container runtime's handler, such as `runsc`. Default: its default one. */
+  readonly handler?: string;
   /** The grace period of its programs if the pod is deleted while the daemon is down. */
   readonly graceMs?: number;
 }
@@ -54,6 +56,19 @@ export interface RunLimits {
   /** The CPU weight under contention, in millicores. */
   readonly cpuRequestMillis?: number;
   readonly processes?: number;
+  /** From -1000 to 1000. When the node runs out of memory, the kernel prefers to kill programs with a higher one. */
+  readonly oomScoreAdjust?: number;
+}
+
+/** The files of an image, which a container sees read-only at `path`. */
+export interface RunImageMount {
+  /** The volume's name. Mounts of one volume show the same files, even if the image's tag moves. */
+  readonly volume: string;
+  readonly image: string;
+  readonly pullPolicy: NonNullable<RunContainer["pullPolicy"]>;
+  readonly path: string;
+  /** A path in the image; empty for all of it. */
+  readonly subPath: string;
 }
 
 /** A file or a directory of the node that a program sees at `path`. */
@@ -107,6 +122,10 @@ export interface RunSpec {
   readonly stdin: boolean;
   /** A singleton: stopped unless {@link PodRuntime.extendSession} is called in time. */
   readonly exclusive: boolean;
+  /** Only for a runtime whose manifest has `imageMounts`. */
+  readonly imageMounts?: readonly RunImageMount[];
+  /** A running container of the pod, whose processes this one sees. */
+  readonly target?: string;
   readonly container?: RunContainer;
   readonly process?: RunProcess;
 }
@@ -159,6 +178,10 @@ export interface PodRuntimeManifest {
   readonly containment: boolean;
   /** Enforces the session deadline even while the daemon is down. */
   readonly sessions: boolean;
+  /** Mounts `RunSpec.imageMounts`. */
+  readonly imageMounts?: boolean;
+  /** The program to which `RunStatus.containerId` belongs, such as `containerd`. */
+  readonly engine?: string;
 }
 
 export interface RunUsage {
@@ -193,6 +216,13 @@ export interface MemoryMountOptions {
   readonly sizeBytes: number;
 }
 
+/** Options of {@link PodRuntime.resize}. */
+export interface RunResizeOptions {
+  readonly limits: RunLimits;
+  /** The CPU request of all programs of the pod together, in millicores. */
+  readonly podCpuRequestMillis: number;
+}
+
 /** Options of {@link PodRuntime.logs}. */
 export type RunLogOptions = Omit<Extract<AgentCall, { readonly verb: "logs" }>, "verb" | "pod" | "container">;
 
@@ -222,6 +252,8 @@ export interface PodRuntime extends AsyncDisposable {
   stop(pod: string, program: string, options: { readonly graceMs: number; readonly signal?: string }): Promise<void>;
   /** Sends a signal such as `SIGHUP` to the main process. Rejects with `RUNTIME_NOT_RUNNING`. */
   signal(pod: string, program: string, signal: string): Promise<void>;
+  /** Changes the CPU and memory of a running program. Without this method, a resize restarts it. Rejects with `RUNTIME_NOT_RUNNING`. */
+  resize?(pod: string, program: string, options: RunResizeOptions): Promise<void>;
   /** Frees the ports and the address of a finished pod. Its logs remain until `remove`. */
   release(pod: string): Promise<void>;
   /** Kills the pod's programs and deletes its logs. Ignores unknown pods. */

@@ -1,4 +1,11 @@
-import { PodRuntimeError, type RunLimits, type RunPod, type RunSpec, type SecurityProfile } from "@revoada/fabric";
+import {
+  PodRuntimeError,
+  type RunImageMount,
+  type RunLimits,
+  type RunPod,
+  type RunSpec,
+  type SecurityProfile,
+} from "@revoada/fabric";
 import type { Image, Message } from "./messages.ts";
 import { namespacesOf, podLabels } from "./sandbox-config.ts";
 
@@ -7,6 +14,7 @@ export const ttyLabel = "revoada.dev/tty";
 export const stdinLabel = "revoada.dev/stdin";
 
 const cpuPeriodMicroseconds = 100_000;
+const targetNamespace = 3;
 const profileTypes: Readonly<Record<string, number>> = { RuntimeDefault: 0, Unconfined: 1, Localhost: 2 };
 const propagations: Readonly<Record<string, number>> = { HostToContainer: 1, Bidirectional: 2 };
 
@@ -27,15 +35,30 @@ export interface ContainerFiles {
   readonly seccompProfiles: string;
 }
 
-function resourcesOf({ cpuMillis = 0, cpuRequestMillis = cpuMillis, memoryBytes }: RunLimits): Message {
+/** What the node and the other containers of the pod contribute. */
+export interface ContainerSetting {
+  /** True if the node has the memory controller of cgroup v2. */
+  readonly hasUnifiedMemory?: boolean;
+  /** The id of the container that `RunSpec.target` names. */
+  readonly targetId?: string | undefined;
+  /** The image volumes that the runtime mounts itself. */
+  readonly imageMounts?: readonly (RunImageMount & { readonly pulled: Image })[];
+}
+
+export function resourcesOf({
+  cpuMillis = 0,
+  cpuRequestMillis = cpuMillis,
+  memoryBytes,
+  oomScoreAdjust,
+}: RunLimits): Message {
   return {
     cpuPeriod: cpuPeriodMicroseconds,
     // The kernel accepts quotas from 1 ms and shares from 2 to 2^18.
     cpuQuota: cpuMillis === 0 ? 0 : Math.max(1000, (cpuMillis * cpuPeriodMicroseconds) / 1000),
     cpuShares: Math.min(2 ** 18, Math.max(2, Math.floor((cpuRequestMillis * 1024) / 1000))),
     memoryLimitInBytes: memoryBytes,
-    // When the node runs out of memory, containers without a limit are killed first and the daemon last.
-    oomScoreAdj: memoryBytes === undefined ? 1000 : 500,
+    // By default, containers without a limit are killed first when the node runs out of memory.
+    oomScoreAdj: oomScoreAdjust ?? (memoryBytes === undefined ? 1000 : 500),
   };
 }
 
@@ -61,14 +84,14 @@ function profileOf(profile: SecurityProfile | undefined, prefix = ""): Message |
   return { profileType: profileTypes[type], localhostRef: type === "Localhost" ? prefix + localhostProfile : "" };
 }
 
-function securityOf(pod: RunPod, spec: RunSpec, image: Image, files: ContainerFiles): Message {
+function securityOf(pod: RunPod, spec: RunSpec, image: Image, files: ContainerFiles, targetId?: string): Message {
   const security = spec.container?.security ?? {};
   const isUnmasked = security.privileged === true || security.procMount === "Unmasked";
   return {
     ...userOf(spec, image),
     ...(isUnmasked ? {} : { maskedPaths, readonlyPaths }),
     supplementalGroups: spec.user?.groups,
-    namespaceOptions: namespacesOf(pod),
+    namespaceOptions: { ...namespacesOf(pod), ...(targetId && { pid: targetNamespace, targetId }) },
     capabilities: security.capabilities,
     privileged: security.privileged,
     readonlyRootfs: security.readOnlyRootFilesystem,
@@ -99,11 +122,25 @@ function mountsOf({ mounts, container = {} }: RunSpec, files: ContainerFiles): r
 }
 
 /** Throws `RUNTIME_FORBIDDEN_USER` or `RUNTIME_UNSUPPORTED` if the container must not start. */
-export function containerConfig(pod: RunPod, spec: RunSpec, image: Image, files: ContainerFiles): Message {
+export function containerConfig(
+  pod: RunPod,
+  spec: RunSpec,
+  image: Image,
+  files: ContainerFiles,
+  setting: ContainerSetting = {},
+): Message {
   const { name, run, command, args, stdin } = spec;
   const { tty = false, stdinOnce, unsupported = [] } = spec.container ?? {};
   if (unsupported.length > 0)
     throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `${unsupported.join(" and ")} are not supported`);
+  const imageMounts = (setting.imageMounts ?? []).map(({ path, pulled, subPath }) => ({
+    containerPath: path,
+    readonly: true,
+    image: { image: pulled.id },
+    imageSubPath: subPath,
+  }));
+  // A container that has lost one of its processes to the OOM killer would otherwise run on, broken.
+  const unified = setting.hasUnifiedMemory === true ? { "memory.oom.group": "1" } : {};
   return {
     metadata: { name, attempt: run },
     image: { image: image.id, userSpecifiedImage: spec.image },
@@ -111,12 +148,15 @@ export function containerConfig(pod: RunPod, spec: RunSpec, image: Image, files:
     args,
     workingDir: spec.workingDirectory,
     envs: Object.entries(spec.environment).map(([key, value]) => ({ key, value })),
-    mounts: mountsOf(spec, files),
+    mounts: [...mountsOf(spec, files), ...imageMounts],
     labels: { ...podLabels(pod), "io.kubernetes.container.name": name, [ttyLabel]: `${tty}`, [stdinLabel]: `${stdin}` },
     logPath: `${name}/${run}.log`,
     stdin,
     stdinOnce,
     tty,
-    linux: { resources: resourcesOf(spec.limits), securityContext: securityOf(pod, spec, image, files) },
+    linux: {
+      resources: { ...resourcesOf(spec.limits), unified },
+      securityContext: securityOf(pod, spec, image, files, setting.targetId),
+    },
   };
 }

@@ -44,6 +44,12 @@ export interface Image {
   readonly pinned: boolean;
 }
 
+export interface SnapshotMount {
+  readonly type: string;
+  readonly source: string;
+  readonly options: readonly string[];
+}
+
 interface ContainerStatistics {
   readonly attributes: { readonly id: string };
   readonly cpu: { readonly usageCoreNanoSeconds: Integer } | null;
@@ -65,6 +71,7 @@ export interface Responses {
   readonly CreateContainer: { readonly id: string };
   readonly StartContainer: unknown;
   readonly StopContainer: unknown;
+  readonly UpdateContainerResources: unknown;
   readonly RemoveContainer: unknown;
   readonly ReopenContainerLog: unknown;
   readonly ListContainers: { readonly items: readonly ContainerItem[] };
@@ -73,9 +80,11 @@ export interface Responses {
   readonly Exec: { readonly url: string };
   readonly Attach: { readonly url: string };
   readonly PortForward: { readonly url: string };
-  readonly ImageStatus: { readonly image: Image | null };
+  readonly ImageStatus: { readonly image: Image | null; readonly info: Strings };
   readonly PullImage: { readonly id: string };
   readonly RemoveImage: unknown;
   readonly ImageFsInfo: { readonly items: readonly { readonly fsId: { readonly mountpoint: string } }[] };
-  readonly Mounts: { readonly items: readonly { readonly options: readonly string[] }[] };
+  readonly Mounts: { readonly items: readonly SnapshotMount[] };
+  readonly View: { readonly items: readonly SnapshotMount[] };
+  readonly Remove: unknown;
 }

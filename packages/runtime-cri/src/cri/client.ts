@@ -20,6 +20,7 @@ const messageTypes: Readonly<Record<Method, readonly [request: string, response:
   CreateContainer: ["CreateContainer", "Id"],
   StartContainer: ["Id", "Empty"],
   StopContainer: ["StopContainer", "Empty"],
+  UpdateContainerResources: ["UpdateContainer", "Empty"],
   RemoveContainer: ["Id", "Empty"],
   ReopenContainerLog: ["Id", "Empty"],
   ListContainers: ["Empty", "Containers"],
@@ -33,12 +34,14 @@ const messageTypes: Readonly<Record<Method, readonly [request: string, response:
   RemoveImage: ["ImageRequest", "Empty"],
   ImageFsInfo: ["Empty", "Filesystems"],
   Mounts: ["Snapshot", "SnapshotMounts"],
+  View: ["Snapshot", "SnapshotMounts"],
+  Remove: ["Snapshot", "Empty"],
 };
 
-/** `Mounts` belongs to containerd's own API, which is served on the same socket. */
+/** Snapshots belong to containerd's own API, which is served on the same socket. */
 function routeOf(method: Method): Readonly<Record<string, string>> {
-  if (method === "Mounts")
-    return { ":path": "/containerd.services.snapshots.v1.Snapshots/Mounts", "containerd-namespace": "k8s.io" };
+  if (messageTypes[method][0] === "Snapshot")
+    return { ":path": `/containerd.services.snapshots.v1.Snapshots/${method}`, "containerd-namespace": "k8s.io" };
   return { ":path": `/runtime.v1.${method.includes("Image") ? "ImageService" : "RuntimeService"}/${method}` };
 }
 

@@ -12,7 +12,7 @@ message Version { string runtimeName = 2; string runtimeVersion = 3; }
 message StatusRequest { bool verbose = 1; }
 message Status { map<string, string> info = 2; }
 
-message Namespaces { int32 network = 1; int32 pid = 2; int32 ipc = 3; }
+message Namespaces { int32 network = 1; int32 pid = 2; int32 ipc = 3; string targetId = 4; }
 message Profile { int32 profileType = 1; string localhostRef = 2; }
 message SandboxConfig {
   message Metadata { string name = 1; string uid = 2; string namespace = 3; uint32 attempt = 4; }
@@ -23,7 +23,7 @@ message SandboxConfig {
   Metadata metadata = 1; string hostname = 2; string logDirectory = 3; Dns dnsConfig = 4; repeated Port portMappings = 5;
   map<string, string> labels = 6; map<string, string> annotations = 7; Linux linux = 8;
 }
-message RunSandbox { SandboxConfig config = 1; }
+message RunSandbox { SandboxConfig config = 1; string handler = 2; }
 message SandboxStatus {
   message Network { string ip = 1; }
   message Body { int32 state = 3; Network network = 5; }
@@ -45,9 +45,13 @@ message ImageSpec { string image = 1; string userSpecifiedImage = 18; }
 message ContainerConfig {
   message Metadata { string name = 1; uint32 attempt = 2; }
   message Variable { string key = 1; string value = 2; }
-  message Mount { string containerPath = 1; string hostPath = 2; bool readonly = 3; bool selinuxRelabel = 4; int32 propagation = 5; }
+  message Mount {
+    string containerPath = 1; string hostPath = 2; bool readonly = 3; bool selinuxRelabel = 4; int32 propagation = 5;
+    ImageSpec image = 9; string imageSubPath = 10;
+  }
   message Resources {
     int64 cpuPeriod = 1; int64 cpuQuota = 2; int64 cpuShares = 3; int64 memoryLimitInBytes = 4; int64 oomScoreAdj = 5;
+    map<string, string> unified = 9;
   }
   message Capabilities { repeated string add = 1; repeated string drop = 2; }
   message SeLinux { string user = 1; string role = 2; string type = 3; string level = 4; }
@@ -63,6 +67,7 @@ message ContainerConfig {
   bool stdin = 12; bool stdinOnce = 13; bool tty = 14; Linux linux = 15;
 }
 message CreateContainer { string sandboxId = 1; ContainerConfig config = 2; SandboxConfig sandboxConfig = 3; }
+message UpdateContainer { string id = 1; ContainerConfig.Resources linux = 2; }
 message StopContainer { string id = 1; int64 timeout = 2; }
 message Containers {
   message Item { string id = 1; string sandboxId = 2; ContainerConfig.Metadata metadata = 3; ImageSpec image = 4; string imageRef = 5; int32 state = 6; }
@@ -87,8 +92,8 @@ message Exec { string id = 1; repeated string cmd = 2; bool tty = 3; bool stdin 
 message Attach { string id = 1; bool stdin = 2; bool tty = 3; bool stdout = 4; bool stderr = 5; }
 
 message Image { string id = 1; uint64 size = 4; Integer uid = 5; string username = 6; bool pinned = 8; }
-message ImageRequest { ImageSpec image = 1; }
-message ImageStatus { Image image = 1; }
+message ImageRequest { ImageSpec image = 1; bool verbose = 2; }
+message ImageStatus { Image image = 1; map<string, string> info = 2; }
 message PullImage {
   message Auth { string username = 1; string password = 2; }
   ImageSpec image = 1; Auth auth = 2;
@@ -100,9 +105,9 @@ message Filesystems {
 }
 
 // From containerd.services.snapshots.v1.
-message Snapshot { string snapshotter = 1; string key = 2; }
+message Snapshot { string snapshotter = 1; string key = 2; string parent = 3; map<string, string> labels = 4; }
 message SnapshotMounts {
-  message Item { repeated string options = 4; }
+  message Item { string type = 1; string source = 2; repeated string options = 4; }
   repeated Item items = 1;
 }
 `;

@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { askWitness } from "@revoada/fabric/runtime";
 import { podRuntimeContract } from "@revoada/fabric/contract/pod-runtime";
-import { CriClient } from "@revoada/runtime-cri/unstable/testing";
+import { CriClient, testImage } from "@revoada/runtime-cri/unstable/testing";
 import { ExecSessions } from "../../src/exec-sessions.ts";
 import { stageMounts } from "../../src/staged-mounts.ts";
 import { Fixture, pod, textOf } from "./fixture.ts";
@@ -55,6 +55,39 @@ const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
     await time.until(() => fixture.processes("3602") > 0);
     await time.until(() => fixture.processes("3602") === 0);
     assert.equal(fixture.processes("3601"), 1);
+  },
+
+  async "a debug container sees its target, which is resized in place and has its OOM score"(fixture) {
+    const limits = { memoryBytes: 2 ** 25, cpuMillis: 100, oomScoreAdjust: 873 };
+    const { pid } = await fixture.start("exec sleep 3601", { limits });
+    const resized = { memoryBytes: 2 ** 26, cpuMillis: 300 };
+    await fixture.runtime.resize?.(pod.id, "main", { limits: resized, podCpuRequestMillis: 0 });
+    const files = "memory/memory.limit_in_bytes cpu/cpu.cfs_quota_us memory.max cpu.max";
+    const script = `ps; cat /proc/1/oom_score_adj; cd /proc/1/root/sys/fs/cgroup; cat ${files} 2>/dev/null`;
+    assert.match(
+      await fixture.output(script, { name: "debug", target: "main" }),
+      /sleep 3601\n.*\n873\n67108864\n30000\b/s,
+    );
+    assert.deepEqual(fixture.pids("sleep\u00003601"), [pid]);
+    await assert.rejects(fixture.start("true", { name: "late", target: "debug" }), { code: "RUNTIME_NOT_RUNNING" });
+  },
+
+  async "an image volume is read-only, has sub-paths, and goes with its pod"(fixture) {
+    const mount = { volume: "tools", image: testImage, pullPolicy: "Never", path: "/tools", subPath: "" } as const;
+    const imageMounts = [mount, { ...mount, path: "/users", subPath: "etc/passwd" }];
+    const views = () =>
+      execFileSync("ctr", ["-a", fixture.machine.socket, "-n", "k8s.io", "snapshots", "ls"]).toString().match(/View/g);
+    const script = "head -qn1 /tools/etc/group /users; touch /tools/new 2>&1";
+    for (const run of [0, 1])
+      assert.match(await fixture.output(script, { run, imageMounts }), /^root:x:0:\nroot:x:0:0.*\n.*Read-only/);
+    await assert.rejects(fixture.start("true", { run: 2, imageMounts: [{ ...mount, subPath: "absent" }] }), /absent/);
+    assert.deepEqual([views()?.length, readFileSync("/proc/self/mounts", "utf8").includes(".images")], [1, false]);
+    await (await fixture.reopen()).remove(pod.id);
+    assert.equal(views(), null);
+  },
+
+  async "a handler that the runtime lacks is refused by name"({ runtime }) {
+    await assert.rejects(runtime.prepare({ ...pod, handler: "absent" }), /no runtime for "absent"/);
   },
 
   async "the security context is enforced"(fixture) {
