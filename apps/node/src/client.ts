@@ -76,6 +76,10 @@ export interface NodeClient extends AsyncDisposable {
     readonly label?: string;
     /** The highest role that a joining node may get. Default: `master`. */
     readonly role?: string;
+    /** With the role `worker` or `observer`: the node is not restricted to what its own pods need. */
+    readonly fullRights?: boolean;
+    /** Called if the cluster cannot restrict nodes yet. */
+    readonly onWarning?: (warning: string) => void;
   }): Promise<string>;
   /**
    * A kubeconfig with a new token, by default for an administrator. Rejects with `FACE_NO_KUBERNETES` if no node serves
@@ -132,6 +136,8 @@ export interface NodeClient extends AsyncDisposable {
     node: string,
     options?: { readonly timeoutMs?: number },
   ): Promise<{ readonly removed: string; readonly mayStillRun?: boolean }>;
+  /** Withdraws the full rights of nodes that joined with a worker or observer token. Resolves with their names. */
+  restrictNodes(nodes: readonly string[] | "all"): Promise<{ readonly restricted: readonly string[] }>;
   /** Resolves once the node's next key is committed. The daemon then restarts with it. */
   rotateKey(options?: { readonly timeoutMs?: number }): Promise<{ readonly from: string; readonly to: string }>;
   /** Reads the logs of a pod or runs a command in it, on whatever node it is. Rejects as `AgentAccess` does. */
@@ -202,9 +208,11 @@ function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClien
       for await (const piece of stream) pieces.push(piece as Uint8Array);
       return Buffer.concat(pieces);
     },
-    async createToken({ ttlMs, uses, label, role } = {}): Promise<string> {
-      const parameters = toPlain({ ttlMs, uses, label, role });
-      return (await ask<{ readonly token: string }>("token.create", parameters)).token;
+    async createToken({ ttlMs, uses, label, role, fullRights, onWarning } = {}): Promise<string> {
+      const parameters = toPlain({ ttlMs, uses, label, role, fullRights });
+      const { token, warning } = await ask<{ token: string; warning?: string }>("token.create", parameters);
+      if (warning !== undefined) onWarning?.(warning);
+      return token;
     },
     kubeconfig: async (options = {}) =>
       (await ask<{ readonly kubeconfig: string }>("kubeconfig", toPlain(options))).kubeconfig,
@@ -238,6 +246,7 @@ function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClien
     },
     removeNode: (id, { timeoutMs = defaultLeaveTimeoutMs } = {}) =>
       ask<{ readonly removed: string }>("node.remove", { node: id, timeoutMs }, timeoutMs + leaveMarginMs),
+    restrictNodes: (nodes) => ask<{ readonly restricted: readonly string[] }>("node.restrict", toPlain({ nodes })),
     rotateKey: ({ timeoutMs = defaultLeaveTimeoutMs } = {}) =>
       ask<{ readonly from: string; readonly to: string }>("key.rotate", { timeoutMs }, timeoutMs + leaveMarginMs),
     async leave({ timeoutMs = defaultLeaveTimeoutMs } = {}): Promise<void> {

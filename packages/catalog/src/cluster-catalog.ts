@@ -6,6 +6,10 @@ export interface ClusterCatalogOptions {
   readonly transport: Transport;
   /** The catalog of this node's replica, used and served while it has one. */
   readonly local: Catalog;
+  /** Chooses the catalog that a peer is served. Default: `local` for every peer. */
+  readonly catalogFor?: (peer: NodeId) => Catalog;
+  /** While false, writes and renewals go to another replica, even if this node holds one. Default: always true. */
+  readonly writesLocally?: () => boolean;
   /** Other nodes that hold a replica, the likely leader first. */
   readonly replicas: () => readonly NodeId[];
   /** True while this node holds a replica. */
@@ -39,12 +43,12 @@ class SwitchingCatalog implements ClusterCatalog {
   readonly #life = new AbortController();
 
   constructor(options: ClusterCatalogOptions) {
-    const { transport, local, replicas, holdsReplica, onReplicaChange, clock, logger } = options;
+    const { transport, local, catalogFor, replicas, holdsReplica, onReplicaChange, clock, logger } = options;
     this.#options = options;
-    // A node with a replica makes no remote calls, not even to follow duties.
-    this.#remote = remoteCatalog({ transport, clock, replicas: () => (holdsReplica() ? [] : replicas()) });
+    // A node that writes to its own replica makes no remote calls, not even to follow duties.
+    this.#remote = remoteCatalog({ transport, clock, replicas: () => (this.#writesLocally() ? [] : replicas()) });
     this.#withdraw = serveCatalog({
-      ...{ transport, catalog: local, holdsReplica, onReplicaChange, clock },
+      ...{ transport, catalog: local, catalogFor, holdsReplica, onReplicaChange, clock },
       ...(logger === undefined ? {} : { logger }),
     });
     this.leases = this.#switchingLeases();
@@ -71,11 +75,11 @@ class SwitchingCatalog implements ClusterCatalog {
   }
 
   txn(...input: Parameters<Catalog["txn"]>): ReturnType<Catalog["txn"]> {
-    return this.#current.txn(...input);
+    return this.#writer.txn(...input);
   }
 
   async compact(...input: Parameters<Catalog["compact"]>): ReturnType<Catalog["compact"]> {
-    return this.#current.compact(...input);
+    return this.#writer.compact(...input);
   }
 
   snapshot(...input: Parameters<Catalog["snapshot"]>): ReturnType<Catalog["snapshot"]> {
@@ -83,7 +87,7 @@ class SwitchingCatalog implements ClusterCatalog {
   }
 
   async restore(...input: Parameters<Catalog["restore"]>): ReturnType<Catalog["restore"]> {
-    return this.#current.restore(...input);
+    return this.#writer.restore(...input);
   }
 
   watch(request: Parameters<Catalog["watch"]>[0]): AsyncIterable<WatchBatch> {
@@ -104,6 +108,14 @@ class SwitchingCatalog implements ClusterCatalog {
 
   get #current(): Catalog {
     return this.#options.holdsReplica() ? this.#options.local : this.#remote;
+  }
+
+  get #writer(): Catalog {
+    return this.#writesLocally() ? this.#options.local : this.#remote;
+  }
+
+  #writesLocally(): boolean {
+    return this.#options.holdsReplica() && this.#options.writesLocally?.() !== false;
   }
 
   #begin(request: Parameters<Catalog["watch"]>[0]): Section {
@@ -143,10 +155,10 @@ class SwitchingCatalog implements ClusterCatalog {
       get supported() {
         return current().supported;
       },
-      grant: async (...input) => current().grant(...input),
-      keepAlive: async (...input) => current().keepAlive(...input),
-      revoke: async (...input) => current().revoke(...input),
-      timeToLive: async (...input) => current().timeToLive(...input),
+      grant: async (...input) => this.#writer.leases.grant(...input),
+      keepAlive: async (...input) => this.#writer.leases.keepAlive(...input),
+      revoke: async (...input) => this.#writer.leases.revoke(...input),
+      timeToLive: async (...input) => this.#writer.leases.timeToLive(...input),
       keys: async (...input) => current().keys(...input),
       list: async (...input) => current().list(...input),
       duties: () => current().duties(),

@@ -260,6 +260,7 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Creates a join token and commits its public half. `label` is shown by `tokens`. `limitedTo` is the only role that nodes admitted by it may get.
+   * They are restricted by the layers' `nodePolicy`, unless `fullRights` is set.
    * `material`, 48 secret bytes, makes a token that others with the same bytes can make too; random by default.
    */
   async createToken(options: {
@@ -267,6 +268,7 @@ export class Cluster implements AsyncDisposable {
     readonly uses: number;
     readonly label?: string;
     readonly limitedTo?: LimitedRole;
+    readonly fullRights?: boolean;
     readonly material?: Uint8Array;
     readonly signal?: AbortSignal;
   }): Promise<JoinToken> {

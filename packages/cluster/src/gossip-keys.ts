@@ -28,24 +28,31 @@ export function publishLeadership(membership: Pick<Membership, "view" | "set">, 
   publishKey(membership, leadsKey, role === "leader" ? String(term) : "");
 }
 
-/** The other node that publishes the highest term as leader. The log may be in a later term already. */
-export function gossipedLeadership({
-  self,
-  members,
-}: MembershipView): { readonly leader: NodeId; readonly term: number } | undefined {
+function isLimited({ nodes }: Formation, id: NodeId): boolean {
+  return nodes.get(id)?.limitedTo !== undefined;
+}
+
+/** The other node that may lead and publishes the highest term as leader. The log may be in a later term already. */
+export function gossipedLeadership(
+  formation: Formation,
+  { self, members }: MembershipView,
+): { readonly leader: NodeId; readonly term: number } | undefined {
   let likely: { readonly leader: NodeId; readonly term: number } | undefined;
   for (const { id, status, keys } of members.values()) {
     // `Number("")` is 0, which is not a valid term.
     const term = Number(keys.get(leadsKey) ?? "");
     if (id === self || status !== "alive" || !Number.isSafeInteger(term) || term <= (likely?.term ?? 0)) continue;
-    likely = { leader: id, term };
+    if (!isLimited(formation, id)) likely = { leader: id, term };
   }
   return likely;
 }
 
-/** The other nodes that hold a replica: the likely leader first, then masters whose API answers, then the rest, with suspected and dead nodes last. */
+/**
+ * The other nodes that hold a replica: the likely leader first, then masters whose API answers, then the rest, with suspected and dead nodes last.
+ * Observers with a role limit are left out: a node runs the pods that its replica shows it.
+ */
 export function replicasByPreference(formation: Formation, view: MembershipView): readonly NodeId[] {
-  const leader = gossipedLeadership(view)?.leader;
+  const leader = gossipedLeadership(formation, view)?.leader;
   const place = (id: NodeId): number => {
     if (id === leader) return 0;
     const member = view.members.get(id);
@@ -53,7 +60,7 @@ export function replicasByPreference(formation: Formation, view: MembershipView)
     return publishedDuties(member?.keys).includes("api") ? 1 : 2;
   };
   return [...replicasOf(formation, "voter"), ...replicasOf(formation, "learner")]
-    .filter((id) => id !== view.self)
+    .filter((id) => id !== view.self && !isLimited(formation, id))
     .toSorted((a, b) => place(a) - place(b));
 }
 

@@ -77,6 +77,8 @@ export class HealthWatch {
         .map((member) => ({ node: member.id, syncMs: syncMsOf(member) }))
         .filter(({ syncMs }) => syncMs > 0),
       forkedLogs: members
+        // A node that never has a log must not be able to fail the health of all others.
+        .filter(({ id }) => nodes.get(id)?.limitedTo !== "worker")
         .map(({ id, keys }) => ({ node: id, path: keys.get(forkedKey) ?? "" }))
         .filter(({ path }) => path !== ""),
     };

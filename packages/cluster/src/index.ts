@@ -14,6 +14,8 @@ export { ClusterDeclaration, type TopologyResolver } from "./declaration.ts";
 export { joinCluster, type Joined, type JoinOptions } from "./join/join.ts";
 export { nameKey, takeoverAfterMs } from "./join/name-rules.ts";
 export type { NodeNames } from "./join/node-names.ts";
+export type { NodeRights } from "./join/node-rights.ts";
+export type { FullRights, FullRightsReason } from "./machine/full-rights.ts";
 export type { Names } from "./machine/names.ts";
 export {
   controllersDuty,
@@ -73,6 +75,7 @@ export type {
   RemoteFaceParts,
   SharedCatalogParts,
   ServedCatalog,
+  ServeFaceParts,
   StateCheckSettings,
 } from "./parts.ts";
 export type { RunningCluster } from "./running.ts";

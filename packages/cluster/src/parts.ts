@@ -17,6 +17,7 @@ import type {
   Membership,
   Metrics,
   NodeId,
+  NodePolicy,
   Random,
   StoreId,
   SubMachine,
@@ -97,6 +98,19 @@ export interface CatalogLayer {
   create(parts: CatalogParts): ServedCatalog;
 }
 
+/** Arguments of {@link ClusterLayers.serveFace}. */
+export interface ServeFaceParts {
+  readonly transport: Transport;
+  readonly face: Face;
+  /** For peers with a role limit, which must not be served `face` if there is a `nodePolicy`. */
+  readonly limits?: {
+    readonly catalogFor: (peer: NodeId) => Catalog;
+    readonly isRestricted: (peer: NodeId) => boolean;
+    /** False while this node has no current replica, and so does not know who is restricted. */
+    readonly isCurrent: () => boolean;
+  };
+}
+
 /** The implementations that a cluster is composed of. Factories are called at start, in order, and never at construction. */
 export interface ClusterLayers {
   readonly attestor: Attestor;
@@ -114,7 +128,12 @@ export interface ClusterLayers {
   /** Faces by the protocol that they speak. */
   readonly faces: readonly FaceFactory[];
   /** Serves this node's face to peers; the returned function withdraws it. */
-  readonly serveFace?: (parts: { readonly transport: Transport; readonly face: Face }) => () => void;
+  readonly serveFace?: (parts: ServeFaceParts) => () => void;
+  /**
+   * Restricts nodes that join with a role limit: they propose nothing themselves, and reach the catalog only through this policy, which
+   * `sharedCatalog` and `serveFace` must apply. Must be the same on every node. If absent, such nodes may read and write the whole catalog.
+   */
+  readonly nodePolicy?: NodePolicy;
   /** The face of a node that holds no replica. */
   readonly remoteFace?: (parts: RemoteFaceParts) => Face;
   /**
@@ -180,6 +199,10 @@ export interface RemoteFaceParts {
 export interface SharedCatalogParts extends RemoteFaceParts {
   /** The catalog over this node's own replica. */
   readonly local: Catalog;
+  /** What a peer is served instead of `local`. */
+  readonly catalogFor?: (peer: NodeId) => Catalog;
+  /** False on a restricted node: its writes must go to another replica, even if it holds one. */
+  readonly writesLocally?: () => boolean;
   readonly holdsReplica: () => boolean;
   /** Calls the listener when `holdsReplica` may have changed, until the returned function is called. */
   readonly onReplicaChange: (listener: () => void) => () => void;

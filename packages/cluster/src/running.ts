@@ -1,4 +1,5 @@
 import {
+  NodeRestrictedError,
   silentLogger,
   silentMetrics,
   type Catalog,
@@ -30,6 +31,7 @@ import { CommandRefusedError, OperatorKeysError } from "./errors.ts";
 import { FormationFollower } from "./formation-follower.ts";
 import { JoinServer } from "./join/join-server.ts";
 import { NodeNames } from "./join/node-names.ts";
+import { NodeRights } from "./join/node-rights.ts";
 import { gossipedLeadership, publishKey, publishLeadership, replicasByPreference } from "./gossip-keys.ts";
 import { hasPlace } from "./health.ts";
 import { HealthWatch } from "./health-watch.ts";
@@ -43,7 +45,7 @@ import { DepartureServer } from "./operator/departure-server.ts";
 import { OrderServer } from "./operator/order-server.ts";
 import { SuccessionServer } from "./operator/succession-server.ts";
 import type { OperatorTools } from "./operator/tools.ts";
-import type { CatalogLayer, ClusterLayers, ClusterOrigin } from "./parts.ts";
+import type { CatalogLayer, ClusterLayers, ClusterOrigin, ServeFaceParts } from "./parts.ts";
 import { proposeGenesis } from "./propose-genesis.ts";
 import { protocols } from "./protocols.ts";
 import type { ReleaseStack } from "./release-stack.ts";
@@ -60,8 +62,8 @@ function requireOperators({ strategy }: ClusterDeclaration, { operators }: Genes
 }
 
 /**
- * Commands that a node with a role limit may propose. Formation changes, seals and tokens could admit nodes without the limit, and false hints could
- * make replicas diverge.
+ * Commands that a node with a role limit and full rights may propose. Formation changes, seals and tokens could admit nodes without the limit, and
+ * false hints could make replicas diverge.
  */
 const openCommands: ReadonlySet<CommandKind> = new Set(["catalog", "leases", "puts", "fingerprints", "cosignature"]);
 
@@ -93,6 +95,7 @@ export class RunningCluster {
   readonly successions: SuccessionServer;
   readonly departures: DepartureServer;
   readonly names: NodeNames;
+  readonly rights: NodeRights;
   readonly proofs: AdmissionProofs;
   readonly removal: RemovalNotice;
   /** Absent if the layers do not report free space. */
@@ -167,7 +170,7 @@ export class RunningCluster {
       founding: origin.founding,
       leaderHint: () => this.likelyLeader(),
       mayLead: (peer) => !this.#isLimited(peer),
-      mayPropose: (peer, command) => openCommands.has(openEnvelope(command).kind) || !this.#isLimited(peer),
+      mayPropose: (peer, command) => this.#mayPropose(peer, openEnvelope(command).kind),
     });
     stack.push(() => this.consensus.shutdown());
     this.formationView = stopped(this.#createFormationView());
@@ -183,9 +186,11 @@ export class RunningCluster {
     const tools = this.#operatorTools();
     const serverOptions = { ...tools, leader: () => this.#leader() };
     this.names = stopped(new NodeNames({ ...serverOptions, formationView }));
-    stopped(new JoinServer({ ...tools, store, formationView, genesis, names: this.names }));
+    const rights = new NodeRights({ ...tools, formationView, names: this.names, policy: layers.nodePolicy });
+    this.rights = rights;
+    stopped(new JoinServer({ ...tools, store, formationView, genesis, names: this.names, rights }));
     this.orders = stopped(new OrderServer(serverOptions));
-    this.approvals = stopped(new ApprovalServer(serverOptions));
+    this.approvals = stopped(new ApprovalServer({ ...serverOptions, isRestricted: (id) => rights.isRestricted(id) }));
     this.successions = stopped(new SuccessionServer({ ...serverOptions, formationView }));
     this.departures = stopped(new DepartureServer({ ...serverOptions, formationView }));
     this.archiver = this.#createArchiver();
@@ -448,7 +453,7 @@ export class RunningCluster {
     await this.localFace.start();
     stack.push(() => this.localFace.shutdown());
     await this.remoteFace?.start();
-    const withdraw = this.#layers.serveFace?.({ transport, face: this.localFace });
+    const withdraw = this.#layers.serveFace?.({ transport, face: this.localFace, limits: this.#limits() });
     if (withdraw !== undefined) stack.push(withdraw);
     this.duties?.start();
     stack.push(() => this.duties?.stop());
@@ -469,6 +474,14 @@ export class RunningCluster {
     stack.push(() => this.healthWatch.stop());
   }
 
+  #limits(): NonNullable<ServeFaceParts["limits"]> {
+    return {
+      catalogFor: (peer) => this.rights.catalogFor(peer, this.catalog),
+      isRestricted: (peer) => this.rights.isRestricted(peer),
+      isCurrent: () => this.#usesReplica(),
+    };
+  }
+
   #replicaChanged(): void {
     this.duties?.poke();
     for (const listener of this.#replicaListeners) listener();
@@ -478,6 +491,8 @@ export class RunningCluster {
     const shared = this.#layers.sharedCatalog?.({
       transport: this.transport,
       local: this.catalog,
+      catalogFor: this.#limits().catalogFor,
+      writesLocally: () => !this.#isRestricted(),
       replicas: () => this.#replicas(),
       holdsReplica: () => this.#usesReplica(),
       onReplicaChange: (listener) => {
@@ -537,6 +552,18 @@ export class RunningCluster {
     return this.formationView.formation().nodes.get(peer)?.limitedTo !== undefined;
   }
 
+  /** True on a restricted node that holds a replica. Others do not know their rights. */
+  #isRestricted(): boolean {
+    const self = this.transport.localId;
+    return this.#isLimited(self) && this.rights.isRestricted(self);
+  }
+
+  /** The leader does not look into commands, so a restricted node may only hand on an operator's signature. */
+  #mayPropose(peer: NodeId, kind: CommandKind): boolean {
+    if (this.rights.isRestricted(peer)) return kind === "cosignature";
+    return openCommands.has(kind) || !this.#isLimited(peer);
+  }
+
   /** True if this node has a running replica. */
   holdsReplica(): boolean {
     const role = this.#role();
@@ -563,7 +590,7 @@ export class RunningCluster {
 
   /** The leader and term according to gossip, which may lag. Never this node. */
   likelyLeadership(): { readonly leader: NodeId; readonly term: number } | undefined {
-    return gossipedLeadership(this.membership.view());
+    return gossipedLeadership(this.formationView.formation(), this.membership.view());
   }
 
   likelyLeader(): NodeId | undefined {
@@ -585,6 +612,7 @@ export class RunningCluster {
     const catalog = layer.create({
       store: this.store,
       propose: (command, options) => {
+        if (this.#isRestricted()) return Promise.reject(new NodeRestrictedError("change resources"));
         const { isHinted = false, isFingerprinted = false, isBatch = false, needs = "catalog" } = options;
         const kind = isHinted ? "hints" : isFingerprinted ? "fingerprints" : isBatch ? "puts" : needs;
         return consensus.propose(sealEnvelope(kind, command), options).then(({ result }) => result);
@@ -599,7 +627,10 @@ export class RunningCluster {
     stack.push(() => catalog[Symbol.dispose]());
     stack.push(
       transport.handle(protocols.lease, {
-        onRequest: (payload) => catalog.answerLease(payload, { signal: this.#abort.signal, timeoutMs: leaseAnswerMs }),
+        onRequest: async (payload, { peer }) => {
+          if (this.rights.isRestricted(peer)) throw new NodeRestrictedError("renew the leases of others");
+          return catalog.answerLease(payload, { signal: this.#abort.signal, timeoutMs: leaseAnswerMs });
+        },
       }),
     );
     return catalog;

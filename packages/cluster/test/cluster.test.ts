@@ -405,7 +405,8 @@ test("a lease request that a shutdown interrupts fails with a retryable error", 
     const opened = await layers.transport();
     const { handle } = opened;
     opened.handle = (protocol, handler) => {
-      if (protocol === protocols.lease) ask = async () => handler.onRequest!(new Uint8Array(), undefined as never);
+      if (protocol === protocols.lease)
+        ask = async () => handler.onRequest!(new Uint8Array(), { peer: opened.localId } as never);
       return handle(protocol, handler);
     };
     return opened;

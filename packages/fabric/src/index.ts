@@ -53,6 +53,7 @@ export type * from "./seams/log-store.ts";
 export * from "./seams/logger.ts";
 export type * from "./seams/machine-store.ts";
 export type * from "./seams/membership.ts";
+export * from "./seams/node-policy.ts";
 export * from "./seams/objects.ts";
 export * from "./seams/pod-runtime.ts";
 export type * from "./seams/served-face.ts";

@@ -60,3 +60,4 @@ export * from "./core/admission/index.ts";
 export { withJobSelector } from "./core/controllers/job/job-pod.ts";
 export { derivedUid } from "./driver/derived-uid.ts";
 export { tokenLifetime } from "./helpers/token-lifetime.ts";
+export * from "./node-rights/index.ts";

@@ -19,7 +19,7 @@ import {
 import { accessOwner, type ValueCipher } from "./encrypted-catalog.ts";
 import { KeysUnavailableError } from "./errors.ts";
 import { decodeJson, encodeJson } from "./json-entry.ts";
-import type { IssuedToken, KeyService, PodTokenRequest } from "./key-service.ts";
+import type { CallerLimits, IssuedToken, KeyService, PodTokenRequest } from "./key-service.ts";
 import { keyHolders, Keyring } from "./keyring.ts";
 import { type PublicKeys, readPublicKeys } from "./signing-keys.ts";
 
@@ -40,7 +40,7 @@ const reconcileMs = 2_000;
 type Method = (typeof methods)[number];
 type Result<Name extends Method> = Awaited<ReturnType<KeyService[Name]>>;
 
-export interface ClusterKeysOptions {
+export interface ClusterKeysOptions extends CallerLimits {
   readonly node: NodeId;
   /** The seed of the node's identity key. */
   readonly seed: Uint8Array;

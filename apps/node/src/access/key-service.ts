@@ -1,10 +1,9 @@
-import { type ClusterNodes, type FaceUser, findResourceRef, type NodeId } from "@revoada/fabric";
-import { objectOf, type Pod } from "@revoada/workload";
+import { type ClusterNodes, type FaceUser, findResourceRef, type NodeId, NodeRestrictedError } from "@revoada/fabric";
+import { isMirrorPod, objectOf, type Pod, PodUses, type PodUsesOptions } from "@revoada/workload";
 import { decryptValue, encryptValue, keyIdOfValue } from "./cipher.ts";
 import { isSensitive } from "./encrypted-catalog.ts";
 import { AccessDeniedError, SecretUnreadableError } from "./errors.ts";
 import { mayBecomeMaster } from "./keyring.ts";
-import { SecretUsers, type SecretUsersOptions } from "./secret-users.ts";
 import { openSigningKeys, type PublicKeys, type SigningKeyOptions, type SigningKeys } from "./signing-keys.ts";
 
 const serverCertificateTtlMs = 365 * 86_400_000;
@@ -30,7 +29,15 @@ interface EncodedEntry {
   readonly value: string;
 }
 
-export interface KeyServiceOptions extends SigningKeyOptions, SecretUsersOptions {
+/** How the key service judges callers with a limited role. */
+export interface CallerLimits {
+  /** False for one with full rights. Default: all are restricted. */
+  readonly isRestricted?: (node: NodeId) => boolean;
+  /** An index to share with others. */
+  readonly uses?: PodUses;
+}
+
+export interface KeyServiceOptions extends SigningKeyOptions, PodUsesOptions, CallerLimits {
   readonly nodes: Pick<ClusterNodes, "formation" | "list">;
 }
 
@@ -41,19 +48,20 @@ export interface KeyServiceOptions extends SigningKeyOptions, SecretUsersOptions
  */
 export class KeyService {
   readonly #options: KeyServiceOptions;
-  /** Started by the first request of a node with a limited role. */
-  #secretUsers: SecretUsers | undefined;
+  readonly #uses: PodUses;
   #signing: Promise<SigningKeys> | undefined;
 
   constructor(options: KeyServiceOptions) {
     this.#options = options;
+    this.#uses = options.uses ?? new PodUses(options);
   }
 
   async publicKeys(): Promise<PublicKeys> {
     return (await this.#signingKeys()).publicKeys;
   }
 
-  async encrypt(entry: EncodedEntry): Promise<string> {
+  async encrypt(entry: EncodedEntry, caller: NodeId): Promise<string> {
+    if (this.#isRestricted(caller)) throw new NodeRestrictedError("write Secrets");
     const { keyring, random } = this.#options;
     const { key, value } = decodeEntry(entry);
     const [primary] = await keyring.keys();
@@ -108,6 +116,8 @@ export class KeyService {
     const pod = stored && objectOf<Pod>(stored);
     if (pod?.metadata.uid !== uid || pod.spec.nodeName !== this.#nameOf(caller))
       throw new AccessDeniedError(`pod ${namespace}/${name} is not bound to this node`);
+    // The node has written that pod itself, with any namespace and service account.
+    if (isMirrorPod(pod) && this.#isRestricted(caller)) throw new NodeRestrictedError("get a token for a static pod");
     const accountName = pod.spec.serviceAccountName || "default";
     const account = await objects.get({ kind: "ServiceAccount", namespace, name: accountName });
     if (account === undefined) throw new AccessDeniedError(`serviceaccount "${accountName}" not found`);
@@ -125,6 +135,10 @@ export class KeyService {
     return mayBecomeMaster(this.#options.nodes.formation(), node);
   }
 
+  #isRestricted(node: NodeId): boolean {
+    return !this.#isTrusted(node) && this.#options.isRestricted?.(node) !== false;
+  }
+
   #requireTrusted(caller: NodeId, action: string): void {
     if (!this.#isTrusted(caller))
       throw new AccessDeniedError(`a node that joined with a worker or observer token cannot ${action}; use a master`);
@@ -137,8 +151,7 @@ export class KeyService {
   async #isUsedOn(node: NodeId, key: Uint8Array): Promise<boolean> {
     const secret = findResourceRef(key);
     if (secret === undefined) return false;
-    this.#secretUsers ??= new SecretUsers(this.#options);
-    return this.#secretUsers.isUsedOn(this.#nameOf(node), secret);
+    return this.#uses.isUsedOn(this.#nameOf(node), secret, { countsMirrors: !this.#isRestricted(node) });
   }
 
   async #signToken(claims: object, ttlMs: number): Promise<IssuedToken> {

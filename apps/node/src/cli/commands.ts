@@ -22,7 +22,7 @@ import {
 import { contentCommands } from "./commands/content.ts";
 import { imageCommands } from "./commands/image.ts";
 import { kubeconfigCommand } from "./commands/kubeconfig.ts";
-import { leaveCommand, nodeRemoveCommand } from "./commands/node.ts";
+import { leaveCommand, nodeRemoveCommand, nodeRestrictCommand } from "./commands/node.ts";
 import {
   operatorCreateCommand,
   operatorEnrolCommand,
@@ -117,6 +117,7 @@ export const commands: readonly CommandSpec[] = [
   tokenListCommand,
   tokenRevokeCommand,
   nodeRemoveCommand,
+  nodeRestrictCommand,
   resetCommand,
   leaveCommand,
   reloadCommand,

@@ -87,6 +87,8 @@ export function parseContainers(value: unknown): string {
   return text("auto, off or the absolute path of a CRI socket", fits)(asWord(value));
 }
 
+export const defaultPodRange = "10.244.0.0/16";
+
 /** An IPv4 network that has room for at least two node ranges of /24. */
 export function parsePodRange(value: unknown): string {
   return text("an IPv4 network from /8 to /23, such as 10.244.0.0/16", (range) => {

@@ -29,9 +29,10 @@ function parseMirror(setting: string): [host: string, url: string] {
 
 function membersOf(nodes: ClusterNodes): ContentMember[] {
   const { members } = nodes.membership();
-  return Array.from(nodes.formation().nodes, ([id, { zone, replica }]) => {
+  return Array.from(nodes.formation().nodes, ([id, { zone, replica, limitedTo }]) => {
     const status = members.get(id)?.status;
-    return { id, zone, isVoter: replica === "voter", isAlive: status === "alive" || status === "suspect" };
+    const isAlive = status === "alive" || status === "suspect";
+    return { id, zone, isVoter: replica === "voter", isLimited: limitedTo !== undefined, isAlive };
   });
 }
 

@@ -10,6 +10,7 @@ import {
 import {
   FieldReader,
   InvalidValueError,
+  shortId,
   type ArchivedSegment,
   type Attestor,
   type Control,
@@ -22,7 +23,7 @@ import { registerAccessControl } from "./access-control.ts";
 import { registerApprovalControl } from "./approval-control.ts";
 import { describeChain, type BlockLine, type ChainReport, type ExplainReport } from "./chain-report.ts";
 import { registerPodControl } from "./pod-control.ts";
-import { membersOf, registerOperatorControl, resolveNode } from "./operator-control.ts";
+import { membersOf, registerOperatorControl, requireUnlimited, resolveNode } from "./operator-control.ts";
 import type { ReloadReport } from "./reload.ts";
 import type { NodeServices } from "./services.ts";
 import { registerSwitchControl } from "./switch-control.ts";
@@ -41,6 +42,7 @@ export interface ControlHost {
     readonly uses: number;
     readonly label?: string;
     readonly limitedTo?: LimitedRole;
+    readonly fullRights?: boolean;
     readonly signal: AbortSignal;
   }) => Promise<string>;
   /** Commits the next key and stops the node for a restart. */
@@ -88,18 +90,7 @@ export function registerControl(control: Control, host: ControlHost): void {
     return { node, archivedHeight, blocks: blocks.filter((block) => block.node === node && moves(block)) };
   });
   control.register("chain.export", (parameters) => pieces(exportedChain(host, parameters)));
-  answer("token.create", async (parameters, signal) => {
-    const fields = new FieldReader(parameters ?? {}, "token");
-    const ttlMs = wholeNumber(fields, "ttlMs", tokenDefaults.ttlMs, maxTokenTtlMs);
-    const uses = wholeNumber(fields, "uses", tokenDefaults.uses, maxTokenUses);
-    const [label, role] = [fields.take("label"), fields.take("role")];
-    fields.finish();
-    if (label !== undefined && typeof label !== "string")
-      throw new InvalidValueError(fields.at("label"), label, "a text");
-    const limits = role === undefined ? {} : limitOf(role, fields.at("role"));
-    const named = label === undefined ? {} : { label };
-    return { token: await host.createToken({ ttlMs, uses, signal, ...named, ...limits }) };
-  });
+  answer("token.create", (parameters, signal) => createToken(host, parameters, signal));
   registerAccessControl(answer, host.services, () => cluster.running().origin.genesis.clusterId);
   registerPodControl(control, answer, host.services);
   host.services.content.registerControl(control);
@@ -128,6 +119,31 @@ function describe({ cluster, attestor }: ControlHost, parts: ReturnType<Cluster[
   const { clusterId } = cluster.running().origin.genesis;
   const signedHeight = cluster.chainHeads()?.operatorSigned?.height;
   return describeChain(attestor, clusterId, parts, (command) => cluster.decisionOf(command), signedHeight);
+}
+
+async function createToken(
+  host: ControlHost,
+  parameters: PlainValue,
+  signal: AbortSignal,
+): Promise<{ readonly token: string; readonly warning?: string }> {
+  const fields = new FieldReader(parameters ?? {}, "token");
+  const ttlMs = wholeNumber(fields, "ttlMs", tokenDefaults.ttlMs, maxTokenTtlMs);
+  const uses = wholeNumber(fields, "uses", tokenDefaults.uses, maxTokenUses);
+  const [label, role, fullRights] = [fields.take("label"), fields.take("role"), fields.boolean("fullRights", false)];
+  fields.finish();
+  if (label !== undefined && typeof label !== "string")
+    throw new InvalidValueError(fields.at("label"), label, "a text");
+  const limits = role === undefined ? {} : limitOf(role, fields.at("role"));
+  if (fullRights && limits.limitedTo === undefined)
+    throw new InvalidValueError(fields.at("role"), role, "worker or observer: other nodes always have full rights");
+  requireUnlimited(host.cluster, "create tokens");
+  const named = label === undefined ? {} : { label };
+  const { rights, names } = host.cluster.running();
+  const outdated = limits.limitedTo === undefined || fullRights ? [] : await rights.enforce(signal);
+  const token = await host.createToken({ ttlMs, uses, signal, fullRights, ...named, ...limits });
+  if (outdated.length === 0) return { token };
+  const members = outdated.map((id) => names.of(id) ?? shortId(id)).join(", ");
+  return { token, warning: `nodes join with full rights until all members run this release; upgrade ${members}` };
 }
 
 /** A token's role limit. `master` means no limit. */

@@ -60,6 +60,7 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
       forks,
       duties: services.duties(random),
       encryption: services.encryption,
+      nodePolicy: services.nodePolicy(config),
       largeValues: services.content.values,
       leaseReads: config.leaseReads ?? false,
       ...{ node, advertise: config.advertise, history: historyOf(config), store, disk, clock, random, logger, metrics },

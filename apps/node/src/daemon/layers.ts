@@ -22,6 +22,7 @@ import {
   type LogStore,
   type MachineStore,
   type Metrics,
+  type NodePolicy,
   type Random,
   type ReplicaId,
 } from "@revoada/fabric";
@@ -49,6 +50,7 @@ export interface LayerOptions {
   /** Duties of masters beside those of the cluster. */
   readonly duties: readonly Duty[];
   readonly encryption: Encryption;
+  readonly nodePolicy: NodePolicy;
   readonly onDeclared: (declaration: ClusterDeclaration) => void;
   /** Opens the store for catalog values above 1 MiB. */
   readonly largeValues: () => Promise<ValueBlobs>;
@@ -114,6 +116,7 @@ export function nodeLayers(options: LayerOptions): ClusterLayers {
     consensus: (parts) => consensusLayer(options, parts),
     catalog: () => catalogLayer(options),
     sharedCatalog: (parts) => withLargeWrites(clusterCatalog({ ...parts, clock, logger }), options.largeValues),
+    nodePolicy: options.nodePolicy,
     formats: defaultFormats(),
     ...encryptedFace(pureRaftFace(), options.encryption),
     duties: [

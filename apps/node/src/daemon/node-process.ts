@@ -384,6 +384,7 @@ export class NodeProcess implements RunningNode {
     readonly uses: number;
     readonly label?: string;
     readonly limitedTo?: LimitedRole;
+    readonly fullRights?: boolean;
     readonly signal: AbortSignal;
   }): Promise<string> {
     const { cluster, node } = this.#parts;

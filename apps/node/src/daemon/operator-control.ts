@@ -2,6 +2,7 @@ import { shiftRoles, shiftVerbs, type Cluster } from "@revoada/cluster";
 import {
   FieldReader,
   InvalidValueError,
+  NodeRestrictedError,
   objectCatalog,
   type ClusterNode,
   type NodeId,
@@ -24,6 +25,8 @@ export interface TokenLine {
   readonly label?: string;
   /** The role limit. `master` means no limit. */
   readonly role: "master" | "worker" | "observer";
+  /** Present if nodes with that limit are not restricted. */
+  readonly fullRights?: boolean;
 }
 
 /** The result of an operator's order, or of its dry run. */
@@ -69,10 +72,17 @@ export function resolveNode(
 }
 
 function lineOf(record: TokenRecord, nowMs: number): TokenLine {
-  const { tokenId, usesLeft, expiresMs, label, limitedTo } = record;
+  const { tokenId, usesLeft, expiresMs, label, limitedTo, fullRights } = record;
   const state = usesLeft < 1 ? "used up" : nowMs >= expiresMs ? "expired" : "good";
   const role = limitedTo ?? "master";
-  return { id: tokenId, state, usesLeft, expiresMs, role, ...(label === undefined ? {} : { label }) };
+  const optional = { ...(label === undefined ? {} : { label }), ...(fullRights === true ? { fullRights } : {}) };
+  return { id: tokenId, state, usesLeft, expiresMs, role, ...optional };
+}
+
+/** The leader refuses these requests from a node with a role limit in any case. This says why. */
+export function requireUnlimited(cluster: Cluster, action: string): void {
+  if (cluster.formation().nodes.get(cluster.running().transport.localId)?.limitedTo !== undefined)
+    throw new NodeRestrictedError(action);
 }
 
 /** Registers one method of the control socket. */
@@ -88,6 +98,7 @@ export function registerOperatorControl(answer: Answer, cluster: Cluster, wallMs
     const fields = new FieldReader(parameters ?? {}, "token");
     const given = fields.take("id");
     fields.finish();
+    requireUnlimited(cluster, "revoke tokens");
     const revoked = resolveId(
       "token",
       given,
@@ -109,7 +120,29 @@ export function registerOperatorControl(answer: Answer, cluster: Cluster, wallMs
     await cluster.remove(removed, { timeoutMs });
     return { removed, ...(mayStillRun ? { mayStillRun } : {}) };
   });
+  answer("node.restrict", (parameters, signal) => restrict(cluster, parameters, signal));
   answer("formation.propose", (parameters) => propose(cluster, parameters));
+}
+
+/** Restricts the named nodes, or all that have a role limit. */
+async function restrict(
+  cluster: Cluster,
+  parameters: PlainValue,
+  signal: AbortSignal,
+): Promise<{ readonly restricted: readonly string[] }> {
+  const fields = new FieldReader(parameters ?? {}, "node");
+  const given = fields.take("nodes");
+  fields.finish();
+  if (given !== "all" && !Array.isArray(given)) throw new InvalidValueError("node.nodes", given, 'a list, or "all"');
+  requireUnlimited(cluster, "restrict nodes");
+  const { nodes } = cluster.formation();
+  const members = membersOf(cluster);
+  const ids =
+    given === "all"
+      ? [...nodes].flatMap(([id, { limitedTo }]) => (limitedTo === undefined ? [] : [id]))
+      : [...new Set(given.map((one: unknown) => resolveNode(one, nodes.keys(), members)))];
+  await cluster.running().rights.restrict(ids, signal);
+  return { restricted: ids.map((id) => members.find((member) => member.id === id)?.name ?? id).toSorted() };
 }
 
 /** True for a node that has a runtime and does not answer. It does not learn of its removal, so its programs go on. */

@@ -11,16 +11,19 @@ import {
   type Duty,
   type Logger,
   type Metrics,
+  type NodePolicy,
   type Random,
   type SessionStrategy,
 } from "@revoada/fabric";
 import { askWitness } from "@revoada/fabric/runtime";
 import { defaultFormats } from "@revoada/format";
-import { WitnessedNodes } from "@revoada/workload";
+import { PodUses, WitnessedNodes } from "@revoada/workload";
 import type { ClusterKeys } from "../access/cluster-access.ts";
 import { Encryption } from "../access/encryption.ts";
+import { nodePolicy, type PolicySources } from "../access/node-policy.ts";
 import { podTokenIssuer } from "../access/pod-tokens.ts";
 import type { NodeConfig } from "../config/config.ts";
+import { defaultPodRange } from "../config/parsers.ts";
 import { NodeContent } from "../content/node-content.ts";
 import { RunningNodes } from "../faces/cluster-nodes.ts";
 import { FaceHost, type FaceReport } from "../faces/face-host.ts";
@@ -61,6 +64,7 @@ export class NodeServices implements AsyncDisposable {
   readonly encryption: Encryption = new Encryption();
   readonly content: NodeContent = new NodeContent();
   readonly #started = Promise.withResolvers<StartedServices>();
+  readonly #policySources = Promise.withResolvers<PolicySources>();
   readonly #formats = defaultFormats();
   #parts: StartedServices | undefined;
   #ending: Promise<void> | undefined;
@@ -72,6 +76,11 @@ export class NodeServices implements AsyncDisposable {
     return [controllersOf(parts, this.#formats, random), formationObjects(parts, this.#formats)];
   }
 
+  /** What restricted nodes may do. Questions about their pods wait until the services have started. */
+  nodePolicy({ podRange = defaultPodRange }: NodeConfig): NodePolicy {
+    return nodePolicy({ sources: this.#policySources.promise, codec: storedObjectCodec(this.#formats), podRange });
+  }
+
   /** Starts the configured services. A face that fails to start is retried in the background. */
   start(options: ServiceOptions): void {
     const { cluster, node, name, config, directory, clock, random, logger, metrics } = options;
@@ -80,22 +89,9 @@ export class NodeServices implements AsyncDisposable {
     const catalog: Catalog = this.encryption.catalog(cluster.catalog());
     const sessions = (): SessionStrategy | undefined => cluster.declaration.strategy.sessions;
     const nodes = this.#watchNodes(options);
-    const { genesis, zone, founding } = node.origin;
+    const { zone, founding } = node.origin;
     if (founding) void markFounded(cluster, { clock, logger, signal: abort.signal });
-    const access = this.encryption.start({
-      node: node.identity.identity.id,
-      seed: node.identity.seed,
-      clusterName: genesis.clusterId.slice(0, 12),
-      catalog: cluster.catalog(),
-      codec: storedObjectCodec(this.#formats),
-      keyFile: join(directory, "encryption.key"),
-      nodes,
-      transport: node.transport,
-      clock,
-      random,
-      logger,
-    });
-    this.#release.use(access);
+    const access = this.#startAccess(options, nodes, abort.signal);
     const formats = this.#formats;
     const objects = objectCatalog(catalog, storedObjectCodec(formats));
     const id = node.identity.identity.id;
@@ -142,6 +138,27 @@ export class NodeServices implements AsyncDisposable {
     this.#release.use(faces);
     this.#parts = { cluster, access, nodes, faces, pods };
     this.#started.resolve(this.#parts);
+  }
+
+  #startAccess(options: ServiceOptions, nodes: ClusterNodes, signal: AbortSignal): ClusterKeys {
+    const { cluster, node, directory, clock, random, logger } = options;
+    const { rights } = cluster.running();
+    const codec = storedObjectCodec(this.#formats);
+    const objects = objectCatalog(cluster.catalog(), codec);
+    const uses = new PodUses({ objects, clock, logger, signal });
+    this.#policySources.resolve({ uses, objects });
+    const access = this.encryption.start({
+      node: node.identity.identity.id,
+      seed: node.identity.seed,
+      clusterName: node.origin.genesis.clusterId.slice(0, 12),
+      catalog: cluster.catalog(),
+      keyFile: join(directory, "encryption.key"),
+      isRestricted: (peer) => rights.isRestricted(peer),
+      transport: node.transport,
+      ...{ codec, nodes, uses, clock, random, logger },
+    });
+    this.#release.use(access);
+    return access;
   }
 
   #watchNodes({ cluster, clock }: ServiceOptions): ClusterNodes {

@@ -3,6 +3,7 @@ import {
   type Cluster,
   type ClusterHealth,
   type DutyReport,
+  type FullRightsReason,
   type RunningCluster,
 } from "@revoada/cluster";
 import type { Formation, Member, NodeId, NodeRecord, PlainValue } from "@revoada/fabric";
@@ -27,6 +28,8 @@ export interface MemberStatusLine {
   readonly addresses: readonly string[];
   readonly leader: boolean;
   readonly restarting: boolean;
+  /** Why a node that joined with a worker or observer token is not restricted. Only nodes with a replica know. */
+  readonly fullRights?: FullRightsReason;
 }
 
 /** The result of `status`. Field names are stable. */
@@ -181,13 +184,15 @@ function waitingOf(cluster: Cluster): { readonly waitingShifts?: number } {
 
 function describeMembers(
   formation: Formation,
-  { membership, names }: RunningCluster,
+  running: RunningCluster,
   leader: NodeId | undefined,
 ): readonly MemberStatusLine[] {
+  const { membership, names, rights } = running;
   const { members } = membership.view();
+  const reasons = new Map(running.holdsReplica() ? rights.withFullRights() : []);
   const ids = [...new Set([...formation.nodes.keys(), ...members.keys()])].toSorted();
   return ids.map((id) => {
-    const [record, member] = [formation.nodes.get(id), members.get(id)];
+    const [record, member, fullRights] = [formation.nodes.get(id), members.get(id), reasons.get(id)];
     return {
       id,
       status: member?.status ?? "unknown",
@@ -199,6 +204,7 @@ function describeMembers(
       addresses: member?.addresses ?? [],
       leader: id === leader,
       restarting: member?.keys.get(restartingKey) === "1",
+      ...(fullRights === undefined ? {} : { fullRights }),
     };
   });
 }

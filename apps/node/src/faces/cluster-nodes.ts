@@ -8,6 +8,7 @@ import {
   type Member,
   type MembershipView,
   type NodeId,
+  type NodeRecord,
 } from "@revoada/fabric";
 
 export { nameKey };
@@ -125,7 +126,7 @@ export function listNodes(formation: Formation, { members }: MembershipView, nam
   const taken = new Set<string>();
   return [...formation.nodes]
     .filter(([id]) => !hidden.has(id))
-    .map(([id, { zone }]) => describe(id, zone, members.get(id), names.of(id)))
+    .map(([id, record]) => describe(id, record, members.get(id), names.of(id)))
     .toSorted((one, other) => rank(one) - rank(other) || (one.id < other.id ? -1 : 1))
     .map((node) => {
       // Names that are not committed may clash. The later node gets its id as a suffix.
@@ -136,8 +137,15 @@ export function listNodes(formation: Formation, { members }: MembershipView, nam
     .toSorted((one, other) => (one.name < other.name ? -1 : 1));
 }
 
-function describe(id: NodeId, zone: string, member: Member | undefined, committed: string | undefined): ClusterNode {
+function describe(
+  id: NodeId,
+  { zone, limitedTo }: NodeRecord,
+  member: Member | undefined,
+  committed: string | undefined,
+): ClusterNode {
   const facts = new Map([["zone", zone], ...(member?.keys ?? [])]);
+  // It cannot serve that API, and the Service `kubernetes` would send the requests of pods to it.
+  if (limitedTo !== undefined) facts.delete("face.kubernetes");
   if (committed !== undefined) facts.set(nameKey, committed);
   return {
     id,

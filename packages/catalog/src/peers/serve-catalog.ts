@@ -31,6 +31,8 @@ import { verbs } from "./verbs.ts";
 export interface ServeCatalogOptions {
   readonly transport: Transport;
   readonly catalog: Catalog;
+  /** Chooses the catalog that a peer is served, for each call. Default: `catalog` for every peer. */
+  readonly catalogFor?: ((peer: NodeId) => Catalog) | undefined;
   /** While false, callers are sent to another replica. Default: always true. */
   readonly holdsReplica?: () => boolean;
   /** Calls the listener when `holdsReplica` may have changed, until the returned function is called. */
@@ -53,7 +55,7 @@ const maxStreamsPerPeer = 256;
 export function serveCatalog(options: ServeCatalogOptions): () => void {
   const server = new CatalogServer(options);
   return options.transport.handle(catalogProtocol, {
-    onRequest: (payload, { signal }) => server.answer(payload, signal),
+    onRequest: (payload, context) => server.answer(payload, context),
     onStream: (stream, context) => server.serve(stream, context),
   });
 }
@@ -76,13 +78,13 @@ class CatalogServer {
     this.#logger = options.logger ?? silentLogger;
   }
 
-  async answer(payload: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+  async answer(payload: Uint8Array, { peer, signal }: PeerContext): Promise<Uint8Array> {
     try {
       this.#requireReplica();
       const { verb, parameters } = openRequest(payload);
       const run = Object.hasOwn(verbs, verb) ? verbs[verb] : undefined;
       if (run === undefined) throw new CatalogProtocolError(`unknown verb ${JSON.stringify(verb.slice(0, 40))}`);
-      const value = await run(this.#catalog, parameters, signal);
+      const value = await run(this.#catalogFor(peer), parameters, signal);
       return encodeReply("answer", this.#figures(), value);
     } catch (error) {
       return this.#failure(error);
@@ -95,7 +97,7 @@ class CatalogServer {
     try {
       if (open > maxStreamsPerPeer)
         throw new CatalogNoReplicaError(`more than ${maxStreamsPerPeer} streams of one node at a time`);
-      await this.#run(stream, context.signal);
+      await this.#run(this.#catalogFor(context.peer), stream, context.signal);
     } catch (error) {
       // A peer that has gone needs no answer.
       await stream.send(this.#failure(error)).catch(() => undefined);
@@ -107,14 +109,14 @@ class CatalogServer {
     }
   }
 
-  async #run(stream: Duplex, connection: AbortSignal): Promise<void> {
+  async #run(catalog: Catalog, stream: Duplex, connection: AbortSignal): Promise<void> {
     const messages = stream.receive()[Symbol.asyncIterator]();
     const first = await messages.next();
     if (first.done === true) return;
     this.#requireReplica();
     const { verb, parameters } = openRequest(first.value);
     if (verb === "restore") {
-      const revision = await this.#catalog.restore(uploadedChunks(messages), { signal: connection });
+      const revision = await catalog.restore(uploadedChunks(messages), { signal: connection });
       return stream.send(encodeReply("end", this.#figures(), revision));
     }
     const ended = new AbortController();
@@ -128,7 +130,7 @@ class CatalogServer {
       if (!this.#holdsReplica()) stop(replicaIsGone());
     });
     try {
-      for await (const item of this.#items(verb, parameters, ended.signal)) {
+      for await (const item of this.#items(catalog, verb, parameters, ended.signal)) {
         ended.signal.throwIfAborted();
         await stream.send(encodeReply("item", this.#figures(), item));
       }
@@ -140,11 +142,15 @@ class CatalogServer {
     }
   }
 
-  #items(verb: string, parameters: readonly unknown[], signal: AbortSignal): AsyncIterable<unknown> {
-    if (verb === "watch") return watchItems(this.#catalog, parameters, signal);
-    if (verb === "snapshot") return inPieces(this.#catalog.snapshot({ signal }));
-    if (verb === "follow") return followItems(this.#catalog, this.#options.clock ?? systemClock(), signal);
+  #items(catalog: Catalog, verb: string, parameters: readonly unknown[], signal: AbortSignal): AsyncIterable<unknown> {
+    if (verb === "watch") return watchItems(catalog, parameters, signal);
+    if (verb === "snapshot") return inPieces(catalog.snapshot({ signal }));
+    if (verb === "follow") return followItems(catalog, this.#options.clock ?? systemClock(), signal);
     throw new CatalogProtocolError(`unknown verb ${JSON.stringify(verb.slice(0, 40))}`);
+  }
+
+  #catalogFor(peer: NodeId): Catalog {
+    return this.#options.catalogFor?.(peer) ?? this.#catalog;
   }
 
   #holdsReplica(): boolean {

@@ -33,6 +33,7 @@ import {
   type NamedRequest,
 } from "./messages.ts";
 import type { NodeNames } from "./node-names.ts";
+import type { NodeRights } from "./node-rights.ts";
 
 export interface JoinServerOptions {
   readonly attestor: Attestor;
@@ -43,6 +44,7 @@ export interface JoinServerOptions {
   readonly store: MachineStore;
   readonly formationView: FormationView;
   readonly names: NodeNames;
+  readonly rights: NodeRights;
   readonly loop: FormationLoop;
   readonly sealer: Sealer;
   readonly genesis: Genesis;
@@ -197,7 +199,7 @@ export class JoinServer {
   }
 
   async #commit(request: JoinRequest, name: string | undefined): Promise<void> {
-    const { store, formationView, loop, names } = this.#options;
+    const { store, formationView, loop, names, rights, logger } = this.#options;
     const { storeId, generation, zone, version, tokenId, node } = request;
     const limitedTo = readToken(store, tokenId)?.limitedTo;
     const limits = limitedTo === undefined ? {} : { limitedTo };
@@ -206,6 +208,13 @@ export class JoinServer {
     const admit = async (): Promise<void> => {
       if (!formationView.isKnown(node)) await loop.commitAfterOthers([{ verb: "admit", node, admission }], reason);
     };
+    // Before the admission, so that the node is restricted from its first moment.
+    const outdated = limitedTo === undefined || formationView.isKnown(node) ? [] : await rights.enforce();
+    if (outdated.length > 0)
+      logger.warn("a node with a role limit joins with full rights, because members may run an older release", {
+        node: shortId(node),
+        members: outdated.map(shortId),
+      });
     await (name === undefined ? admit() : names.admit({ node, name, ...limits }, admit));
   }
 

@@ -18,11 +18,15 @@ export interface TokenOptions {
   readonly uses: number;
   readonly label?: string;
   readonly limitedTo?: LimitedRole;
+  readonly fullRights?: boolean;
   readonly material?: Uint8Array;
   readonly signal?: AbortSignal;
 }
 
-type Running = Pick<RunningCluster, "origin" | "machine" | "membership" | "formationView" | "consensus" | "store">;
+type Running = Pick<
+  RunningCluster,
+  "origin" | "machine" | "membership" | "formationView" | "consensus" | "store" | "rights"
+>;
 
 const maxAddresses = 16;
 const maxVoters = 9;
@@ -35,6 +39,9 @@ export async function createToken(
 ): Promise<JoinToken> {
   const { label, limitedTo } = options;
   if (label !== undefined) checkLabel(label);
+  const fullRights = limitedTo !== undefined && options.fullRights === true;
+  // An older replica would drop the field. The rights command comes first, and stops it.
+  if (fullRights) await running.rights.restrict([], options.signal);
   const { state } = running.machine.formation;
   const members = [...running.membership.view().members.values()].filter((member) => member.status === "alive");
   const voters = replicasOf(running.formationView.formation(), "voter");
@@ -55,6 +62,7 @@ export async function createToken(
     ...record,
     ...(label === undefined ? {} : { label }),
     ...(limitedTo === undefined ? {} : { limitedTo }),
+    ...(fullRights ? { fullRights } : {}),
   };
   await commitToken(running, { version: 1, type: "create", record: kept }, options.signal);
   return token;

@@ -26,6 +26,8 @@ export const commandKinds = {
   name: 14,
   /** Follows a recovery, and skips the revisions that lost entries may have had. Versions that do not skip them stop at it. */
   skip: 15,
+  /** Restricts nodes with a role limit. Versions that would not enforce that stop at it. */
+  rights: 16,
 } as const;
 export type CommandKind = keyof typeof commandKinds;
 

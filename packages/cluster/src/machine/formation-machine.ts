@@ -31,6 +31,7 @@ import {
   writeMarks,
   type FormationState,
 } from "./formation-state.ts";
+import { fullRightsAfterCommand, fullRightsAfterSteps } from "./full-rights.ts";
 import { namesAfterCommand, namesAfterSteps } from "./names.ts";
 import { ordersAfter, ordersAfterApproval } from "./orders.ts";
 import { RecentShifts, type CommittedShift } from "./recent-shifts.ts";
@@ -146,6 +147,14 @@ export class FormationMachine implements SubMachine {
     }));
   }
 
+  /** Restricts nodes with a role limit: those that it names, and all that join later. */
+  applyRights(transaction: StoreTransaction, body: Uint8Array): Uint8Array {
+    return this.#change(transaction, (state) => ({
+      height: state.head.height,
+      next: { ...state, fullRights: fullRightsAfterCommand(state.fullRights, state.formation, body) },
+    }));
+  }
+
   /** Drops archived blocks, as long as enough are left for nodes that are behind. */
   applyDrop(transaction: StoreTransaction, body: Uint8Array): Uint8Array {
     return this.#change(transaction, (state) => checkDrop(transaction, this.#attestor, state, body));
@@ -213,6 +222,7 @@ export class FormationMachine implements SubMachine {
       formed: state.formed || isFormed(rules.formation),
       orders: this.#ordersAfter(state, command),
       names: namesAfterSteps(state.names, steps),
+      fullRights: state.fullRights && fullRightsAfterSteps(state.fullRights, state.formation, steps, charged),
     };
     return {
       result: { ok: true, generation: next.formation.generation, height: next.head.height },

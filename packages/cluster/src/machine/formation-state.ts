@@ -14,6 +14,7 @@ import {
   type StoreTransaction,
 } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical, textKey, textOfKey } from "../codec.ts";
+import type { FullRights } from "./full-rights.ts";
 import { baseHead } from "./kept-chain.ts";
 import { loadNames, noNames, writeNames, type Names } from "./names.ts";
 import { noOrders, type Orders } from "./orders.ts";
@@ -35,6 +36,8 @@ export interface FormationState extends ChainRuleState {
   readonly orders: Orders;
   /** The names of the members. */
   readonly names: Names;
+  /** The nodes with a role limit that are not restricted. Undefined while none is. */
+  readonly fullRights?: FullRights | undefined;
   /** The last block that was archived and dropped; genesis if none was. */
   readonly base: ChainHead;
 }
@@ -54,6 +57,7 @@ const keys = {
   operators: textKey("operators"),
   operatorSigned: textKey("operator-signed"),
   orders: textKey("orders"),
+  fullRights: textKey("full-rights"),
 } as const;
 
 /** The state after genesis. */
@@ -94,6 +98,7 @@ export function writeMarks(transaction: StoreTransaction, before: FormationState
   if (after.recoveries !== before.recoveries) put(keys.recoveries, after.recoveries);
   if (after.operatorSigned !== before.operatorSigned) writeHead(transaction, keys.operatorSigned, after.operatorSigned);
   if (after.orders !== before.orders) put(keys.orders, after.orders);
+  if (after.fullRights !== before.fullRights) put(keys.fullRights, after.fullRights);
   if (after.names !== before.names) writeNames(transaction, before.names, after.names);
 }
 
@@ -152,6 +157,7 @@ export function loadState(store: StoreReader, attestor: Attestor): FormationStat
     operatorSigned: scalar(keys.operatorSigned, founded.operatorSigned),
     orders: scalar(keys.orders, founded.orders),
     names: loadNames(store),
+    fullRights: scalar<FullRights | undefined>(keys.fullRights, undefined),
     base: baseHead(store) ?? founded.base,
   };
 }

@@ -245,6 +245,8 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
         return this.formation.applyDrop(transaction, body);
       case "name":
         return this.formation.applyName(transaction, body);
+      case "rights":
+        return this.formation.applyRights(transaction, body);
       case "token":
         return this.#tokens.apply(transaction, body, context);
       case "skip":

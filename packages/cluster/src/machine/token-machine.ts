@@ -46,7 +46,8 @@ export function listTokens(store: StoreReader): readonly TokenRecord[] {
 }
 
 function parseToken(value: unknown): TokenRecord {
-  const { tokenId: id, publicKey, expiresMs, usesLeft, label, limitedTo } = (value ?? {}) as Record<string, unknown>;
+  const fields = (value ?? {}) as Record<string, unknown>;
+  const { tokenId: id, publicKey, expiresMs, usesLeft, label, limitedTo, fullRights } = fields;
   if (typeof id !== "string" || !tokenId.test(id)) throw new TokenRefusedError("a token id is 32 hex characters");
   for (const number of [expiresMs, usesLeft]) {
     if (!Number.isSafeInteger(number) || (number as number) < 0)
@@ -63,6 +64,7 @@ function parseToken(value: unknown): TokenRecord {
     usesLeft: usesLeft as number,
     ...(label === undefined ? {} : { label }),
     ...(limitedTo === undefined ? {} : { limitedTo: limitedTo as LimitedRole }),
+    ...(fullRights === true ? { fullRights } : {}),
   };
 }
 

@@ -1,6 +1,7 @@
 import {
   FieldReader,
   InvalidValueError,
+  NodeRestrictedError,
   parseHash,
   parseNodeId,
   shortId,
@@ -28,6 +29,10 @@ export interface PendingApprovals {
   readonly dropped: readonly DroppedShift[];
 }
 
+export interface ApprovalServerOptions extends LeaderTools {
+  readonly isRestricted: (peer: NodeId) => boolean;
+}
+
 /** An operator's request, forwarded to the leader. */
 type Request =
   | { readonly type: "pending" }
@@ -41,13 +46,15 @@ const serveTimeoutMs = 20_000;
  * leader, because the signature itself is the authority.
  */
 export class ApprovalServer {
-  readonly #options: LeaderTools;
+  readonly #options: ApprovalServerOptions;
   readonly #withdraw: () => void;
   readonly #abort = new AbortController();
 
-  constructor(options: LeaderTools) {
+  constructor(options: ApprovalServerOptions) {
     this.#options = options;
-    this.#withdraw = options.transport.handle(protocols.approval, { onRequest: (payload) => this.#serve(payload) });
+    this.#withdraw = options.transport.handle(protocols.approval, {
+      onRequest: (payload, { peer }) => this.#serve(payload, peer),
+    });
   }
 
   stop(): void {
@@ -94,10 +101,13 @@ export class ApprovalServer {
     );
   }
 
-  async #serve(payload: Uint8Array): Promise<Uint8Array> {
+  async #serve(payload: Uint8Array, peer: NodeId): Promise<Uint8Array> {
     const request = decodeRequest(payload);
     if (this.#options.consensus.status().role !== "leader")
       throw new CommandRefusedError("RAFT_NOT_LEADER", "this node does not lead", { retryable: true });
+    // The only request that carries no signature and changes something.
+    if (request.type === "keys" && this.#options.isRestricted(peer))
+      throw new NodeRestrictedError("order a change of the operator keys");
     const { signal, clear } = deadlineOf(
       this.#options.clock,
       serveTimeoutMs,

@@ -63,7 +63,8 @@ export async function openClusterContent(options: ClusterContentOptions): Promis
   const records = new Records(privateCatalog(catalog, recordOwner));
   const replicator: Replicator = new Replicator(node, records, members);
   const repositories = new Repositories(records, replicator, wallMs);
-  const mirror = new Mirror(node, records, replicator, options.mirrors ?? new Map());
+  const downloaders = (): ContentMember[] => members().filter(({ isLimited }) => isLimited !== true);
+  const mirror = new Mirror(node, records, replicator, options.mirrors ?? new Map(), downloaders);
   const backend: Backend = { node, repositories, replicator, mirror };
   const uploads = new UploadSessions(backend);
   const content: ClusterContent = {
@@ -109,7 +110,9 @@ async function maintain(
         if ((await content.repair()) === 0) repairAtMs += repairMs - retryMs;
       }
       // Sweeps are safe to run concurrently, so no lease is needed: on average one node sweeps per period.
-      if (random.float() < checkMs / sweepMs / alive.length) await content.sweep();
+      const sweepers = alive.filter(({ isLimited }) => isLimited !== true);
+      const isSweeper = sweepers.some(({ id }) => id === context.transport.localId);
+      if (random.float() < checkMs / sweepMs / sweepers.length && isSweeper) await content.sweep();
     } catch (error) {
       if (!signal.aborted) logger.warn("content maintenance failed", { error: messageOf(error) });
     }

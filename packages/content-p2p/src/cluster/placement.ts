@@ -8,6 +8,8 @@ export interface ContentMember {
   readonly isAlive: boolean;
   /** The cluster keeps as many copies of a blob as it has voters. */
   readonly isVoter: boolean;
+  /** True if the node may be unable to write records. It then downloads for no other node, and does not sweep. */
+  readonly isLimited?: boolean;
 }
 
 /**

@@ -1,5 +1,6 @@
-import { isFabricError, parseContentHash, parseNodeId, type ContentHash, type NodeId } from "@revoada/fabric";
+import { isFabricError, parseContentHash, parseNodeId, type NodeId } from "@revoada/fabric";
 import { KeyedMutex, readAll } from "../async.ts";
+import { placement, type ContentMember } from "../cluster/placement.ts";
 import type { Records } from "../cluster/records.ts";
 import type { Replicator } from "../cluster/replicator.ts";
 import type { ContentNode } from "../content-node.ts";
@@ -23,6 +24,7 @@ interface Pull {
 
 const [resolveTimeoutMs, downloadTimeoutMs] = [5_000, 30_000];
 const [blobPrefix, tagPrefix] = ["mirror/blob/", "mirror/tag/"];
+const maxUnrecorded = 4_096;
 
 /**
  * A pull-through cache of other registries. Its blobs have no holds, so they are evicted when space is needed.
@@ -37,8 +39,18 @@ export class Mirror {
   /** By the first component of a repository's name. */
   readonly #upstreams = new Map<string, Upstream>();
   readonly #mutex = new KeyedMutex();
+  readonly #downloaders: () => readonly ContentMember[];
+  /** What this node was not allowed to record, oldest first: its word on a tag or digest must not decide what others run. */
+  readonly #unrecorded = new Map<string, unknown>();
 
-  constructor(node: ContentNode, records: Records, replicator: Replicator, urls: ReadonlyMap<string, string>) {
+  constructor(
+    node: ContentNode,
+    records: Records,
+    replicator: Replicator,
+    urls: ReadonlyMap<string, string>,
+    downloaders: () => readonly ContentMember[],
+  ) {
+    this.#downloaders = downloaders;
     this.#node = node;
     this.#records = records;
     this.#replicator = replicator;
@@ -57,9 +69,9 @@ export class Mirror {
     const digest = isDigest(reference) ? reference : await this.#resolve(repository, reference);
     const cached = await this.#cached(digest);
     if (cached !== undefined) return cached;
-    const { peers, transport, logger } = this.#node.context;
+    const { transport, logger } = this.#node.context;
     const pull = { repository, kind, digest };
-    const [owner = transport.localId] = peers(digest.slice(-64) as ContentHash);
+    const [owner = transport.localId] = placement(digest.slice(-64), this.#downloaders());
     try {
       if (owner !== transport.localId) return await this.#delegate(owner, pull);
     } catch (error) {
@@ -98,7 +110,7 @@ export class Mirror {
     const { upstream, name } = this.#origin(repository);
     const request = { name, path: `manifests/${tag}`, timeoutMs: resolveTimeoutMs };
     const key = `${tagPrefix}${repository}:${tag}`;
-    const known = (await this.#records.get<string>(key))?.value;
+    const known = await this.#recall<string>(key);
     try {
       const digest = parseDigest(
         (await upstream.request({ ...request, method: "HEAD" }, async ({ headers }) =>
@@ -114,7 +126,7 @@ export class Mirror {
   }
 
   async #cached(digest: string): Promise<CachedBlob | undefined> {
-    const blob = (await this.#records.get<CachedBlob>(blobPrefix + digest))?.value;
+    const blob = await this.#recall<CachedBlob>(blobPrefix + digest);
     return blob !== undefined && (await this.#replicator.isAvailable(blob.hash, [blob.node])) ? blob : undefined;
   }
 
@@ -152,10 +164,18 @@ export class Mirror {
       });
   }
 
+  async #recall<T>(key: string): Promise<T | undefined> {
+    return (this.#unrecorded.get(key) as T | undefined) ?? (await this.#records.get<T>(key))?.value;
+  }
+
   /** Best effort, so that pulls work without a quorum. */
   async #remember(key: string, value: unknown): Promise<void> {
     await this.#records.commit({ put: [[key, value]] }).catch((error: unknown) => {
-      this.#node.context.logger.warn("failed to record mirrored content", { key, error: messageOf(error) });
+      if (!isFabricError(error, "CLUSTER_NODE_RESTRICTED"))
+        return this.#node.context.logger.warn("failed to record mirrored content", { key, error: messageOf(error) });
+      const [oldest = ""] = this.#unrecorded.keys();
+      this.#unrecorded.delete(this.#unrecorded.size < maxUnrecorded ? key : oldest);
+      this.#unrecorded.set(key, value);
     });
   }
 }

@@ -235,6 +235,8 @@ export interface TokenRecord {
   readonly label?: string;
   /** The only role that admitted nodes may get; absent: any. */
   readonly limitedTo?: LimitedRole;
+  /** True if nodes with that role limit are not restricted to what their own pods need. */
+  readonly fullRights?: boolean;
 }
 
 /** A join token with its secret. */

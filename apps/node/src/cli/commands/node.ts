@@ -1,4 +1,5 @@
 import type { FormationCommand } from "@revoada/fabric";
+import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { orderSigned } from "../../operator/sign-off.ts";
@@ -59,6 +60,34 @@ export const nodeRemoveCommand: CommandSpec = {
         invocation.io.stderr.write(
           "warning: it does not answer and may still run programs: switch it off, or run revoada reset on it\n",
         );
+      return exitCodes.ok;
+    });
+  },
+};
+
+/** `revoada node restrict`. */
+export const nodeRestrictCommand: CommandSpec = {
+  path: ["node", "restrict"],
+  summary: "limit workers and observers to what their own pods need",
+  details: [
+    "For nodes that joined with a worker or observer token under an earlier release, or with --full-rights: revoada status",
+    "on a master lists them. Their programs keep running. Commands such as revoada apply are refused on them afterwards,",
+    "and their static pods get no Secrets, ConfigMaps or tokens. To undo it, the node must join again. Run this on a master.",
+  ],
+  arguments: [{ name: "NODE", required: false, repeatable: true, completes: "node" }],
+  flags: [{ name: "all", summary: "all nodes that joined with a worker or observer token" }, ...clientFlags],
+  examples: [
+    { command: "revoada node restrict --all", meaning: "after an upgrade" },
+    { command: "revoada node restrict garage attic", meaning: "by name, id or unique id prefix" },
+  ],
+  run: (invocation) => {
+    const isAll = invocation.has("all");
+    if (isAll === invocation.arguments.length > 0)
+      throw new CliUsageError("CLI_INVALID_VALUE", "name the nodes to restrict, or give --all instead");
+    return withNode(invocation, async (node) => {
+      const { restricted } = await node.restrictNodes(isAll ? "all" : invocation.arguments);
+      const lines = restricted.map((name) => `node ${name} is restricted\n`).join("");
+      show(invocation, { restricted }, () => lines || "no node joined with a worker or observer token\n");
       return exitCodes.ok;
     });
   },

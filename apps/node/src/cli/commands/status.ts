@@ -54,6 +54,17 @@ function slowDiskFacts(self: NodeId, slowDisks: NodeStatus["slowDisks"] = []): r
   });
 }
 
+/** The nodes that may change everything, although they joined with a worker or observer token. */
+function fullRightsFacts({ members }: NodeStatus): readonly (readonly [string, Cell])[] {
+  const byReason = Map.groupBy(members, ({ fullRights }) => fullRights);
+  return [...byReason].flatMap(([reason, nodes]) => {
+    if (reason === undefined) return [];
+    const names = nodes.map(({ id, name }) => name ?? shortId(id)).join(", ");
+    const text = `${names}: not restricted, as under an earlier release; see revoada node restrict --help`;
+    return [["full rights", reason === "token" ? `${names}: by the join token` : { text, style: "yellow" }] as const];
+  });
+}
+
 /** Pending operator approvals. */
 function operatorFacts({ chain, waitingShifts = 0 }: NodeStatus): readonly (readonly [string, Cell])[] {
   const { operatorSignedHeight: signed, sealedHeight } = chain;
@@ -117,6 +128,7 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
       ["condition", { text: conditionText(status), style: conditionStyles[condition] }],
       ...(status.awaits === undefined ? [] : [["waiting", { text: status.awaits, style: "yellow" }] as const]),
       ...declarationFacts(status),
+      ...fullRightsFacts(status),
       ...slowDiskFacts(status.id, status.slowDisks),
       ["consensus", `${consensus.role} in term ${consensus.term}, leader ${leader}, ${quorumOf(consensus)}`],
       ...(consensus.withheld === undefined

@@ -10,7 +10,7 @@ export const tokenCreateCommand: CommandSpec = {
   summary: "create a join token",
   details: [
     "The secret is shown once; the cluster stores only its public key. A node that joins with a worker or observer token",
-    "never votes and never becomes a master.",
+    "never votes and never becomes a master. It is restricted: it changes only its own Node and the status of its own pods.",
   ],
   arguments: [],
   flags: [
@@ -22,6 +22,7 @@ export const tokenCreateCommand: CommandSpec = {
       summary: "the highest role allowed: master (default), or worker or observer, which never vote",
       choices: ["master", "worker", "observer"],
     },
+    { name: "full-rights", summary: "do not restrict such a node: it may read and change all resources" },
     { name: "label", value: "TEXT", summary: "a label for token list, at most 64 characters" },
     ...clientFlags,
   ],
@@ -43,6 +44,8 @@ export const tokenCreateCommand: CommandSpec = {
         ...(uses === undefined ? {} : { uses }),
         ...(label === undefined ? {} : { label }),
         ...(role === undefined ? {} : { role }),
+        ...(invocation.has("full-rights") ? { fullRights: true } : {}),
+        onWarning: (warning) => void invocation.io.stderr.write(`warning: ${warning}\n`),
       });
       show(invocation, { token }, () => `${token}\n`);
       return exitCodes.ok;
@@ -55,7 +58,7 @@ function rowOf(token: TokenLine): readonly Cell[] {
     token.state === "good" ? { text: token.state, style: "green" } : { text: token.state, style: "yellow" },
     String(token.usesLeft),
     new Date(token.expiresMs).toISOString(),
-    token.role,
+    token.fullRights === true ? `${token.role}, full rights` : token.role,
     token.label ?? "-",
   ];
 }

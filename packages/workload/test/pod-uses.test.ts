@@ -1,21 +1,14 @@
-import { memoryFaceContext, seededRandom } from "@revoada/fabric/memory";
+import { objectCatalog, silentLogger } from "@revoada/fabric";
+import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
-import { defaultFormats } from "@revoada/format";
+import { PodUses } from "@revoada/workload";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { SecretUsers } from "../../src/access/secret-users.ts";
 
 function setUp() {
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
-  const context = memoryFaceContext({
-    directory: "unused",
-    clock: systemClock(),
-    random: seededRandom(1),
-    formats: defaultFormats(),
-    signal: stop.signal,
-  });
-  const { objects } = context;
-  const users = new SecretUsers(context);
+  const objects = objectCatalog(memoryCatalog(), jsonObjectCodec());
+  const users = new PodUses({ objects, clock: systemClock(), logger: silentLogger, signal: stop.signal });
   const ref = (name: string) => ({ kind: "Pod", namespace: "shop", name });
   return {
     objects,

@@ -1,0 +1,122 @@
+import { shortId, type Catalog, type LimitedPeer, type NodeId, type NodePolicy } from "@revoada/fabric";
+import { pause } from "../ask-leader.ts";
+import type { FormationView } from "../chain/formation-view.ts";
+import { commandsKey } from "../command-support.ts";
+import { CommandRefusedError } from "../errors.ts";
+import { commandKinds, sealEnvelope } from "../machine/envelope.ts";
+import { encodeRightsCommand, fullRightsIn, type FullRights } from "../machine/full-rights.ts";
+import { openResult } from "../machine/result.ts";
+import type { OperatorTools } from "../operator/tools.ts";
+import type { NodeNames } from "./node-names.ts";
+
+export interface NodeRightsOptions extends OperatorTools {
+  readonly formationView: FormationView;
+  readonly names: NodeNames;
+  /** Without one, this node never starts to restrict nodes. */
+  readonly policy: NodePolicy | undefined;
+}
+
+const commitTimeoutMs = 10_000;
+/** How long to wait for the release of a member that gossip does not know yet. */
+const gossipWaitMs = 3_000;
+
+/**
+ * Which members are restricted: those with a role limit, unless the state machine lists them as having full rights. Only a node with a current
+ * replica knows that list.
+ */
+export class NodeRights {
+  readonly #options: NodeRightsOptions;
+  readonly #catalogs = new Map<NodeId, Catalog>();
+
+  constructor(options: NodeRightsOptions) {
+    this.#options = options;
+  }
+
+  /** True if the peer may do only what the policy allows. That includes a limited node that this replica has not heard of yet. */
+  isRestricted(peer: NodeId): boolean {
+    if (this.#isUnlimited(peer)) return false;
+    const { state } = this.#options.machine.formation;
+    if (state?.fullRights !== undefined) return !state.fullRights.some(([id]) => id === peer);
+    return this.#options.policy !== undefined && state?.formation.nodes.has(peer) !== true;
+  }
+
+  /** The members that have a role limit and are not restricted, by this node's replica. */
+  withFullRights(): FullRights {
+    const { state } = this.#options.machine.formation;
+    return state === undefined ? [] : fullRightsIn(state.formation, state.fullRights);
+  }
+
+  /** The part of `catalog` that a peer is served. It follows later changes of the peer's rights. */
+  catalogFor(id: NodeId, catalog: Catalog): Catalog {
+    const { policy, names, formationView } = this.#options;
+    if (policy === undefined || this.#isUnlimited(id)) return catalog;
+    const known = this.#catalogs.get(id);
+    if (known !== undefined) return known;
+    for (const other of this.#catalogs.keys()) if (!formationView.isKnown(other)) this.#catalogs.delete(other);
+    const peer: LimitedPeer = { id, name: () => names.of(id), isRestricted: () => this.isRestricted(id) };
+    const limited = policy.catalogFor(peer, catalog);
+    this.#catalogs.set(id, limited);
+    return limited;
+  }
+
+  /**
+   * Has the cluster restrict the nodes that join from now on. Resolves with the members that keep it from doing so, because they are not known to run
+   * a release that can.
+   */
+  async enforce(signal: AbortSignal = new AbortController().signal): Promise<readonly NodeId[]> {
+    if (this.#options.policy === undefined || this.#isEnforced()) return [];
+    const outdated = await this.#awaitOutdated([], signal);
+    if (outdated.length === 0) await this.#commit([], signal);
+    return outdated;
+  }
+
+  /** Like {@link enforce}, but rejects with `CLUSTER_RESTRICT_REFUSED` while there are such members. Restricts `nodes` too, for good. */
+  async restrict(nodes: readonly NodeId[], signal: AbortSignal = new AbortController().signal): Promise<void> {
+    if (this.#options.policy === undefined)
+      throw new CommandRefusedError("CLUSTER_RESTRICT_REFUSED", "the layers of this node have no nodePolicy");
+    const outdated = this.#isEnforced() ? [] : await this.#awaitOutdated(nodes, signal);
+    if (outdated.length === 0) return this.#commit(nodes, signal);
+    const names = outdated.map((id) => this.#options.names.of(id) ?? shortId(id)).join(", ");
+    throw new CommandRefusedError(
+      "CLUSTER_RESTRICT_REFUSED",
+      `workers have full rights until all members run this release: upgrade, start or remove ${names}`,
+    );
+  }
+
+  #isUnlimited(peer: NodeId): boolean {
+    const record = this.#options.formationView.formation().nodes.get(peer);
+    return record !== undefined && record.limitedTo === undefined;
+  }
+
+  #isEnforced(): boolean {
+    return this.#options.machine.formation.state?.fullRights !== undefined;
+  }
+
+  async #awaitOutdated(restricted: readonly NodeId[], signal: AbortSignal): Promise<readonly NodeId[]> {
+    const { clock, membership } = this.#options;
+    for (const untilMs = clock.monotonicMs() + gossipWaitMs; ; await pause(clock, signal)) {
+      const outdated = this.#outdated(restricted);
+      const isHeard = (id: NodeId): boolean => membership.view().members.get(id)?.keys.has(commandsKey) === true;
+      if (outdated.every(isHeard) || clock.monotonicMs() >= untilMs) return outdated;
+    }
+  }
+
+  /**
+   * An older replica would stop at the command, and any older node with full rights would pass on the writes of a restricted one. A worker that is
+   * about to be restricted does neither, and only needs a committed name.
+   */
+  #outdated(restricted: readonly NodeId[]): readonly NodeId[] {
+    const { formationView, membership, names } = this.#options;
+    const { members } = membership.view();
+    return [...formationView.formation().nodes].flatMap(([id, { limitedTo, replica }]) => {
+      const isHarmless = limitedTo === "worker" && replica === "none" && restricted.includes(id);
+      if (isHarmless && names.of(id) !== undefined) return [];
+      return Number(members.get(id)?.keys.get(commandsKey)) >= commandKinds.rights ? [] : [id];
+    });
+  }
+
+  async #commit(nodes: readonly NodeId[], signal: AbortSignal): Promise<void> {
+    const command = sealEnvelope("rights", encodeRightsCommand(nodes));
+    openResult((await this.#options.consensus.propose(command, { signal, timeoutMs: commitTimeoutMs })).result);
+  }
+}

@@ -1,0 +1,98 @@
+import {
+  type Catalog,
+  FabricError,
+  type LeaseId,
+  type LeaseOptions,
+  type Leases,
+  type LimitedPeer,
+  mapAsync,
+  type NodePolicy,
+  NodeRestrictedError,
+} from "@revoada/fabric";
+import { NodeLeases } from "./leases.ts";
+import { NodeReads } from "./reads.ts";
+import { type NodeAuthorizerOptions, successor } from "./scope.ts";
+import { NodeWrites } from "./writes.ts";
+
+interface Rights {
+  readonly reads: NodeReads;
+  readonly writes: NodeWrites;
+  readonly leases: NodeLeases;
+}
+
+/**
+ * Limits a node to what its agent needs for the pods that were bound to it, as Kubernetes' Node authorizer and NodeRestriction limit a kubelet.
+ *
+ * Calls reject with `CLUSTER_NODE_RESTRICTED`, and with a retryable `RAFT_NO_QUORUM` while the replica knows no name for the node.
+ */
+export function nodeAuthorizer(options: NodeAuthorizerOptions): NodePolicy {
+  return { catalogFor: (peer, catalog) => restrictedCatalog(peer, catalog, options) };
+}
+
+function restrictedCatalog(peer: LimitedPeer, catalog: Catalog, options: NodeAuthorizerOptions): Catalog {
+  let known: Rights | undefined;
+  /** Undefined while the peer has full rights. */
+  const rights = (): Rights | undefined => {
+    if (!peer.isRestricted()) return undefined;
+    const name = peer.name();
+    // An empty list of pods would make the node stop its programs.
+    if (name === undefined)
+      throw new FabricError("RAFT_NO_QUORUM", "no name is committed for this node", { retryable: true });
+    if (known?.reads.node === name) return known;
+    const leases = new NodeLeases(name, catalog.leases);
+    const writes = new NodeWrites({ id: peer.id, name }, catalog, leases, options);
+    return (known = { reads: new NodeReads(name, catalog, options), writes, leases });
+  };
+  const forbid = (action: string): void => {
+    if (peer.isRestricted()) throw new NodeRestrictedError(action);
+  };
+  return {
+    leases: restrictedLeases(catalog.leases, () => rights()?.leases, forbid),
+    revision: () => catalog.revision(),
+    compactedRevision: () => catalog.compactedRevision(),
+    counts: () => catalog.counts(),
+    get: async (key, read) => (rights()?.reads ?? catalog).get(key, read),
+    range: async (request, read) => (rights()?.reads ?? catalog).range(request, read),
+    txn: async (transaction, call) => (rights()?.writes ?? catalog).txn(transaction, call),
+    watch(request) {
+      const { start, end = successor(start), signal } = request;
+      rights()?.reads.partsOf({ start, end });
+      return mapAsync(catalog.watch(request), (batch) => rights()?.reads.filter(batch) ?? batch, signal);
+    },
+    async compact(revision, call) {
+      forbid("compact the catalog");
+      return catalog.compact(revision, call);
+    },
+    async *snapshot(call) {
+      forbid("save a snapshot");
+      yield* catalog.snapshot(call);
+    },
+    async restore(chunks, call) {
+      forbid("restore a snapshot");
+      return catalog.restore(chunks, call);
+    },
+  };
+}
+
+function restrictedLeases(leases: Leases, own: () => NodeLeases | undefined, forbid: (action: string) => void): Leases {
+  const ifOwn =
+    <T>(call: (id: LeaseId, options?: LeaseOptions) => Promise<T>) =>
+    async (id: LeaseId, options?: LeaseOptions): Promise<T> => {
+      await own()?.requireOwn(id, options);
+      return call(id, options);
+    };
+  return {
+    supported: leases.supported,
+    grant: async (request, options) => (own() ?? leases).grant(request, options),
+    keepAlive: ifOwn((id, options) => leases.keepAlive(id, options)),
+    revoke: ifOwn((id, options) => leases.revoke(id, options)),
+    timeToLive: ifOwn((id, options) => leases.timeToLive(id, options)),
+    keys: ifOwn((id, options) => leases.keys(id, options)),
+    async list(options) {
+      forbid("list leases");
+      return leases.list(options);
+    },
+    duties: () => leases.duties(),
+    onDutiesChange: (listener) => leases.onDutiesChange(listener),
+  };
+}

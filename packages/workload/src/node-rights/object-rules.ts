@@ -1,0 +1,91 @@
+import type { ObjectCatalog, ResourceRef } from "@revoada/fabric";
+import {
+  isReclaimable,
+  localVolume,
+  nodeOfClaim,
+  nodeOfVolume,
+  pathOfVolume,
+  type PersistentVolume,
+  type StorageClass,
+  storageClassRef,
+} from "../contract/local-volume.ts";
+import { isSame } from "../helpers/canonical.ts";
+import { objectOf } from "../helpers/objects.ts";
+import type { Event } from "../types/core.ts";
+import type { KubernetesObject } from "../types/meta.ts";
+import type { PersistentVolumeClaim } from "../types/volume.ts";
+import { gatewayRule, nodeRule } from "./node-rules.ts";
+import { podRule } from "./pod-rules.ts";
+import type { Caller } from "./scope.ts";
+
+/** One write of a transaction. `before` is undefined for a creation, `after` for a deletion. */
+export interface ObjectChange<Type extends KubernetesObject = KubernetesObject> {
+  readonly ref: ResourceRef;
+  readonly before: Type | undefined;
+  readonly after: Type | undefined;
+}
+
+export interface RuleContext {
+  readonly node: Caller;
+  readonly podRange: string;
+  readonly objects: Pick<ObjectCatalog, "get" | "list">;
+  /** All changes of the transaction. */
+  readonly all: readonly ObjectChange[];
+}
+
+/** Why a node may not make a change; undefined if it may. */
+export type Verdict = string | undefined;
+
+type Rule = (change: ObjectChange<never>, context: RuleContext) => Verdict | Promise<Verdict>;
+
+const rules: ReadonlyMap<string, Rule> = new Map<string, Rule>([
+  ["/Pod", podRule],
+  ["/Event", eventRule],
+  ["/Node", nodeRule],
+  ["/PersistentVolume", volumeRule],
+  ["networking.k8s.io/IPAddress", gatewayRule],
+]);
+
+/** The rule for the kind of an object; undefined if nodes write no such objects. */
+export function ruleFor({
+  group = "",
+  kind,
+  namespace,
+}: ResourceRef): ((change: ObjectChange, context: RuleContext) => Verdict | Promise<Verdict>) | undefined {
+  if (namespace !== undefined && kind !== "Pod" && kind !== "Event") return undefined;
+  return rules.get(`${group}/${kind}`) as ReturnType<typeof ruleFor>;
+}
+
+function eventRule({ before, after }: ObjectChange<Event>, { node }: RuleContext): Verdict {
+  if (after === undefined) return "events expire by themselves";
+  if ([before ?? after, after].some(({ source }) => source?.host !== node.name)) return "it is another node's event";
+  const { name, namespace, creationTimestamp } = after.metadata;
+  if (!isSame(after.metadata, before?.metadata ?? { name, namespace, creationTimestamp }))
+    return "a node sets no metadata of an event";
+  return undefined;
+}
+
+/** A node publishes the directory of a claim that the scheduler placed on it, and deletes the volume once it is released. */
+async function volumeRule(
+  { before, after }: ObjectChange<PersistentVolume>,
+  { node, objects }: RuleContext,
+): Promise<Verdict> {
+  if (after === undefined)
+    return before !== undefined && isReclaimable(before) && nodeOfVolume(before) === node.name
+      ? undefined
+      : "it is not a released volume of this node";
+  const { name, namespace } = after.spec?.claimRef ?? {};
+  if (before !== undefined || name === undefined || namespace === undefined) return "a node changes no volume";
+  const stored = await objects.get({ kind: "PersistentVolumeClaim", namespace, name });
+  const claim = stored && objectOf<PersistentVolumeClaim>(stored);
+  if (claim === undefined || nodeOfClaim(claim) !== node.name) return "its claim was not placed on this node";
+  const storageClass = await objects.get(storageClassRef(claim));
+  const path = pathOfVolume(after) ?? "";
+  const wanted = localVolume(claim, storageClass && objectOf<StorageClass>(storageClass), { node: node.name, path });
+  const { uid, creationTimestamp } = after.metadata;
+  // The path outlives the node: a machine that takes its name over mounts it.
+  const isOwnPath = path.endsWith(`_${claim.metadata.uid}`);
+  return isOwnPath && isSame(after, { ...wanted, metadata: { ...wanted.metadata, uid, creationTimestamp } })
+    ? undefined
+    : "it is not the local volume of its claim";
+}
