@@ -1,5 +1,7 @@
 import { describe, expect, test } from "vitest";
 
+import { policyCompiler } from "../../src/schema/cel/mutations.ts";
+import { ruleValue } from "../../src/schema/cel/rule-values.ts";
 import { ExpressionCompiler } from "../../src/schema/index.ts";
 
 const compiler = new ExpressionCompiler(["self"]);
@@ -55,6 +57,20 @@ const holds: readonly string[] = [
   "[[1], [1]].distinct().size() == 1 && self.list.first().value() == 3 && ![].last().hasValue()",
   "!sets.contains([duration('1s')], [duration('2s')]) && sets.contains([duration('1m')], [duration('60s')])",
   "'%.2f %X %b'.format([1.0, 255, 5]) == '1.00 FF 101' && strings.quote('a').size() == 3",
+  "format.uuid().validate('x') != null && !(optional.none() == null) && self.?missing != null && null == null",
+  "self.?text == optional.of('one-two-one') && self.?missing == optional.none() && self.?text != self.?version",
+  "optional.of([1, {'a': optional.none()}]) == optional.of([1, {'a': self.?missing}]) && self.list[0] == dyn(3.0)",
+  "[?self.?missing, 1, ?self.map[?'b'], ?true ? optional.of(3) : optional.none()] == [1, 2, 3]",
+  "2 in [?self.map.?b] && self.list[?9].or(self.list[?0]).value() == 3 && '[?' + r',?' == '[?,?'",
+  "{?'a': self.?missing, ?'b': self.map.?b, 'c': [?optional.of(null)]} == {'b': 2, 'c': [null]}",
+  "[0, 0u, 0.0, '', [], {}, false, null, b'', duration('0s')].all(zero, !optional.ofNonZeroValue(zero).hasValue())",
+  "[1, 'a', [0], {'a': 0}, true, duration('1s')].all(other, optional.ofNonZeroValue(other).hasValue())",
+  "optional.unwrap([optional.of(1), optional.none()]) == [1] && [self.?missing, self.map.?a].unwrapOpt() == [1]",
+  "has(self[?'map'].a) && !has(self[?'map'].c) && !has(self.?missing.a.b) && has(self.?map.?a)",
+  "self.?map.a.value() == 1 && !self.?missing.a[0].hasValue() && type(self.?map) == optional_type",
+  "{'a-b': 1}.`a-b` == 1 && has({'a/b': 1}.`a/b`) && !self.?`a.b`.hasValue()",
+  "'😀ab😀'.indexOf('b') == 2 && '😀ab😀'.lastIndexOf('😀') == 3 && '😀ab'.substring(1, 2) == 'a' && '😀a'.charAt(0) == '😀'",
+  "'ÄB'.lowerAscii() == 'Äb' && self.list.indexOf(2) == 2 && self.text.indexOf('one', 1) == 8",
 ];
 
 describe("expressions know Kubernetes' functions", () => {
@@ -66,4 +82,22 @@ describe("expressions know Kubernetes' functions", () => {
 test("a comprehension that yields a duplicate key fails", () => {
   const text = "self.map.transformMapEntry(key, value, {'x': value}) == {}";
   expect(() => compiler.compile(text).evaluate({ self })).toThrow("insert failed: key x already exists");
+});
+
+test.each([
+  ["set", true],
+  ["atomic", false],
+] as const)("lists of type %s that differ in order are equal: %s", (type, isEqual) => {
+  const schema = { items: { "x-kubernetes-list-type": type } };
+  const lists = ruleValue(schema, [["a", "b"], ["b", "a"]]);
+  expect(compiler.compile("self[0] == self[1]").evaluate({ self: lists })).toBe(isEqual);
+});
+
+test("a policy's initializer may have optional fields", () => {
+  const expression = policyCompiler.compile("Object{?a: object.?a, ?b: object.?b, c: 1}");
+  expect(expression.evaluate({ object: { b: "here" } })).toEqual({ b: "here", c: 1n });
+});
+
+test.each(["size(self.list) == 'a'", "'a'.substring('a')", "[?]"])("%s does not compile", (text) => {
+  expect(() => compiler.compile(text)).toThrow("ERROR");
 });

@@ -63,10 +63,10 @@ function addLists(environment: Environment): void {
     .registerFunction("list<dyn>.isSorted(): bool", (list: Comparable[]) =>
       list.every((item, index) => index === 0 || (list[index - 1] as Comparable) <= item),
     )
-    .registerFunction("list<dyn>.indexOf(dyn): int", (list: unknown[], wanted: unknown) =>
+    .registerFunction("list<dyn>.indexOf_(dyn): int", (list: unknown[], wanted: unknown) =>
       BigInt(list.findIndex((item) => isEqual(item, wanted))),
     )
-    .registerFunction("list<dyn>.lastIndexOf(dyn): int", (list: unknown[], wanted: unknown) =>
+    .registerFunction("list<dyn>.lastIndexOf_(dyn): int", (list: unknown[], wanted: unknown) =>
       BigInt(list.findLastIndex((item) => isEqual(item, wanted))),
     )
     .registerFunction("entriesOf_(dyn): list<dyn>", entriesOf)

@@ -13,8 +13,10 @@ import { addConversions } from "./conversions.ts";
 import { addFormats } from "./formats.ts";
 import { expandMacros, meterFunction, partsOf } from "./macros.ts";
 import { addNetworks } from "./networks.ts";
+import { addOptionals } from "./optionals.ts";
 import { addQuantities } from "./quantities.ts";
 import { addStrings } from "./strings.ts";
+import { withPlainSyntax } from "./syntax.ts";
 import { addUrls } from "./urls.ts";
 
 /** An expression that was checked and can be evaluated. */
@@ -57,6 +59,7 @@ addQuantities(base);
 addNetworks(base);
 addFormats(base);
 addAuthorizer(base);
+addOptionals(base);
 base.registerFunction(`${meterFunction}(dyn): dyn`, metered);
 base.registerFunction("escapeJsonPatchKey(string): string", (key: string) =>
   key.replaceAll("~", "~0").replaceAll("/", "~1"),
@@ -74,7 +77,7 @@ function compileError(text: string, error: unknown): Error {
   const offset = Math.max(0, found === "" || node?.input === text ? (range?.start ?? 0) : locate(found, text));
   const before = text.slice(0, offset).split("\n");
   const column = before.at(-1)?.length ?? 0;
-  const what = summary.replace(/^Unknown variable: (.*)$/, "undeclared reference to '$1' (in container '')");
+  const what = summary.replaceAll("_(", "(").replace(/^Unknown variable: (.*)$/, "undeclared reference to '$1' (in container '')");
   const line = text.split("\n")[before.length - 1];
   const shown = `ERROR: <input>:${before.length}:${column + 1}: ${what}\n | ${line}\n | ${".".repeat(column)}^`;
   return new Error(shown, { cause: error });
@@ -103,7 +106,7 @@ export class ExpressionCompiler {
   compile(text: string): Expression {
     const known = this.#compiled.get(text);
     if (known !== undefined) return known;
-    const made = this.#make(this.#rewrite(text));
+    const made = this.#make(withPlainSyntax(this.#rewrite(text)));
     if (this.#compiled.size >= maxCached) this.#compiled.clear();
     this.#compiled.set(text, made);
     return made;

@@ -1,5 +1,6 @@
 /** Rewrites comprehension macros that the CEL library lacks. */
 import type { ASTNode } from "@marcbachmann/cel-js";
+import { fieldName, optionalEntry } from "./syntax.ts";
 
 /** Replaces `matches`: the library's own cannot be overridden and may backtrack exponentially. */
 export const matchFunction = "matchesPattern";
@@ -52,7 +53,10 @@ const macros: ReadonlyMap<string, Macro> = new Map<string, Macro>([
 ]);
 
 /** Functions with a qualified name. Each is registered under its last part and an underscore. */
-const namespaced: ReadonlySet<string> = new Set(["lists.range", "strings.quote"]);
+const namespaced: ReadonlySet<string> = new Set(["lists.range", "optional.ofNonZeroValue", "optional.unwrap", "strings.quote"]);
+
+/** Methods that are registered with an underscore, because the library's own count UTF-16 units or convert more than ASCII. */
+const replaced: ReadonlySet<string> = new Set(["indexOf", "lastIndexOf", "substring", "lowerAscii", "upperAscii"]);
 
 const loops = /^(all|exists|exists_?one|map|filter|sort(By)?|distinct|flatten|transform\w+)$/i;
 
@@ -68,30 +72,58 @@ function expandMethod(name: string, receiver: ASTNode, args: readonly ASTNode[])
   if (receiver.op === "id" && namespaced.has(`${receiver.args}.${name}`)) return `${name}_(${listed(args)})`;
   const target = loops.test(name) ? `${meterFunction}(${expandMacros(receiver)})` : expandMacros(receiver);
   const macro = macros.get(`${name}/${args.length}`);
-  return macro?.(target, args.map(expandMacros)) ?? `${target}.${name}(${listed(args)})`;
+  return macro?.(target, args.map(expandMacros)) ?? `${target}.${name}${replaced.has(name) ? "_" : ""}(${listed(args)})`;
 }
-
-const isFieldPath = (node: ASTNode): boolean =>
-  node.op === "id" || ((node.op === "." || node.op === ".?") && isFieldPath(node.args[0]));
 
 function expandCall(name: string, args: readonly ASTNode[]): string {
   const [first, ...rest] = args;
-  // The library's `has` accepts only field paths, not `has(list[0].field)`.
-  if (name === "has" && rest.length === 0 && first?.op === "." && !isFieldPath(first))
-    return `cel.bind(operand_, ${expandMacros(first.args[0])}, has(operand_.${first.args[1]}))`;
+  // The library's `has` accepts only field paths, and no optionals.
+  if (name === "has" && rest.length === 0 && (first?.op === "." || first?.op === ".?"))
+    return `hasField_(${expandMacros(first.args[0])}, ${JSON.stringify(fieldName(first.args[1]))})`;
   if (name === "duration") return `${durationFunction}(${listed(args)})`;
   return name === "matches" && first !== undefined ? expandMethod(name, first, rest) : `${name}(${listed(args)})`;
+}
+
+function printList(items: readonly ASTNode[]): string {
+  if (!items.some(optionalEntry)) return `[${listed(items)}]`;
+  const optionals = items.map((item) => {
+    const optional = optionalEntry(item);
+    return optional === undefined ? `optional.of(${expandMacros(item)})` : expandMacros(optional);
+  });
+  return `unwrap_([${optionals.join(", ")}])`;
+}
+
+function printMap(entries: readonly (readonly [ASTNode, ASTNode])[]): string {
+  const pair = (entry: readonly ASTNode[]): string => entry.map(expandMacros).join(": ");
+  if (!entries.some(([key]) => optionalEntry(key))) return `{${entries.map(pair).join(", ")}}`;
+  const maps = entries.map(([key, value]) => {
+    const optional = optionalEntry(key);
+    return optional === undefined ? `{${pair([key, value])}}` : `optionalEntry_(${listed([optional, value])})`;
+  });
+  return `mergedMap_([${maps.join(", ")}])`;
+}
+
+function printField(operator: "." | ".?", owner: ASTNode, name: string): string {
+  if (fieldName(name) === name) return `${expandMacros(owner)}${operator}${name}`;
+  return `${expandMacros(owner)}[${operator.slice(1)}${JSON.stringify(fieldName(name))}]`;
+}
+
+/** The library's `==` knows neither optionals nor unordered lists. It is kept for literals other than null, which it checks at compile time. */
+function needsEquality(operands: readonly ASTNode[]): boolean {
+  return operands.every((operand) => operand.op !== "value" || operand.args === null);
 }
 
 /** Prints an expression with its macros expanded and every operation in parentheses. */
 export function expandMacros(node: ASTNode): string {
   if (node.op === "value") return `(${node.input.slice(node.start, node.end)})`;
-  if (node.op === "id") return node.args;
-  if (node.op === "." || node.op === ".?") return `${expandMacros(node.args[0])}${node.op}${node.args[1]}`;
+  if (node.op === "id") return node.args === "optional_type" ? "type(optional.none())" : node.args;
+  if (node.op === "." || node.op === ".?") return printField(node.op, ...node.args);
   if (node.op === "call") return expandCall(...node.args);
   if (node.op === "rcall") return expandMethod(...node.args);
-  if (node.op === "list") return `[${listed(node.args)}]`;
-  if (node.op === "map") return `{${node.args.map((entry) => entry.map(expandMacros).join(": ")).join(", ")}}`;
+  if (node.op === "list") return printList(node.args);
+  if (node.op === "map") return printMap(node.args);
+  if ((node.op === "==" || node.op === "!=") && needsEquality(node.args))
+    return `(${node.op === "!=" ? "!" : ""}equals_(${listed(node.args)}))`;
   return printOperation(node.op, partsOf(node.args).map(expandMacros));
 }
 

@@ -12,7 +12,8 @@ function withMapLiterals(expression: string): string {
   return expression.replaceAll(tokens, (token) => {
     if (token.startsWith("//")) return token;
     const startsField = isInitializer.at(-1) === true && (previous === "," || previous.endsWith("{"));
-    previous = token;
+    // The name of an optional field follows its `?`.
+    if (!startsField || token !== "?") previous = token;
     if (/[{[(]$/.test(token)) isInitializer.push(token.length > 1);
     else if (/^[}\])]$/.test(token)) isInitializer.pop();
     if (token.endsWith("{")) return "{";

@@ -3,6 +3,7 @@ import { isMap, type Json } from "../../api/object.ts";
 import { normalTime } from "../../schema/times.ts";
 import { readSchemaDuration } from "../custom/formats.ts";
 import { durationOf } from "./conversions.ts";
+import { markUnordered } from "./optionals.ts";
 
 const reserved = new Set(
   "true false null in as break const continue else for function if import let loop package namespace return var void while".split(
@@ -30,11 +31,16 @@ function textValue(schema: CustomSchema | undefined, value: string): unknown {
   return format === "byte" ? new Uint8Array(Buffer.from(value, "base64")) : value;
 }
 
+function listValue(schema: CustomSchema | undefined, list: readonly unknown[]): readonly unknown[] {
+  const items = list.map((item) => ruleValue(schema?.items, item));
+  return (schema?.["x-kubernetes-list-type"] ?? "atomic") === "atomic" ? items : markUnordered(items);
+}
+
 /** Converts a value for CEL: integers become bigints, and field names are escaped. */
 export function ruleValue(schema: CustomSchema | undefined, value: unknown): unknown {
   if (typeof value === "string") return textValue(schema, value);
   if (typeof value === "number") return schema?.type !== "number" && Number.isInteger(value) ? BigInt(value) : value;
-  if (Array.isArray(value)) return value.map((item) => ruleValue(schema?.items, item));
+  if (Array.isArray(value)) return listValue(schema, value);
   if (!isMap(value)) return value;
   const result: Json = {};
   for (const [name, item] of Object.entries(value)) {

@@ -44,7 +44,47 @@ function replaceSome(text: string, from: string, to: string, limit: bigint): str
   return result + text.slice(at);
 }
 
+/** The UTF-16 offset of the code point at `index`, which may be the end of the text. */
+function offsetOf(text: string, index: bigint): number {
+  let offset = 0;
+  for (let left = Number(index); left !== 0; left -= 1) {
+    if (left < 0 || offset >= text.length) throw new Error(`index out of range: ${index}`);
+    offset += (text.codePointAt(offset) as number) > 0xff_ff ? 2 : 1;
+  }
+  return offset;
+}
+
+function indexAt(text: string, offset: number): bigint {
+  return offset < 0 ? -1n : BigInt(Array.from(text.slice(0, offset)).length);
+}
+
+function substring(text: string, start: bigint, end?: bigint): string {
+  if (end !== undefined && start > end) throw new Error(`invalid substring range. start: ${start}, end: ${end}`);
+  return text.slice(offsetOf(text, start), end === undefined ? end : offsetOf(text, end));
+}
+
+/** Functions whose indexes count code points. */
+function addIndexes(environment: Environment): void {
+  for (const name of ["indexOf", "lastIndexOf"] as const) {
+    const find = (text: string, part: string, from?: bigint): bigint =>
+      indexAt(text, text[name](part, from === undefined ? from : offsetOf(text, from)));
+    environment.registerFunction(`string.${name}_(string): int`, find);
+    environment.registerFunction(`string.${name}_(string, int): int`, find);
+  }
+  environment
+    .registerFunction("string.substring_(int): string", substring)
+    .registerFunction("string.substring_(int, int): string", substring)
+    .registerFunction("string.charAt(int): string", (text: string, index: bigint) => {
+      const [first = ""] = substring(text, index);
+      return first;
+    });
+}
+
 export function addStrings(environment: Environment): void {
+  addIndexes(environment);
+  environment
+    .registerFunction("string.lowerAscii_(): string", (text: string) => text.replaceAll(/[A-Z]+/g, (part) => part.toLowerCase()))
+    .registerFunction("string.upperAscii_(): string", (text: string) => text.replaceAll(/[a-z]+/g, (part) => part.toUpperCase()));
   environment
     .registerFunction(`string.${matchFunction}(string): bool`, (text: string, pattern: string) =>
       matchesPattern(pattern, text),
@@ -59,7 +99,6 @@ export function addStrings(environment: Environment): void {
     .registerFunction("string.findAll(string, int): list<string>", (text: string, pattern: string, limit: bigint) =>
       findAll(text, pattern, limit < 0n ? Infinity : Number(limit)),
     )
-    .registerFunction("string.charAt(int): string", (text: string, index: bigint) => text.charAt(Number(index)))
     .registerFunction("string.replace(string, string): string", (text: string, from: string, to: string) =>
       text.split(from).join(to),
     )

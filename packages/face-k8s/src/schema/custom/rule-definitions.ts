@@ -9,6 +9,7 @@ import {
 } from "../../schema/custom/custom-schema.ts";
 import { isMap } from "../../api/object.ts";
 import { ruleNames } from "../cel/rule-values.ts";
+import { fieldName } from "../cel/syntax.ts";
 import { ruleCompiler } from "./rules.ts";
 
 type FieldErrors = readonly FieldError[];
@@ -22,7 +23,7 @@ class UndefinedFieldError extends Error {}
 function readSchema(node: ASTNode, own: CustomSchema, isRoot: boolean): CustomSchema | undefined {
   if (node.op === "id") return node.args === "self" || node.args === "oldSelf" ? own : undefined;
   if (node.op !== "." && node.op !== ".?") return undefined;
-  const [owner, name] = node.args;
+  const [owner, name] = [node.args[0], fieldName(node.args[1])];
   const schema = readSchema(owner, own, isRoot);
   if (schema === undefined || schema.type !== "object" || schema["x-kubernetes-preserve-unknown-fields"] === true)
     return undefined;

@@ -1,0 +1,108 @@
+/** The parts of CEL's optional types that the library lacks, and the operations that must know of optionals. */
+import { type Environment, Optional } from "@marcbachmann/cel-js";
+
+function isPlainMap(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && [Object.prototype, null].includes(Object.getPrototypeOf(value));
+}
+
+function asOptional(value: unknown): Optional {
+  if (value instanceof Optional) return value;
+  throw new Error("no such overload: expected an optional");
+}
+
+function unwrap(list: readonly unknown[]): readonly unknown[] {
+  return list.map(asOptional).flatMap((item) => (item.hasValue() ? [item.value() as unknown] : []));
+}
+
+/** Go's zero time, which is the zero value of a timestamp. */
+const zeroTimeMs = Date.parse("0001-01-01T00:00:00Z");
+
+function isZero(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return !value && !Number.isNaN(value);
+  if (value instanceof Date) return value.getTime() === zeroTimeMs;
+  if (value instanceof Map) return value.size === 0;
+  if (Array.isArray(value) || value instanceof Uint8Array) return value.length === 0;
+  // Durations and unsigned integers have a numeric value.
+  return isPlainMap(value) ? Object.keys(value).length === 0 : Number(value) === 0;
+}
+
+function hasField(value: unknown, name: string): boolean {
+  if (value instanceof Optional) return value.hasValue() && hasField(value.value(), name);
+  if (value instanceof Map) return value.has(name);
+  return isPlainMap(value) && Object.hasOwn(value, name) && value[name] !== undefined;
+}
+
+const unordered = new WeakSet<readonly unknown[]>();
+
+/** A text that is the same for equal values, to sort them by. */
+function keyOf(value: unknown): string {
+  if (typeof value !== "object" || value === null || value.valueOf() !== value) return String(value?.valueOf());
+  const parts = Object.entries(value).map(([name, item]) => `${Array.isArray(value) ? "" : name}:${keyOf(item)}`);
+  return `{${parts.toSorted().join()}}`;
+}
+
+/** Makes a list equal to its permutations, as lists of type `set` and `map` are. */
+export function markUnordered(list: readonly unknown[]): readonly unknown[] {
+  unordered.add(list);
+  return list;
+}
+
+type Equality = (one: unknown, other: unknown) => boolean;
+
+function areEqualLists(one: readonly unknown[], other: readonly unknown[], equals: Equality): boolean {
+  if (one.length !== other.length) return false;
+  const isOrdered = !unordered.has(one) && !unordered.has(other);
+  const inOrder = (list: readonly unknown[]): readonly unknown[] =>
+    isOrdered
+      ? list
+      : list
+          .map((item) => ({ item, key: keyOf(item) }))
+          .sort((first, second) => (first.key < second.key ? -1 : Number(first.key > second.key)))
+          .map(({ item }) => item);
+  const others = inOrder(other);
+  return inOrder(one).every((item, index) => equals(item, others[index]));
+}
+
+/** Values of different types are unequal. `library` compares the values that contain no others. */
+function equalityOver(library: Equality): Equality {
+  const equals: Equality = (one, other) => {
+    if (one === other) return true;
+    if (one === null || other === null || typeof one === "string" || typeof one === "boolean") return false;
+    if (one instanceof Optional || other instanceof Optional) {
+      if (!(one instanceof Optional && other instanceof Optional)) return false;
+      return one.hasValue() === other.hasValue() && (!one.hasValue() || equals(one.value(), other.value()));
+    }
+    if (Array.isArray(one)) return Array.isArray(other) && areEqualLists(one, other, equals);
+    if (!isPlainMap(one) || !isPlainMap(other)) return library(one, other);
+    const keys = Object.keys(one);
+    if (keys.length !== Object.keys(other).length) return false;
+    return keys.every((key) => Object.hasOwn(other, key) && equals(one[key], other[key]));
+  };
+  return equals;
+}
+
+export function addOptionals(environment: Environment): void {
+  let compare: ((values: object) => unknown) | undefined;
+  const equals = equalityOver((one, other) => {
+    compare ??= environment.clone().registerVariable("one", "dyn").registerVariable("other", "dyn").parse("one == other");
+    try {
+      return compare({ one, other }) === true;
+    } catch {
+      // There is no overload for these two types.
+      return false;
+    }
+  });
+  environment
+    .registerFunction("equals_(dyn, dyn): bool", equals)
+    .registerFunction("type(optional<dyn>): dyn", () => "optional_type")
+    .registerFunction("hasField_(dyn, string): bool", hasField)
+    .registerFunction("ofNonZeroValue_(dyn): optional<dyn>", (value: unknown) =>
+      isZero(value) ? Optional.none() : Optional.of(value),
+    )
+    .registerFunction("unwrap_(list<dyn>): list<dyn>", unwrap)
+    .registerFunction("list<dyn>.unwrapOpt(): list<dyn>", unwrap)
+    .registerFunction(
+      "optionalEntry_(dyn, dyn): dyn",
+      (key: unknown, value: unknown) => new Map(unwrap([value]).map((present) => [key, present])),
+    );
+}
