@@ -6,7 +6,10 @@
 import { isDeepStrictEqual } from "node:util";
 import type { CatalogObject, ObjectChange, ObjectWrite } from "@revoada/fabric";
 import {
+  admissionSelectors,
+  admitFacePod,
   afterDeletion,
+  cachedLister,
   controllerOf,
   type FaceControllerContext,
   Informer,
@@ -39,10 +42,11 @@ import { newPod, statusFromPod, withRequest } from "./process/pod.ts";
 import { initialReport } from "./process/state.ts";
 
 const conflictRetryMs = 100;
+const admissionRetryMs = 2_000;
 
 /** Starts the controller. It stops when the context's signal aborts. */
 export async function start(context: FaceControllerContext): Promise<void> {
-  const informer = new Informer(context, [{ group: apiGroup }, { group: "", kind: "Pod", namespace: podNamespace }]);
+  const informer = new Informer(context, [{ group: apiGroup }, ...admissionSelectors(podNamespace)]);
   const controller = new Controller(context, informer);
   const events = new EventDispatcher(context, informer);
   informer.onChange((changes) => {
@@ -66,7 +70,11 @@ class Controller {
     this.#podsOf = informer.groupBy(owningProcess);
     this.#processesOf = informer.groupBy(owningProgram);
     this.#programs = new WorkQueue(context, (name) => this.#write(this.#planProgram(name)));
-    this.#processes = new WorkQueue(context, (name) => this.#write(this.#planProcess(name)));
+    this.#processes = new WorkQueue(context, async (name) => {
+      const delayMs = await this.#write(this.#planProcess(name));
+      const isRefused = this.#process(name) !== undefined && this.#podsOf(name).length === 0;
+      return delayMs ?? (isRefused ? admissionRetryMs : undefined);
+    });
   }
 
   notice(change: ObjectChange): void {
@@ -120,7 +128,7 @@ class Controller {
   /** A new pod is created only after the previous one is gone, so that their ports and files do not collide. */
   #planProcess(name: string): ObjectWrite[] {
     const nowMs = this.#context.clock.wallMs();
-    const process = storedProcess(this.#informer.get({ group: apiGroup, kind: "Process", name }));
+    const process = this.#process(name);
     const pods = this.#podsOf(name).map((object) => objectOf<Pod>(object));
     const current = pods.find((pod) => controllerOf(pod)?.uid === process?.metadata.uid && !isPodFinished(pod));
     const writes = pods.flatMap((pod) => {
@@ -129,11 +137,16 @@ class Controller {
       return next === undefined ? remove(pod) : put(next);
     });
     if (process === undefined) return writes;
-    const created = pods.length === 0 ? newPod(process, this.#uid(), nowMs) : undefined;
-    const updated: Process = { ...process, status: statusFromPod(process, current ?? created) };
+    if (pods.length > 0) return [...writes, ...putStatus(process, statusFromPod(process, current))];
+    const verdict = admitFacePod(newPod(process, this.#uid(), nowMs), cachedLister(this.#informer));
+    if ("refusal" in verdict) return putStatus(process, { report: process.status.report, waiting: verdict.refusal });
+    const updated: Process = { ...process, status: statusFromPod(process, verdict.pod) };
     // Writing the Process with its new pod makes a repeated creation fail on the Process's revision.
-    if (created !== undefined) return [put(created), put(updated)];
-    return isDeepStrictEqual(updated.status, process.status) ? writes : [...writes, put(updated)];
+    return [verdict.pod, updated, ...verdict.quotas].map(put);
+  }
+
+  #process(name: string): Process | undefined {
+    return storedProcess(this.#informer.get({ group: apiGroup, kind: "Process", name }));
   }
 
   /** Writes if the objects are as cached. Returns a delay to ask for another attempt. */
@@ -175,6 +188,11 @@ function owningProgram(object: CatalogObject): readonly string[] {
 function recordError({ status, ...program }: Program, error: string | undefined): ObjectWrite[] {
   const updated: Program = error === undefined ? program : { ...program, status: { error } };
   return status?.error === error ? [] : [put(updated)];
+}
+
+function putStatus(process: Process, status: Process["status"]): ObjectWrite[] {
+  const updated: Process = { ...process, status };
+  return isDeepStrictEqual(status, process.status) ? [] : [put(updated)];
 }
 
 function put(object: KubernetesObject): ObjectWrite {

@@ -4,17 +4,33 @@
  * @packageDocumentation
  */
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { type AgentFrame, type AgentStream, isFabricError, type RunStatus } from "@revoada/fabric";
-import { type FaceWorker, type FaceWorkerContext, type Pod, type PodStatus, retry } from "@revoada/workload";
+import {
+  controllerOf,
+  type FaceWorker,
+  type FaceWorkerContext,
+  type Pod,
+  type PodStatus,
+  retry,
+} from "@revoada/workload";
 import { processConfig, type ProcessConfig } from "./config/process-config.ts";
 import { ListenerProtocol } from "./events/protocol.ts";
-import { assignmentOf, containerName, reportAnnotation, reportOf } from "./objects.ts";
+import {
+  assignmentOf,
+  containerName,
+  podNamespace,
+  processRef,
+  reportAnnotation,
+  reportOf,
+  storedProcess,
+} from "./objects.ts";
 import type { WorkerCall } from "./process/calls.ts";
 import { commandError, programSpec } from "./process/command.ts";
 import { type ProcessHost, ProcessMachine } from "./process/machine.ts";
 import { ProcessOutput } from "./process/output.ts";
 import { load, save } from "./process/saved.ts";
-import type { ProcessReport } from "./process/state.ts";
+import type { ProcessReport, ProcessSpec } from "./process/state.ts";
 
 /** Creates the worker for the pod of a Process. */
 export function podWorker(context: FaceWorkerContext): FaceWorker {
@@ -37,7 +53,7 @@ class ProcessWorker implements FaceWorker {
     const host: ProcessHost = {
       ...context,
       latestRun: () => this.#latestRun(),
-      spawn: () => this.#spawn(spec.group),
+      spawn: () => this.#spawn(spec),
       kill: () =>
         context.runtime.stop(context.uid, containerName, {
           signal: config.stopSignal,
@@ -131,12 +147,23 @@ class ProcessWorker implements FaceWorker {
     }
   }
 
-  async #spawn(group: string): Promise<RunStatus> {
+  /** API servers of earlier releases let any pod carry an assignment, so the first start needs the word of its Process. */
+  async #checkOwner({ group, name, options }: ProcessSpec): Promise<void> {
+    const { objects, signal } = this.#context;
+    const pod = this.#context.pod();
+    const process = storedProcess(await objects.get(processRef(group, name), { signal }));
+    const isPods = process !== undefined && controllerOf(pod)?.uid === process.metadata.uid;
+    if (!isPods || pod.metadata.namespace !== podNamespace || !isDeepStrictEqual({ ...process.spec.options }, options))
+      throw new Error(`pod ${pod.metadata.name} does not belong to a process of the supervisor face`);
+  }
+
+  async #spawn(assigned: ProcessSpec): Promise<RunStatus> {
+    if (this.#latestRun() === undefined) await this.#checkOwner(assigned);
     // The runtime serves the logs of the latest run, so the previous one has to be copied first.
     await this.#copying;
     await this.#stdin?.[Symbol.asyncDispose]();
     this.#stdin = undefined;
-    const spec = programSpec(this.#config, group, this.#context.nodeName);
+    const spec = programSpec(this.#config, assigned.group, this.#context.nodeName);
     try {
       const run = await this.#context.start(spec);
       this.#copying = this.#copyOutput(run);

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { servedFace } from "@revoada/face-bare-metal";
 import { start as startController } from "@revoada/face-bare-metal/controller";
 import { objectsOfFile } from "@revoada/face-bare-metal/files";
+import { podWorker } from "@revoada/face-bare-metal/worker";
 import { FabricError, type FaceEndpoint } from "@revoada/fabric";
 import { realTime, servedFaceContract } from "@revoada/fabric/contract/served-face";
 import { memoryFaceContext } from "@revoada/fabric/memory";
@@ -10,7 +11,7 @@ import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { defaultFormats } from "@revoada/format";
 import { refOf, valueOf } from "@revoada/workload";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { reportAnnotation } from "../src/objects.ts";
+import { assignmentAnnotation, reportAnnotation } from "../src/objects.ts";
 import { initialReport } from "../src/process/state.ts";
 import { temporaryDirectory, testSignal } from "./support.ts";
 
@@ -174,4 +175,29 @@ test("applying a Program replaces only changed processes, and an invalid one cha
     .poll(() => list("Program"))
     .toMatchObject([{ status: { error: expect.stringContaining("expected a name") } }]);
   expect((await list("Pod"))[0]).toEqual(kept);
+});
+
+test("a process that its namespace refuses gets no pod, and says why", async () => {
+  const { call, reread, list, put } = await serve();
+  const metadata = { name: "q", namespace: "default" };
+  await put({ apiVersion: "v1", kind: "ResourceQuota", metadata, spec: { hard: { pods: "1" } } });
+  await reread("[program:web]\ncommand=x\nnumprocs=2\nprocess_name=%(process_num)d");
+  await call("addProcessGroup", "web");
+  await expect.poll(() => call("getAllProcessInfo")).toContain("forbidden in namespace default: exceeded quota: q");
+  expect(await list("Pod")).toHaveLength(1);
+});
+
+test("a worker starts nothing from an assignment that its Process does not have", async () => {
+  const { call, reread, list, objects } = await serve();
+  await reread("[program:web]\ncommand=x");
+  await call("addProcessGroup", "web");
+  const [pod] = structuredClone(await list("Pod"));
+  const { annotations } = pod.metadata;
+  annotations[assignmentAnnotation] = annotations[assignmentAnnotation].replace('"command":"x"', '"command":"y"');
+  const start = vi.fn();
+  const context = { ...fixture().context, directory: temporaryDirectory(), objects, start, report() {}, event() {} };
+  const worker = podWorker({ ...context, pod: () => pod, runs: () => new Map() } as never);
+  worker.update(pod);
+  await expect.poll(() => worker.annotations?.()[reportAnnotation]).toContain("does not belong to a process");
+  expect(start).not.toHaveBeenCalled();
 });

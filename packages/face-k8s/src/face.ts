@@ -2,12 +2,14 @@ import { setMaxListeners } from "node:events";
 import { resolve } from "node:path";
 import type { ServedFace, ServedFaceContext, StartedFace } from "@revoada/fabric";
 import { Authenticator } from "./access/authenticator.ts";
-import { clusterAdmission } from "./admission/rules.ts";
+import { faceObjectGuard } from "./access/face-objects.ts";
+import { clusterAdmission, dynamicAdmission } from "./admission/rules.ts";
 import { NodePorts } from "./admission/node-ports.ts";
 import { Quotas } from "./admission/quotas.ts";
 import { type AddressRange, formatAddress } from "./admission/service-addresses.ts";
 import { Cluster } from "./cluster.ts";
 import { advertisedHost, isPrimaryServer, publishApiEndpoints } from "./controllers/api-endpoints.ts";
+import { FacePodAdmission } from "./controllers/face-pod-admission.ts";
 import { completePending } from "./controllers/pending-objects.ts";
 import { podAdmission } from "./controllers/pod-admission.ts";
 import { tokenSecrets } from "./controllers/token-secrets.ts";
@@ -119,12 +121,18 @@ async function buildApi(
   aggregateRoles(cluster.clusterRoles, writer, context);
   signClientCertificates({ requests: cluster.signingRequests, access, writer, nowMs }, context);
   publishApiEndpoints(cluster, context, options.serviceRange);
-  completePending(store, context, podAdmission(cluster.kind("", "Pod"), writer, context));
+  const facePods = new FacePodAdmission(dynamicAdmission(cluster, context, schemas), store);
+  completePending(store, context, podAdmission(cluster.kind("", "Pod"), { writer, facePods }, context));
   completePending(store, context, tokenSecrets(cluster, context));
-  const isPrimary = (): boolean => isPrimaryServer(context);
-  const aggregator = new Aggregator({ ...context, apiServices, registry, writer, dial, isPrimary });
+  const aggregator = new Aggregator({
+    ...context,
+    apiServices,
+    registry,
+    writer,
+    dial,
+    isPrimary: () => isPrimaryServer(context),
+  });
   const reader = new ObjectReader(schemas, options.limits.bodyBytes);
-  const watcher = new Watcher(store, clock, random);
   const parts: ResourceDependencies = {
     store,
     writer,
@@ -132,7 +140,7 @@ async function buildApi(
     reader,
     schemas,
     lister: new Lister(store),
-    watcher,
+    watcher: new Watcher(store, clock, random),
     nowMs,
   };
   const discovery = new Discovery(aggregator, options.address);
@@ -160,6 +168,7 @@ async function buildApi(
       streams,
       endpoints,
       metrics: new PodMetrics(store, context),
+      guard: faceObjectGuard(authorizer, (...name) => cluster.find("Pod", ...name)),
       tokens: new ServiceAccountTokens(access, registry, parts),
     }),
     servePath: (exchange) => servePath(exchange, paths),

@@ -119,6 +119,10 @@ class Controller {
           state.get(table, objectKey(row)) === undefined;
         return this.#addJobs(freesCapacity ? this.#waiting.values() : []);
       }
+      case "kubeNamespaces":
+      case "limitRanges":
+      case "quotas":
+        return this.#addJobs(this.#waiting.values());
       case "kubeNodes":
         return this.#nodes.add("all");
       case "nodes":

@@ -174,5 +174,7 @@ class BootWorker implements FaceWorker {
 
 /** The worker of a pod made by `podsOfUnitFiles`. */
 export function podWorker(context: FaceWorkerContext): FaceWorker {
+  // The annotation holds whole unit files, so it must come from this node's own directory.
+  if (!context.uid.startsWith("static-")) throw new Error("only a static pod can have the worker of the systemd face");
   return new BootWorker(context);
 }

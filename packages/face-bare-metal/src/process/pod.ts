@@ -1,7 +1,9 @@
 import {
+  admissionRefusalOf,
   controllerReference,
   pendingPod,
   type Pod,
+  processAnnotation,
   singletonAnnotation,
   timestamp,
   workerAnnotation,
@@ -22,7 +24,7 @@ import type { ProcessStatus } from "./state.ts";
 
 /** The pod that hosts a process. It also exists while the process is stopped, and keeps its logs. */
 export function newPod(process: Process, uid: string, nowMs: number): Pod {
-  const { command, nodes, zones, ports, isSingleton, stopWaitSeconds } = processConfig(process.spec.options);
+  const { command, nodes, zones, ports, isSingleton, stopWaitSeconds, user } = processConfig(process.spec.options);
   const matchExpressions = Object.entries({ "kubernetes.io/hostname": nodes, "topology.kubernetes.io/zone": zones })
     .filter(([, values]) => values.length > 0)
     .map(([key, values]) => ({ key, operator: "In" as const, values }));
@@ -43,6 +45,8 @@ export function newPod(process: Process, uid: string, nowMs: number): Pod {
         [workerAnnotation]: "supervisor",
         [singletonAnnotation]: String(isSingleton),
         [assignmentAnnotation]: JSON.stringify(assignment),
+        // For admission policies. The worker reads the assignment.
+        ...(user === undefined ? {} : { [processAnnotation]: JSON.stringify({ user }) }),
       },
       ownerReferences: [controllerReference(process)],
     },
@@ -74,7 +78,8 @@ export function statusFromPod({ status }: Process, pod: Pod | undefined): Proces
   if (pod === undefined) return { report: status.report, waiting: "waiting for a pod" };
   const condition = (type: string) => pod.status?.conditions?.find((one) => one.type === type);
   const node = pod.spec.nodeName;
-  if (!node) return { report: status.report, waiting: condition("PodScheduled")?.message ?? "waiting for a node" };
+  const obstacle = admissionRefusalOf(pod) ?? condition("PodScheduled")?.message;
+  if (!node) return { report: status.report, waiting: obstacle ?? "waiting for a node" };
   const report = reportOf(pod);
   const placed = { report: report ?? status.report, placement: { node, pod: pod.metadata.name } };
   const [reason, silent] = [condition("Ready")?.reason, { ...placed, waiting: `node ${node} does not answer` }];

@@ -8,6 +8,7 @@ import { randomUid } from "../write/random-names.ts";
 import type { Informer } from "../store/informer.ts";
 import { Admission, type AdmissionPlugin, type FindParent } from "./admission.ts";
 import { definitionRule } from "./definitions.ts";
+import { faceObjectRule } from "./face-objects.ts";
 import { formationRule } from "./formation-nodes.ts";
 import type { ClusterFacts } from "./matching.ts";
 import { namespaceRule } from "./namespaces.ts";
@@ -82,6 +83,33 @@ function admissionPolicies(
   });
 }
 
+function dynamicPlugins(
+  cluster: Cluster,
+  { random, logger }: Pick<ServedFaceContext, "random" | "logger">,
+  schemas: KindSchemas,
+): readonly AdmissionPlugin[] {
+  const facts = clusterFacts(cluster, schemas, random);
+  return [
+    admissionPolicies(cluster, facts, schemas),
+    new Webhooks({
+      ...facts,
+      mutating: () => cluster.mutatingWebhooks.all(),
+      validating: () => cluster.validatingWebhooks.all(),
+      dial: cluster.dial,
+      logger,
+    }),
+  ];
+}
+
+/** Only the policies and webhooks. */
+export function dynamicAdmission(
+  cluster: Cluster,
+  context: Pick<ServedFaceContext, "random" | "logger">,
+  schemas: KindSchemas,
+): Admission {
+  return new Admission(dynamicPlugins(cluster, context, schemas));
+}
+
 /** The admission chain: built-in plugins first, then policies and webhooks. */
 export function clusterAdmission(
   cluster: Cluster,
@@ -93,7 +121,6 @@ export function clusterAdmission(
   }: { readonly schemas: KindSchemas; readonly serviceRange: AddressRange; readonly nodePorts: AdmissionPlugin },
 ): Admission {
   const { authorizer, namespaces, addresses } = cluster;
-  const facts = clusterFacts(cluster, schemas, random);
   const finder =
     (cache: Informer): FindParent =>
     async (name, freshness, signal) =>
@@ -105,18 +132,12 @@ export function clusterAdmission(
     podDefaultsRule(cluster),
     defaultClassRule(cluster),
     limitRangeRule(cluster),
+    faceObjectRule(authorizer),
     podSecurityRule(cluster),
     securityLevelRule(cluster),
     roleGrantRule(authorizer),
     signingRequestRule(authorizer),
-    admissionPolicies(cluster, facts, schemas),
-    new Webhooks({
-      ...facts,
-      mutating: () => cluster.mutatingWebhooks.all(),
-      validating: () => cluster.validatingWebhooks.all(),
-      dial: cluster.dial,
-      logger,
-    }),
+    ...dynamicPlugins(cluster, { random, logger }, schemas),
     // Again, for containers that were injected above.
     podDefaultsRule(cluster),
     // After webhooks, which may change the type or address of a Service.

@@ -1,5 +1,5 @@
 import type { ServedFaceContext } from "@revoada/fabric";
-import { admissionGate, controllerOf } from "@revoada/workload";
+import { admissionGate, controllerOf, faceOfPod } from "@revoada/workload";
 import { serviceAccountUser } from "../access/user.ts";
 import { awaitsAdmission } from "../admission/pods.ts";
 import { copy, listAt, mapAt, textAt, typed } from "../api/object.ts";
@@ -7,6 +7,7 @@ import { StatusError } from "../api/status.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Writer } from "../write/writer.ts";
 import { recordEvent } from "./events.ts";
+import type { FacePodAdmission } from "./face-pod-admission.ts";
 import type { Completion } from "./pending-objects.ts";
 import { controllerOptions, controllerTarget } from "./system-user.ts";
 
@@ -21,7 +22,11 @@ const accountNames: Readonly<Record<string, string>> = {
  * Runs admission on pods that controllers created. Controllers write to the catalog directly, so they gate a pod while webhooks or policies apply to pods.
  * A refused pod stays gated, with the reason in an event.
  */
-export function podAdmission(kind: Kind, writer: Writer, context: ServedFaceContext): Completion {
+export function podAdmission(
+  kind: Kind,
+  { writer, facePods }: { readonly writer: Writer; readonly facePods: FacePodAdmission },
+  context: ServedFaceContext,
+): Completion {
   return {
     kind,
     isPending: (pod) => awaitsAdmission(pod) && textAt(pod, "metadata", "deletionTimestamp") === "",
@@ -31,15 +36,20 @@ export function podAdmission(kind: Kind, writer: Writer, context: ServedFaceCont
       mapAt(pod, "spec")["schedulingGates"] = gates.length === 0 ? undefined : gates;
       delete pod.metadata.resourceVersion;
       const owner = controllerOf(typed(pod))?.kind ?? "Pod";
-      const component = accountNames[owner] ?? `${owner.toLowerCase()}-controller`;
+      const face = faceOfPod(typed(pod));
+      const component = accountNames[owner] ?? `${face ?? owner.toLowerCase()}-controller`;
       const target = {
         ...controllerTarget(component, kind, found.ref, context.signal),
         user: serviceAccountUser("kube-system", component),
       };
       try {
-        return (await writer.admitStored(target, pod, found, controllerOptions(component))) ? undefined : 0;
+        const isCurrent = await (face === undefined
+          ? writer.admitStored(target, pod, found, controllerOptions(component))
+          : facePods.admit(target, pod, found));
+        return isCurrent ? undefined : 0;
       } catch (error) {
         if (!(error instanceof StatusError)) throw error;
+        if (face !== undefined) await facePods.recordRefusal(target, error.message, found);
         await recordEvent(context, {
           about: typed(pod),
           type: "Warning",

@@ -47,7 +47,7 @@ export class Endpoints {
   }
 
   /** Connects to a pod that is ready. `wanted`: a port of the service by its number or name; empty for the first one. */
-  async toService(caller: Caller, service: KubeObject, wanted: string): Promise<Duplex> {
+  async toService(caller: Caller, service: KubeObject, wanted: string, hides?: ResourceCall["hides"]): Promise<Duplex> {
     const { name = "", namespace = "" } = service.metadata;
     const ports = listAt(service, "spec", "ports");
     const port =
@@ -59,6 +59,7 @@ export class Endpoints {
     const pod = objects.find(
       ({ object }) =>
         Object.keys(selector).length > 0 &&
+        hides?.(object) !== true &&
         matchesLabels({ matchLabels: selector }, object.metadata.labels) &&
         object.metadata.deletionTimestamp === undefined &&
         hasCondition(object["status"], "Ready"),
@@ -78,15 +79,15 @@ export class Proxy {
     this.#endpoints = endpoints;
   }
 
-  async serve({ exchange, info, kind }: ResourceCall): Promise<void> {
+  async serve({ exchange, info, kind, hides }: ResourceCall): Promise<void> {
     if (kind.kind === "Node") throw methodNotAllowed();
     const { name, port, isSecure } = targetOf(info.name);
     const found = await this.#store.get(kind, info.namespace, name, { signal: exchange.signal });
-    if (found === undefined) throw notFound(resourceName(kind), name);
+    if (found === undefined || (kind.kind === "Pod" && hides?.(found.object))) throw notFound(resourceName(kind), name);
     const connection =
       kind.kind === "Pod"
         ? await this.#endpoints.toPod(exchange, found.object, port)
-        : await this.#endpoints.toService(exchange, found.object, port);
+        : await this.#endpoints.toService(exchange, found.object, port, hides);
     const trailingSlash = info.rest.length > 0 && exchange.path.endsWith("/") ? "/" : "";
     const path = `/${info.rest.map(encodeURIComponent).join("/")}${trailingSlash}${exchange.url.slice(exchange.path.length)}`;
     // Like kube-apiserver, do not verify the pod's certificate: no name or authority is known for it.

@@ -36,6 +36,8 @@ export interface ResourceCall {
   readonly exchange: Exchange;
   readonly info: ResourceRequest;
   readonly kind: Kind;
+  /** Accepts the objects that the user must not find. */
+  readonly hides?: (object: KubeObject) => boolean;
 }
 
 export interface ResourceDependencies {
@@ -148,7 +150,7 @@ export class Resources {
     const isWatch = info.verb === "watch";
     const options = listOptions(exchange.query, isWatch);
     const path = { namespace: kind.isNamespaced ? info.namespace : "", name: info.isItem ? info.name : "" };
-    const selection = new Selection(kind, path, options);
+    const selection = new Selection(kind, path, options, call.hides);
     if (isWatch) await watcher.watch(exchange, kind, selection, options, presentation);
     else await lister.list(exchange, kind, selection, options, presentation);
   }
@@ -243,7 +245,8 @@ export class Resources {
     const { exchange, info, kind } = call;
     const { store, writer, reader } = this.#dependencies;
     const presentation = this.#presentation(call);
-    const selection = new Selection(kind, { namespace: info.namespace, name: "" }, listOptions(exchange.query, false));
+    const path = { namespace: info.namespace, name: "" };
+    const selection = new Selection(kind, path, listOptions(exchange.query, false), call.hides);
     const options = deleteOptions(exchange.query, await reader.deleteOptions(exchange));
     const rows = new ListWriter(exchange, presentation);
     const selected: ResourceRef[] = [];

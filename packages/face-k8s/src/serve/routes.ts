@@ -43,8 +43,10 @@ export function resourceRoutes(options: {
   readonly streams: PodStreams;
   readonly endpoints: Endpoints;
   readonly metrics: PodMetrics;
+  /** Applies the access rules that depend on the object. */
+  readonly guard: (call: ResourceCall) => Promise<ResourceCall>;
 }): Route {
-  const { parts, registry, reviews, tokens, streams, endpoints, metrics } = options;
+  const { parts, registry, reviews, tokens, streams, endpoints, metrics, guard } = options;
   const resources = new Resources(parts);
   const evictions = new Evictions(registry, parts);
   const pods = registry.stored({ kind: "Pod" }) as ResourceCall["kind"];
@@ -65,7 +67,8 @@ export function resourceRoutes(options: {
     scale: (call) => serveScale(call, parts),
     token: (call) => tokens.serve(call),
   };
-  return async (call) => {
+  return async (authorized) => {
+    const call = await guard(authorized);
     const { info, kind } = call;
     const { subresource } = info;
     if (subresource === "" && reviewGroups.has(kind.group)) return reviews.serve(call);

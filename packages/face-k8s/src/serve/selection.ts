@@ -21,9 +21,16 @@ export class Selection {
   readonly isPlain: boolean;
   readonly #labels: LabelMatcher;
   readonly #fields: FieldMatcher;
+  readonly #hides: ((object: KubeObject) => boolean) | undefined;
 
   /** Throws a 400 for invalid selectors and unsupported fields. */
-  constructor(kind: Kind, path: { readonly namespace: string; readonly name: string }, options: ListOptions) {
+  constructor(
+    kind: Kind,
+    path: { readonly namespace: string; readonly name: string },
+    options: ListOptions,
+    hides?: (object: KubeObject) => boolean,
+  ) {
+    this.#hides = hides;
     this.#labels = parseLabelSelector(options.labelSelector);
     this.#fields = parseFieldSelector(options.fieldSelector, (field) => readerOf(kind, field));
     const wanted = this.#fields.exact.get("metadata.name");
@@ -31,12 +38,12 @@ export class Selection {
       throw badRequest("fieldSelector metadata.name doesn't match requested name");
     this.name = path.name === "" ? (wanted ?? "") : path.name;
     this.namespace = path.namespace === "" ? (this.#fields.exact.get("metadata.namespace") ?? "") : path.namespace;
-    this.isPlain = this.#labels.isEmpty && this.#fields.isEmpty && path.name === "";
+    this.isPlain = this.#labels.isEmpty && this.#fields.isEmpty && path.name === "" && hides === undefined;
   }
 
   /** The label selector, if the path and labels are all that select. */
   get onlyLabels(): LabelMatcher | undefined {
-    return this.#fields.isEmpty && this.name === "" ? this.#labels : undefined;
+    return this.#fields.isEmpty && this.name === "" && this.#hides === undefined ? this.#labels : undefined;
   }
 
   matches(object: KubeObject): boolean {
@@ -45,7 +52,8 @@ export class Selection {
     return (
       (this.name === "" || object.metadata.name === this.name) &&
       this.#labels.matches(object.metadata.labels) &&
-      this.#fields.matches(object)
+      this.#fields.matches(object) &&
+      this.#hides?.(object) !== true
     );
   }
 }

@@ -1,3 +1,4 @@
+import { denied } from "../acl/authorize.ts";
 import { fail, quote } from "../errors.ts";
 import { blocking, checkedUuid, checkUuidPrefix, inNamespace, pageByCreation, sortedById } from "../http/query.ts";
 import type { Request, Routes } from "../http/request.ts";
@@ -25,11 +26,10 @@ export function targetAllocation(request: Request, ...capabilities: readonly str
   if (id === "") fail(400, "must provide a valid alloc id");
   const allocation = findAllocation(request) ?? fail(404, `Unknown allocation ${quote(id)}`);
   rights.requireIn(allocation.Namespace, ...capabilities);
-  if (
-    allocation.lineageId === kubernetesLineage &&
-    !capabilities.some((name) => name === "read-job" || name === "read-logs")
-  )
-    refuseReadOnly(allocation.Name);
+  if (allocation.lineageId !== kubernetesLineage || capabilities.includes("read-job")) return allocation;
+  if (!capabilities.includes("read-logs")) refuseReadOnly(allocation.Name);
+  // Rights in a Nomad namespace do not extend to the output of Kubernetes' pods.
+  if (!rights.isManagement) denied();
   return allocation;
 }
 

@@ -11,6 +11,7 @@ import { jobProblems, jobWarnings } from "../job/support.ts";
 import type { JobSpec } from "../job/types.ts";
 import { parseJobspec } from "../jobspec/parse.ts";
 import { region, scoped } from "../names.ts";
+import { admissionWarnings } from "../scheduler/admission.ts";
 import {
   admit,
   deregister,
@@ -84,6 +85,10 @@ function authorizeSubmission({ rights }: Request, spec: JobSpec): void {
       rights.require("mount-readwrite", "host_volume", Source);
 }
 
+function warningsOf({ api: { store } }: Request, spec: JobSpec): string {
+  return jobWarnings(spec, admissionWarnings(store.state, spec));
+}
+
 export function enforceIndex(current: Job | undefined, expected: number): void {
   const prefix = `Enforcing job modify index ${expected}`;
   if ((current?.JobModifyIndex ?? 0) === expected) return;
@@ -141,7 +146,7 @@ async function registerJob(request: Request): Promise<object> {
       });
     return { job, evalId };
   });
-  return registered(committed, jobWarnings(spec));
+  return registered(committed, warningsOf(request, spec));
 }
 
 async function stopJob(request: Request): Promise<object> {
@@ -211,7 +216,7 @@ function plan(request: Request): object {
       : null,
     NextPeriodicLaunch: launchMs === Infinity ? null : isoTime(launchMs),
     JobModifyIndex: index,
-    Warnings: jobWarnings(spec),
+    Warnings: warningsOf(request, spec),
     Index: index,
   };
 }
@@ -224,7 +229,7 @@ function validate(request: Request): object {
     DriverConfigValidated: true,
     ValidationErrors: withNulls(problems),
     Error: problems.length === 0 ? "" : errorList(problems),
-    Warnings: jobWarnings(spec),
+    Warnings: problems.length === 0 ? warningsOf(request, spec) : jobWarnings(spec),
   };
 }
 

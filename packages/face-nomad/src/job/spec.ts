@@ -63,3 +63,9 @@ export function matchesGlob(pattern: string, text: string): boolean {
   }
   return text.slice(offset).endsWith(tail);
 }
+
+/** The ids of a task's `user`, if they are the same on every node. */
+export function numericUser(user: string): { readonly uid: number; readonly gid: number } | undefined {
+  const [, uid, gid = uid] = /^(\d+)(?::(\d+))?$/.exec(user.replace(/^root$/, "0").replace(/^nobody$/, "65534")) ?? [];
+  return uid === undefined ? undefined : { uid: Number(uid), gid: Number(gid) };
+}

@@ -1,5 +1,5 @@
 // Follows the pods of a job: the status, health and service registrations of its allocations.
-import { type Pod, unreachableTaint } from "@revoada/workload";
+import { hasAdmissionGate, type Pod, unreachableTaint } from "@revoada/workload";
 import { type Fields, own } from "../decode.ts";
 import { taskVariables } from "./environment.ts";
 import { disconnectOf } from "../job/disconnect.ts";
@@ -18,8 +18,10 @@ import {
   type TaskState,
 } from "../state/records.ts";
 import { groupOf } from "../state/state.ts";
+import { objectKey } from "../state/tables.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { isoTime, toMs } from "../time.ts";
+import { showRefusal } from "./admission.ts";
 import { countDeployment } from "./deployments.ts";
 import { cancelFollowup, isUnreported, markLost, markUnknown, mustNotRunAgain, stopsOnClient } from "./disconnect.ts";
 import { evaluate } from "./jobs.ts";
@@ -116,8 +118,14 @@ function observe(tx: Transaction, allocation: Allocation): string | undefined {
     tx.patch("allocations", allocation, { DesiredTransition: { Migrate: true } });
     return "alloc-stop";
   }
+  if (hasAdmissionGate(pod) && allocation.DesiredStatus === "stop") {
+    // No agent has seen the pod, so none would end it.
+    tx.delete("pods", objectKey(pod));
+    return observeMissingPod(tx, allocation);
+  }
   const report = reportOf(pod);
   const group = groupOf(tx, allocation);
+  showRefusal(tx, allocation, pod);
   ensureToleration(tx, pod, group);
   const status = report === undefined ? "pending" : clientStatusOf(report.tasks);
   const wasUnknown = allocation.ClientStatus === "unknown";

@@ -12,12 +12,13 @@ import {
   type PlacementMetrics,
   stopReasons,
 } from "../state/records.ts";
+import { objectKey } from "../state/tables.ts";
 import type { Transaction } from "../state/transaction.ts";
+import { admitAllocation, refusalMetrics } from "./admission.ts";
 import { isCutOff, markLost } from "./disconnect.ts";
-import { taskVariables } from "./environment.ts";
 import { lostAtMs } from "./lost-after.ts";
 import { findPlacement, isInScope, mismatch, type PlacementRequest } from "./placement.ts";
-import { annotatePod, newPod, stopAnnotation, versionAnnotation } from "./pods.ts";
+import { annotatePod, stopAnnotation, versionAnnotation } from "./pods.ts";
 import { rescheduleHistory } from "./reschedule.ts";
 
 /** How many allocations of a group a plan treats in which way. */
@@ -121,17 +122,11 @@ export class Plan {
     const failure = this.failures.get(group.Name);
     const isHopeless = failure !== undefined && request.node === undefined && previous === undefined;
     const { metrics, chosen } = isHopeless ? { metrics: failure, chosen: undefined } : findPlacement(tx, request);
-    if (chosen === undefined) {
-      this.failures.set(
-        group.Name,
-        failure === undefined ? metrics : { ...failure, CoalescedFailures: failure.CoalescedFailures + 1 },
-      );
-      return;
-    }
+    if (chosen === undefined) return this.#fail(group, metrics);
     const ID = tx.uuid();
     const isRescheduled =
       previous?.versionId === job.versionId && (previous.ClientStatus === "failed" || this.#mayReturn(previous));
-    const allocation = tx.put("allocations", {
+    const allocation: Allocation = {
       ID,
       Name: `${job.ID}.${group.Name}[${slot}]`,
       Namespace: job.Namespace,
@@ -163,16 +158,29 @@ export class Plan {
       ports: chosen.ports,
       mayOversubscribe: schedulerConfig(tx).MemoryOversubscriptionEnabled,
       placedMs: tx.nowMs,
-    });
-    tx.put(
-      "pods",
-      newPod(allocation, group, job.ParentID || job.ID, taskVariables({ job, group, allocation, node: chosen.node })),
-    );
+    };
+    // A new allocation waits for the end of the one that it replaces.
+    const verdict = admitAllocation(tx, { job, group, allocation, node: chosen.node }, previous?.ID);
+    if ("refusal" in verdict) return this.#fail(group, refusalMetrics(metrics, verdict));
+    tx.put("allocations", allocation);
+    tx.put("pods", verdict.pod);
+    for (const quota of verdict.quotas) {
+      tx.pin("quotas", objectKey(quota));
+      tx.put("quotas", quota);
+    }
     if (previous === undefined) return;
     const replaced = tx.patch("allocations", previous, { NextAllocation: ID });
     if (replaced.DesiredStatus === "stop" || this.#mayReturn(replaced)) return;
     if (isCutOff(tx, replaced)) markLost(tx, replaced);
     else this.#stop(replaced, isRescheduled ? stopReasons.rescheduled : stopReasons.updated);
+  }
+
+  #fail({ Name }: TaskGroup, metrics: PlacementMetrics): void {
+    const first = this.failures.get(Name);
+    this.failures.set(
+      Name,
+      first === undefined ? metrics : { ...first, CoalescedFailures: first.CoalescedFailures + 1 },
+    );
   }
 
   /** True for an allocation that is cut off and within its `lost_after`. */

@@ -11,10 +11,10 @@ import {
 import { type Fields, own } from "../decode.ts";
 import { disconnectOf } from "../job/disconnect.ts";
 import { driverConfig } from "../job/driver-config.ts";
-import { interpolate, runtimeOf } from "../job/spec.ts";
+import { interpolate, numericUser, runtimeOf } from "../job/spec.ts";
 import type { Task, TaskGroup } from "../job/types.ts";
 import { apiGroup, apiVersion, objectName, scoped } from "../names.ts";
-import type { AllocatedPort, Allocation, ClientStatus, TaskState } from "../state/records.ts";
+import type { AllocatedPort, Allocation, ClientNode, ClientStatus, TaskState } from "../state/records.ts";
 import type { State } from "../state/state.ts";
 import { recordUid, schemas, secretName } from "../state/tables.ts";
 import type { Transaction } from "../state/transaction.ts";
@@ -79,14 +79,60 @@ export function innerPort(group: TaskGroup, { Label, Value, To }: AllocatedPort)
   return mapped ?? (To > 0 ? To : Value);
 }
 
-function containerOf(task: Task): Container {
-  const { image, command, args } = driverConfig(task);
+/** What the pod of a group depends on, besides the group. */
+export interface PodFacts {
+  readonly allocation: Pick<
+    Allocation,
+    "ID" | "Namespace" | "JobID" | "JobVersion" | "NodeName" | "CreateTime" | "podName" | "ports" | "mayOversubscribe"
+  >;
+  /** The id of the job, or of its parent. */
+  readonly rootJob: string;
+  readonly hostVolumes: ClientNode["HostVolumes"];
+  /** What interpolations can refer to. */
+  readonly valuesOf: (task?: Task) => Fields<string>;
+}
+
+function securityContextOf(task: Task): NonNullable<Container["securityContext"]> {
+  const { cap_drop, readonly_rootfs } = driverConfig(task);
+  const user = numericUser(task.User);
+  return {
+    ...(user && { runAsUser: user.uid, runAsNonRoot: user.uid !== 0 }),
+    ...(readonly_rootfs ? { readOnlyRootFilesystem: true } : {}),
+    ...(cap_drop.length === 0 ? {} : { capabilities: { drop: cap_drop.map((name) => name.toUpperCase()) } }),
+  };
+}
+
+function hostVolumeName(name: string): string {
+  return objectName(`host-${name}`);
+}
+
+/** Describes to admission what the worker's `Sandbox` will start. */
+function containerOf(task: Task, { allocation, valuesOf }: PodFacts): Container {
+  const { image, entrypoint, command, args, cpu_hard_limit } = driverConfig(task);
+  const { MemoryMB, MemoryMaxMB } = task.Resources;
+  const values = valuesOf(task);
+  const words = [...(command === "" ? [] : [command]), ...args];
+  const cpu = `${Math.round((cpuMHzOf(task) * 1e6) / coreMHz)}u`;
   return {
     name: objectName(task.Name),
-    ...(task.Driver === "docker" ? { image } : { command: [command, ...args] }),
+    ...(task.Driver === "docker"
+      ? { image: interpolate(image, values), command: entrypoint, args: words }
+      : { command: words }),
     resources: {
-      requests: { cpu: `${Math.round((cpuMHzOf(task) * 1e6) / coreMHz)}u`, memory: `${task.Resources.MemoryMB}Mi` },
+      requests: { cpu, memory: `${MemoryMB}Mi` },
+      limits: {
+        ...(task.Driver === "raw_exec"
+          ? {}
+          : { memory: `${(allocation.mayOversubscribe && MemoryMaxMB) || MemoryMB}Mi` }),
+        ...(cpu_hard_limit ? { cpu } : {}),
+      },
     },
+    securityContext: securityContextOf(task),
+    volumeMounts: task.VolumeMounts.map(({ Volume, Destination, ReadOnly }) => ({
+      name: hostVolumeName(Volume),
+      mountPath: Destination,
+      readOnly: ReadOnly,
+    })),
   };
 }
 
@@ -117,8 +163,27 @@ export function tolerationsOf(group: TaskGroup | undefined): NonNullable<PodSpec
   return [{ key: unreachableTaint, operator: "Exists", effect: "NoExecute", ...limit }];
 }
 
-/** `rootJob`: the id of the job, or of its parent. `values`: what interpolations can refer to. */
-export function newPod(allocation: Allocation, group: TaskGroup, rootJob: string, values: Fields<string>): Pod {
+function volumesOf(group: TaskGroup, { allocation, rootJob, hostVolumes }: PodFacts): NonNullable<PodSpec["volumes"]> {
+  // A worker-only node can decrypt only the Secrets that its pods refer to.
+  const variables = new Set(
+    group.Tasks.filter((task) => task.Templates.length > 0).flatMap((task) =>
+      taskVariablePaths(rootJob, group.Name, task.Name),
+    ),
+  );
+  return [
+    ...[...variables].map((path, index) => ({
+      name: `variable-${index}`,
+      secret: { secretName: secretName("variable", scoped(allocation.Namespace, path)), optional: true },
+    })),
+    ...Object.entries(group.Volumes).map(([name, { Source }]) => ({
+      name: hostVolumeName(name),
+      hostPath: { path: own(hostVolumes, Source)?.Path ?? "/" },
+    })),
+  ];
+}
+
+export function newPod(group: TaskGroup, facts: PodFacts): Pod {
+  const { allocation, valuesOf } = facts;
   const { ID, Namespace, JobID } = allocation;
   const { kind } = schemas.allocations;
   const hostNetwork = usesHostNetwork(group);
@@ -128,12 +193,6 @@ export function newPod(allocation: Allocation, group: TaskGroup, rootJob: string
       hostPort: port.Value,
       containerPort: hostNetwork ? port.Value : innerPort(group, port),
     })),
-  );
-  // A worker-only node can decrypt only the Secrets that its pods refer to.
-  const variables = new Set(
-    group.Tasks.filter((task) => task.Templates.length > 0).flatMap((task) =>
-      taskVariablePaths(rootJob, group.Name, task.Name),
-    ),
   );
   const stopNs = group.Tasks.reduce(
     (sum, task) => sum + task.KillTimeout + task.ShutdownDelay,
@@ -161,14 +220,14 @@ export function newPod(allocation: Allocation, group: TaskGroup, rootJob: string
       hostNetwork,
       restartPolicy: "Never",
       tolerations: tolerationsOf(group),
-      ...(runtimeOf(group) === "cri" ? nameResolution(group, values) : {}),
+      ...(runtimeOf(group) === "cri" ? nameResolution(group, valuesOf()) : {}),
       automountServiceAccountToken: false,
       terminationGracePeriodSeconds: Math.max(30, Math.ceil(stopNs / second)),
-      containers: group.Tasks.map((task, index) => ({ ...containerOf(task), ...(index === 0 ? { ports } : {}) })),
-      volumes: [...variables].map((path, index) => ({
-        name: `variable-${index}`,
-        secret: { secretName: secretName("variable", scoped(Namespace, path)), optional: true },
+      containers: group.Tasks.map((task, index) => ({
+        ...containerOf(task, facts),
+        ...(index === 0 ? { ports } : {}),
       })),
+      volumes: volumesOf(group, facts),
     },
   });
 }

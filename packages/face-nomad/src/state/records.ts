@@ -128,6 +128,7 @@ export interface PlacementMetrics {
   readonly ConstraintFiltered: Fields<number>;
   readonly ClassExhausted: Fields<number>;
   readonly DimensionExhausted: Fields<number>;
+  readonly QuotaExhausted?: readonly string[];
   readonly ScoreMetaData: readonly {
     readonly NodeID: string;
     readonly Scores: Fields<number>;

@@ -9,6 +9,7 @@ import {
   objectOf,
   type Pod,
   refOf,
+  type ResourceQuota,
   type Secret,
 } from "@revoada/workload";
 
@@ -64,6 +65,14 @@ export interface Rows {
   pods: Pod;
   kubeNodes: Node;
   kubeDeployments: KubeDeployment;
+  // What the admission of pods reads.
+  kubeNamespaces: KubernetesObject;
+  limitRanges: KubernetesObject;
+  quotas: ResourceQuota;
+  mutatingWebhooks: KubernetesObject;
+  validatingWebhooks: KubernetesObject;
+  mutatingPolicies: KubernetesObject;
+  validatingPolicies: KubernetesObject;
 }
 
 export type TableName = keyof Rows;
@@ -84,6 +93,7 @@ export interface TableSchema<Row> {
 /** The key of a table that has one row. */
 export const onlyRow = "cluster";
 const tokenNamespace = "nomad-system";
+const admissionGroup = "admissionregistration.k8s.io";
 
 const noIndexes = (): IndexValues => ({});
 
@@ -234,6 +244,13 @@ export const schemas: { readonly [Name in TableName]: TableSchema<Rows[Name]> } 
   },
   kubeNodes: shared<Node>("", "Node"),
   kubeDeployments: shared<KubeDeployment>("apps", "Deployment"),
+  kubeNamespaces: shared("", "Namespace"),
+  limitRanges: shared("", "LimitRange"),
+  quotas: shared("", "ResourceQuota"),
+  mutatingWebhooks: shared(admissionGroup, "MutatingWebhookConfiguration"),
+  validatingWebhooks: shared(admissionGroup, "ValidatingWebhookConfiguration"),
+  mutatingPolicies: shared(admissionGroup, "MutatingAdmissionPolicy"),
+  validatingPolicies: shared(admissionGroup, "ValidatingAdmissionPolicy"),
 };
 
 /** The tables that the API reads. */

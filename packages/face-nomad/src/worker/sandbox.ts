@@ -5,7 +5,7 @@ import type { FaceWorkerContext, ProgramSpec } from "@revoada/workload";
 import { type Fields, own } from "../decode.ts";
 import { quote } from "../errors.ts";
 import { type DriverConfig, driverConfig } from "../job/driver-config.ts";
-import { interpolate } from "../job/spec.ts";
+import { interpolate, numericUser } from "../job/spec.ts";
 import type { Task } from "../job/types.ts";
 import { objectName } from "../names.ts";
 import { type Assignment, taskEnvironment, taskVariables } from "../scheduler/environment.ts";
@@ -21,16 +21,9 @@ export interface AllocationContext {
   assignment: Assignment;
 }
 
-const nobody = 65_534;
 const keptRuns = 10;
 /** Where a process sees the allocation's directory when it cannot enter the node's data directory. */
 const mountedRoot = "/allocation";
-
-function numericUser(user: string): FileOwner | undefined {
-  const [, uid, gid = uid] =
-    /^(\d+)(?::(\d+))?$/.exec(user.replace(/^root$/, "0").replace(/^nobody$/, String(nobody))) ?? [];
-  return uid === undefined ? undefined : { uid: Number(uid), gid: Number(gid) };
-}
 
 function containerSettings(config: DriverConfig, expand: (text: string) => string): RunContainer {
   const host = /^([^/]*[.:][^/]*|localhost)\//.exec(expand(config.image))?.[1] ?? "docker.io";
@@ -140,13 +133,16 @@ export class Sandbox {
         workingDirectory: workingDirectory || this.#home(),
         process: { keptRuns, ...(task.User === "" ? {} : { user: task.User }) },
       };
+    // The pod has the image that was admitted. A template must not change the variables in it afterwards.
+    const { image = config.image } =
+      this.context.agent.pod().spec.containers.find(({ name }) => name === this.program) ?? {};
     return {
       ...common,
-      image: this.expand(config.image),
+      image: this.expand(image),
       command: expandAll(config.entrypoint),
       args: expandAll(config.command === "" ? config.args : [config.command, ...config.args]),
       user: numericUser(task.User) ?? {},
-      container: containerSettings(config, (text) => this.expand(text)),
+      container: containerSettings({ ...config, image }, (text) => this.expand(text)),
       ...(workingDirectory === "" ? {} : { workingDirectory }),
     };
   }

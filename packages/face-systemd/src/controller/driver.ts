@@ -1,9 +1,14 @@
 import { isDeepStrictEqual } from "node:util";
 import { FabricError, isFabricError, type ObjectWrite, type Revision, updateObject } from "@revoada/fabric";
 import {
+  admissionRefusalOf,
+  admissionSelectors,
+  admitFacePod,
   afterDeletion,
+  cachedLister,
   changedRef,
   conditionOf,
+  type ConfigMap,
   controllerOf,
   type FaceControllerContext,
   Informer,
@@ -12,6 +17,8 @@ import {
   objectOf,
   type Pod,
   refOf,
+  refusedPod,
+  type ResourceQuota,
   timeOf,
   valueOf,
   WorkQueue,
@@ -38,7 +45,7 @@ import {
   unitOf,
   type UnitStatus,
 } from "../store.ts";
-import { endOf, namespace, newPod, outageOf, podIdLabel, podName, relayTo, shimConfigMap, selectorOf } from "./pods.ts";
+import { endOf, idOf, namespace, newPod, outageOf, podName, relayTo, shimConfigMap, selectorOf } from "./pods.ts";
 
 /** How long a start that somebody waits for may find no machine. */
 const placementTimeoutMs = 8000;
@@ -61,7 +68,6 @@ interface Session {
   readonly stored: Map<string, string>;
 }
 
-const idOf = (pod: Pod): string => pod.metadata.labels?.[podIdLabel] ?? "";
 const ownerNameOf = (pod: Pod): string => controllerOf(pod)?.name ?? "";
 
 /** Feeds requests, pods and shim events to the manager, and stores each step in one transaction before it takes effect. */
@@ -79,7 +85,7 @@ export class Driver {
     this.#context = context;
     this.#informer = new Informer(context, [
       { group },
-      { group: "", kind: "Pod", namespace },
+      ...admissionSelectors(namespace),
       { group: "", kind: "ConfigMap", namespace },
       { group: "", kind: "Node" },
     ]);
@@ -186,19 +192,24 @@ export class Driver {
   async #commit(session: Session, pods: ReadonlyMap<string, Pod>, replies: Record<string, Reply>): Promise<void> {
     const { manager } = session;
     const notices = manager.notices.splice(0);
+    const podWrites = this.#podWrites(manager, pods);
+    const quotas = podWrites.flatMap(({ ref }) => (ref.kind === "ResourceQuota" && this.#informer.get(ref)) || []);
     const writes: ObjectWrite[] = [
       ...unitWrites(session, pods),
-      ...this.#podWrites(manager, pods),
+      ...podWrites,
       ...Object.keys(replies).map((name) => ({ type: "delete" as const, ref: { group, kind: "UnitRequest", name } })),
     ];
     if (writes.length + notices.length === 0) return;
     session.serial += 1;
     const status: ManagerStatus = { serial: session.serial, state: manager.state, notices, replies };
     const { succeeded, revision } = await this.#context.objects.write({
-      expect: [{ ref: managerRef, revision: session.revision }],
+      expect: [
+        { ref: managerRef, revision: session.revision },
+        ...quotas.map(({ ref, revision }) => ({ ref, revision })),
+      ],
       writes: [...writes, put(managerRef, { status })],
     });
-    if (!succeeded) throw new Error("the state of the unit manager was changed by another writer");
+    if (!succeeded) throw new Error("the state of the unit manager or a quota was changed by another writer");
     session.revision = revision;
     await this.#informer.synced(revision);
   }
@@ -208,11 +219,27 @@ export class Driver {
     if (missing.length === 0) return [];
     const all = withAllFiles(table);
     const options = { configMap: this.#configMap.metadata.name, nowMs };
-    const created = missing.flatMap((unit) =>
-      unit.state.pod === undefined ? [] : newPod(all, unit, unit.state.pod, options),
-    );
-    const scripts = this.#informer.get(refOf(this.#configMap)) === undefined ? [this.#configMap] : [];
-    return [...scripts, ...created].map((object) => ({ type: "put", ref: refOf(object), value: valueOf(object) }));
+    const created: Pod[] = [];
+    const quotas = new Map<string, ResourceQuota>();
+    const list = cachedLister(this.#informer, created);
+    for (const unit of missing) {
+      if (unit.state.pod === undefined) continue;
+      const pod = newPod(all, unit, unit.state.pod, options);
+      const verdict = admitFacePod(pod, list, (other) => idOf(other) !== "" && ownerNameOf(other) === ownerNameOf(pod));
+      created.push("refusal" in verdict ? refusedPod(pod, verdict.refusal) : verdict.pod);
+      for (const quota of "refusal" in verdict ? [] : verdict.quotas) quotas.set(quota.metadata.name, quota);
+    }
+    const objects = [...(this.#hasScripts() ? [] : [this.#configMap]), ...created, ...quotas.values()];
+    return objects.map((object) => ({ type: "put", ref: refOf(object), value: valueOf(object) }));
+  }
+
+  /** Earlier releases let the users of the namespace change the ConfigMap. */
+  #hasScripts(): boolean {
+    const stored = this.#informer.get(refOf(this.#configMap));
+    if (stored === undefined) return false;
+    const { metadata, data, binaryData, immutable } = objectOf<ConfigMap & { readonly immutable?: boolean }>(stored);
+    const isExtended = (binaryData ?? metadata.ownerReferences ?? metadata.deletionTimestamp) !== undefined;
+    return immutable === true && !isExtended && isDeepStrictEqual({ ...data }, this.#configMap.data);
   }
 
   #relays(): Map<string, OpenRelay> {
@@ -272,9 +299,9 @@ export function observePods(manager: Manager, pods: ReadonlyMap<string, Pod>, is
     const outage = outageOf(pod);
     if (outage === undefined) delete state.pod.outage;
     else state.pod.outage = outage;
-    const message = pod?.status?.conditions?.find(
-      ({ type, status }) => type === "PodScheduled" && status === "False",
-    )?.message;
+    const message =
+      admissionRefusalOf(pod) ??
+      pod?.status?.conditions?.find(({ type, status }) => type === "PodScheduled" && status === "False")?.message;
     state.pod.isUnplaced = message !== undefined;
     if (message === undefined) continue;
     state.statusText = message;

@@ -3,6 +3,7 @@ import {
   conditionOf,
   type ConfigMap,
   isPodFinished,
+  isRefusedPod,
   type NodeSelectorRequirement,
   pendingPod,
   type Pod,
@@ -24,7 +25,7 @@ import { explainStartFailure, relayCommand, shimCommand, shimEnvironment } from 
 import { uidOf } from "../store.ts";
 
 export const namespace = "default";
-export const podIdLabel = "systemd.revoada.dev/id";
+const podIdLabel = "systemd.revoada.dev/id";
 const container = "unit";
 /** The shim and the relay count against the pod's limits. */
 const overhead = { bytes: 6 << 20, processes: 3 };
@@ -34,15 +35,21 @@ export function selectorOf(objectName: string): Record<string, string> {
   return { [`${group}/unit`]: unitLabel(objectName) };
 }
 
+/** The id of the shim that a pod runs; empty for other pods. An API server chooses uids itself, so its users cannot forge one. */
+export function idOf({ metadata: { labels, uid } }: Pod): string {
+  const id = labels?.[podIdLabel] ?? "";
+  return /^[\da-f]{32}$/.test(id) && uid === uuidOf(Buffer.from(id, "hex")) ? id : "";
+}
+
 export function podName(unit: string, { id }: ShimLink): string {
   return `${labelOf(unit)}-${id.slice(0, 8)}`;
 }
 
 /** Named by its content, so that pods keep the version with which they were created. */
-export function shimConfigMap(): ConfigMap {
+export function shimConfigMap(): ConfigMap & { readonly immutable: true } {
   const data = shimEnvironment();
   const name = `systemd-shim-${digest(JSON.stringify(data)).slice(0, 10)}`;
-  return { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace }, data };
+  return { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace }, data, immutable: true };
 }
 
 export function limitsOf({ settings: { MemoryMax, CPUQuota, CPUWeight } }: Unit): RunLimits {
@@ -154,6 +161,8 @@ export function newPod(
     },
     spec: {
       restartPolicy: "Never",
+      // Users of the namespace could otherwise set variables of the shim by creating Services.
+      enableServiceLinks: false,
       terminationGracePeriodSeconds: graceSecondsOf(unit),
       affinity: affinityOf(table, unit, labels),
       containers: [
@@ -176,6 +185,7 @@ export function endOf(pod: Pod | undefined, link: ShimLink): PodEnd | undefined 
   if (waiting?.reason?.endsWith("Error") === true && !/configmap/.test(waiting.message ?? ""))
     return { cause: "refused", message: explainStartFailure(waiting.message ?? waiting.reason) };
   if (!isPodFinished(pod)) return undefined;
+  if (isRefusedPod(pod)) return { cause: "refused", message: pod.status?.message ?? "" };
   const message = terminated?.message ?? `pod ${pod.metadata.name} ended: ${terminated?.reason ?? pod.status?.reason}`;
   if (terminated?.reason === "OOMKilled") return { cause: "out-of-memory", message };
   const wasStopped = terminated?.exitCode === 0 || terminated?.exitCode === 137 || terminated?.exitCode === 143;

@@ -1,9 +1,16 @@
 import { mkdir } from "node:fs/promises";
 import type { AgentFrame, PodRuntime, RunStatus } from "@revoada/fabric";
-import { fencingTokenAnnotation, fencingTokenVariable, isSingletonPod } from "../contract/pod-marks.ts";
+import {
+  fencingTokenAnnotation,
+  fencingTokenVariable,
+  isSingletonPod,
+  workerAnnotation,
+} from "../contract/pod-marks.ts";
+import { hasAdmissionGate } from "../core/admission/gate.ts";
 import { type ContainerProgress, noProgress } from "../core/agent/pod-plan.ts";
 import { podStatus, type Verdict } from "../core/agent/pod-status.ts";
-import { type FaceWorker, type PodDirectory, type ProgramSpec, workerAnnotation } from "../faces/worker.ts";
+import { limitsOf } from "../core/agent/run-spec.ts";
+import type { FaceWorker, PodDirectory, ProgramSpec } from "../faces/worker.ts";
 import { messageOf } from "../helpers/errors.ts";
 import { isPodFinished } from "../helpers/pods.ts";
 import { sleep } from "../helpers/retry.ts";
@@ -111,6 +118,8 @@ export class FacePod extends PodWorker {
   }
 
   async #load(): Promise<FaceWorker | undefined> {
+    // A pod that is deleted before its admission gets no worker, which would run its post-stop steps.
+    if (hasAdmissionGate(this.pod)) return undefined;
     try {
       this.#worker ??= await this.#createWorker();
       this.#loadError = undefined;
@@ -148,10 +157,13 @@ export class FacePod extends PodWorker {
     assertAdmitted();
     const token = super.annotations()[fencingTokenAnnotation];
     const environment = { ...spec.environment, ...(token === undefined ? {} : { [fencingTokenVariable]: token }) };
-    const defaults = { run: (this.latestRun(spec.name) ?? -1) + 1, args: [], limits: {}, mounts: [], stdin: false };
+    const defaults = { run: (this.latestRun(spec.name) ?? -1) + 1, args: [], mounts: [], stdin: false };
+    // Admission may have added limits that the face does not know of.
+    const container = this.pod.spec.containers.find(({ name }) => name === spec.name);
+    const limits = { ...(container && limitsOf(container)), ...spec.limits };
     const run = await this.runs.start(
       runtime,
-      { ...defaults, ...spec, environment, exclusive: isSingletonPod(this.pod) },
+      { ...defaults, ...spec, environment, limits, exclusive: isSingletonPod(this.pod) },
       {
         // Post-stop steps start after the deletion.
         signal: this.deleted.aborted ? this.closed : this.deleted,

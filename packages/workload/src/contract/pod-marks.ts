@@ -7,6 +7,8 @@ export const singletonAnnotation: string = "revoada.dev/singleton";
 export const singletonGroupAnnotation: string = "revoada.dev/singleton-group";
 /** Options for the process runtime: the JSON of a `RunProcess`, such as `{"user": "deploy"}`. */
 export const processAnnotation: string = "revoada.dev/process";
+/** Names the face whose `FaceWorker` runs the pod. Without it, the pod runs with the semantics of Kubernetes. */
+export const workerAnnotation: string = "revoada.dev/worker";
 /** Marks the catalog's copy of a static pod. `kubectl drain` skips such pods. */
 export const mirrorAnnotation: string = "kubernetes.io/config.mirror";
 /** Which port of the node each container port got, as JSON: `{"8080/TCP": 41234}`. Written by the agent. */

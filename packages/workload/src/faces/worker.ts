@@ -1,8 +1,7 @@
 import type { AgentFrame, Clock, Logger, ObjectCatalog, PodRuntime, RunSpec, RunStatus } from "@revoada/fabric";
 import type { Pod, PodStatus } from "../types/pod.ts";
 
-/** Names the face whose {@link FaceWorker} runs the pod. Without it, the pod runs with the semantics of Kubernetes. */
-export const workerAnnotation: string = "revoada.dev/worker";
+export { workerAnnotation } from "../contract/pod-marks.ts";
 
 /** A program to start. Omitted fields are empty, and `run` defaults to the next number. */
 export type ProgramSpec = Pick<RunSpec, "name" | "command"> & Partial<Omit<RunSpec, "exclusive">>;

@@ -4,6 +4,7 @@ import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod, PodSpec } from "../../types/pod.ts";
 import type { Volume } from "../../types/volume.ts";
 import { qosClassOf } from "../controllers/new-pod.ts";
+import { userPodRefusals } from "./face-objects.ts";
 import { admissionGate } from "./gate.ts";
 import { limitRangeRefusal, mapContainers, withDefaultResources } from "./limit-range.ts";
 import { podSecurityViolation } from "./pod-security.ts";
@@ -114,14 +115,21 @@ export function completePod(
   return { pod: { ...pod, spec, status: { ...pod.status, qosClass: qosClassOf({ spec }) } } };
 }
 
+/** The kinds that configure webhooks and policies. */
+export const dynamicAdmissionKinds: readonly string[] = [
+  "MutatingWebhookConfiguration",
+  "ValidatingWebhookConfiguration",
+  "MutatingAdmissionPolicy",
+  "ValidatingAdmissionPolicy",
+];
+
+export function namespaceOf(list: ObjectLister, name: string): KubernetesObject | undefined {
+  return [...list("Namespace", undefined, undefined, name)].find(({ metadata }) => metadata.name === name);
+}
+
 /** True if a webhook or a policy names pods. The API server evaluates the selectors. */
-function hasPodAdmission(list: ObjectLister): boolean {
-  return [
-    "MutatingWebhookConfiguration",
-    "ValidatingWebhookConfiguration",
-    "MutatingAdmissionPolicy",
-    "ValidatingAdmissionPolicy",
-  ]
+export function hasPodAdmission(list: ObjectLister): boolean {
+  return dynamicAdmissionKinds
     .flatMap((kind): AdmissionConfiguration[] => [...list(kind, "admissionregistration.k8s.io", undefined)])
     .flatMap(({ webhooks = [], spec }) => [
       ...webhooks.flatMap(({ rules = [] }) => rules),
@@ -139,9 +147,9 @@ export function admitPod(
   // The prefix instead of the random name, so that repeated refusals are counted in one event.
   const refuse = (reason: string): Refusal => ({ refusal: `pods "${generateName ?? name}" is forbidden: ${reason}` });
   const limitRanges = [...list("LimitRange", undefined, namespace)];
-  const namespaceObject = [...list("Namespace", undefined, undefined, namespace)].find(
-    ({ metadata }) => metadata.name === namespace,
-  );
+  const namespaceObject = namespaceOf(list, namespace);
+  const [forged] = userPodRefusals(given);
+  if (forged !== undefined) return refuse(forged);
   const accounts = [
     ...list("ServiceAccount", undefined, namespace, serviceAccountNameOf(given)),
     ...(namespaceObject === undefined ? [] : [defaultAccount]),

@@ -28,7 +28,7 @@ function requestedUser(pod: Pod, { securityContext = {} }: Container): Requested
   };
 }
 
-function limitsOf({ resources = {} }: Container): RunLimits {
+export function limitsOf({ resources = {} }: Container): RunLimits {
   const { limits, requests } = resources;
   // A limit of 0 means no limit.
   const memoryBytes = parseQuantity(limits?.["memory"]) || undefined;

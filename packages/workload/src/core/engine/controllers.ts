@@ -1,5 +1,5 @@
 import type { ResourceRef } from "@revoada/fabric";
-import { admitPod } from "../admission/index.ts";
+import { isRefusedPod } from "../admission/face-pods.ts";
 import { reconcileCronJob } from "../controllers/cron-job.ts";
 import { reconcileDaemonSet } from "../controllers/daemon-set.ts";
 import { forgetService, reconcileService } from "../controllers/endpoints.ts";
@@ -22,6 +22,7 @@ import { serviceAddresses } from "../controllers/service-addresses.ts";
 import { Plan, type Moment } from "../controllers/plan.ts";
 import { isMemberNode } from "../../contract/registered-node.ts";
 import { awakened } from "../../contract/dormant.ts";
+import { admitAppliedPod } from "../controllers/applied-pod.ts";
 import { adopted } from "../controllers/adoption.ts";
 import { controllerOf, refOf, refText, refTo, valueOf } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
@@ -88,11 +89,11 @@ const adoption: Controller = {
     if (item === undefined || item.ignored !== undefined || item.object.metadata.uid !== undefined) return undefined;
     const plan = new Plan(moment);
     const before = view.overwritten.get(refText(ref));
-    const object = adopted(awakened(item.object), before, knownUidOf(view, ref), moment);
-    // A pod that is already stored cannot be refused any more.
-    const admitted =
-      ref.kind === "Pod" && ref.group === undefined ? moment.list && admitPod(object as Pod, moment.list) : undefined;
-    plan.put(admitted !== undefined && "pod" in admitted ? admitted.pod : object);
+    // A pod that was refused has never run, so the next attempt is a new pod.
+    const former = ref.kind === "Pod" && before !== undefined && isRefusedPod(before as Pod) ? undefined : before;
+    const object = adopted(awakened(item.object), former, knownUidOf(view, ref), moment);
+    if (ref.kind === "Pod" && ref.group === undefined) admitAppliedPod(object as Pod, former as Pod | undefined, plan);
+    else plan.put(object);
     for (const path of unknownFields(ref, valueOf(item.object))) {
       const message = `unknown field "${path}" is ignored`;
       plan.event({ about: object, type: "Warning", reason: "UnknownField", message, component: "controllers" });

@@ -2,6 +2,7 @@ import type { ResourceRef } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric";
 import { isSingletonPod, singletonAnnotation, singletonGroupAnnotation } from "../../contract/pod-marks.ts";
 import type { PodClaim } from "../../contract/session.ts";
+import { faceOfPrefix } from "../admission/face-objects.ts";
 import { untilStopped } from "../controllers/nodes/claim-release.ts";
 import { forbidsOverlap } from "../controllers/nodes/mobility.ts";
 import type { Plan } from "../controllers/plan.ts";
@@ -20,10 +21,14 @@ const maxOwnerDepth = 32;
 function rootOf(view: ClusterView, object: KubernetesObject, depth = 0): ResourceRef {
   const controller = controllerOf(object);
   if (controller === undefined || depth === maxOwnerDepth) return refOf(object);
+  const named = refTo(controller, controller.name, object.metadata.namespace);
   const owner = view.index.withUid(controller.uid)?.object;
-  return owner === undefined
-    ? refTo(controller, controller.name, object.metadata.namespace)
-    : rootOf(view, owner, depth + 1);
+  if (owner === undefined) return named;
+  // Anybody can write an owner reference. It must not lead into the group of another namespace or of a face.
+  const { namespace = object.metadata.namespace } = owner.metadata;
+  const isFaces = faceOfPrefix(owner.apiVersion) !== undefined;
+  const isOwn = !isFaces || (depth === 0 && owner.apiVersion === controller.apiVersion);
+  return isOwn && namespace === object.metadata.namespace ? rootOf(view, owner, depth + 1) : named;
 }
 
 /**
