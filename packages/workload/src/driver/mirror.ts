@@ -17,11 +17,12 @@ import type { Known } from "../core/engine/cluster-view.ts";
 import type { Engine, Staged } from "../core/engine/engine.ts";
 import { readObject } from "../core/engine/indexed.ts";
 import { definesKinds } from "../core/engine/known-kinds.ts";
+import type { Indexed } from "../core/engine/object-index.ts";
 import { isPassive, isPassiveKind } from "../core/engine/passive.ts";
 import { scheduling } from "../core/engine/triggers.ts";
+import { invalidObjectEvent } from "../faces/invalid-objects.ts";
 import { objectOf, refText, refTo } from "../helpers/objects.ts";
 import type { ObjectMeta } from "../types/meta.ts";
-import { derivedUid } from "./derived-uid.ts";
 
 /** Objects of a terminating namespace that are loaded at a time. */
 const namespacePage = 200;
@@ -148,18 +149,26 @@ export class Mirror {
     const text = refText(ref);
     const known = this.#state.index.get(ref);
     if (revision <= (known?.revision ?? 0) || revision <= (this.#deleted.get(text) ?? 0)) return;
-    const { item, fault } = readObject(source, this.#mayBeDormant);
+    const read = readObject(source, this.#mayBeDormant);
+    const { item } = read;
     if (known === undefined) this.#state.kinds.addStored(ref);
     const isComplete = item.object.metadata.uid !== undefined;
     if (isComplete) this.#state.overwritten.delete(text);
     else if (known?.object.metadata.uid !== undefined) this.#state.overwritten.set(text, known.object);
-    this.#engine.observe(ref, item);
+    const fault = this.#observe(item) ?? read.fault;
     if (fault === undefined) return this.#wantOwners(item.object.metadata);
     this.#logger.warn("ignoring an invalid object", { object: text, fault });
-    // `kubectl describe` finds events by uid.
-    const about = { ...item.object, metadata: { uid: derivedUid(source), ...item.object.metadata } };
-    const component = "controllers";
-    this.#engine.report({ about, type: "Warning", reason: "InvalidObject", message: fault, component });
+    this.#engine.report(invalidObjectEvent(source, fault, "controllers"));
+  }
+
+  /** Returns the fault of an object that passed the check of its shape and still cannot be indexed. Thrown, it would restart all controllers forever. */
+  #observe(item: Indexed): string | undefined {
+    try {
+      return void this.#engine.observe(item.ref, item);
+    } catch (error) {
+      this.#engine.observe(item.ref, { ...item, ignored: "invalid" });
+      return String(error);
+    }
   }
 
   change(change: ObjectChange): void {

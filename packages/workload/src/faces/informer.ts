@@ -38,17 +38,24 @@ export class Informer {
   readonly #indexes: ((change: ObjectChange) => void)[] = [];
   readonly #waiters = new Set<() => void>();
   readonly #prepare: ((object: CatalogObject) => void) | undefined;
+  readonly #accepts: (object: CatalogObject) => boolean;
+  /** The revisions of the objects that were not accepted, by `refText`. */
+  readonly #skipped = new Map<string, Revision>();
   #revision = -1;
 
   /**
    * Listeners get a whole list in one call. `prepare` is called before that for each of its changed objects, in time slices, so that decoding a large
    * list does not block the event loop. It must not throw.
+   *
+   * An object that `accepts` refuses is left out, as if it had been deleted. See `InvalidObjects`.
    */
   constructor(
     context: InformerContext,
     selectors: readonly ResourceSelector[],
     prepare?: (object: CatalogObject) => void,
+    accepts: (object: CatalogObject) => boolean = () => true,
   ) {
+    this.#accepts = accepts;
     this.#prepare = prepare;
     this.#context = context;
     this.#selectors = selectors;
@@ -63,6 +70,11 @@ export class Informer {
 
   get(ref: ResourceRef): CatalogObject | undefined {
     return this.#objects.get(ref.kind)?.get(refText(ref));
+  }
+
+  /** The revision that a write must expect, also of an object that was left out; 0 if there is none. */
+  revisionOf(ref: ResourceRef): Revision | 0 {
+    return this.get(ref)?.revision ?? this.#skipped.get(refText(ref)) ?? 0;
   }
 
   /** The cached objects that match, in no particular order. */
@@ -113,7 +125,7 @@ export class Informer {
     // One watch over all objects keeps the selectors in step. Values are decoded only when they are read.
     for await (const batch of objects.watch({}, { fromRevision, signal, within: this.#selectors })) {
       const changes = batch.type === "changes" ? batch.changes.filter((change) => this.#selects(change)) : [];
-      this.#apply(changes, batch.revision);
+      this.#apply(changes.map((change) => this.#screen(change)), batch.revision);
     }
   }
 
@@ -125,10 +137,11 @@ export class Informer {
     const changes: ObjectChange[] = [];
     for (const ofKind of this.#objects.values())
       for (const [key, { ref }] of ofKind) if (!listed.has(key)) changes.push({ type: "delete", ref, revision });
+    for (const key of this.#skipped.keys()) if (!listed.has(key)) this.#skipped.delete(key);
     const slice = new TimeSlice(this.#context.clock);
     for (const [key, object] of listed) {
       if (this.#objects.get(object.ref.kind)?.get(key)?.revision === object.revision) continue;
-      changes.push({ type: "put", object });
+      changes.push(this.#screen({ type: "put", object }));
       this.#prepare?.(object);
       await slice.pause();
       signal.throwIfAborted();
@@ -139,6 +152,15 @@ export class Informer {
 
   #selects(change: ObjectChange): boolean {
     return this.#selectors.some((selector) => matchesSelector(selector, changedRef(change)));
+  }
+
+  /** Turns the put of an object that is not accepted into a deletion. */
+  #screen(change: ObjectChange): ObjectChange {
+    if (this.#skipped.size > 0) this.#skipped.delete(refText(changedRef(change)));
+    if (change.type === "delete" || this.#accepts(change.object)) return change;
+    const { ref, revision } = change.object;
+    this.#skipped.set(refText(ref), revision);
+    return { type: "delete", ref, revision };
   }
 
   #apply(changes: readonly ObjectChange[], revision: Revision): void {

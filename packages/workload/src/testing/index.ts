@@ -1,8 +1,9 @@
 /**
- * The supervisor's logic without processes, for simulations.
+ * The supervisor's logic without processes, for simulations, and damaged objects for the tests of controllers.
  *
  * @packageDocumentation
  */
 export type { RunRecord, StartRun } from "../supervisor/protocol.ts";
 export { RunKeeper, type SupervisedRun } from "../supervisor/run-keeper.ts";
 export type { SessionTime } from "@revoada/fabric/runtime";
+export { type Mutant, mutantsOf } from "./mutants.ts";

@@ -1,7 +1,7 @@
 import type { Container, EnvVar, KeySelector } from "../../types/container.ts";
 import { fencingTokenAnnotation, fencingTokenVariable, isSingletonPod } from "../../contract/pod-marks.ts";
 import type { ConfigMap, Secret } from "../../types/core.ts";
-import { expander } from "./expand.ts";
+import { expander, maxTotalLength } from "./expand.ts";
 import { fieldText, isUnresolved, type PodFacts, resourceText, type Unresolved } from "./fields.ts";
 
 /** The ConfigMaps and Secrets of a pod's namespace, by name. */
@@ -12,17 +12,27 @@ export interface PodSources {
 
 type Values = Readonly<Record<string, string>>;
 
+const tooLarge: Unresolved = { problem: `the environment is larger than ${maxTotalLength} characters` };
+
 /** Decodes base64 as UTF-8. */
 export function textOfBase64(text: string): string {
   const bytes = Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
   return new TextDecoder().decode(bytes);
 }
 
+/** A pod can refer to one Secret thousands of times. */
+const decoded = new WeakMap<Secret, Values>();
+
 /** The decoded values of a ConfigMap or Secret. */
 export function textsOf(source: ConfigMap | Secret): Values {
   if (source.kind === "ConfigMap") return (source as ConfigMap).data ?? {};
   const { data = {}, stringData = {} } = source as Secret;
-  return { ...Object.fromEntries(Object.entries(data).map(([key, text]) => [key, textOfBase64(text)])), ...stringData };
+  const texts = decoded.get(source) ?? {
+    ...Object.fromEntries(Object.entries(data).map(([key, text]) => [key, textOfBase64(text)])),
+    ...stringData,
+  };
+  decoded.set(source, texts);
+  return texts;
 }
 
 /** Ports as variables: `PORT` is the first one, `PORT_<NAME>` each by its name or, without one, its number. */
@@ -91,19 +101,24 @@ export function environmentOf(
     HOSTNAME: facts.pod.spec.hostnameOverride ?? facts.pod.spec.hostname ?? facts.pod.metadata.name ?? "",
     ...given,
   };
+  let length = 0;
+  const fits = (name: string, value: string): boolean => (length += `${name}=${value}`.length) <= maxTotalLength;
   for (const { prefix = "", configMapRef, secretRef } of container.envFrom ?? []) {
     const { name = "", optional = false } = configMapRef ?? secretRef ?? {};
     const source = configMapRef === undefined ? sources.secrets.get(name) : sources.configMaps.get(name);
     const kind = configMapRef === undefined ? "secret" : "configmap";
     if (source === undefined && !optional) return { problem: `${kind} "${name}" not found` };
-    for (const [key, text] of Object.entries(source === undefined ? {} : textsOf(source)))
+    for (const [key, text] of Object.entries(source === undefined ? {} : textsOf(source))) {
+      if (!fits(prefix + key, text)) return tooLarge;
       if (!Object.hasOwn(given, prefix + key)) known[prefix + key] = text;
+    }
   }
   const expand = expander(known);
   for (const variable of container.env ?? []) {
     if (Object.hasOwn(given, variable.name)) continue;
     const value = valueOfVariable(variable, expand, container, facts, sources);
     if (isUnresolved(value)) return value;
+    if (!fits(variable.name, value ?? "")) return tooLarge;
     if (value !== undefined) known[variable.name] = value;
   }
   return known;

@@ -2,7 +2,7 @@ import { FabricError } from "@revoada/fabric";
 
 /** Linux passes at most this much in one argument or variable (`MAX_ARG_STRLEN`, execve(2)). */
 const maxTextLength = 128 * 1024;
-const maxTotalLength = 4 * 1024 * 1024;
+export const maxTotalLength: number = 4 * 1024 * 1024;
 
 type Values = Readonly<Record<string, string>>;
 

@@ -16,11 +16,20 @@ const encoder = new TextEncoder();
 
 const defaultFileMode = 0o644;
 
+/** Items can name one key many times, so a small pod could fill the disk. The limits are for all its volumes together. */
+const maxFiles = 50_000;
+const maxBytes = 64 * 1024 * 1024;
+
+const contents = new WeakMap<ConfigMap | Secret, ReadonlyMap<string, Uint8Array>>();
+const fitting = new WeakMap<PodSources, PodFacts["pod"]["spec"]>();
+
 function bytesOfBase64(text: string): Uint8Array {
   return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
 }
 
 function contentOf(source: ConfigMap | Secret): ReadonlyMap<string, Uint8Array> {
+  const known = contents.get(source);
+  if (known !== undefined) return known;
   const isConfigMap = source.kind === "ConfigMap";
   const { data = {}, binaryData = {} } = source as ConfigMap;
   const { stringData = {} } = source as Secret;
@@ -30,7 +39,9 @@ function contentOf(source: ConfigMap | Secret): ReadonlyMap<string, Uint8Array> 
   const encoded = Object.entries(isConfigMap ? binaryData : data).map(
     ([key, text]) => [key, bytesOfBase64(text)] as const,
   );
-  return new Map([...encoded, ...texts]);
+  const content = new Map([...encoded, ...texts]);
+  contents.set(source, content);
+  return content;
 }
 
 /** True for a relative path that stays inside its volume. */
@@ -83,12 +94,16 @@ function projectionFiles(
     return [{ path: serviceAccountToken.path, bytes: encoder.encode(token), mode }];
   }
   const files: VolumeFile[] = [];
+  let bytes = 0;
   for (const item of downwardAPI?.items ?? []) {
+    // The caller refuses these files.
+    if (bytes > maxBytes) break;
     const text =
       item.resourceFieldRef === undefined
         ? fieldText(item.fieldRef ?? { fieldPath: "" }, facts)
         : resourceText(item.resourceFieldRef, facts, "");
     if (isUnresolved(text)) return text;
+    bytes += text.length;
     files.push({ path: item.path, bytes: encoder.encode(text), mode: item.mode ?? mode });
   }
   return files;
@@ -114,6 +129,18 @@ function projectionsOf(
   return undefined;
 }
 
+function fitsLimits(facts: PodFacts, sources: PodSources): boolean {
+  if (fitting.get(sources) === facts.pod.spec) return true;
+  let [count, bytes] = [0, 0];
+  for (const projection of (facts.pod.spec.volumes ?? []).flatMap((volume) => projectionsOf(volume)?.sources ?? [])) {
+    const found = projectionFiles(projection, 0, facts, sources, new Map());
+    for (const file of isUnresolved(found) ? [] : found) [count, bytes] = [count + 1, bytes + file.bytes.length];
+    if (count > maxFiles || bytes > maxBytes) return false;
+  }
+  fitting.set(sources, facts.pod.spec);
+  return true;
+}
+
 /**
  * The files of a ConfigMap, Secret, downward or projected volume; undefined for any other one.
  *
@@ -127,6 +154,8 @@ export function volumeFiles(
 ): readonly VolumeFile[] | Unresolved | undefined {
   const projections = projectionsOf(volume);
   if (projections === undefined) return undefined;
+  if (!fitsLimits(facts, sources))
+    return { problem: `the pod's volumes have more than ${maxFiles} files or ${maxBytes} bytes` };
   const files = new Map<string, VolumeFile>();
   for (const projection of projections.sources) {
     const found = projectionFiles(projection, projections.mode, facts, sources, tokens);

@@ -11,6 +11,8 @@ const component = "cronjob-controller";
 const scheduledAnnotation = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 /** The most missed runs that are enumerated. */
 const maxMissed = 100;
+/** Jobs that never end would otherwise pile up. */
+const maxActive = 1_000;
 
 /** Bisects for the last schedule time up to `untilMs`. `knownMs` is an earlier one. */
 function latestTime(after: (ms: number) => number | undefined, knownMs: number, untilMs: number): number {
@@ -45,15 +47,19 @@ function dueTimes(
   return { missed, ...(dueMs === undefined ? {} : { dueMs }), ...(nextMs === undefined ? {} : { nextMs }) };
 }
 
+/** Naming the job after its minute prevents duplicates across controllers. */
+function jobName({ metadata }: CronJob, atMs: number): string {
+  return `${metadata.name}-${Math.floor(atMs / 60_000)}`;
+}
+
 function jobAt(cronJob: CronJob, atMs: number, moment: Moment): Job {
-  const { name, namespace } = cronJob.metadata;
+  const { namespace } = cronJob.metadata;
   const { metadata = {}, spec } = cronJob.spec.jobTemplate;
   return withDefaults<Job>({
     apiVersion: "batch/v1",
     kind: "Job",
     metadata: {
-      // Naming the job after its minute prevents duplicates across controllers.
-      name: `${name}-${Math.floor(atMs / 60_000)}`,
+      name: jobName(cronJob, atMs),
       ...(namespace === undefined ? {} : { namespace }),
       uid: moment.uid(),
       creationTimestamp: timestamp(moment.wallMs),
@@ -98,6 +104,10 @@ function start(
     );
     return { active, isServed: false };
   }
+  if (concurrencyPolicy === "Allow" && active.length >= maxActive) {
+    tell("Warning", "TooManyActiveJobs", `Not starting job because ${maxActive} earlier ones have not ended`);
+    return { active, isServed: false };
+  }
   if (concurrencyPolicy === "Replace")
     for (const job of active) {
       plan.remove(job);
@@ -133,9 +143,8 @@ export function reconcileCronJob(cronJob: CronJob, jobs: readonly Job[], moment:
         "too many missed start times; only the latest is run. Set startingDeadlineSeconds or check the clock";
       plan.event({ about: cronJob, type: "Warning", reason: "TooManyMissedTimes", message, component });
     }
-    const isMade =
-      dueMs !== undefined && jobs.some(({ metadata }) => metadata.name === jobAt(cronJob, dueMs, moment).metadata.name);
     if (dueMs !== undefined) {
+      const isMade = jobs.some(({ metadata }) => metadata.name === jobName(cronJob, dueMs));
       const started = isMade ? { active, isServed: true } : start(cronJob, active, dueMs, plan);
       ({ active } = started);
       if (started.isServed) lastScheduleTime = timestamp(dueMs);

@@ -51,8 +51,10 @@ function bind(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void
 function phaseOf(volume: PersistentVolume, { index }: ClusterView): string {
   const { uid, name = "", namespace = "default" } = volume.spec?.claimRef ?? {};
   if (uid === undefined) return "Available";
-  const claim = index.get({ kind: "PersistentVolumeClaim", namespace, name })?.object;
-  return claim !== undefined && isReservedFor(volume, claim) ? "Bound" : "Released";
+  const claim = index.get({ kind: "PersistentVolumeClaim", namespace, name });
+  // A claim that cannot be read may still be this volume's, and releasing it deletes the data.
+  if (claim?.ignored === "invalid") return "Bound";
+  return claim !== undefined && isReservedFor(volume, claim.object) ? "Bound" : "Released";
 }
 
 function updateVolume(volume: PersistentVolume, view: ClusterView, plan: Plan): void {

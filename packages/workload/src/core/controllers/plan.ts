@@ -2,11 +2,13 @@ import type { EventRecord } from "../../events/event-record.ts";
 import type { Revision } from "@revoada/fabric";
 import type { NodeSession, PodClaim } from "../../contract/session.ts";
 import type { Known } from "../engine/cluster-view.ts";
+import type { ObjectIndex } from "../engine/object-index.ts";
 import { refOf, refText } from "../../helpers/objects.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import { admitPod, chargeQuotas, limitRangeRefusal, type ObjectLister } from "../admission/index.ts";
 import { afterDeletion } from "./lifecycle.ts";
+import { dispensablePod, podLimit } from "./pod-limit.ts";
 
 /** The first scheduled time after `afterMs`, if any. Throws for an invalid schedule or time zone. */
 export type NextTime = (schedule: string, timeZone: string | undefined, afterMs: number) => number | undefined;
@@ -26,6 +28,8 @@ export interface Moment {
   readonly maxWrites?: number;
   /** Finds the objects that admission reads. */
   readonly list?: ObjectLister;
+  /** Finds the pods that count towards their owner's limit. */
+  readonly dependents?: Pick<ObjectIndex, "countOwnedBy" | "ownedBy">;
 }
 
 const admissionRetryMs = 10_000;
@@ -46,6 +50,7 @@ export class Plan {
   /** Why admission refused an object of this plan. */
   createFailure: string | undefined;
   #againAtMs = Number.POSITIVE_INFINITY;
+  #addedPods = 0;
   /** Includes the quota charges of this plan. */
   readonly #list: ObjectLister = (...selector) =>
     Array.from(this.moment.list?.(...selector) ?? [], (one) => this.#writes.get(refText(refOf(one)))?.object ?? one);
@@ -81,14 +86,28 @@ export class Plan {
 
   /** Creates a pod through admission. If it is refused, records an event on `owner`, schedules a retry and returns undefined. */
   createPod(pod: Pod, owner: KubernetesObject, component: string): Pod | undefined {
-    const result = admitPod(pod, this.#list);
+    const result = this.#makeRoom(pod, owner) ?? admitPod(pod, this.#list);
     if ("pod" in result) {
+      this.#addedPods += 1;
       for (const object of [result.pod, ...result.quotas]) this.put(object);
       return result.pod;
     }
     // A random name would change the owner's status on each attempt, and so trigger the next one.
     const { name, generateName = name } = pod.metadata;
     this.#refuse(result.refusal.replaceAll(name, generateName), owner, component);
+    return undefined;
+  }
+
+  /** Deletes a finished pod of an owner that is at its limit. Refuses if it has none. */
+  #makeRoom(pod: Pod, owner: KubernetesObject): { readonly refusal: string } | undefined {
+    const [{ dependents }, { uid = "" }, limit] = [this.moment, owner.metadata, podLimit(pod, owner)];
+    if (dependents === undefined || dependents.countOwnedBy(uid) + this.#addedPods < limit) return undefined;
+    // A pod that this plan writes is only now being counted by its Job.
+    const untouched = dependents.ownedBy(uid).filter(({ ref }) => !this.#writes.has(refText(ref)));
+    const finished = dispensablePod(untouched.map(({ object }) => object));
+    if (finished === undefined) return { refusal: `a ${owner.kind} can have at most ${limit} pods of this size` };
+    this.drop(finished);
+    this.#addedPods -= 1;
     return undefined;
   }
 

@@ -55,7 +55,7 @@ function formatAddress(number: number): string {
 }
 
 function freeAddress(ref: ResourceRef, { index }: ClusterView): string | undefined {
-  const range: ServiceCidr | undefined = index.get({ group, kind: "ServiceCIDR", name: "kubernetes" })?.object;
+  const range = index.usable<ServiceCidr>({ group, kind: "ServiceCIDR", name: "kubernetes" });
   const [base = "", bits] = (range?.spec?.cidrs?.[0] ?? defaultRange).split("/");
   const size = 2 ** (32 - Number(bits));
   const skipped = Math.min(staticAddresses, size / 2);

@@ -2,9 +2,12 @@
 import type { ObjectValue, ResourceRef } from "@revoada/fabric";
 import { hasLabels, matchesLabels } from "../../helpers/selectors.ts";
 import type { PodTemplateSpec } from "../../types/pod.ts";
+import { claimSpec, nodeTerm, relatedShapes, selector } from "./related-shapes.ts";
 import {
+  atMost,
   count,
   type Findings,
+  int32Count,
   listOf,
   mapOf,
   oneOf,
@@ -16,11 +19,12 @@ import {
   withoutNulls,
 } from "./shape.ts";
 
+/** Each container and volume multiplies what a pod's variables and files expand to. */
+const maxPodParts = 256;
+
 const anyMap = record({});
 const texts = listOf(text);
 const labels = mapOf(text);
-const requirements = listOf(record({ key: text, operator: text }, { values: texts }));
-const selector = record({}, { matchLabels: labels, matchExpressions: requirements }, "");
 const ownerReferences = listOf(record({ apiVersion: text, kind: text, name: text, uid: text }));
 const metadata = record({}, { uid, labels, annotations: labels, finalizers: texts, ownerReferences });
 
@@ -60,7 +64,6 @@ function affinity(required: Shape, preferred: Readonly<Record<string, Shape>>): 
   return record({}, fields, "");
 }
 
-const nodeTerm = record({}, { matchExpressions: requirements, matchFields: requirements });
 const podTerm = record(
   { topologyKey: text },
   { labelSelector: selector, namespaces: texts, matchLabelKeys: texts, mismatchLabelKeys: texts },
@@ -68,12 +71,23 @@ const podTerm = record(
 const nodeAffinity = affinity(record({ nodeSelectorTerms: listOf(nodeTerm) }), { preference: nodeTerm });
 const podAffinity = affinity(listOf(podTerm), { podAffinityTerm: podTerm });
 
-const podSpec = record(
-  { containers: listOf(container, 1) },
+const files = record({}, { items: listOf(record({ path: text })) });
+const fileSources = { configMap: files, secret: files, downwardAPI: files };
+const volume = record(
+  { name: text },
   {
-    initContainers: listOf(container),
-    ephemeralContainers: listOf(container),
-    volumes: listOf(record({ name: text }, { projected: record({}, { sources: listOf(anyMap) }) })),
+    ...fileSources,
+    projected: record({}, { sources: atMost(maxPodParts, listOf(record({}, fileSources))) }),
+    persistentVolumeClaim: record({ claimName: text }),
+  },
+);
+
+const podSpec = record(
+  { containers: atMost(maxPodParts, listOf(container, 1)) },
+  {
+    initContainers: atMost(maxPodParts, listOf(container)),
+    ephemeralContainers: atMost(maxPodParts, listOf(container)),
+    volumes: atMost(maxPodParts, listOf(volume)),
     restartPolicy: oneOf("Always", "OnFailure", "Never"),
     terminationGracePeriodSeconds: count,
     activeDeadlineSeconds: count,
@@ -85,24 +99,33 @@ const podSpec = record(
     topologySpreadConstraints: listOf(podTerm),
     imagePullSecrets: listOf(anyMap),
     readinessGates: listOf(anyMap),
+    schedulingGates: listOf(anyMap),
+    overhead: mapOf(quantity),
     securityContext: record(
       {},
       { runAsUser: count, runAsGroup: count, fsGroup: count, supplementalGroups: listOf(count) },
     ),
   },
   `automountServiceAccountToken dnsConfig dnsPolicy enableServiceLinks hostAliases hostIPC hostNetwork hostPID hostUsers hostname os
-   overhead preemptionPolicy priority priorityClassName runtimeClassName schedulerName schedulingGates serviceAccount
+   preemptionPolicy priority priorityClassName runtimeClassName schedulerName serviceAccount
    serviceAccountName setHostnameAsFQDN shareProcessNamespace subdomain`,
 );
 
 const template = record({ spec: podSpec }, { metadata }, "");
-const replicated = { replicas: count, minReadySeconds: count, revisionHistoryLimit: count };
+const replicated = { replicas: int32Count, minReadySeconds: count, revisionHistoryLimit: count };
 
 const jobSpec = record(
   { template },
-  { selector, parallelism: count, completions: count, backoffLimit: count },
-  `activeDeadlineSeconds backoffLimitPerIndex completionMode managedBy manualSelector maxFailedIndexes podFailurePolicy
-   podReplacementPolicy successPolicy suspend ttlSecondsAfterFinished`,
+  {
+    selector,
+    parallelism: int32Count,
+    completions: int32Count,
+    backoffLimit: count,
+    podFailurePolicy: record({ rules: atMost(20, listOf(anyMap)) }),
+    successPolicy: record({ rules: atMost(20, listOf(record({}, { succeededIndexes: text }))) }),
+  },
+  `activeDeadlineSeconds backoffLimitPerIndex completionMode managedBy manualSelector maxFailedIndexes
+   podReplacementPolicy suspend ttlSecondsAfterFinished`,
 );
 
 const requiredSpecs: Readonly<Record<string, Shape>> = {
@@ -112,29 +135,29 @@ const requiredSpecs: Readonly<Record<string, Shape>> = {
   "apps/ReplicaSet": record({ selector }, { ...replicated, template }, ""),
   "apps/StatefulSet": record(
     { selector, template },
-    { ...replicated, volumeClaimTemplates: listOf(record({ metadata })) },
-    "ordinals persistentVolumeClaimRetentionPolicy podManagementPolicy serviceName updateStrategy",
+    {
+      ...replicated,
+      ordinals: record({}, { start: int32Count }),
+      volumeClaimTemplates: atMost(64, listOf(record({ metadata }, { spec: claimSpec }))),
+    },
+    "persistentVolumeClaimRetentionPolicy podManagementPolicy serviceName updateStrategy",
   ),
   "apps/DaemonSet": record({ selector, template }, {}, "minReadySeconds revisionHistoryLimit updateStrategy"),
   "batch/Job": jobSpec,
   "batch/CronJob": record(
-    { schedule: text, jobTemplate: record({ spec: jobSpec }) },
+    { schedule: atMost(1_024, text), jobTemplate: record({ spec: jobSpec }, { metadata }) },
     { timeZone: text, concurrencyPolicy: oneOf("Allow", "Forbid", "Replace") },
     "failedJobsHistoryLimit startingDeadlineSeconds successfulJobsHistoryLimit suspend",
   ),
 };
 
-const optionalSpecs: Readonly<Record<string, Shape>> = {
-  "/Node": record({}, { providerID: text, taints: listOf(anyMap) }),
-  "/Service": record({}, { selector: labels, ports: listOf(record({ port: count })) }),
-  "policy/PodDisruptionBudget": record({}, { selector }),
-};
-
-const anyObject = record({}, { metadata });
-const shapes: ReadonlyMap<string, Shape> = new Map([
-  ...Object.entries(requiredSpecs).map(([kind, spec]) => [kind, record({ spec }, { metadata })] as const),
-  ...Object.entries(optionalSpecs).map(([kind, spec]) => [kind, record({}, { metadata, spec })] as const),
-]);
+const anyObject = record({}, { apiVersion: text, metadata });
+const shapes: ReadonlyMap<string, Shape> = new Map(
+  Object.keys({ ...requiredSpecs, ...relatedShapes }).map((kind) => {
+    const spec = requiredSpecs[kind];
+    return [kind, record(spec === undefined ? {} : { spec }, { apiVersion: text, metadata, ...relatedShapes[kind] })];
+  }),
+);
 
 function check(ref: ResourceRef, value: ObjectValue): Findings {
   const findings: Findings = { faults: [], unknown: [] };

@@ -191,7 +191,7 @@ export class Engine {
     const maxWrites = isContended
       ? Math.min(budget.maxWrites, budget.maxContendedWrites ?? Infinity)
       : budget.maxWrites;
-    const limited = { ...moment, list: this.#list, maxWrites };
+    const limited = { ...moment, list: this.#list, dependents: this.#view.index, maxWrites };
     while (this.#before.size < (isContended ? 1 : budget.maxWrites)) {
       const task = (isContended ? this.#contended : this.#tasks).take();
       if (task === undefined) break;
@@ -260,7 +260,7 @@ export class Engine {
     this.#eventsUnderWay = this.#events.splice(0, limit);
     for (const record of this.#eventsUnderWay) {
       const ref = { kind: "Event", namespace: eventNamespace(record.about), name: eventName(record) };
-      const current = this.#view.index.get(ref)?.object as Event | undefined;
+      const current = this.#view.index.usable<Event>(ref);
       this.#put(countedEvent(current, record, moment.wallMs));
     }
   }
@@ -296,6 +296,10 @@ export class Engine {
       if (plan.createFailure !== undefined) this.#refused.set(task.ref.namespace ?? "", key, task);
     } catch (error) {
       this.failures.push({ task, error });
+      const about = this.#view.index.usable(task.ref);
+      const message = `the object cannot be processed: ${String(error)}`;
+      if (about !== undefined)
+        this.report({ about, type: "Warning", reason: "InvalidObject", message, component: task.controller });
     }
   }
 

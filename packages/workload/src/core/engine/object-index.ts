@@ -96,6 +96,12 @@ export class ObjectIndex {
     return this.#nameCounts.has(ref.name) ? this.#all.get(refText(ref)) : undefined;
   }
 
+  /** The object, unless it is missing or controllers skip it. */
+  usable<Type extends KubernetesObject>(ref: ResourceRef): Type | undefined {
+    const item = this.get(ref);
+    return item?.ignored === undefined ? (item?.object as Type | undefined) : undefined;
+  }
+
   withUid(uid: string): Indexed | undefined {
     return this.#byUid.get(uid);
   }
@@ -114,6 +120,10 @@ export class ObjectIndex {
   /** Objects with an owner reference to this uid. */
   ownedBy(uid: string): MapIterator<Indexed> {
     return this.#items(`owner ${uid}`);
+  }
+
+  countOwnedBy(uid: string): number {
+    return this.#buckets.get(`owner ${uid}`).size;
   }
 
   /** Objects whose controller has this kind and name, whatever its uid. */

@@ -17,7 +17,8 @@ function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
 }
 
 function fault(path: string, value: unknown, expected: string): string {
-  const found = value === undefined ? "missing" : (JSON.stringify(value)?.slice(0, 60) ?? typeof value);
+  const json = JSON.stringify(value, (_, item: unknown) => (typeof item === "bigint" ? Number(item) : item));
+  const found = value === undefined ? "missing" : (json?.slice(0, 60) ?? typeof value);
   return `${path} is ${found}, expected ${expected}`;
 }
 
@@ -37,6 +38,12 @@ export const count: Shape = scalar(
   "a non-negative integer",
   (value) => Number.isSafeInteger(value) && (value as number) >= 0,
 );
+export const integer: Shape = scalar("an integer", Number.isSafeInteger);
+/** Controllers count up to such a number one by one. */
+export const int32Count: Shape = (value, path, findings) => {
+  if (typeof value === "number" && value >= 2 ** 31) findings.faults.push(fault(path, value, "at most 2147483647"));
+  else count(value, path, findings);
+};
 export const quantity: Shape = scalar(
   "a quantity such as 500m or 64Mi",
   (value) => (typeof value === "string" || typeof value === "number") && parseQuantity(value) !== undefined,
@@ -51,6 +58,15 @@ export function listOf(item: Shape, minLength = 0): Shape {
     if (Array.isArray(value) && value.length >= minLength)
       for (const [index, element] of value.entries()) item(element, `${path}[${index}]`, findings);
     else findings.faults.push(fault(path, value, minLength === 0 ? "a list" : "a non-empty list"));
+  };
+}
+
+/** Limits the length of a list or a string. */
+export function atMost(maxLength: number, shape: Shape): Shape {
+  return (value, path, findings) => {
+    const length = Array.isArray(value) || typeof value === "string" ? value.length : 0;
+    if (length > maxLength) findings.faults.push(`${path} has a length of ${length}, expected at most ${maxLength}`);
+    else shape(value, path, findings);
   };
 }
 

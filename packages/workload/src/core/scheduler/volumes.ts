@@ -173,8 +173,10 @@ function whyUnusable(view: ClusterView, claim: PersistentVolumeClaim): string | 
 export function claimsOfPod(view: ClusterView, pod: Pod): readonly PersistentVolumeClaim[] | string {
   const claims: PersistentVolumeClaim[] = [];
   for (const ref of claimRefsOf(pod)) {
-    const claim: PersistentVolumeClaim | undefined = view.index.get(ref)?.object;
-    if (claim === undefined) return `persistentvolumeclaim "${ref.name}" not found`;
+    const item = view.index.get(ref);
+    if (item === undefined) return `persistentvolumeclaim "${ref.name}" not found`;
+    if (item.ignored === "invalid") return `persistentvolumeclaim "${ref.name}" is invalid: see its events`;
+    const claim: PersistentVolumeClaim = item.object;
     const problem = whyUnusable(view, claim);
     if (problem !== undefined) return `persistentvolumeclaim "${ref.name}" ${problem}`;
     if (isExclusive(claim) && isUsedByAnother(view, claim, pod))

@@ -18,11 +18,16 @@ export function isWantedIndex({ spec }: Job, index: number): boolean {
   return index < (spec.completions ?? Infinity);
 }
 
-/** Reads `0-2,5`. */
+/** Reads `0-2,5`. Visits each index once, however often ranges overlap. */
 export function parseIndexes(text = ""): ReadonlySet<number> {
+  const ranges = Array.from(text.matchAll(/(\d+)(?:-(\d+))?/g), ([, first, last = first]) => ({
+    first: Number(first),
+    last: Math.min(Number(last), maxIndex),
+  }));
   const indexes = new Set<number>();
-  for (const [, first, last] of text.matchAll(/(\d+)(?:-(\d+))?/g))
-    for (let index = Number(first); index <= Math.min(Number(last ?? first), maxIndex); index += 1) indexes.add(index);
+  let next = 0;
+  for (const { first, last } of ranges.sort((one, other) => one.first - other.first))
+    for (let index = Math.max(first, next); index <= last; next = ++index) indexes.add(index);
   return indexes;
 }
 

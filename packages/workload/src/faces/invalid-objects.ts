@@ -1,0 +1,76 @@
+import type { CatalogObject, ObjectCatalog } from "@revoada/fabric";
+import { EventWriter } from "../agent/event-writer.ts";
+import { faultOf } from "../core/engine/check-object.ts";
+import { derivedUid } from "../driver/derived-uid.ts";
+import type { EventRecord } from "../events/event-record.ts";
+import { objectOf, refText } from "../helpers/objects.ts";
+import type { TaskContext } from "../helpers/retry.ts";
+
+/** `kubectl describe` finds events by uid. */
+function shownUid(source: CatalogObject): string {
+  try {
+    const { uid } = objectOf(source).metadata;
+    return typeof uid === "string" ? uid : derivedUid(source);
+  } catch {
+    return derivedUid(source);
+  }
+}
+
+/** The event about an object that is skipped. It relies on nothing in the object. */
+export function invalidObjectEvent(source: CatalogObject, message: string, component: string): EventRecord {
+  const about = objectOf({ ref: source.ref, value: { metadata: { uid: shownUid(source) } } });
+  return { about, type: "Warning", reason: "InvalidObject", message, component };
+}
+
+/** Why a stored object cannot be used: it cannot be decoded, the controllers skip it, or `check` names a fault or throws. */
+export function storedFault(
+  object: CatalogObject,
+  check?: (object: CatalogObject) => string | undefined,
+): string | undefined {
+  try {
+    return faultOf(object.ref, object.value) ?? check?.(object);
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
+}
+
+/**
+ * Reports the stored objects that a component skips, in the log and with an `InvalidObject` event. Anything can be in the catalog: it may have been
+ * written by another release or without a face.
+ *
+ * @example
+ * ```ts
+ * const invalid = new InvalidObjects(context, "lamp-controller");
+ * const informer = new Informer(context, [{ group: "example.dev" }], undefined, (one) => invalid.accepts(one, lampFault));
+ * ```
+ */
+export class InvalidObjects {
+  readonly #context: TaskContext;
+  readonly #component: string;
+  readonly #events: EventWriter;
+  readonly #reported = new Set<string>();
+
+  constructor(context: TaskContext & { readonly objects: Pick<ObjectCatalog, "get" | "write"> }, component: string) {
+    this.#context = context;
+    this.#component = component;
+    this.#events = new EventWriter(context.objects, context.clock, context.logger);
+    context.signal.addEventListener("abort", () => this.#events.close(), { once: true });
+  }
+
+  /** Reports an object that has a {@link storedFault}, and returns false for it. */
+  accepts(object: CatalogObject, check?: (object: CatalogObject) => string | undefined): boolean {
+    const fault = storedFault(object, check);
+    if (fault !== undefined) this.report(object, fault);
+    return fault === undefined;
+  }
+
+  /** Reports each revision of an object once. */
+  report(object: CatalogObject, fault: string): void {
+    const key = `${refText(object.ref)}@${object.revision}`;
+    if (this.#reported.has(key)) return;
+    if (this.#reported.size >= 10_000) this.#reported.clear();
+    this.#reported.add(key);
+    this.#context.logger.warn("ignoring an invalid object", { object: refText(object.ref), fault });
+    this.#events.record(invalidObjectEvent(object, fault, this.#component));
+  }
+}

@@ -1,0 +1,112 @@
+import { type CatalogObject, type ObjectValue, resourceKey } from "@revoada/fabric";
+import { type Endpoints, type Event, faultOf, type Job, type Pod, refOf } from "@revoada/workload";
+import { mutantsOf } from "@revoada/workload/testing";
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { deployment, startedCluster, statefulSet, type TestCluster } from "./support.ts";
+import { everyKind } from "./support/every-kind.ts";
+import { VirtualMachines } from "./support/virtual-machines.ts";
+
+const mutantsPerKind = 25;
+
+async function messages(cluster: TestCluster, reason: string): Promise<readonly string[]> {
+  return (await cluster.list<Event>("Event")).filter((one) => one.reason === reason).map(({ message = "" }) => message);
+}
+
+/** Stores damaged copies of an object under names of their own. Returns those names for the copies that must be reported. */
+async function storeMutants(cluster: TestCluster, { ref, value }: CatalogObject): Promise<readonly string[]> {
+  const invalid: string[] = [];
+  for (const [index, mutant] of fc.sample(fc.constantFrom(...mutantsOf(value)), mutantsPerKind).entries()) {
+    const copy = { ...ref, name: `mutant-${ref.kind.toLowerCase()}-${index}` };
+    const { uid = "none" } = value["metadata"] as { uid?: string };
+    const damaged = JSON.parse(JSON.stringify(mutant.value()).replaceAll(uid, copy.name)) as ObjectValue;
+    await cluster.objects.write({ writes: [{ type: "put", ref: copy, value: damaged }] });
+    if (faultOf(copy, damaged) !== undefined && !/^(ConfigMap|Secret)$/.test(ref.kind)) invalid.push(copy.name);
+  }
+  const key = resourceKey({ ...ref, name: "mutant-undecodable" });
+  await cluster.memory.txn({ compare: [], then: [{ type: "put", key, value: Uint8Array.of(0xff) }], else: [] });
+  return invalid;
+}
+
+test("damaged objects of every kind are reported, while other pods are created, placed, served and moved", async () => {
+  await using cluster = new VirtualMachines([{ name: "one" }, { name: "two" }]);
+  await cluster.takeDuty();
+  for (const object of everyKind) await cluster.apply(object);
+  await cluster.until(async () => cluster.running("seed").length > 0, { stepMs: 50 });
+  await cluster.clock.advanceAsync(1_000);
+  const { items } = await cluster.objects.list({});
+  const seeds = new Map(items.map((one) => [one.ref.kind, one]));
+  for (const one of items) if (one.ref.name === "seed") seeds.set(one.ref.kind, one);
+  const invalid: string[] = [];
+  for (const seed of seeds.values()) invalid.push(...(await storeMutants(cluster, seed)));
+  await cluster.clock.advanceAsync(2_000);
+  // A new master and a new agent read the same objects again.
+  await cluster.takeDuty();
+  await cluster.machine("one").stopNode();
+  cluster.machine("one").startNode();
+
+  await cluster.apply(deployment("web", 2));
+  const service = { apiVersion: "v1", kind: "Service", metadata: { name: "web", namespace: "default" } };
+  await cluster.apply({ ...service, spec: { selector: { app: "web" }, ports: [{ port: 80 }] } } as typeof service);
+  const servedBy = async (): Promise<readonly (string | undefined)[]> => {
+    const endpoints = await cluster.get<Endpoints>({ ...refOf(service), kind: "Endpoints" });
+    return (endpoints?.subsets?.[0]?.addresses ?? []).map(({ nodeName }) => nodeName);
+  };
+  const ofOthers = (): string[] => cluster.errors.filter((error) => !error.includes('"name":"mutant-'));
+  await cluster.until(async () => (await servedBy()).length === 2 || ofOthers().length > 0, { stepMs: 200 });
+  cluster.machine("two").powerOff();
+  await cluster.until(async () => (await servedBy()).join() === "one,one" || ofOthers().length > 0, { stepMs: 500 });
+
+  expect([...new Set(ofOthers())]).toEqual([]);
+  const reported = async (): Promise<ReadonlySet<unknown>> => {
+    const { items: events } = await cluster.objects.list({ kind: "Event" });
+    const own = events.filter(({ ref }) => !ref.name.endsWith("undecodable") && ref.name.includes("."));
+    return new Set(own.map(({ value }) => value["reason"] === "InvalidObject" && (value as unknown as Event).involvedObject.name));
+  };
+  expect(invalid.length).toBeGreaterThan(100);
+  expect([...new Set(invalid).difference(await reported())]).toEqual([]);
+  expect(await reported()).toContain("mutant-undecodable");
+});
+
+test("a controller that fails on an object says so in an event", async () => {
+  const broken = deployment("web", 1, { strategy: { rollingUpdate: { maxSurge: { toString: 1 } as never } } });
+  await using cluster = await startedCluster(broken);
+  expect(await messages(cluster, "InvalidObject")).toEqual([expect.stringContaining("the object cannot be processed")]);
+});
+
+const large = { containers: [{ name: "main", command: ["x".repeat(1_000_000)] }] };
+
+test("replicas end at the limit for pods of their size", async () => {
+  await using cluster = new VirtualMachines([]);
+  cluster.maxTransactionBytes = Infinity;
+  await cluster.takeDuty();
+  await cluster.apply(deployment("web", 2 ** 31 - 1, { pod: large }));
+  await cluster.clock.advanceAsync(100);
+  expect(await messages(cluster, "FailedCreate")).toEqual([
+    "Error creating: a ReplicaSet can have at most 67 pods of this size",
+  ]);
+  expect(await cluster.list("Pod")).toHaveLength(67);
+});
+
+test("a Job with more completions than that deletes finished pods and completes", async () => {
+  await using cluster = new VirtualMachines([]);
+  cluster.maxTransactionBytes = Infinity;
+  await cluster.takeDuty();
+  const spec = { parallelism: 60, completions: 70, template: { spec: { ...large, restartPolicy: "Never" } } };
+  const job = { apiVersion: "batch/v1", kind: "Job", metadata: { name: "many", namespace: "default" }, spec };
+  await cluster.apply(job);
+  await cluster.until(async () => {
+    for (const pod of await cluster.list<Pod>("Pod"))
+      if (pod.status?.phase === "Pending") await cluster.apply({ ...pod, status: { phase: "Succeeded" } } as Pod);
+    return (await cluster.get<Job>(refOf(job)))?.status?.succeeded === 70;
+  });
+  expect(await cluster.list("Pod")).toHaveLength(67);
+});
+
+test("ordinals that cannot be counted are refused", async () => {
+  const set = statefulSet(5, { podManagementPolicy: "Parallel", ordinals: { start: 2 ** 53 - 1 } });
+  await using cluster = await startedCluster(set);
+  expect(await messages(cluster, "InvalidObject")).toEqual([
+    "spec.ordinals.start is 9007199254740991, expected at most 2147483647",
+  ]);
+});
