@@ -57,7 +57,7 @@ function decodeExactly(text: string, source: string): readonly ResourceDocument[
   const documents: ResourceDocument[] = [];
   const add = (value: PlainValue, offset: number): void => {
     try {
-      documents.push(...resourcesOf(value));
+      for (const resource of resourcesOf(value)) documents.push(resource);
       checkCount(documents);
     } catch (error) {
       if (error instanceof PlainFault) throw new FormatInvalidError(source, error.message, positionOf(text, offset));

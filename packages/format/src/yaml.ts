@@ -23,7 +23,7 @@ function decode(bytes: Uint8Array, source: string): readonly ResourceDocument[] 
   const documents: ResourceDocument[] = [];
   try {
     for (const document of readYaml(text)) {
-      documents.push(...resourcesAt(document));
+      for (const resource of resourcesAt(document)) documents.push(resource);
       checkCount(documents);
     }
   } catch (error) {

@@ -30,7 +30,7 @@ export function attempt(expression: HclExpression, scope: HclScope): PlainValue 
   } catch (error) {
     if (!(error instanceof HclError) || error instanceof HclLimitError) throw error;
     // An error captures a stack and counts the lines before its position.
-    scope.budget.spend(20 + (error.line ?? 0) / 10, expression.range);
+    scope.budget.spend(20 + (error.line ?? 0) / 10 + expression.range.file.text.length / 8_192, expression.range);
     return error;
   }
 }
@@ -209,7 +209,7 @@ function callFunction(node: ExpressionOf<"call">, scope: HclScope): PlainValue {
   checkArity(node, args.length, callee.minArguments, callee.maxArguments);
   scope.budget.spend(10, range);
   const result = reportAt(range, "Error in function call", `Call to function "${name}" failed`, () =>
-    callee.call(args),
+    callee.call(args, (steps) => scope.budget.spend(steps, range)),
   );
   return scope.budget.charge(result, range);
 }

@@ -3,11 +3,15 @@ import { maxDepth, maxDocumentBytes } from "../plain.ts";
 import { HclLimitError } from "./errors.ts";
 import type { HclRange } from "./syntax.ts";
 
+/** Charges steps to a budget, and throws when that is used up. */
+export type Spend = (steps: number) => void;
+
 /** A function that expressions can call. It reports bad arguments with an {@link HclValueError}. */
 export interface HclFunction {
   readonly minArguments: number;
   readonly maxArguments: number;
-  call(args: readonly PlainValue[]): PlainValue;
+  /** `spend` is for work beyond reading the arguments and writing the result. */
+  call(args: readonly PlainValue[], spend?: Spend): PlainValue;
 }
 
 /** Defines a function that takes exactly the parameters that `call` declares. */

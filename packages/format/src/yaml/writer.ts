@@ -7,7 +7,7 @@ const maxKeyLength = 1000;
 
 /** What some reader of YAML 1.1 or 1.2 takes for a number, date or special value, though {@link valueOfPlain} does not. */
 const ambiguous: readonly RegExp[] = [
-  /^[-+]?[0-9_,]*\.?[0-9_]*(?:[eE][-+]?[0-9_]*)?$/,
+  /^[-+]?[0-9_,]*(?:\.[0-9_]*)?(?:[eE][-+]?[0-9_]*)?$/,
   /^[-+]?[0-9][0-9_]*(?::[0-5]?[0-9])+(?:\.[0-9_]*)?$/,
   /^[-+]?0[xXoObB][0-9a-fA-F_]*$/,
   /^[0-9]{4}-[0-9]{1,2}-[0-9]{1,2}(?:[Tt\s].*)?$/,

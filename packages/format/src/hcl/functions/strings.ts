@@ -1,8 +1,8 @@
 import type { PlainValue } from "@revoada/fabric";
-import { RE2JS } from "re2js";
 import { HclValueError } from "../errors.ts";
 import { bytesPerStep, hclFunction, type HclFunction, variadic } from "../scope.ts";
 import { asInteger, asList, asString, checkResultSize, isList } from "../values.ts";
+import { regexReplace } from "./regex.ts";
 
 /** Defines a function whose parameters are all strings. */
 export function stringFunction(call: (...args: string[]) => PlainValue): HclFunction {
@@ -14,7 +14,12 @@ export const stringFunctions: Readonly<Record<string, HclFunction>> = {
   indent: hclFunction((width, text) => join(split(asString(text), "\n"), `\n${spaces(asInteger(width))}`)),
   join: variadic(2, ([separator, ...lists]) => join(lists.flatMap(asList).map(asString), asString(separator))),
   lower: stringFunction((text) => text.toLowerCase()),
-  regex_replace: stringFunction(regexReplace),
+  regex_replace: {
+    minArguments: 3,
+    maxArguments: 3,
+    call: ([text, pattern, replacement], spend) =>
+      regexReplace(asString(text), asString(pattern), asString(replacement), spend),
+  },
   replace: stringFunction((text, from, to) => join(from === "" ? ["", ...split(text, ""), ""] : split(text, from), to)),
   reverse: hclFunction((value) => (isList(value) ? value.toReversed() : reverse(asString(value)))),
   split: stringFunction((separator, text) => split(text, separator)),
@@ -38,7 +43,21 @@ export const stringFunctions: Readonly<Record<string, HclFunction>> = {
 export function graphemes(text: string): readonly string[] {
   if (!/[^\n\t -~]/.test(text)) return split(text, "");
   checkResultSize(text.length * bytesPerStep);
-  return Array.from(new Intl.Segmenter().segment(text), ({ segment }) => segment);
+  // V8 copies the whole input for each segment, so the text is taken in pieces. The last cluster of a piece may be incomplete.
+  const [segmenter, found] = [new Intl.Segmenter(), [] as string[]];
+  for (let [start, length] = [0, 256]; start < text.length; ) {
+    const piece = text.slice(start, start + length);
+    const isLast = start + length >= text.length;
+    const segments = segmenter.segment(piece)[Symbol.iterator]().take(258).toArray();
+    // Two are left, because the piece may also end within a surrogate pair.
+    const whole = isLast && segments.length < 258 ? segments : segments.slice(0, -2);
+    for (const { segment } of whole) {
+      found.push(segment);
+      start += segment.length;
+    }
+    length = whole.length === 0 ? 2 * length : 256;
+  }
+  return found;
 }
 
 function reverse(text: string): string {
@@ -66,35 +85,4 @@ function trim(text: string, cutset: string): string {
   const [characters, cut] = [split(text, ""), new Set(cutset)];
   const isKept = (character: string): boolean => !cut.has(character);
   return characters.slice(characters.findIndex(isKept), characters.findLastIndex(isKept) + 1).join("");
-}
-
-/** Go's `ReplaceAllString`: RE2 syntax, with `$1`, `${1}` and `$name` in the replacement. */
-export function regexReplace(text: string, pattern: string, replacement: string): string {
-  const regex = compile(pattern);
-  const names = new Map(Object.entries(regex.namedGroups()));
-  const matcher = regex.matcher(text);
-  let [result, size, end] = ["", 0, -1];
-  const expand = (reference: string): string => {
-    const name = reference.replaceAll(/[${}]/g, "");
-    const index = names.get(name) ?? Number(name);
-    const group = index <= regex.groupCount() ? (matcher.group(index) ?? "") : "";
-    checkResultSize((size += group.length));
-    return reference === "$$" ? "$" : group;
-  };
-  while (matcher.find()) {
-    // An empty match right after another match does not count.
-    if (matcher.end() === end) continue;
-    checkResultSize((size += replacement.length + bytesPerStep));
-    result += text.slice(Math.max(end, 0), matcher.start()) + replacement.replaceAll(/\$(?:\$|\w+|\{\w+\})/g, expand);
-    end = matcher.end();
-  }
-  return result + text.slice(Math.max(end, 0));
-}
-
-function compile(pattern: string): RE2JS {
-  try {
-    return RE2JS.compile(pattern);
-  } catch (error) {
-    throw new HclValueError((error as Error).message);
-  }
 }
