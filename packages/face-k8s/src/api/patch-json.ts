@@ -1,3 +1,4 @@
+import { checkDepth } from "../write/body.ts";
 import { copy, equal, isMap, type Json } from "./object.ts";
 import { badRequest, StatusError } from "./status.ts";
 
@@ -117,11 +118,16 @@ export function jsonPatch(target: unknown, patch: unknown): unknown {
   let document = copy(target);
   let copiedBytes = 0;
   for (const operation of patch) {
-    if (operation["op"] === "copy")
-      copiedBytes += JSON.stringify(read(document, segmentsOf(operation["from"])) ?? null).length;
+    if (operation["op"] === "copy") {
+      const source = read(document, segmentsOf(operation["from"]));
+      checkDepth(source);
+      copiedBytes += JSON.stringify(source ?? null).length;
+    }
     if (copiedBytes > maxCopiedBytes) throw rejected(`copy operations add more than ${maxCopiedBytes} bytes`);
     document = perform(document, operation);
   }
   if (!isMap(document)) throw rejected("the result is not an object");
+  // Each operation can nest the result of the one before.
+  checkDepth(document);
   return document;
 }

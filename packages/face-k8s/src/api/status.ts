@@ -1,6 +1,9 @@
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { causeReason, type FieldError } from "./field-error.ts";
 
+/** A short body can have tens of thousands of errors. */
+export const maxListed = 100;
+
 /** A resource as messages name it: `deployments` of group `apps`. */
 export interface ResourceName {
   readonly group: string;
@@ -168,8 +171,10 @@ export function tooLargeVersion(wanted: string, current: number): StatusError {
 }
 
 /** A 422 with field errors. It names the kind, not the resource. */
-export function invalidObject(group: string, kind: string, name: string, errors: readonly FieldError[]): StatusError {
+export function invalidObject(group: string, kind: string, name: string, all: readonly FieldError[]): StatusError {
+  const errors = all.slice(0, maxListed);
   const texts = [...new Set(errors.map((error) => `${error.path}: ${error.text}`))];
+  if (all.length > maxListed) texts.push(`and ${all.length - maxListed} more`);
   const what = texts.length === 1 ? texts[0] : `[${texts.join(", ")}]`;
   const causes = errors.map((error) => ({
     reason: causeReason[error.fault],

@@ -13,6 +13,14 @@ const retainDirective = "$retainKeys";
 const orderPrefix = "$setElementOrder/";
 const deletePrefix = "$deleteFromPrimitiveList/";
 
+/** Items with one key are merged one after the other, each into the whole result of those before it. */
+const maxRemergedLength = 16 * 1024 * 1024;
+
+/** The work of one patch that does not follow from its size. */
+interface Budget {
+  remergedLength: number;
+}
+
 /** Finds the type of a field; undefined if the type does not have it. */
 type FindField = (name: string) => Pick<FieldSchema, "type" | "mergeKey"> | undefined;
 
@@ -46,7 +54,7 @@ function keyOf(item: unknown, mergeKey: string): unknown {
 }
 
 function unknownDirective(directive: unknown, patch: Json): PatchInvalidError {
-  return new PatchInvalidError(`unknown patch type: ${String(directive)} in map: ${JSON.stringify(patch)}`, 500);
+  return new PatchInvalidError(`unknown patch type: ${typeof directive === "string" ? directive : JSON.stringify(directive)} in map: ${JSON.stringify(patch)}`, 500);
 }
 
 /** Merges lists of maps by their merge key. Returns the merged list and the current one without what was deleted. */
@@ -55,26 +63,33 @@ function mergeMaps(
   patch: readonly unknown[],
   mergeKey: string,
   element: TypeReference,
+  budget: Budget,
 ): { readonly merged: readonly unknown[]; readonly kept: readonly unknown[] } {
-  let kept = current;
+  const deleted = new Set<unknown>();
   let isReplaced = false;
   const items: Json[] = [];
   for (const item of patch) {
     const directive = isMap(item) ? item[patchDirective] : undefined;
     if (directive === undefined) items.push(item as Json);
     else if (directive === "replace") isReplaced = true;
-    else if (directive === "delete") {
-      const deleted = keyOf(item, mergeKey);
-      kept = kept.filter((one) => keyOf(one, mergeKey) !== deleted);
-    } else throw unknownDirective(directive, item as Json);
+    else if (directive === "delete") deleted.add(keyOf(item, mergeKey));
+    else throw unknownDirective(directive, item as Json);
   }
   if (isReplaced) return { merged: items.map(plainValue), kept: items };
+  const kept = current.filter((one) => !deleted.has(keyOf(one, mergeKey)));
   const merged = [...kept];
+  const places = new Map(kept.map((one, place) => [keyOf(one, mergeKey), place] as const).reverse());
+  const patched = new Set<unknown>();
   for (const item of items) {
     const key = keyOf(item, mergeKey);
-    const place = merged.findIndex((one) => keyOf(one, mergeKey) === key);
-    if (place === -1) merged.push(plainValue(item));
-    else merged[place] = mergeMap(merged[place] as Json, item, element);
+    const place = places.get(key);
+    if (place === undefined) places.set(key, merged.push(plainValue(item)) - 1);
+    else {
+      if (patched.has(key) && (budget.remergedLength += JSON.stringify(merged[place]).length) > maxRemergedLength)
+        throw new PatchInvalidError(`too many items of the patch have the same ${mergeKey}`, 422);
+      merged[place] = mergeMap(merged[place] as Json, item, element, budget);
+    }
+    patched.add(key);
   }
   return { merged, kept };
 }
@@ -85,7 +100,7 @@ interface ListPatch {
   readonly order: readonly unknown[] | undefined;
 }
 
-function mergeList(current: readonly unknown[], { items, order }: ListPatch, field: ReturnType<FindField>): unknown {
+function mergeList(current: readonly unknown[], { items, order }: ListPatch, field: ReturnType<FindField>, budget: Budget): unknown {
   const { mergeKey, type } = field ?? {};
   if (mergeKey === undefined || type?.kind !== "list") return items === undefined ? current : plainValue(items);
   const patch = items ?? [];
@@ -94,7 +109,7 @@ function mergeList(current: readonly unknown[], { items, order }: ListPatch, fie
     return orderElements(merged, order ?? patch, current, (item) => item);
   }
   const identify: Identify = (item) => keyOf(item, mergeKey);
-  const { merged, kept } = mergeMaps(current, patch, mergeKey, type.element);
+  const { merged, kept } = mergeMaps(current, patch, mergeKey, type.element, budget);
   const wanted = order ?? patch.filter((item) => !(isMap(item) && patchDirective in item));
   return orderElements(merged, wanted, kept, identify);
 }
@@ -104,10 +119,11 @@ function retained(current: Json, patch: Json): Json {
   const keys = patch[retainDirective];
   if (keys === undefined) return { ...current };
   if (!Array.isArray(keys)) throw new PatchInvalidError("invalid patch format of retainKeys", 400);
+  const wanted = new Set<unknown>(keys);
   const isForeign = ([key, value]: [string, unknown]): boolean =>
-    value !== null && !key.startsWith("$") && !keys.includes(key);
+    value !== null && !key.startsWith("$") && !wanted.has(key);
   if (Object.entries(patch).some(isForeign)) throw new PatchInvalidError("invalid patch format of retainKeys", 400);
-  return Object.fromEntries(Object.entries(current).filter(([key]) => keys.includes(key)));
+  return Object.fromEntries(Object.entries(current).filter(([key]) => wanted.has(key)));
 }
 
 function listOf(value: unknown, directive: string): readonly unknown[] {
@@ -135,17 +151,18 @@ function mergeValue(
   patch: unknown,
   order: readonly unknown[] | undefined,
   field: ReturnType<FindField>,
+  budget: Budget,
 ): unknown {
   if (Array.isArray(current) && (Array.isArray(patch) || patch === undefined)) {
     const list: ListPatch = { items: patch, order };
     checkOrder(list, field?.mergeKey);
-    return mergeList(current, list, field);
+    return mergeList(current, list, field, budget);
   }
-  if (isMap(current) && isMap(patch)) return mergeMap(current, patch, field?.type);
+  if (isMap(current) && isMap(patch)) return mergeMap(current, patch, field?.type, budget);
   return isMap(patch) && patchDirective in patch ? undefined : plainValue(patch);
 }
 
-function mergeMap(current: Json, patch: Json, type: TypeReference | undefined): Json {
+function mergeMap(current: Json, patch: Json, type: TypeReference | undefined, budget: Budget): Json {
   const directive = patch[patchDirective];
   if (directive === "delete") return {};
   if (directive === "replace") {
@@ -160,14 +177,14 @@ function mergeMap(current: Json, patch: Json, type: TypeReference | undefined): 
     if (key.startsWith(orderPrefix)) orders.set(key.slice(orderPrefix.length), listOf(value, "setElementOrder list"));
     if (!key.startsWith(deletePrefix)) continue;
     const name = key.slice(deletePrefix.length);
-    const deleted = listOf(value, "primitive list");
-    if (Array.isArray(result[name])) result[name] = result[name].filter((item) => !deleted.includes(item));
+    const deleted = new Set(listOf(value, "primitive list"));
+    if (Array.isArray(result[name])) result[name] = result[name].filter((item) => !deleted.has(item));
   }
   const names = new Set([...orders.keys(), ...Object.keys(patch).filter((key) => !key.startsWith("$"))]);
   for (const name of names) {
     const value = patch[name];
     if (value === undefined && result[name] === undefined) continue;
-    const next = value === null ? undefined : mergeValue(result[name], value, orders.get(name), findField(name));
+    const next = value === null ? undefined : mergeValue(result[name], value, orders.get(name), findField(name), budget);
     if (next === undefined) delete result[name];
     else result[name] = next;
   }
@@ -180,5 +197,5 @@ function mergeMap(current: Json, patch: Json, type: TypeReference | undefined): 
  */
 export function strategicMergePatch(type: string, current: Json, patch: unknown): Json {
   if (!isMap(patch)) throw new PatchInvalidError("invalid JSON document", 400);
-  return mergeMap(current, patch, { kind: "struct", name: type });
+  return mergeMap(current, patch, { kind: "struct", name: type }, { remergedLength: 0 });
 }

@@ -1,12 +1,15 @@
 import { invalid } from "../api/field-error.ts";
 import { isMap, type Json, type KubeObject, textAt } from "../api/object.ts";
 import type { FieldValidation } from "../api/options.ts";
-import { badRequest, invalidObject } from "../api/status.ts";
+import { badRequest, invalidObject, maxListed } from "../api/status.ts";
 import type { Exchange } from "../http/exchange.ts";
 import { readBody } from "../http/body.ts";
 import { apiVersionOf, type Kind, type TypeName } from "../kinds/kind.ts";
 import { bodyFormat, mapOf, parseText, type RawBody } from "./body.ts";
 import type { KindSchemas } from "./kind-schemas.ts";
+
+/** Every user and pod may send these reviews, without any role. */
+const maxSelfReviewBytes = 64 * 1024;
 
 export class ObjectReader {
   readonly #schemas: KindSchemas;
@@ -19,7 +22,9 @@ export class ObjectReader {
 
   /** The bytes of a body. Rejects with a 413 for one that is too long. */
   bytes(exchange: Exchange): Promise<Buffer> {
-    return readBody(exchange.request, this.#limitBytes, exchange.signal);
+    const { info, request, signal } = exchange;
+    const isSelfReview = info.type === "resource" && info.resource.startsWith("selfsubject");
+    return readBody(request, Math.min(this.#limitBytes, isSelfReview ? maxSelfReviewBytes : Infinity), signal);
   }
 
   /** Parses a JSON, YAML or protobuf body. */
@@ -80,7 +85,7 @@ export class ObjectReader {
     ];
     if (texts.length === 0 || options.validation === "Ignore") return object;
     if (options.validation === "Strict") {
-      const text = `strict decoding error: ${texts.join(", ")}`;
+      const text = `strict decoding error: ${texts.slice(0, maxListed).join(", ")}`;
       if (options.patched === true) throw invalidObject("", "", "", [invalid("patch", JSON.stringify(given), text)]);
       throw badRequest(
         `${kind.kind} in version ${JSON.stringify(kind.version)} cannot be handled as a ${kind.kind}: ${text}`,

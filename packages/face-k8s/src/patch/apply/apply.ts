@@ -59,8 +59,8 @@ function addNamedParents(fields: FieldSet, shape: MergeShape, path: readonly str
 /** Removes fields that the manager no longer applies, unless another manager owns them. */
 function prune(merged: Json, last: FieldSet | undefined, owners: Owners, shape: MergeShape): Json {
   if (last === undefined || last.isEmpty) return merged;
-  let owned = new FieldSet();
-  for (const { fields } of owners.values()) owned = owned.union(fields);
+  const owned = new FieldSet();
+  for (const { fields } of owners.values()) for (const path of fields.paths()) owned.add(path);
   const removed = withNamedParents(last, shape).difference(withNamedParents(owned, shape));
   return (removeFields(merged, removed, shape) as Json | undefined) ?? {};
 }
