@@ -49,6 +49,13 @@ export class Rights {
     return !granted.includes("deny") && (capability === "any" ? granted.length > 0 : granted.includes(capability));
   }
 
+  /** True if a rule of this type grants anything, or the capability, whatever its name. This needs nothing from a request's body. */
+  mayAnywhere(type?: Rule["type"], capability?: string): boolean {
+    const grants = ({ capabilities }: Rule): boolean =>
+      capabilities.some((one) => (capability === undefined ? one !== "deny" : one === capability));
+    return this.isManagement || this.policies.flatMap(rulesOf).some((rule) => rule.type === (type ?? rule.type) && grants(rule));
+  }
+
   require(...asked: Parameters<Rights["may"]>): void {
     if (!this.may(...asked)) denied();
   }

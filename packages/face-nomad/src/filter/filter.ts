@@ -1,43 +1,51 @@
-import { RE2JS } from "re2js";
+import { MeteredRegex, type Spend } from "@revoada/format/hcl";
+import { stepLimit } from "../job/limits.ts";
 import { type Filter, parseFilter, type Selector } from "./parse.ts";
 
 /** Fields of API objects that are Go maps, in which a missing key is not an error. */
 const mapFields = new Set(["Meta", "Attributes", "Env", "TaskStates", "Items", "Drivers", "Summary", "TaskGroups"]);
 /** Each level of `any` or `all` multiplies the work per item. */
 const maxQuantifiers = 3;
+/** For all items of one request together. */
+const maxSteps = 5_000_000;
 
 /** `bindings` holds the variables of enclosing `any` and `all` expressions. */
 type Predicate = (item: unknown, bindings: ReadonlyMap<string, unknown>) => boolean;
 
 /** Compiles a filter expression. Throws on a syntax error; the predicate throws on unknown fields and type errors. */
 export function compileFilter(text: string): (item: unknown) => boolean {
-  const predicate = compile(parseFilter(text), 0);
+  const predicate = compile(parseFilter(text), 0, stepLimit(maxSteps, "the filter"));
   return (item) => predicate(item, new Map());
 }
 
-function compile(filter: Filter, quantifiers: number): Predicate {
+function compile(filter: Filter, quantifiers: number, spend: Spend): Predicate {
   switch (filter.kind) {
     case "and":
     case "or": {
-      const operands = filter.operands.map((operand) => compile(operand, quantifiers));
+      const operands = filter.operands.map((operand) => compile(operand, quantifiers, spend));
       return (...input) => operands[filter.kind === "and" ? "every" : "some"]((operand) => operand(...input));
     }
     case "not": {
-      const operand = compile(filter.operand, quantifiers);
+      const operand = compile(filter.operand, quantifiers, spend);
       return (...input) => !operand(...input);
     }
     case "any":
     case "all": {
       if (quantifiers === maxQuantifiers) throw new Error(`more than ${maxQuantifiers} levels of "any" and "all"`);
-      const body = compile(filter.body, quantifiers + 1);
-      return (item, bindings) =>
-        bind(filter.names, select(filter.selector, item, bindings))[filter.kind === "all" ? "every" : "some"]((bound) =>
-          body(item, new Map([...bindings, ...bound])),
-        );
+      const body = compile(filter.body, quantifiers + 1, spend);
+      return (item, bindings) => {
+        const members = bind(filter.names, select(filter.selector, item, bindings));
+        spend(4 * members.length);
+        return members[filter.kind === "all" ? "every" : "some"]((bound) => body(item, new Map([...bindings, ...bound])));
+      };
     }
     default: {
-      const test = tests[filter.kind](filter.value);
-      return (...input) => test(select(filter.selector, ...input));
+      const test = filter.kind === "matches" ? matches(filter.value, spend) : tests[filter.kind](filter.value);
+      return (...input) => {
+        const value = select(filter.selector, ...input);
+        spend(1 + (typeof value === "object" ? Object.keys(value ?? {}).length : 0));
+        return test(value);
+      };
     }
   }
 }
@@ -75,17 +83,17 @@ const tests = {
     if (typeof value !== "object") throw new Error(`Cannot perform in/contains operations on type ${typeof value}`);
     return Array.isArray(value) ? value.some((item) => equals(item, text)) : Object.hasOwn(value ?? {}, text);
   },
-  matches: (text: string) => {
-    const regex = RE2JS.compile(text);
-    return (value: unknown) => {
-      if (value !== null && typeof value !== "string")
-        throw new Error(`cannot match a ${typeof value} against a pattern`);
-      return value !== null && regex.matcher(value).find();
-    };
-  },
   empty: () => (value: unknown) => (typeof value === "object" ? Object.keys(value ?? {}).length === 0 : value === ""),
   nil: () => (value: unknown) => value === null,
 };
+
+function matches(pattern: string, spend: Spend): (value: unknown) => boolean {
+  const regex = new MeteredRegex(pattern, (steps) => spend(16 * steps));
+  return (value) => {
+    if (value !== null && typeof value !== "string") throw new Error(`cannot match a ${typeof value} against a pattern`);
+    return value !== null && regex.test(value);
+  };
+}
 
 /** The literal takes the type of the field. */
 function equals(value: unknown, text: string): boolean {

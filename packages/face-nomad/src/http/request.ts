@@ -34,6 +34,7 @@ export class Request {
   id = "";
   secret: string;
   #body = "";
+  #parsed: unknown;
 
   constructor(api: Api, message: IncomingMessage, response: ServerResponse) {
     const { url = "", headers } = message;
@@ -85,14 +86,14 @@ export class Request {
     return value === "" ? undefined : Number(value);
   }
 
-  async receiveBody(): Promise<void> {
+  async receiveBody(maxBytes: number = maxBodyBytes): Promise<void> {
     const chunks: Buffer[] = [];
     let size = 0;
     for await (const chunk of this.message as AsyncIterable<Buffer>) {
       size += chunk.length;
-      if (size <= maxBodyBytes) chunks.push(chunk);
+      if (size <= maxBytes) chunks.push(chunk);
     }
-    if (size > maxBodyBytes) fail(413, `Request body is larger than ${maxBodyBytes} bytes`);
+    if (size > maxBytes) fail(413, `Request body is larger than ${maxBytes} bytes`);
     const bytes = Buffer.concat(chunks);
     // Both decoders drop a byte order mark.
     this.#body = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes);
@@ -101,7 +102,7 @@ export class Request {
   body<Value>(fields: { readonly [Key in keyof Value]: Decoder<Value[Key]> }): Value {
     if (!this.hasBody) fail(400, "Request body is empty");
     try {
-      return struct(fields)(JSON.parse(this.#body), "");
+      return struct(fields)((this.#parsed ??= JSON.parse(this.#body)), "");
     } catch (error) {
       return fail(400, messageOf(error));
     }

@@ -2,6 +2,8 @@ import { unescape } from "node:querystring";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { isFabricError } from "@revoada/fabric";
+import { denied } from "../acl/authorize.ts";
+import type { Rule } from "../acl/policy.ts";
 import { aclRoutes } from "../api/acl.ts";
 import { agentRoutes } from "../api/agent.ts";
 import { allocationRoutes } from "../api/allocations.ts";
@@ -54,6 +56,25 @@ const patterns = [...new Set(Object.keys(routes).map((key) => key.replace(/^\w+ 
 const localPaths = /^\/(v1\/(agent|status|regions|metrics|jobs\/parse)|ui|$)/;
 const corsPaths = /^\/v1\/(vars?|client\/(fs|stats|allocation|metadata))(\/|$)/;
 
+/** What a write needs at least, for the routes that find the name to authorize in their body. The first match counts. */
+const leastRights: readonly (readonly [RegExp, Rule["type"], capability?: string])[] = [
+  [/^\/v1\/(jobs$|deployment\/)/, "namespace", "submit-job"],
+  [/^\/v1\/validate\//, "namespace", "read-job"],
+  [/^\/v1\/job\//, "namespace"],
+  [/^\/v1\/node\/pool/, "node_pool"],
+  [/^\/v1\/node\//, "node", "write"],
+];
+/** The only write that needs no token has a secret at most. */
+const maxBootstrapBytes = 4_096;
+
+/** Reads the body of a write, unless the caller would be refused whatever it holds. */
+async function receiveAuthorized(request: Request): Promise<void> {
+  if (request.path === "/v1/acl/bootstrap") return request.receiveBody(maxBootstrapBytes);
+  const [, type, capability] = leastRights.find(([pattern]) => pattern.test(request.path)) ?? [];
+  if (!request.rights.mayAnywhere(type, capability)) denied();
+  return request.receiveBody();
+}
+
 function route(request: Request): Handler {
   const { method = "" } = request.message;
   const { path, expression } = patterns.find((pattern) => pattern.expression.test(request.path)) ?? fail(404, "");
@@ -82,11 +103,11 @@ async function dispatch(request: Request): Promise<unknown> {
   if (path.startsWith("/v1/acl/") && !api.settings.acl) fail(400, "ACL support disabled");
   const handler = route(request);
   if (!["", region].includes(request.param("region"))) fail(500, "No path to region");
-  if (message.method !== "GET") await request.receiveBody();
   if (!["", "true", "false"].includes(request.param("stale")))
     fail(400, `Expect \`true\` or \`false\` for \`stale\` query string parameter, got ${request.param("stale")}`);
   const mayBeStale = message.method === "GET" && query.has("stale") && request.flag("stale", true);
   if (!mayBeStale && !localPaths.test(path)) await api.store.catchUp();
+  if (message.method !== "GET") await receiveAuthorized(request);
   return handler(request);
 }
 

@@ -15,8 +15,10 @@ import {
   textOr,
   texts,
 } from "../decode.ts";
+import { fail } from "../errors.ts";
 import { digest, formatUuid, region } from "../names.ts";
 import { hour, minute, second } from "../time.ts";
+import { checkJobSize, maxNameLength } from "./limits.ts";
 import { interpolate, isBatch, isSystem } from "./spec.ts";
 import type {
   Artifact,
@@ -32,6 +34,14 @@ import type {
   Template,
   UpdateStrategy,
 } from "./types.ts";
+
+/** Services and checks repeat the names of their job, group and task. */
+function bounded(decode: Decoder<string>): Decoder<string> {
+  return (value, path) => {
+    const name = decode(value, path);
+    return name.length > maxNameLength ? fail(400, `${path}: expected at most ${maxNameLength} characters`) : name;
+  };
+}
 
 const constraintFields = { LTarget: text, RTarget: text, Operand: text };
 const placementFields = {
@@ -155,7 +165,7 @@ function service(job: string, group: string, task = ""): Decoder<Service> {
       TaskName: textOr(task),
       CheckRestart: optional(struct(checkRestartFields)),
     })(value, path);
-    const name = interpolate(inherited.Name, names);
+    const name = bounded(text)(interpolate(inherited.Name, names), `${path}.Name`);
     const shared = { PortLabel: text, OnUpdate: textOr(inherited.OnUpdate), TaskName: textOr(inherited.TaskName) };
     const check = struct<Check>({
       Name: textOr(`service: "${name}" check`),
@@ -192,7 +202,7 @@ function service(job: string, group: string, task = ""): Decoder<Service> {
 
 function groupTask(job: string, group: string, restart: RestartPolicy): Decoder<Task> {
   return (value, path) => {
-    const { Name } = struct({ Name: text })(value, path);
+    const { Name } = struct({ Name: bounded(text) })(value, path);
     const task = struct<Task>({
       Name: text,
       Driver: text,
@@ -264,7 +274,7 @@ function taskGroup(job: JobHead): Decoder<TaskGroup> {
   const migrate = struct(migrateFields, struct(migrateFields, migrateDefaults)(job.Migrate, "Job.Migrate"));
   return (value, path) => {
     const head = struct({
-      Name: text,
+      Name: bounded(text),
       Count: optional(integer),
       RestartPolicy: restart,
       Scaling: struct({ Min: or(integer, 1) }),
@@ -310,11 +320,12 @@ function taskGroup(job: JobHead): Decoder<TaskGroup> {
 
 /** Decodes a job of the API and fills in Nomad's defaults; a canonical job stays as it is. `namespace` overrides the job's own. */
 export function canonicalize(value: unknown, namespace?: string): JobSpec {
-  const { ID, Type } = struct({ ID: text, Type: textOr("service") })(value, "Job");
+  checkJobSize(value);
+  const { ID, Type } = struct({ ID: bounded(text), Type: textOr("service") })(value, "Job");
   const identity = {
     ID: text,
-    Name: textOr(ID),
-    Namespace: namespace === undefined ? textOr("default") : () => namespace,
+    Name: bounded(textOr(ID)),
+    Namespace: bounded(namespace === undefined ? textOr("default") : () => namespace),
     Type: () => Type,
   };
   const head = struct<JobHead>({
@@ -354,6 +365,7 @@ export function canonicalize(value: unknown, namespace?: string): JobSpec {
     DispatchIdempotencyToken: text,
     Payload: optional(base64),
   })(value, "Job");
+  checkJobSize(job);
   return job.Datacenters.length === 0 ? { ...job, Datacenters: ["*"] } : job;
 }
 

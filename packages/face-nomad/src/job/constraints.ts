@@ -1,8 +1,9 @@
-import { RE2JS } from "re2js";
+import { MeteredRegex } from "@revoada/format/hcl";
 import { type Fields, own } from "../decode.ts";
 import { messageOf, quote } from "../errors.ts";
 import { compareText } from "../names.ts";
 import type { Constraint } from "./types.ts";
+import { stepLimit } from "./limits.ts";
 
 interface Version {
   readonly numbers: readonly number[];
@@ -32,7 +33,7 @@ const members = (set: string): readonly string[] => set.split(",").map((member) 
 
 function parseRange(range: string): readonly { readonly operator: string; readonly bound: Version | undefined }[] {
   return members(range).map((term) => {
-    const [, operator = "=", bound = ""] = /^(~>|[<>!]=|[<>=])?\s*(.*)$/.exec(term) ?? [];
+    const [, operator = "=", bound = ""] = /^(~>|[<>!]=|[<>=])?\s*(.*)$/s.exec(term) ?? [];
     return { operator, bound: parseVersion(bound) };
   });
 }
@@ -49,8 +50,9 @@ function isInRange(text: string, range: string): boolean {
 
 type Test = (left: string, right: string) => boolean;
 
+const regexOf = (pattern: string): MeteredRegex => new MeteredRegex(pattern, stepLimit(10_000, "the regular expression"));
 const equals: Test = (left, right) => left === right;
-const containsAll: Test = (left, right) => members(right).every((member) => members(left).includes(member));
+const containsAll: Test = (left, right) => new Set(members(right)).isSubsetOf(new Set(members(left)));
 
 function ordered(operator: string): Test {
   return (left, right) => {
@@ -70,7 +72,7 @@ const tests: Fields<Test> = {
   ">=": ordered(">="),
   version: isInRange,
   semver: isInRange,
-  regexp: (left, right) => RE2JS.compile(right).matcher(left).find(),
+  regexp: (left, right) => regexOf(right).test(left),
   set_contains: containsAll,
   set_contains_all: containsAll,
   set_contains_any: (left, right) => members(right).some((member) => members(left).includes(member)),
@@ -105,7 +107,7 @@ export function* constraintErrors({ LTarget, RTarget, Operand }: Constraint): Ge
       yield `Version constraint is invalid: Malformed constraint: ${RTarget}`;
   } else if (Operand === "regexp") {
     try {
-      RE2JS.compile(RTarget);
+      regexOf(RTarget);
     } catch (error) {
       yield `Regular expression failed to compile: ${messageOf(error)}`;
     }

@@ -6,6 +6,7 @@ import { formatDuration, second } from "../time.ts";
 import { constraintErrors } from "./constraints.ts";
 import { expressionsOf, parseCron } from "./cron.ts";
 import { disconnectErrors, olderDisconnectErrors } from "./disconnect.ts";
+import { maxCount } from "./limits.ts";
 import { isBatch, isSystem, portsOf, servicesOf } from "./spec.ts";
 import type {
   Artifact,
@@ -25,8 +26,6 @@ import type {
 } from "./types.ts";
 
 type Errors = Generator<string>;
-
-const maxCount = 50_000;
 
 function* nested(errors: Errors, prefix = ""): Errors {
   const messages = [...errors];
@@ -110,6 +109,7 @@ function* updateErrors(update: UpdateStrategy): Errors {
     yield `Invalid health check given: ${quote(HealthCheck)}`;
   if (MaxParallel < 0) yield `Max parallel can not be less than zero: ${MaxParallel} < 0`;
   if (Canary < 0) yield `Canary count can not be less than zero: ${Canary} < 0`;
+  if (Canary > maxCount) yield `Canary count can not exceed ${maxCount}`;
   if (Canary === 0 && update.AutoPromote) yield "Auto Promote requires a Canary count greater than zero";
   if (MinHealthyTime < 0) yield `Minimum healthy time may not be less than zero: ${healthy}`;
   if (HealthyDeadline <= 0) yield `Healthy deadline must be greater than zero: ${deadline}`;
@@ -295,7 +295,7 @@ function* periodicErrors(periodic: Periodic): Errors {
 
 function* parameterErrors({ Payload, MetaRequired, MetaOptional }: NonNullable<JobSpec["ParameterizedJob"]>): Errors {
   if (!["optional", "required", "forbidden"].includes(Payload)) yield `Unknown payload requirement: ${quote(Payload)}`;
-  const both = MetaRequired.filter((key) => MetaOptional.includes(key));
+  const both = [...new Set(MetaRequired).intersection(new Set(MetaOptional))];
   if (both.length > 0)
     yield `Required and optional meta keys should be disjoint. Following keys exist in both: [${both.join(" ")}]`;
 }
@@ -309,6 +309,8 @@ export function* jobErrors(job: JobSpec): Generator<string> {
   if (job.Type !== "service" && !isBatch(job) && !isSystem(job)) yield `Invalid job type: ${quote(job.Type)}`;
   if (job.Datacenters.includes("")) yield "Job datacenter must be non-empty string";
   if (job.TaskGroups.length === 0) yield "Missing job task groups";
+  const total = job.TaskGroups.reduce((sum, { Count }) => sum + Count, 0);
+  if (total > maxCount && job.TaskGroups.length > 1) yield `Total count of task groups can't exceed ${maxCount}`;
   yield* placementErrors(job, job);
   yield* nameErrors(job.TaskGroups, "Job task group", "group");
   for (const { Name, Count } of job.TaskGroups)

@@ -1,6 +1,7 @@
 /** The rules of the job specification that involve several fields: shorthands and inheritance. */
 import type { PlainValue } from "@revoada/fabric";
 import { asString, HclError, type ScopedBlock } from "@revoada/format/hcl";
+import { checkJobSize } from "../job/limits.ts";
 import type { ApiObject } from "./schema.ts";
 
 const objects = (list: PlainValue | undefined): readonly ApiObject[] => (list ?? []) as readonly ApiObject[];
@@ -51,6 +52,7 @@ export function finishTask(task: ApiObject): ApiObject {
 
 /** Passes `vault` and `secret` blocks down to the tasks. */
 export function finishGroup({ vault = null, secrets, ...group }: ApiObject): ApiObject {
+  checkJobSize(objects(group["Tasks"]).map(() => secrets));
   const tasks = objects(group["Tasks"]).map((task) => ({
     ...task,
     Vault: task["Vault"] ?? vault,
@@ -62,6 +64,7 @@ export function finishGroup({ vault = null, secrets, ...group }: ApiObject): Api
 /** Names the job after its label, and gives each task outside a group a group of its own. */
 export function finishJob({ label = "", tasks, vault = null, secrets = null, ...job }: ApiObject): ApiObject {
   const implied = objects(tasks).map((task) => ({ Name: task["Name"] ?? "", Tasks: [task] }));
+  checkJobSize([...implied, ...objects(job["TaskGroups"]).flatMap(({ Tasks }) => objects(Tasks))].map(() => secrets));
   const groups = [...implied, ...objects(job["TaskGroups"])].map((group) => finishGroup({ ...group, vault, secrets }));
   return { ...job, ID: job["ID"] ?? label, Name: job["Name"] ?? label, TaskGroups: orNull(groups) };
 }

@@ -1,4 +1,6 @@
 import { checkBody, declarationBlocks, fileScope, type HclBody, HclError, parseHcl } from "@revoada/format/hcl";
+import { ApiError } from "../errors.ts";
+import { checkJobSize } from "../job/limits.ts";
 import { atMostOne, decodeBlock } from "./decode.ts";
 import { jobFunctions } from "./functions.ts";
 import { job } from "./job-schema.ts";
@@ -33,5 +35,11 @@ export function parseJobspec(text: string, options: JobspecOptions = {}): Record
   });
   const block = atMostOne(file.blocks.filter(({ type }) => type === "job").map((found) => ({ ...found, scope })));
   if (block === undefined) throw new HclError(file.range, "Missing job block", "A job block is required");
-  return decodeBlock(block, job);
+  try {
+    const decoded = decodeBlock(block, job);
+    checkJobSize(decoded);
+    return decoded;
+  } catch (error) {
+    throw error instanceof ApiError ? new HclError(block.range, "Job too large", `${error.message}.`) : error;
+  }
 }

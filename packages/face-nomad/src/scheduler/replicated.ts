@@ -1,4 +1,5 @@
 import { own } from "../decode.ts";
+import { maxCount } from "../job/limits.ts";
 import { findGroup, isBatch } from "../job/spec.ts";
 import type { TaskGroup } from "../job/types.ts";
 import {
@@ -180,7 +181,7 @@ export class ReplicatedGroup {
     const candidates = this.#allocations().filter((one) => isCanary(one) === withCanaries && one.NextAllocation === "");
     const bySlot = Map.groupBy(candidates, ({ slot }) => slot);
     const isHeldBack = this.#isHalted() || (this.#wantedCanaries() > 0 && !withCanaries);
-    for (let slot = 0; slot < count && !this.#plan.tx.isFull; slot += 1) {
+    for (let slot = 0; slot < Math.min(count, maxCount) && !this.#plan.tx.isFull; slot += 1) {
       const earlier = (bySlot.get(slot) ?? []).sort((a, b) => b.CreateTime - a.CreateTime);
       const holder = earlier.find((one) => holdsSlot(one, this.#job));
       if (holder !== undefined && !this.#isReplacementDue(holder)) continue;

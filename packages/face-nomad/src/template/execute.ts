@@ -1,3 +1,6 @@
+import type { Spend } from "@revoada/format/hcl";
+import { stepLimit } from "../job/limits.ts";
+import { regexHelpers } from "./helpers.ts";
 import { MissingDependency } from "./lookups.ts";
 import type { Branch, Operand, Pipeline, Statement, Templates } from "./parse.ts";
 import { TemplateError } from "./scan.ts";
@@ -32,15 +35,24 @@ export class Execution {
   readonly #templates: Templates;
   readonly #functions: TemplateFunctions;
   readonly #errorOnMissingKey: boolean;
-  #steps = 0;
+  readonly #spend: Spend;
   #written = 0;
   #callDepth = 0;
   #line = 1;
 
-  constructor(templates: Templates, functions: TemplateFunctions, errorOnMissingKey: boolean) {
+  constructor(templates: Templates, functions: TemplateFunctions, errorOnMissingKey: boolean, shared?: Spend) {
+    const own = stepLimit(maxSteps, "the template");
+    this.#spend = (steps) => {
+      own(steps);
+      shared?.(steps);
+    };
     this.#templates = templates;
-    this.#functions = { ...functions, executeTemplate: (name, dot = null) => this.#render(textOf(name), dot) };
+    this.#functions = { ...functions, ...regexHelpers(this.#spend), executeTemplate: (name, dot = null) => this.#render(textOf(name), dot) };
     this.#errorOnMissingKey = errorOnMissingKey;
+  }
+
+  defines(name: string): boolean {
+    return Object.hasOwn(this.#functions, name);
   }
 
   run(): string {
@@ -91,12 +103,13 @@ export class Execution {
 
   #branch({ kind, pipeline, body, otherwise }: Branch, frame: Frame): Jump {
     const value = this.#pipeline(pipeline, frame);
-    if (!isTrue(value)) return this.#block(otherwise, frame);
+    if (!this.#isTrue(value)) return this.#block(otherwise, frame);
     if (kind !== "range") return this.#block(body, kind === "with" ? { ...frame, dot: value } : frame);
     const entries = entriesOf(value);
     this.#spend(entries.length);
     for (const [key, item] of entries) {
       const inner = this.#enter(frame, item);
+      this.#spend(pipeline.variables.length / 8);
       assign(pipeline, pipeline.variables.length === 2 ? [key, item] : [item], inner);
       if (this.#block(body, inner) === "break") break;
     }
@@ -105,6 +118,7 @@ export class Execution {
 
   #pipeline(pipeline: Pipeline, frame: Frame): unknown {
     this.#line = pipeline.line;
+    this.#spend(pipeline.variables.length / 8);
     let piped: unknown[] = [];
     for (const [head, ...operands] of pipeline.commands) {
       // `and` and `or` stop at the first argument that decides the result.
@@ -112,7 +126,7 @@ export class Execution {
       const args: unknown[] = [];
       for (const operand of operands) {
         args.push(this.#operand(operand, [], frame));
-        if (stopsAt !== undefined && isTrue(args.at(-1)) === stopsAt) break;
+        if (stopsAt !== undefined && this.#isTrue(args.at(-1)) === stopsAt) break;
       }
       piped = [this.#operand(head, [...args, ...piped], frame)];
     }
@@ -166,6 +180,14 @@ export class Execution {
     return result;
   }
 
+  /** Testing a map lists its keys. */
+  #isTrue(value: unknown): boolean {
+    const plain = underlying(value);
+    if (Array.isArray(plain)) return plain.length > 0;
+    if (typeof plain === "object") this.#spend(Object.keys(plain ?? {}).length / 8);
+    return isTrue(plain);
+  }
+
   #enter(frame: Frame, dot: unknown): Frame {
     this.#spend(frame.variables.size / 8);
     return { ...frame, dot, variables: new Map(frame.variables) };
@@ -173,12 +195,8 @@ export class Execution {
 
   #write(text: string, frame: Frame): undefined {
     checkSize((this.#written += text.length));
+    this.#spend(text.length / bytesPerStep);
     frame.output.push(text);
-  }
-
-  #spend(steps: number): void {
-    this.#steps += steps;
-    if (this.#steps > maxSteps) throw new Error(`the template takes more than ${maxSteps} steps`);
   }
 }
 

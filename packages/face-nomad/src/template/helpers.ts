@@ -1,8 +1,7 @@
 import { createHmac, hash } from "node:crypto";
 import type { PlainValue } from "@revoada/fabric";
 import { writeYaml } from "@revoada/format";
-import { regexReplace } from "@revoada/format/hcl";
-import { RE2JS } from "re2js";
+import { MeteredRegex, regexReplace, type Spend } from "@revoada/format/hcl";
 import {
   checkSize,
   integers,
@@ -53,11 +52,11 @@ const consulTemplate = {
   base64URLDecode: onText((text) => Buffer.from(text, "base64url").toString()),
   base64URLEncode: onText((text) => Buffer.from(text).toString("base64").replaceAll("+", "-").replaceAll("/", "_")),
   byTag: (services) => {
-    const tagsOf = (service: unknown): unknown[] => listOf(ownField(service, "Tags"));
-    const tags = new Set(listOf(services).flatMap(tagsOf));
-    return Object.fromEntries(
-      Array.from(tags, (tag) => [tag, listOf(services).filter((service) => tagsOf(service).includes(tag))]),
+    const tagged = listOf(services).flatMap((service) =>
+      Array.from(new Set(listOf(ownField(service, "Tags"))), (tag) => ({ tag: textOf(tag), service })),
     );
+    const groups = Map.groupBy(tagged, ({ tag }) => tag);
+    return Object.fromEntries(Array.from(groups, ([tag, members]) => [tag, members.map(({ service }) => service)]));
   },
   contains: (item, collection) => includes(collection, item),
   containsAll: (items, collection) => new Set(listOf(items)).isSubsetOf(new Set(listOf(collection))),
@@ -77,8 +76,6 @@ const consulTemplate = {
   parseInt: parser("an integer", /^[+-]?\d{1,19}$/, BigInt),
   parseUint: parser("an unsigned integer", /^\d{1,20}$/, BigInt),
   parseJSON: onText((text) => JSON.parse(text || "{}")),
-  regexMatch: onText((pattern, text) => RE2JS.compile(pattern).matcher(text).find()),
-  regexReplaceAll: onText((pattern, replacement, text) => regexReplace(text, pattern, replacement)),
   replaceAll: onText((from, to, text) => join(text.split(from), to)),
   split: onText((separator, text) => (text.trim() === "" ? [] : text.trim().split(separator))),
   splitToMap: onText((outer, inner, text) =>
@@ -138,6 +135,14 @@ export const helpers: TemplateFunctions = {
   sprig_trimSuffix: consulTemplate.trimSuffix,
   sprig_upper: consulTemplate.toUpper,
 };
+
+/** The functions of consul-template whose work does not follow from the size of their arguments. */
+export function regexHelpers(spend: Spend): TemplateFunctions {
+  return {
+    regexMatch: onText((pattern, text) => new MeteredRegex(pattern, spend).test(text)),
+    regexReplaceAll: onText((pattern, replacement, text) => regexReplace(text, pattern, replacement, spend)),
+  };
+}
 
 function integerOf(value: unknown): bigint {
   return BigInt(Number(textOf(value)));

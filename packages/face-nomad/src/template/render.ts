@@ -1,3 +1,4 @@
+import type { Spend } from "@revoada/format/hcl";
 import { builtins } from "./builtins.ts";
 import { Execution } from "./execute.ts";
 import { helpers } from "./helpers.ts";
@@ -10,6 +11,8 @@ export { MissingDependency, type TemplateSources } from "./lookups.ts";
 /** The settings of a `template` block that affect rendering. */
 export interface TemplateOptions extends Delimiters {
   readonly errorOnMissingKey?: boolean;
+  /** A budget that several templates share. */
+  readonly spend?: Spend;
 }
 
 const consulFunctions =
@@ -30,13 +33,14 @@ export function checkTemplate(text: string, options: TemplateOptions = {}): void
 function prepare(text: string, sources: TemplateSources, options: TemplateOptions): Execution {
   const templates = parseTemplate(text, options);
   const functions = { ...builtins, ...helpers, ...lookups(sources) };
+  const execution = new Execution(templates, functions, options.errorOnMissingKey ?? false, options.spend);
   for (const [name, line] of templates.calls) {
     if (consulFunctions.test(name))
       throw new TemplateError(line, `function "${name}" needs Consul, which is not supported`);
     if (vaultFunctions.test(name))
       throw new TemplateError(line, `function "${name}" needs Vault, which is not supported`);
-    if (name !== "executeTemplate" && !Object.hasOwn(functions, name))
+    if (!execution.defines(name))
       throw new TemplateError(line, `function "${name}" not defined`);
   }
-  return new Execution(templates, functions, options.errorOnMissingKey ?? false);
+  return execution;
 }

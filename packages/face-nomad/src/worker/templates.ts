@@ -1,17 +1,21 @@
 import { isFabricError, type ObjectCatalog } from "@revoada/fabric";
 import { type FaceWorkerContext, type KubernetesObject, refOf, retry, sleep } from "@revoada/workload";
 import { taskMayRead } from "../acl/authorize.ts";
+import { stepLimit } from "../job/limits.ts";
 import type { Template } from "../job/types.ts";
 import { digest } from "../names.ts";
 import { Mirror, type Query } from "../state/mirror.ts";
 import type { Variable } from "../state/records.ts";
 import { schemas } from "../state/tables.ts";
+import { parseEnvironment } from "../template/environment.ts";
 import { MissingDependency, renderTemplate, type TemplateSources } from "../template/render.ts";
 import { toMs } from "../time.ts";
 import type { Sandbox } from "./sandbox.ts";
 
 /** A variable may be missing only because this node cannot decrypt it yet, which no change announces. */
 const missingRetryMs = 30_000;
+/** For all templates of a task together. A step also stands for 32 bytes of output. */
+const maxSteps = 2_000_000;
 const decrypted = new WeakMap<KubernetesObject, Variable>();
 const mirrors = new WeakMap<
   ObjectCatalog,
@@ -41,18 +45,6 @@ function sharedMirror({ objects, clock, logger }: FaceWorkerContext, signal: Abo
     shared.stop.abort();
   });
   return shared.mirror;
-}
-
-/** Parses `KEY=value` lines. Double quotes allow JSON's escapes, single quotes none. */
-function parseEnvironment(text: string): (readonly [string, string])[] {
-  return text.split("\n").flatMap((line, index) => {
-    if (/^\s*(#|$)/.test(line)) return [];
-    const [, name, value = ""] = /^(?:export\s+)?([A-Za-z_][\w./]*)\s*=\s*(.*)$/.exec(line.trim()) ?? [];
-    if (name === undefined) throw new Error(`error parsing env template: line ${index + 1} is not KEY=value`);
-    const unquote = (part: string): string =>
-      part.startsWith('"') ? (JSON.parse(part) as string) : part.startsWith("'") ? part.slice(1, -1) : "";
-    return [[name, value.replaceAll(/"(?:[^"\\]|\\.)*"|'[^']*'|\s*#.*/g, unquote)] as const];
-  });
 }
 
 interface Output {
@@ -148,11 +140,13 @@ export class Templates {
           .filter(taskMayRead(query, identity)),
       file: (path) => directory.readText(sandbox.resolve(path)),
     };
+    const spend = stepLimit(maxSteps, "rendering the task's templates");
     const outputs = sandbox.task.Templates.map((template) => {
       const options = {
         left: template.LeftDelim,
         right: template.RightDelim,
         errorOnMissingKey: template.ErrMissingKey,
+        spend,
       };
       return {
         template,
