@@ -6,6 +6,8 @@ import { Unit } from "./unit.ts";
 
 /** Bounds templates that want ever new instances of themselves. */
 const maxUnits = 4096;
+/** Each instance is parsed from its own copy of the template. */
+const maxSourceLength = 8 * 1024 * 1024;
 const pulling = new Set<Relation>(["Requires", "Requisite", "Wants", "BindsTo", "Upholds"]);
 
 export function checkUnitName(name: string): void {
@@ -60,13 +62,16 @@ export class UnitTable {
     this.#units.set(name, unit);
     this.#edges = undefined;
     const queue = [unit];
+    let length = this.all().reduce((sum, one) => sum + sourceLength(one), 0);
     for (const next of queue) {
       for (const dependency of this.dependencies(next)) {
-        if (this.get(dependency.name) !== undefined || this.#units.size >= maxUnits) continue;
+        if (this.#units.size >= maxUnits || length > maxSourceLength) return unit;
+        if (this.get(dependency.name) !== undefined) continue;
         const canonical = this.files.canonicalName(dependency.name);
         const loaded = new Unit(canonical, this.files.source(canonical));
         this.#units.set(canonical, loaded);
         queue.push(loaded);
+        length += sourceLength(loaded);
       }
     }
     return unit;
@@ -137,6 +142,10 @@ export class UnitTable {
     }
     return edges;
   }
+}
+
+function sourceLength({ source }: Unit): number {
+  return source.files.reduce((sum, { text }) => sum + text.length, 0);
 }
 
 function isInUse({ name, state, active, settings }: Unit): boolean {

@@ -26,6 +26,9 @@ export interface Calendar {
 const dayNames = ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
 const lowest = [1970, 1, 1, 0, 0, 0];
 const highest = [2199, 12, 31, 23, 59, 59];
+/** As in systemd. */
+const maxRanges = 240;
+const quarterHourMs = 900_000;
 const shorthands = new Map([
   ["minutely", "*:*"],
   ["hourly", "*:0"],
@@ -108,6 +111,7 @@ export function parseCalendar(text: string): Calendar {
   if (words.length > 0) invalid();
   const isFromEnd = /~\d/.test(date);
   const parts = [...["*", ...date.split(/[-~]/)].slice(-3), ...[...time.split(":"), "0"].slice(0, 3)];
+  if (parts.some((part) => part.split(",").length > maxRanges + 1)) invalid();
   const fields = parts.map((part, index) =>
     (part === "*" ? [] : part.split(","))
       .map((range) => parseRange(range, index, isFromEnd && index === 2))
@@ -178,6 +182,7 @@ export function nextElapseMs(calendar: Calendar, afterMs: number): number | unde
       .map((shiftMs) => localMs - offsetMs(zone, localMs + shiftMs))
       .find((atMs) => atMs > afterMs && atMs + offsetMs(zone, atMs) === localMs);
     if (instantMs !== undefined) return instantMs;
-    fromMs = localMs;
+    // Clocks skip whole quarters of an hour.
+    fromMs = (Math.floor(localMs / quarterHourMs) + 1) * quarterHourMs - 1000;
   }
 }

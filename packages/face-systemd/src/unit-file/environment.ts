@@ -1,8 +1,11 @@
 import type { Command } from "./command.ts";
+import { SettingError } from "./words.ts";
+
+const maxExpandedLength = 4 * 1024 * 1024;
 
 // A value is any number of quoted parts, then unquoted text up to the end of the line.
 const assignmentPattern =
-  /[ \t]*(?:[#;].*|([^=\n]*)=[ \t]*((?:(?:'[^']*'|"(?:\\[^]|[^"\\])*")[ \t]*)*)((?:\\[^]|[^\\\n])*)|.*)\n?/g;
+  /[ \t]*(?:[#;].*|([^=\n]*)=[ \t]*((?:(?:'[^']*'|"(?:\\[^]|[^"\\])*")[ \t]*)*)((?:\\[^]|[^\\\n])*)|[^\n]*)\n?/g;
 const quotedPattern = /'([^']*)'|"((?:\\[^]|[^"\\])*)"/g;
 
 /** Reads a file of `EnvironmentFile=`, as systemd.exec(5) describes it. */
@@ -34,11 +37,19 @@ function splitValue(value: string): string[] {
 export function expandArguments({ argv, prefixes }: Command, environment: readonly string[]): readonly string[] {
   if (prefixes.includes(":")) return argv;
   const variables = toVariables(environment);
+  let length = 0;
+  const valueOf = (name: string): string => {
+    const value = variables.get(name) ?? "";
+    length += value.length;
+    if (length > maxExpandedLength) throw new SettingError(`variables expand the command beyond ${maxExpandedLength} characters`);
+    return value;
+  };
   return argv.flatMap((word) =>
     /^\$(?![{$])/.test(word)
-      ? splitValue(variables.get(word.slice(1)) ?? "")
-      : word.replace(/\$\$|\$\{([^}:]*)\}/g, (_, name?: string) =>
-          name === undefined ? "$" : (variables.get(name) ?? ""),
-        ),
+      ? splitValue(valueOf(word.slice(1)))
+      : word.replace(/\$\$|\$\{([^}:]*)(\}?)/g, (whole, name?: string, close?: string) => {
+          if (name === undefined) return "$";
+          return close === "" ? whole : valueOf(name);
+        }),
   );
 }

@@ -64,6 +64,7 @@ function directoryNames(name: string): string[] {
 export class FileSet {
   readonly entries: ReadonlyMap<string, FileEntry>;
   readonly #directories: ReadonlyMap<string, readonly string[]>;
+  readonly #replicas = new Map<string, number>();
 
   constructor(entries: Iterable<readonly [string, FileEntry]> = []) {
     this.entries = new Map(entries);
@@ -122,9 +123,9 @@ export class FileSet {
 
   /** The name of a replica of a unit, if the unit has that many. */
   replicaOf(name: string, index: number): string | undefined {
-    return readDefinition(name, this.source(name).files).settings.Replicas >= index
-      ? replicaName(name, index)
-      : undefined;
+    const replicas = this.#replicas.get(name) ?? readDefinition(name, this.source(name).files).settings.Replicas;
+    if (this.#replicas.size < 4_096) this.#replicas.set(name, replicas);
+    return replicas >= index ? replicaName(name, index) : undefined;
   }
 
   #replica(name: string): UnitSource["replica"] {

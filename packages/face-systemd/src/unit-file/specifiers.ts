@@ -19,11 +19,14 @@ const unplaced: MachineFacts = {
   d: "/run/credentials",
 };
 
+/** `%n` has two characters and can stand for 255, in each of thousands of instances. */
+const maxGrowth = 32 * 1024;
+
 function unescapeName(text: string): string {
   return unescapeText(text.replaceAll("-", "/"));
 }
 
-/** Returns a function that resolves the `%` specifiers of systemd.unit(5). */
+/** Returns a function that resolves the `%` specifiers of systemd.unit(5), in the texts of one unit. */
 export function specifierResolver(name: string, facts: MachineFacts = {}): (text: string) => string {
   const { prefix, instance = "" } = splitName(name);
   const last = prefix.slice(prefix.lastIndexOf("-") + 1);
@@ -41,10 +44,13 @@ export function specifierResolver(name: string, facts: MachineFacts = {}): (text
     J: unescapeName(last),
     f: `/${unescapeName(instance || prefix)}`.replace("//", "/"),
   };
+  let growth = 0;
   return (text) =>
     text.replace(/%([%A-Za-z\d])/g, (whole, letter: string) => {
       const value = values[letter];
       if (value === undefined) throw new SettingError(`unknown specifier ${whole}`);
+      growth += value.length - whole.length;
+      if (growth > maxGrowth) throw new SettingError(`specifiers add more than ${maxGrowth} characters to the unit`, true);
       return value;
     });
 }
