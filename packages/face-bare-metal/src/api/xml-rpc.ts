@@ -1,15 +1,40 @@
 import { stripVTControlCharacters } from "node:util";
-import { parseXml, XmlElement } from "@rgrove/parse-xml";
+import { FormatInvalidError } from "@revoada/format";
+import { parseXml, XmlElement, XmlError } from "@rgrove/parse-xml";
 
 export interface MethodCall {
   readonly methodName: string;
   readonly params: readonly unknown[];
 }
 
-/** Parses a `methodCall` document. Throws if it is malformed. */
+const maxDepth = 128;
+/** Comments, CDATA sections, instructions and declarations, which hold no elements, and then tags. */
+const markup = /<!--[^]*?(?:-->|$)|<!\[CDATA\[[^]*?(?:\]\]>|$)|<\?[^]*?(?:\?>|$)|<(?:[^<>"']|"[^<"]*"|'[^<']*')*>?/g;
+
+function invalid(reason: string): never {
+  throw new FormatInvalidError("request", reason);
+}
+
+/** The XML parser recurses, so the depth is checked before it runs. */
+function rootOf(xml: string): XmlElement | null {
+  if (/<!DOCTYPE/.test(xml.slice(0, xml.search(/<\w/)))) invalid("a document type is not allowed");
+  let depth = 0;
+  for (const [tag] of xml.matchAll(markup)) {
+    if (tag.startsWith("</")) depth = Math.max(0, depth - 1);
+    else if (!/^<[!?]|\/>$/.test(tag) && ++depth > maxDepth) invalid(`more than ${maxDepth} levels of elements`);
+  }
+  try {
+    return parseXml(xml).root;
+  } catch (error) {
+    if (error instanceof XmlError) invalid(error.message);
+    throw error;
+  }
+}
+
+/** Parses a `methodCall` document. Throws `FORMAT_INVALID`. */
 export function parseCall(xml: string): MethodCall {
-  const { root } = parseXml(xml);
-  if (root?.name !== "methodCall") throw new Error("expected a methodCall");
+  const root = rootOf(xml);
+  if (root?.name !== "methodCall") invalid("expected a methodCall");
   const params = children(root, "params").flatMap((list) => children(list, "param"));
   return {
     methodName: child(root, "methodName").text.trim(),
@@ -25,7 +50,7 @@ function children(parent: XmlElement, name?: string): XmlElement[] {
 
 function child(parent: XmlElement, name: string): XmlElement {
   const [found] = children(parent, name);
-  if (found === undefined) throw new Error(`expected ${name} in ${parent.name}`);
+  if (found === undefined) invalid(`expected ${name} in ${parent.name}`);
   return found;
 }
 

@@ -18,8 +18,14 @@ export function groupsOfConfig(path: string, text: string, env: Environment): Pr
   return new ConfigReader(path, text, env).groups();
 }
 
+/** `numprocs`, groups, `[DEFAULT]` and `[include]` each repeat options. This bounds what one configuration expands to. */
+const maxExpandedLength = 16 * 1024 * 1024;
+/** What a process or a file counts beyond its text. */
+const overheadLength = 1_024;
+
 class ConfigReader {
-  readonly #sections = new Map<string, Section>();
+  readonly #sections = new Map<string, Section & { readonly options: Record<string, string> }>();
+  #expandedLength = 0;
   readonly #env: Environment;
   /** Options of `[supervisord]` that its child processes inherit. */
   readonly #inherited: Options;
@@ -28,8 +34,13 @@ class ConfigReader {
     this.#env = env;
     this.#add(parseIni(path, text));
     const patterns = this.#read("include", ["files"])["files"]?.split(/\s+/) ?? [];
-    for (const included of patterns.flatMap((pattern) => globSync(resolve(dirname(path), pattern)).sort()))
-      this.#add(parseIni(included, readText(included)));
+    for (const pattern of new Set(patterns)) {
+      for (const included of globSync(resolve(dirname(path), pattern)).sort()) {
+        const content = readText(included);
+        inSection(this.#sections.get("include") as Section, () => this.#charge({ content }));
+        this.#add(parseIni(included, content));
+      }
+    }
     this.#inherited = this.#read("supervisord", ["environment", "user", "umask", "directory"]);
   }
 
@@ -51,9 +62,25 @@ class ConfigReader {
   /** A repeated section adds to the earlier one. */
   #add(sections: readonly Section[]): void {
     for (const section of sections) {
-      const options = { ...this.#sections.get(section.header)?.options, ...section.options };
+      const options = Object.assign(this.#sections.get(section.header)?.options ?? {}, section.options);
       this.#sections.set(section.header, { ...section, options });
     }
+  }
+
+  #charge(options: Options, overhead = overheadLength): void {
+    this.#expandedLength += Object.entries(options).reduce((sum, [key, { length }]) => sum + key.length + length + 32, overhead);
+    if (this.#expandedLength > maxExpandedLength)
+      throw new OptionError(`the configuration expands beyond ${maxExpandedLength} characters`);
+  }
+
+  #expandAll(options: Options, variables: ReadonlyMap<string, string>): Options {
+    return Object.fromEntries(
+      Object.keys(options).map((key) => {
+        const value = option(options, key, (text) => expand(text, variables));
+        this.#charge({ [key]: value }, 0);
+        return [key, value];
+      }),
+    );
   }
 
   #variables({ path }: Section, own: Options = {}, env: Environment = {}): ReadonlyMap<string, string> {
@@ -68,7 +95,7 @@ class ConfigReader {
     const section = this.#sections.get(header);
     if (section === undefined) return {};
     const entries = Object.entries(section.options).filter(([key]) => keys.includes(key));
-    return inSection(section, () => expandAll(Object.fromEntries(entries), this.#variables(section)));
+    return inSection(section, () => this.#expandAll(Object.fromEntries(entries), this.#variables(section)));
   }
 
   #members(header: string): string[] {
@@ -98,7 +125,7 @@ class ConfigReader {
       events = "",
       ...options
     } = { ...this.#sections.get("DEFAULT")?.options, ...section.options };
-    const counts = expandAll({ numprocs, numprocs_start }, this.#variables(section));
+    const counts = this.#expandAll({ numprocs, numprocs_start }, this.#variables(section));
     const [count, first] = [
       option(counts, "numprocs", integer(0, maxGroupSize)),
       option(counts, "numprocs_start", integer()),
@@ -108,6 +135,7 @@ class ConfigReader {
       ...options,
       ...(isListener(section.header) ? { events } : {}),
     };
+    this.#charge({ ...this.#inherited, ...template });
     if (template["events"] === "") throw new OptionError('an event listener requires an "events" line');
     if (count > 1 && !template["process_name"]?.includes("%(process_num)"))
       throw new OptionError("process_name must contain %(process_num) when numprocs is more than 1");
@@ -125,19 +153,14 @@ class ConfigReader {
       const env = { ...shared, ...own };
       const expanded = {
         ...this.#inherited,
-        ...expandAll(template, this.#variables(section, names, env)),
+        ...this.#expandAll(template, this.#variables(section, names, env)),
         environment: formatEnvironment(env),
       };
+      this.#charge({ ...this.#inherited, environment: expanded.environment });
       processConfig(expanded);
       return expanded;
     });
   }
-}
-
-function expandAll(options: Options, variables: ReadonlyMap<string, string>): Options {
-  return Object.fromEntries(
-    Object.keys(options).map((key) => [key, option(options, key, (text) => expand(text, variables))]),
-  );
 }
 
 function nameOf(header: string): string {

@@ -25,7 +25,7 @@ export function parseIni(path: string, text: string): Section[] {
     const header = /^\[(.+)\]/.exec(content)?.[1];
     const separator = content.search(/[=:]/);
     if (options !== undefined && open !== undefined && indent > open.indent) {
-      options[open.key] = `${options[open.key]}\n${content}`.trim();
+      options[open.key] = options[open.key] === "" ? content : `${options[open.key]}\n${content}`;
     } else if (header !== undefined) {
       sections.push({ header, path, line, options: {} });
       open = undefined;
@@ -50,13 +50,19 @@ export function inSection<T>({ header, path, line }: Section, read: () => T): T 
   }
 }
 
+/** Linux passes at most this much in one argument or variable. */
+const maxGrowth = 128 * 1024;
+
 /** Expands Python's `%(name)s` and `%(name)02d`. */
 export function expand(text: string, variables: ReadonlyMap<string, string>): string {
+  let growth = 0;
   return text.replaceAll(/%(?:%|\(([^)]*)\)(\d{0,2})([sdi]))?/g, (found, name?: string, width = "", type = "") => {
     if (found === "%%") return "%";
     if (name === undefined) throw new OptionError(`"${text}" is badly formatted: write %% for a percent sign`);
     const value = variables.get(name);
     if (value === undefined) throw new OptionError(`cannot expand ${found}: ${name} is not set`);
+    growth += Math.max(value.length, Number(width));
+    if (growth > maxGrowth) throw new OptionError(`references expand the value beyond ${maxGrowth} characters`);
     return value.padStart(Number(width), type !== "s" && String(width).startsWith("0") ? "0" : " ");
   });
 }

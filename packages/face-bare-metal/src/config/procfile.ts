@@ -1,14 +1,16 @@
 import { statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { parseEnv } from "node:util";
 import { FormatInvalidError } from "@revoada/format";
-import { parseGroup, type ProcessGroup } from "../objects.ts";
+import { maxGroupSize, parseGroup, type ProcessGroup } from "../objects.ts";
 import { readText } from "./config-file.ts";
+import { parseEnvFile } from "./env-file.ts";
 import { inSection, type Options } from "./ini.ts";
 import { formatEnvironment, integer, quote } from "./values.ts";
 
 /** As in foreman and honcho: the first process type gets port 5000, and each further one 100 more. */
 const [firstPort, portStep] = ["5000", 100];
+/** Each process has its own copy of the variables. */
+const maxEnvLength = 4 * 1024 * 1024;
 
 /** One group, named after the directory, with a process for each line. A `.env` file beside it sets the environment. */
 export function groupsOfProcfile(path: string, text: string): ProcessGroup[] {
@@ -17,7 +19,10 @@ export function groupsOfProcfile(path: string, text: string): ProcessGroup[] {
   const directory = resolve(dirname(path));
   const name = basename(directory).replaceAll(/[\s:]+/g, "-") || "app";
   const envFile = join(directory, ".env");
-  const env = statSync(envFile, { throwIfNoEntry: false })?.isFile() ? parseEnv(readText(envFile)) : {};
+  const envText = statSync(envFile, { throwIfNoEntry: false })?.isFile() ? readText(envFile) : "";
+  if (envText.length * types.length > maxEnvLength)
+    throw new FormatInvalidError(envFile, `${types.length} copies of it are longer than ${maxEnvLength} characters`);
+  const env = parseEnvFile(envText);
   const processOf = ([type, command]: readonly [string, string], index: number): Options => {
     const port = String(integer(1, 65_535)(env["PORT"] ?? firstPort) + index * portStep);
     return {
@@ -41,9 +46,10 @@ function processTypes(path: string, text: string): [string, string][] {
   for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
     if (/^\s*(?:#|$)/.test(line)) continue;
     const position = { line: index + 1, column: 1 };
-    const [, type, command = ""] = /^([\w-]+)\s*:\s*(.+)$/.exec(line.trim()) ?? [];
+    const [, type, command = ""] = /^([\w-]+)\s*:\s*(.+)$/s.exec(line.trim()) ?? [];
     if (type === undefined) throw new FormatInvalidError(path, 'expected "name: command"', position);
     if (types.has(type)) throw new FormatInvalidError(path, `the process type ${type} is given twice`, position);
+    if (types.size === maxGroupSize) throw new FormatInvalidError(path, `more than ${maxGroupSize} process types`, position);
     types.set(type, command);
   }
   return [...types];

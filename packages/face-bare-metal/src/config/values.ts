@@ -63,7 +63,7 @@ function unquote(token: string): string {
 
 /** Parses `A="1",B=2`. Adjacent quoted parts are joined, so that a value can hold both kinds of quotes. */
 export function environment(text: string): Record<string, string> {
-  const pairs = [...text.matchAll(/\s*([^\s=,]+)\s*=\s*((?:"[^"]*"|'[^']*')+|[^\s,"']*)\s*(?:[,;]\s*|$)/gy)];
+  const pairs = [...text.matchAll(/\s*([^\s=,]+)\s*=\s*(?!\s)((?:"[^"]*"|'[^']*')+|[^\s,"']*)\s*(?:[,;]\s*|$)/gy)];
   const parsed = pairs.reduce((length, [pair]) => length + pair.length, 0);
   if (parsed < text.length) invalid('KEY="value" pairs separated by commas', text.slice(parsed).replace(/=.*/s, "=…"));
   return Object.fromEntries(
