@@ -741,9 +741,6 @@ importers:
       croner:
         specifier: 'catalog:'
         version: 11.1.0
-      re2js:
-        specifier: 'catalog:'
-        version: 2.10.0
       ws:
         specifier: 'catalog:'
         version: 8.23.3

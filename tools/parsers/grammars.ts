@@ -92,8 +92,17 @@ export const grammars: readonly Grammar[] = [
   {
     name: "HCL",
     parse: (text) => parseJobspec(text),
-    tokens: [...common, ...words("[ ] { } ( ) , : ? = + - ! . .* [*] ${ %{ ~} $ # /* */ <<E E for in if try( upper( x")],
-    frames: ["…", `${hclHead}…\n}\n}`, `${hclHead}"…"\n}\n}`, `${hclHead}<<-E\n…\nE\n}\n}`, `${hclHead}strlen("…")\n}\n}`],
+    tokens: [
+      ...common,
+      ...words("[ ] { } ( ) , : ? = + - ! . .* [*] ${ %{ ~} $ # /* */ <<E E for in if try( upper( x"),
+    ],
+    frames: [
+      "…",
+      `${hclHead}…\n}\n}`,
+      `${hclHead}"…"\n}\n}`,
+      `${hclHead}<<-E\n…\nE\n}\n}`,
+      `${hclHead}strlen("…")\n}\n}`,
+    ],
     families: [
       [hclHead, "(", ""],
       [`${hclHead}1`, "+1", "\n}\n}"],
@@ -107,7 +116,13 @@ export const grammars: readonly Grammar[] = [
     name: "templates",
     parse: (text) => renderTemplate(text, sources),
     isTyped: (error) => error instanceof TemplateError || error instanceof MissingDependency,
-    tokens: [...common, ...words("{{ }} {{- -}} ( ) | . .a $a := , ` /* */ {{end}} {{else}} print len %"), "{{if 1}}", "{{range 3}}", "{{else if 0}}"],
+    tokens: [
+      ...common,
+      ...words("{{ }} {{- -}} ( ) | . .a $a := , ` /* */ {{end}} {{else}} print len %"),
+      "{{if 1}}",
+      "{{range 3}}",
+      "{{else if 0}}",
+    ],
     frames: ["…", "{{…}}", "{{print …}}", '{{printf "…"}}', "{{if 0}}…{{end}}", '{{"…" | parseJSON | toYAML}}'],
     families: [
       ["", "{{if 1}}", ""],
@@ -133,8 +148,23 @@ export const grammars: readonly Grammar[] = [
     name: "units",
     parse: readUnit,
     isTyped: (error) => error instanceof SettingError,
-    tokens: [...common, ...words("= ; # [ ] % %n $ ${ } $A - / , .. * : ~ \\x41 s"), "\\\n", "\nExecStartPre=a", "\nEnvironment=", "\nConditionHost=a", "\nAssertHost="],
-    frames: ["…", `${service}…`, `${service}Environment=A=…`, "[Service]\nExecStart=/bin/a …", "[Timer]\nOnCalendar=…", `${service}RestartSec=…`],
+    tokens: [
+      ...common,
+      ...words("= ; # [ ] % %n $ ${ } $A - / , .. * : ~ \\x41 s"),
+      "\\\n",
+      "\nExecStartPre=a",
+      "\nEnvironment=",
+      "\nConditionHost=a",
+      "\nAssertHost=",
+    ],
+    frames: [
+      "…",
+      `${service}…`,
+      `${service}Environment=A=…`,
+      "[Service]\nExecStart=/bin/a …",
+      "[Timer]\nOnCalendar=…",
+      `${service}RestartSec=…`,
+    ],
     families: [
       ["[Service]\nExecStart=/bin/a ", "${", ""],
       ["[Service]\nExecStart=/bin/a ", "%n", ""],
@@ -154,7 +184,13 @@ export const grammars: readonly Grammar[] = [
     name: "INI",
     parse: (text) => groupsOfConfig("/nowhere/a.conf", text, {}),
     tokens: [...common, ...words("[ ] = : ; # , % %( )s %(here)s %(ENV_A)s A="), "\n a", "\n[program:a]\n"],
-    frames: ["…", `${program}…`, `${program}environment=…`, "[program:a]\ncommand=…", `${program}[group:g]\nprograms=…`],
+    frames: [
+      "…",
+      `${program}…`,
+      `${program}environment=…`,
+      "[program:a]\ncommand=…",
+      `${program}[group:g]\nprograms=…`,
+    ],
     families: [
       [program, " a\n", ""],
       [`${program}environment=A=`, " ", '"'],
@@ -179,7 +215,10 @@ export const grammars: readonly Grammar[] = [
   {
     name: "XML-RPC",
     parse: parseCall,
-    tokens: [...common, ...words("< > </ /> & ; &amp; &#1; = <a> </a> <a/> <!-- --> <![CDATA[ ]]> <? ?> <!DOCTYPE <array><data><value>")],
+    tokens: [
+      ...common,
+      ...words("< > </ /> & ; &amp; &#1; = <a> </a> <a/> <!-- --> <![CDATA[ ]]> <? ?> <!DOCTYPE <array><data><value>"),
+    ],
     frames: ["…", `${call}…</value></param></params></methodCall>`, "<methodCall …/>"],
     families: [
       [call, "<a>", ""],
@@ -202,7 +241,21 @@ export const grammars: readonly Grammar[] = [
   {
     name: "protobuf",
     parse: readPod,
-    tokens: ["\0", "\x01", "\x08", "\x0a", "\x0b", "\x0d", "\x12", "\x80", "\xff", "\x12\0", field(2, field(8, field(1, field(2, "\x0a\x011")))), field(8, "\x08\xff\xff\xff\xff\xff\xff\xff\x7f"), field(11, field(1, "a"))],
+    tokens: [
+      "\0",
+      "\x01",
+      "\x08",
+      "\x0a",
+      "\x0b",
+      "\x0d",
+      "\x12",
+      "\x80",
+      "\xff",
+      "\x12\0",
+      field(2, field(8, field(1, field(2, "\x0a\x011")))),
+      field(8, "\x08\xff\xff\xff\xff\xff\xff\xff\x7f"),
+      field(11, field(1, "a")),
+    ],
     frames: ["\x01…", "\x02…", "\x03…"],
     families: [
       ["\x02", "\x80", ""],

@@ -15,7 +15,8 @@ import { withinDeadline } from "./within-deadline.ts";
 
 const type = "core.v1.Pod";
 const isTyped = (error: unknown): boolean => error instanceof StatusError || isFabricError(error);
-const many = <Item>(make: (index: number) => Item, length = 50_000): Item[] => Array.from({ length }, (_, index) => make(index));
+const many = <Item>(make: (index: number) => Item, length = 50_000): Item[] =>
+  Array.from({ length }, (_, index) => make(index));
 const podWith = (container: object, metadata: object = {}): Json => ({
   apiVersion: "v1",
   kind: "Pod",
@@ -47,7 +48,10 @@ const { value } = fc.letrec((tie) => ({
   ),
 }));
 const fields = fc.dictionary(fc.constantFrom(...names), value, { maxKeys: 3, noNullPrototype: true });
-const body = fc.oneof(fields, fc.tuple(fields, fields).map(([container, metadata]) => podWith(container, metadata)));
+const body = fc.oneof(
+  fields,
+  fc.tuple(fields, fields).map(([container, metadata]) => podWith(container, metadata)),
+);
 const pointer = fc
   .array(fc.constantFrom("spec", "containers", "0", "-", "-1", "env", "~1", "__proto__"), { maxLength: 4 })
   .map((segments) => segments.map((segment) => `/${segment}`).join(""));
@@ -100,13 +104,18 @@ describe("a patch that is too long for quadratic time ends", () => {
     Object.entries({
       "new items": () => strategic(pod, podWith({ env })),
       "items in reverse": () => strategic(podWith({ env }), podWith({ env: env.toReversed() })),
-      "deleted items": () => strategic(podWith({ env }), podWith({ env: env.map((one) => ({ ...one, $patch: "delete" })) })),
-      "one item many times": () => strategic(pod, { spec: { containers: env.map((one) => ({ name: "a", env: [one] })) } }),
+      "deleted items": () =>
+        strategic(podWith({ env }), podWith({ env: env.map((one) => ({ ...one, $patch: "delete" })) })),
+      "one item many times": () =>
+        strategic(pod, { spec: { containers: env.map((one) => ({ name: "a", env: [one] })) } }),
       "deleted values": () =>
         strategic(podWith({}, { finalizers: texts }), { metadata: { "$deleteFromPrimitiveList/finalizers": texts } }),
-      "merged keys": () => mergePatch(pod, podWith({}, { labels: Object.fromEntries(texts.map((text) => [text, ""])) })),
-      "nesting operations": () => jsonPatch(pod, [...many(() => deeper, 300).flat(), { op: "copy", from: "/spec", path: "/c" }]),
-      "applied items": () => apply(podWith({ env: env.slice(0, 20_000) }), podWith({ env: env.slice(0, 20_000).reverse() })),
+      "merged keys": () =>
+        mergePatch(pod, podWith({}, { labels: Object.fromEntries(texts.map((text) => [text, ""])) })),
+      "nesting operations": () =>
+        jsonPatch(pod, [...many(() => deeper, 300).flat(), { op: "copy", from: "/spec", path: "/c" }]),
+      "applied items": () =>
+        apply(podWith({ env: env.slice(0, 20_000) }), podWith({ env: env.slice(0, 20_000).reverse() })),
       "many managers": () => apply(podWith({}, { managedFields: many(manager, 30_000) }), pod),
     }),
   )("%s", ([, run]) => withinDeadline(run, isTyped));

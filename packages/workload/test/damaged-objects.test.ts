@@ -61,7 +61,9 @@ test("damaged objects of every kind are reported, while other pods are created, 
   const reported = async (): Promise<ReadonlySet<unknown>> => {
     const { items: events } = await cluster.objects.list({ kind: "Event" });
     const own = events.filter(({ ref }) => !ref.name.endsWith("undecodable") && ref.name.includes("."));
-    return new Set(own.map(({ value }) => value["reason"] === "InvalidObject" && (value as unknown as Event).involvedObject.name));
+    return new Set(
+      own.map(({ value }) => value["reason"] === "InvalidObject" && (value as unknown as Event).involvedObject.name),
+    );
   };
   expect(invalid.length).toBeGreaterThan(100);
   expect([...new Set(invalid).difference(await reported())]).toEqual([]);

@@ -68,7 +68,10 @@ class ConfigReader {
   }
 
   #charge(options: Options, overhead = overheadLength): void {
-    this.#expandedLength += Object.entries(options).reduce((sum, [key, { length }]) => sum + key.length + length + 32, overhead);
+    this.#expandedLength += Object.entries(options).reduce(
+      (sum, [key, { length }]) => sum + key.length + length + 32,
+      overhead,
+    );
     if (this.#expandedLength > maxExpandedLength)
       throw new OptionError(`the configuration expands beyond ${maxExpandedLength} characters`);
   }

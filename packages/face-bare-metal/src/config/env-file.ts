@@ -4,7 +4,10 @@ function unquote(value: string): string {
   if (/^'.*'$/s.test(value)) return value.slice(1, -1);
   if (!/^".*"$/s.test(value)) return value;
   // foreman resolves `\n` first, so `\\n` is a backslash and a line break.
-  return value.slice(1, -1).replaceAll("\\n", "\n").replaceAll(/\\([^\n])/g, "$1");
+  return value
+    .slice(1, -1)
+    .replaceAll("\\n", "\n")
+    .replaceAll(/\\([^\n])/g, "$1");
 }
 
 /** The index of the line that closes a quote which `value` leaves open; else -1. */

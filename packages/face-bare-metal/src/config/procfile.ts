@@ -49,7 +49,8 @@ function processTypes(path: string, text: string): [string, string][] {
     const [, type, command = ""] = /^([\w-]+)\s*:\s*(.+)$/s.exec(line.trim()) ?? [];
     if (type === undefined) throw new FormatInvalidError(path, 'expected "name: command"', position);
     if (types.has(type)) throw new FormatInvalidError(path, `the process type ${type} is given twice`, position);
-    if (types.size === maxGroupSize) throw new FormatInvalidError(path, `more than ${maxGroupSize} process types`, position);
+    if (types.size === maxGroupSize)
+      throw new FormatInvalidError(path, `more than ${maxGroupSize} process types`, position);
     types.set(type, command);
   }
   return [...types];

@@ -54,7 +54,10 @@ function keyOf(item: unknown, mergeKey: string): unknown {
 }
 
 function unknownDirective(directive: unknown, patch: Json): PatchInvalidError {
-  return new PatchInvalidError(`unknown patch type: ${typeof directive === "string" ? directive : JSON.stringify(directive)} in map: ${JSON.stringify(patch)}`, 500);
+  return new PatchInvalidError(
+    `unknown patch type: ${typeof directive === "string" ? directive : JSON.stringify(directive)} in map: ${JSON.stringify(patch)}`,
+    500,
+  );
 }
 
 /** Merges lists of maps by their merge key. Returns the merged list and the current one without what was deleted. */
@@ -100,7 +103,12 @@ interface ListPatch {
   readonly order: readonly unknown[] | undefined;
 }
 
-function mergeList(current: readonly unknown[], { items, order }: ListPatch, field: ReturnType<FindField>, budget: Budget): unknown {
+function mergeList(
+  current: readonly unknown[],
+  { items, order }: ListPatch,
+  field: ReturnType<FindField>,
+  budget: Budget,
+): unknown {
   const { mergeKey, type } = field ?? {};
   if (mergeKey === undefined || type?.kind !== "list") return items === undefined ? current : plainValue(items);
   const patch = items ?? [];
@@ -184,7 +192,8 @@ function mergeMap(current: Json, patch: Json, type: TypeReference | undefined, b
   for (const name of names) {
     const value = patch[name];
     if (value === undefined && result[name] === undefined) continue;
-    const next = value === null ? undefined : mergeValue(result[name], value, orders.get(name), findField(name), budget);
+    const next =
+      value === null ? undefined : mergeValue(result[name], value, orders.get(name), findField(name), budget);
     if (next === undefined) delete result[name];
     else result[name] = next;
   }

@@ -53,7 +53,10 @@ export class Rights {
   mayAnywhere(type?: Rule["type"], capability?: string): boolean {
     const grants = ({ capabilities }: Rule): boolean =>
       capabilities.some((one) => (capability === undefined ? one !== "deny" : one === capability));
-    return this.isManagement || this.policies.flatMap(rulesOf).some((rule) => rule.type === (type ?? rule.type) && grants(rule));
+    return (
+      this.isManagement ||
+      this.policies.flatMap(rulesOf).some((rule) => rule.type === (type ?? rule.type) && grants(rule))
+    );
   }
 
   require(...asked: Parameters<Rights["may"]>): void {

@@ -36,7 +36,9 @@ function compile(filter: Filter, quantifiers: number, spend: Spend): Predicate {
       return (item, bindings) => {
         const members = bind(filter.names, select(filter.selector, item, bindings));
         spend(4 * members.length);
-        return members[filter.kind === "all" ? "every" : "some"]((bound) => body(item, new Map([...bindings, ...bound])));
+        return members[filter.kind === "all" ? "every" : "some"]((bound) =>
+          body(item, new Map([...bindings, ...bound])),
+        );
       };
     }
     default: {
@@ -90,7 +92,8 @@ const tests = {
 function matches(pattern: string, spend: Spend): (value: unknown) => boolean {
   const regex = new MeteredRegex(pattern, (steps) => spend(16 * steps));
   return (value) => {
-    if (value !== null && typeof value !== "string") throw new Error(`cannot match a ${typeof value} against a pattern`);
+    if (value !== null && typeof value !== "string")
+      throw new Error(`cannot match a ${typeof value} against a pattern`);
     return value !== null && regex.test(value);
   };
 }

@@ -50,7 +50,8 @@ function isInRange(text: string, range: string): boolean {
 
 type Test = (left: string, right: string) => boolean;
 
-const regexOf = (pattern: string): MeteredRegex => new MeteredRegex(pattern, stepLimit(10_000, "the regular expression"));
+const regexOf = (pattern: string): MeteredRegex =>
+  new MeteredRegex(pattern, stepLimit(10_000, "the regular expression"));
 const equals: Test = (left, right) => left === right;
 const containsAll: Test = (left, right) => new Set(members(right)).isSubsetOf(new Set(members(left)));
 

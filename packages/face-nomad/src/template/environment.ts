@@ -16,7 +16,8 @@ export function parseEnvironment(text: string): (readonly [string, string])[] {
   return text.split("\n").flatMap((line, index) => {
     if (/^\s*(#|$)/.test(line)) return [];
     const [, name, value = ""] = /^(?:export\s+)?([A-Za-z_][\w./]*)\s*=\s*(.*)$/s.exec(line.trim()) ?? [];
-    if (name === undefined) throw new TemplateError(index + 1, `error parsing env template: line ${index + 1} is not KEY=value`);
+    if (name === undefined)
+      throw new TemplateError(index + 1, `error parsing env template: line ${index + 1} is not KEY=value`);
     // Every alternative consumes what it has looked at, so no text is scanned twice.
     const parts = /"(?:[^"\\]|\\.)*"?|'[^']*'|#.*|\s+(?:#.*)?/gs;
     return [[name, value.replaceAll(parts, (part) => unquote(part, index + 1))] as const];

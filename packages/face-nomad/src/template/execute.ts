@@ -47,7 +47,11 @@ export class Execution {
       shared?.(steps);
     };
     this.#templates = templates;
-    this.#functions = { ...functions, ...regexHelpers(this.#spend), executeTemplate: (name, dot = null) => this.#render(textOf(name), dot) };
+    this.#functions = {
+      ...functions,
+      ...regexHelpers(this.#spend),
+      executeTemplate: (name, dot = null) => this.#render(textOf(name), dot),
+    };
     this.#errorOnMissingKey = errorOnMissingKey;
   }
 

@@ -39,8 +39,7 @@ function prepare(text: string, sources: TemplateSources, options: TemplateOption
       throw new TemplateError(line, `function "${name}" needs Consul, which is not supported`);
     if (vaultFunctions.test(name))
       throw new TemplateError(line, `function "${name}" needs Vault, which is not supported`);
-    if (!execution.defines(name))
-      throw new TemplateError(line, `function "${name}" not defined`);
+    if (!execution.defines(name)) throw new TemplateError(line, `function "${name}" not defined`);
   }
   return execution;
 }

@@ -56,6 +56,8 @@ export function splitSignature(signature: string): string[] {
   let [start, depth] = [0, 0];
   for (const [index, code] of [...signature].entries()) {
     depth += Number("({".includes(code)) - Number(")}".includes(code));
+    // Else `)(` would be a type without any bytes, and an array of it endless.
+    if (depth < 0) break;
     if (depth !== 0 || code === "a") continue;
     types.push(signature.slice(start, index + 1));
     start = index + 1;

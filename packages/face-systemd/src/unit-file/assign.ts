@@ -31,6 +31,9 @@ import {
 } from "./values.ts";
 import { rawWords, SettingError, unescapeText, unquote } from "./words.ts";
 
+/** The next time of an event that never occurs is searched for over two centuries. */
+const maxCalendars = 128;
+
 type Resolve = (text: string) => string;
 
 function isKeyOf<Table extends object>(table: Table, key: string): key is keyof Table & string {
@@ -144,7 +147,8 @@ function assignList(settings: Settings, key: string, value: string, resolve: Res
     if (value === "") settings[key] = [];
     forEachWord(value, (word) => settings[key].push(parseExitStatus(word)));
   } else if (isOneOf(commandKeys, key)) {
-    settings[key] = value === "" ? [] : [...settings[key], ...parseCommands(value, resolve)];
+    if (value === "") settings[key] = [];
+    for (const command of parseCommands(value, resolve)) settings[key].push(command);
   } else return false;
   return true;
 }
@@ -180,8 +184,9 @@ function assignLimit(settings: Settings, key: string, text: string): void {
 
 function assignSchedule(settings: Settings, key: string, text: string): void {
   if (text === "") Object.assign(settings, { calendars: [], intervals: [] });
-  else if (key === "OnCalendar") settings.calendars.push(parseCalendar(text));
-  else settings.intervals.push({ key, spanMs: parseSpanMs(text) });
+  else if (key !== "OnCalendar") settings.intervals.push({ key, spanMs: parseSpanMs(text) });
+  else if (settings.calendars.length < maxCalendars) settings.calendars.push(parseCalendar(text));
+  else throw new SettingError(`a timer can have at most ${maxCalendars} calendar events`, true);
 }
 
 function parseSocketAddress(text: string): string {

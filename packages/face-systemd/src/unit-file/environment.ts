@@ -41,7 +41,8 @@ export function expandArguments({ argv, prefixes }: Command, environment: readon
   const valueOf = (name: string): string => {
     const value = variables.get(name) ?? "";
     length += value.length;
-    if (length > maxExpandedLength) throw new SettingError(`variables expand the command beyond ${maxExpandedLength} characters`);
+    if (length > maxExpandedLength)
+      throw new SettingError(`variables expand the command beyond ${maxExpandedLength} characters`);
     return value;
   };
   return argv.flatMap((word) =>

@@ -50,7 +50,8 @@ export function specifierResolver(name: string, facts: MachineFacts = {}): (text
       const value = values[letter];
       if (value === undefined) throw new SettingError(`unknown specifier ${whole}`);
       growth += value.length - whole.length;
-      if (growth > maxGrowth) throw new SettingError(`specifiers add more than ${maxGrowth} characters to the unit`, true);
+      if (growth > maxGrowth)
+        throw new SettingError(`specifiers add more than ${maxGrowth} characters to the unit`, true);
       return value;
     });
 }

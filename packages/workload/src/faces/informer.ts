@@ -125,7 +125,10 @@ export class Informer {
     // One watch over all objects keeps the selectors in step. Values are decoded only when they are read.
     for await (const batch of objects.watch({}, { fromRevision, signal, within: this.#selectors })) {
       const changes = batch.type === "changes" ? batch.changes.filter((change) => this.#selects(change)) : [];
-      this.#apply(changes.map((change) => this.#screen(change)), batch.revision);
+      this.#apply(
+        changes.map((change) => this.#screen(change)),
+        batch.revision,
+      );
     }
   }
 

@@ -65,10 +65,12 @@ export function refText(ref: ResourceRef): string {
 
 /** Casts a stored object to `Type` and fills in its kind, name and namespace. Does not validate it. */
 export function objectOf<Type extends KubernetesObject>({ ref, value }: Pick<CatalogObject, "ref" | "value">): Type {
-  const { metadata, ...rest } = value;
+  const { apiVersion, metadata, ...rest } = value;
+  // With the version of another group, the object would be written back under another key.
+  const isOwnVersion = typeof apiVersion === "string" && groupOf(apiVersion) === ref.group;
   const group = ref.group === undefined ? "" : `${ref.group}/`;
   return {
-    apiVersion: `${group}v1`,
+    apiVersion: isOwnVersion ? apiVersion : `${group}v1`,
     ...rest,
     kind: ref.kind,
     metadata: {

@@ -32,7 +32,9 @@ const pod = {
       securityContext: { capabilities: { drop: ["ALL"] } },
     },
   ],
-  volumes: [{ name: "files", projected: { sources: [{ configMap: { name: "seed", items: [{ key: "a", path: "a" }] } }] } }],
+  volumes: [
+    { name: "files", projected: { sources: [{ configMap: { name: "seed", items: [{ key: "a", path: "a" }] } }] } },
+  ],
   tolerations: [{ key: "a", operator: "Exists", effect: "NoExecute", tolerationSeconds: 5 }],
   hostAliases: [{ ip: "10.0.0.9", hostnames: ["db"] }],
   dnsConfig: { searches: ["lan"], options: [{ name: "ndots", value: "2" }] },
@@ -53,14 +55,20 @@ const clusterScoped: readonly (readonly [string, string, object])[] = [
   [
     "v1",
     "PersistentVolume",
-    { spec: { ...claim, capacity: { storage: "1Gi" }, local: { path: "/srv" }, nodeAffinity: { required: nodeTerms } } },
+    {
+      spec: { ...claim, capacity: { storage: "1Gi" }, local: { path: "/srv" }, nodeAffinity: { required: nodeTerms } },
+    },
   ],
   ["storage.k8s.io/v1", "StorageClass", { provisioner: "example.test", volumeBindingMode: "Immediate" }],
   ["scheduling.k8s.io/v1", "PriorityClass", { value: 0, globalDefault: true }],
   ["node.k8s.io/v1", "RuntimeClass", { handler: "seed", overhead: { podFixed: { cpu: "1m" } } }],
   ["networking.k8s.io/v1", "ServiceCIDR", { spec: { cidrs: ["10.96.0.0/16"] } }],
   ["admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", { webhooks: [{ rules }] }],
-  ["admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy", { spec: { matchConstraints: { resourceRules: rules } } }],
+  [
+    "admissionregistration.k8s.io/v1",
+    "ValidatingAdmissionPolicy",
+    { spec: { matchConstraints: { resourceRules: rules } } },
+  ],
 ];
 
 const namespaced: readonly (readonly [string, string, object])[] = [
@@ -78,7 +86,14 @@ const namespaced: readonly (readonly [string, string, object])[] = [
   [
     "apps/v1",
     "StatefulSet",
-    { spec: { selector, template, ordinals: { start: 1 }, volumeClaimTemplates: [{ metadata: { name: "data" }, spec: claim }] } },
+    {
+      spec: {
+        selector,
+        template,
+        ordinals: { start: 1 },
+        volumeClaimTemplates: [{ metadata: { name: "data" }, spec: claim }],
+      },
+    },
   ],
   ["batch/v1", "Job", { spec: job }],
   ["batch/v1", "CronJob", { spec: { schedule: "0 3 * * *", timeZone: "UTC", jobTemplate: { spec: job } } }],

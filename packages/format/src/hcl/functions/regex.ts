@@ -71,6 +71,11 @@ export class MeteredRegex {
 }
 
 /** Go's `ReplaceAllString`: RE2 syntax, with `$1`, `${1}` and `$name` in the replacement. */
-export function regexReplace(text: string, pattern: string, replacement: string, spend: Spend = () => undefined): string {
+export function regexReplace(
+  text: string,
+  pattern: string,
+  replacement: string,
+  spend: Spend = () => undefined,
+): string {
   return new MeteredRegex(pattern, spend).replaceAll(text, replacement);
 }

@@ -45,7 +45,7 @@ export function graphemes(text: string): readonly string[] {
   checkResultSize(text.length * bytesPerStep);
   // V8 copies the whole input for each segment, so the text is taken in pieces. The last cluster of a piece may be incomplete.
   const [segmenter, found] = [new Intl.Segmenter(), [] as string[]];
-  for (let [start, length] = [0, 256]; start < text.length; ) {
+  for (let [start, length] = [0, 256]; start < text.length;) {
     const piece = text.slice(start, start + length);
     const isLast = start + length >= text.length;
     const segments = segmenter.segment(piece)[Symbol.iterator]().take(258).toArray();

@@ -72,7 +72,7 @@ export type NodeStanding = "alive" | "restarting" | "lost" | "removed";
 export function standingOf(view: ClusterView, node: string, wallMs: number): NodeStanding {
   const member = view.members.get(node);
   if (member === undefined) return "removed";
-  if (runtimeProblemOf(view.index.get({ kind: "Node", name: node })?.object) !== undefined) return "lost";
+  if (runtimeProblemOf(view.index.usable({ kind: "Node", name: node })) !== undefined) return "lost";
   if (member.isAlive) return "alive";
   const silence = view.silences.get(member.id);
   // What an earlier holder of the duty has decided stands, so that tolerations keep counting.

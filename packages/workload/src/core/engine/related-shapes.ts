@@ -82,11 +82,21 @@ const volumeSpec = record(
 
 const limits = record(
   {},
-  { min: quantities, max: quantities, default: quantities, defaultRequest: quantities, maxLimitRequestRatio: quantities },
+  {
+    min: quantities,
+    max: quantities,
+    default: quantities,
+    defaultRequest: quantities,
+    maxLimitRequestRatio: quantities,
+  },
 );
 const quotaSpec = record(
   {},
-  { hard: quantities, scopes: texts, scopeSelector: record({}, { matchExpressions: listOf(record({}, { values: texts })) }) },
+  {
+    hard: quantities,
+    scopes: texts,
+    scopeSelector: record({}, { matchExpressions: listOf(record({}, { values: texts })) }),
+  },
 );
 
 /** Optional top-level fields, by group and kind. */

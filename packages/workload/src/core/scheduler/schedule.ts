@@ -23,7 +23,7 @@ const reportPauseMs = 100;
 
 /** Why a pod was not placed. */
 interface Refusal {
-  readonly reason: "Unschedulable" | "SchedulingGated" | "WaitingForFormerPod";
+  readonly reason: "Unschedulable" | "SchedulerError" | "SchedulingGated" | "WaitingForFormerPod";
   readonly message: string;
   /** The node on which room is being made for it. */
   readonly nominatedNode?: string | undefined;
@@ -217,6 +217,15 @@ function reportRefusal(pod: Pod, { reason, message, nominatedNode }: Refusal, pl
   plan.event({ about: pod, type: "Warning", reason: "FailedScheduling", message, component });
 }
 
+/** A pod that cannot be evaluated must not keep the others from being placed. */
+function tryPlace(view: ClusterView, placement: Placement, pod: Pod): Refusal | undefined {
+  try {
+    return placement.place(withImpliedSingleton(view, pod));
+  } catch (error) {
+    return { reason: "SchedulerError", message: `the pod cannot be processed: ${String(error)}` };
+  }
+}
+
 /** Binds up to 50 of the pending pods among these. `isDone` is false if more remain. */
 export function schedule(
   view: ClusterView,
@@ -232,7 +241,7 @@ export function schedule(
   for (const pod of pods) {
     if (placed >= maxPlacements || plan.isFull || placement.hasTakenVolume) return { plan, isDone: false };
     if (placement.preemption.isVictim(pod)) continue;
-    const refusal = placement.place(withImpliedSingleton(view, pod));
+    const refusal = tryPlace(view, placement, pod);
     placement.preemption.nominate(pod, refusal?.nominatedNode);
     if (refusal === undefined) placed += 1;
     else if (isBound(pod)) continue;
