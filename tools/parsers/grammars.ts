@@ -193,6 +193,7 @@ export const grammars: readonly Grammar[] = [
     ],
     families: [
       [program, " a\n", ""],
+      [`${program}directory=`, "%(", ""],
       [`${program}environment=A=`, " ", '"'],
       [`${program}environment=A=${"a".repeat(50_000)}\ndirectory=`, "%(ENV_A)s", ""],
       [`${program}numprocs=256\nprocess_name=%(process_num)d\n[group:g]\nprograms=`, "a,", ""],
@@ -222,6 +223,7 @@ export const grammars: readonly Grammar[] = [
     frames: ["…", `${call}…</value></param></params></methodCall>`, "<methodCall …/>"],
     families: [
       [call, "<a>", ""],
+      [call, "\r", "</value>"],
       [call, "<a><!--</a>-->", ""],
       [call, '<a b="/>">', ""],
       [call, "<array><data><value>", ""],

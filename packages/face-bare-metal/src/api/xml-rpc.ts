@@ -24,7 +24,8 @@ function rootOf(xml: string): XmlElement | null {
     else if (!/^<[!?]|\/>$/.test(tag) && ++depth > maxDepth) invalid(`more than ${maxDepth} levels of elements`);
   }
   try {
-    return parseXml(xml).root;
+    // The parser does the same, in quadratic time.
+    return parseXml(xml.replaceAll(/\r\n?/g, "\n")).root;
   } catch (error) {
     if (error instanceof XmlError) invalid(error.message);
     throw error;

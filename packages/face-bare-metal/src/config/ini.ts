@@ -56,7 +56,7 @@ const maxGrowth = 128 * 1024;
 /** Expands Python's `%(name)s` and `%(name)02d`. */
 export function expand(text: string, variables: ReadonlyMap<string, string>): string {
   let growth = 0;
-  return text.replaceAll(/%(?:%|\(([^)]*)\)(\d{0,2})([sdi]))?/g, (found, name?: string, width = "", type = "") => {
+  return text.replaceAll(/%(?:%|\(([^()]*)\)(\d{0,2})([sdi]))?/g, (found, name?: string, width = "", type = "") => {
     if (found === "%%") return "%";
     if (name === undefined) throw new OptionError(`"${text}" is badly formatted: write %% for a percent sign`);
     const value = variables.get(name);

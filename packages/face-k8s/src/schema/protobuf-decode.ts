@@ -42,6 +42,14 @@ function integerOf(value: bigint | Uint8Array | undefined): number {
   return typeof value === "bigint" ? Number(BigInt.asIntN(64, value)) : 0;
 }
 
+/** RFC 3339 has the years 0 to 9999. */
+function secondsOf(value: bigint | Uint8Array | undefined): number {
+  const seconds = integerOf(value);
+  if (seconds < -62_167_219_200 || seconds > 253_402_300_799)
+    throw new BodyInvalidError(`the time ${seconds} is out of range`);
+  return seconds;
+}
+
 function textOf(value: bigint | Uint8Array | undefined): string {
   return value instanceof Uint8Array ? new TextDecoder().decode(value) : "";
 }
@@ -65,9 +73,9 @@ function scalarMessage(name: ScalarName, bytes: Uint8Array, depth: number): unkn
     case "IntOrString":
       return integerOf(fields.get(1)) === 1 ? textOf(fields.get(3)) : integerOf(fields.get(2));
     case "Time":
-      return bytes.length === 0 ? null : writeSeconds(integerOf(fields.get(1)));
+      return bytes.length === 0 ? null : writeSeconds(secondsOf(fields.get(1)));
     case "MicroTime":
-      return bytes.length === 0 ? null : writeMicroseconds(integerOf(fields.get(1)), integerOf(fields.get(2)));
+      return bytes.length === 0 ? null : writeMicroseconds(secondsOf(fields.get(1)), integerOf(fields.get(2)) | 0);
     case "Duration":
       return writeDuration(BigInt(integerOf(fields.get(1))));
     case "JSONSchemaPropsOrBool":
