@@ -74,8 +74,11 @@ export interface RunContainer {
 export interface RunPathRule {
   /** `%h`, `%u`, `%U`, `%G`, `%t`, `%S`, `%C`, `%L` and `%E` are replaced for the program's user, as in systemd.unit(5). */
   readonly path: string;
-  /** `writable` is an exception to a rule further up, and grants nothing more. `private` is an empty directory for this run. */
-  readonly access: "read-only" | "writable" | "hidden" | "private";
+  /**
+   * `writable` is an exception to a rule further up, and grants nothing more. `hidden` cannot be opened, `empty` can.
+   * `private` is a new, writable directory for this run.
+   */
+  readonly access: "read-only" | "writable" | "hidden" | "empty" | "private";
   /** A missing path is no error. */
   readonly isOptional?: boolean;
   /** Creates a missing path with the rights of the program's user. */

@@ -11,7 +11,7 @@ const current = "..data";
  */
 export async function writeFilesAtomically(
   directory: string,
-  files: readonly VolumeFile[],
+  files: readonly (VolumeFile & { readonly owner?: number })[],
   options: { readonly version: string; readonly group?: number },
 ): Promise<void> {
   const { version, group } = options;
@@ -21,14 +21,14 @@ export async function writeFilesAtomically(
   // The daemon may have stopped between the swap and the links.
   if (previous === name && (await isIntact(next, files))) return updateLinks(directory, files);
   await rm(next, { recursive: true, force: true });
-  await makeReadableDirectory(next, directory);
-  for (const { path, bytes, mode } of files) {
+  await makeReadableDirectory(next, directory, group);
+  for (const { path, bytes, mode, owner } of files) {
     const file = join(next, path);
-    await makeReadableDirectory(dirname(file), next);
-    await writeFile(file, bytes);
-    // As in Kubernetes, `fsGroup` may read files that the owner may read.
-    await chmod(file, group === undefined ? mode : mode | ((mode & 0o400) >> 3));
-    if (group !== undefined) await chown(file, -1, group).catch(() => undefined);
+    await makeReadableDirectory(dirname(file), next, group);
+    await writeFile(file, bytes, { mode: 0o600 });
+    // As in Kubernetes, `fsGroup` may read every file.
+    await chmod(file, group === undefined ? mode : mode | 0o440);
+    if ((owner ?? group) !== undefined) await chown(file, owner ?? -1, group ?? -1).catch(() => undefined);
   }
   await rm(join(directory, `${current}.new`), { force: true });
   await symlink(name, join(directory, `${current}.new`));
@@ -52,9 +52,12 @@ async function isIntact(directory: string, files: readonly VolumeFile[]): Promis
 }
 
 /** Creates a directory and opens it and its parents up to `root` to the pod's users, whatever the daemon's umask. */
-async function makeReadableDirectory(directory: string, root: string): Promise<void> {
+async function makeReadableDirectory(directory: string, root: string, group: number | undefined): Promise<void> {
   await mkdir(directory, { recursive: true });
-  for (let path = directory; path.length >= root.length; path = dirname(path)) await chmod(path, 0o755);
+  for (let path = directory; path.length >= root.length; path = dirname(path)) {
+    if (group !== undefined) await chown(path, -1, group).catch(() => undefined);
+    await chmod(path, group === undefined ? 0o755 : 0o2755);
+  }
 }
 
 async function updateLinks(directory: string, files: readonly VolumeFile[]): Promise<void> {

@@ -3,6 +3,7 @@ import { isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
 import { containerOf } from "../core/agent/container-spec.ts";
 import { environmentOf, type PodSources } from "../core/agent/environment.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../core/agent/fields.ts";
+import { isolationNotes } from "../core/agent/isolation-notes.ts";
 import { isSidecar, noProgress, planPod, type PodPlan } from "../core/agent/pod-plan.ts";
 import { podStatus, type Verdict } from "../core/agent/pod-status.ts";
 import { processOptionsOf } from "../core/agent/process-options.ts";
@@ -43,7 +44,10 @@ export class KubernetesPod extends PodWorker {
 
   constructor(pod: Pod, recovered: readonly RecoveredPod[], dependencies: PodDependencies) {
     super(pod, recovered, dependencies);
-    this.#volumes = new PodVolumes(this.directory, this.runtime?.manifest.images === true, dependencies.volumes);
+    this.#volumes = new PodVolumes(this.directory, this.runtime?.manifest.images === true, dependencies.volumes, {
+      runtime: this.runtime,
+      isRunning: () => this.runs.running().length > 0,
+    });
     this.#trackContainers(pod);
     this.#runsBeforeBoot = this.#findRunsBeforeBoot();
     const { phase, reason, message = "" } = pod.status ?? {};
@@ -80,6 +84,10 @@ export class KubernetesPod extends PodWorker {
       pod,
       plan: this.isRemoved ? { outcome: isSuccess ? "Succeeded" : "Failed", ...plan } : plan,
       progress: (name) => this.#containers.get(name)?.state.progress ?? noProgress,
+      notes: [
+        ...(this.runtime?.manifest.images === false ? isolationNotes(pod, this.runs.latest) : []),
+        ...this.#volumes.notes,
+      ],
       network: this.network,
       runtime: this.runtime?.manifest.name ?? "none",
       nowMs: clock.wallMs(),
@@ -255,7 +263,7 @@ export class KubernetesPod extends PodWorker {
     const refusal = runtime.refusal(spec);
     if (refusal !== undefined) return { problem: `container ${container.name} cannot run: ${refusal}` };
     if (images) return { ...spec, container: containerOf(pod, container, sources) };
-    const options = processOptionsOf(pod);
+    const options = processOptionsOf(pod, container);
     return isUnresolved(options) ? options : { ...spec, process: options };
   }
 

@@ -2,12 +2,14 @@ import { createHash } from "node:crypto";
 import { chmodSync, mkdirSync, realpathSync, statSync, type Stats, writeFileSync } from "node:fs";
 import { chmod, chown, mkdir } from "node:fs/promises";
 import { dirname, join, normalize } from "node:path";
-import type { RunMount } from "@revoada/fabric";
-import { removeTree } from "@revoada/fabric/runtime";
+import type { PodRuntime, RunMount } from "@revoada/fabric";
+import { isMemoryMount, removeTree } from "@revoada/fabric/runtime";
 import type { PodSources } from "../core/agent/environment.ts";
 import { expand } from "../core/agent/expand.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../core/agent/fields.ts";
+import { belongsInMemory, memoryVolumeBytes, soleUserOf } from "../core/agent/memory-volumes.ts";
 import { type VolumeFile, volumeFiles } from "../core/agent/volume-files.ts";
+import { keepInMemory } from "../faces/memory-directory.ts";
 import type { PodDirectory } from "../faces/worker.ts";
 import type { Container } from "../types/container.ts";
 import type { Pod } from "../types/pod.ts";
@@ -72,16 +74,26 @@ function hostPathSource({ path, type = "" }: NonNullable<Volume["hostPath"]>, ma
   return realpathSync(path);
 }
 
+/** The programs that use a pod's volumes. */
+export interface VolumeUsers {
+  readonly runtime: PodRuntime | undefined;
+  readonly isRunning: () => boolean;
+}
+
 /** The volumes of one pod as directories of the node. */
 export class PodVolumes {
   readonly #dependencies: VolumeDependencies;
   readonly #directory: string;
   readonly #isIsolated: boolean;
   readonly #sources = new Map<string, Omit<RunMount, "path">>();
+  readonly #users: VolumeUsers | undefined;
+  /** By name, why a volume that belongs in memory is not. */
+  readonly #onDisk = new Map<string, string>();
   #hasTokens = false;
 
   /** `isIsolated`: the pod runs images. Missing host paths are created only then, because a process could use this to write as the daemon. */
-  constructor(directory: string, isIsolated: boolean, dependencies: VolumeDependencies) {
+  constructor(directory: string, isIsolated: boolean, dependencies: VolumeDependencies, users?: VolumeUsers) {
+    this.#users = users;
     this.#directory = directory;
     this.#isIsolated = isIsolated;
     this.#dependencies = dependencies;
@@ -90,6 +102,13 @@ export class PodVolumes {
   /** True if a volume holds a token, which must be renewed before it expires. */
   get hasTokens(): boolean {
     return this.#hasTokens;
+  }
+
+  /** Names the volumes that should be in memory and are on disk. */
+  get notes(): readonly string[] {
+    return [...Map.groupBy(this.#onDisk, ([, reason]) => reason)].map(
+      ([reason, volumes]) => `volumes on disk, because ${reason}: ${volumes.map(([name]) => name).join(", ")}`,
+    );
   }
 
   /** Creates the volumes or updates their files. Resolves with the first problem. */
@@ -159,7 +178,11 @@ export class PodVolumes {
         : openDirectory(claim, group);
     }
     const directory = join(this.#directory, volume.name);
-    if (volume.emptyDir !== undefined) return openDirectory(directory, group);
+    if (volume.emptyDir !== undefined) {
+      await openDirectory(directory, group);
+      if (belongsInMemory(volume)) await this.#keepInMemory(volume, facts, directory);
+      return directory;
+    }
     const tokens = await this.#tokens(volume, facts.pod);
     const files = volumeFiles(volume, facts, sources, tokens);
     if (files === undefined) {
@@ -167,11 +190,28 @@ export class PodVolumes {
       return { problem: `volumes of the kind ${kind} are not supported` };
     }
     if (isUnresolved(files)) return files;
-    await writeFilesAtomically(directory, files, {
+    if (belongsInMemory(volume)) await this.#keepInMemory(volume, facts, directory);
+    await writeFilesAtomically(directory, withTokenRights(files, tokens, facts.pod), {
       version: digestOf(files),
       ...(group === undefined ? {} : { group }),
     });
     return directory;
+  }
+
+  async #keepInMemory(volume: Volume, facts: PodFacts, directory: string): Promise<void> {
+    if (this.#onDisk.has(volume.name) && this.#users?.isRunning() === true) return;
+    if (volume.emptyDir === undefined) {
+      // Files of an older release. A running program has this very directory mounted, and would miss all updates.
+      const isStale = statOrUndefined(directory) !== undefined && !isMemoryMount(directory);
+      if (isStale && this.#users?.isRunning() === false) await removeTree(directory);
+      await mkdir(directory, { recursive: true });
+    }
+    const isInUse = this.#users?.isRunning() === true && !isMemoryMount(directory) && volume.emptyDir !== undefined;
+    const reason = isInUse
+      ? "they were in use before the node could mount a tmpfs there"
+      : await keepInMemory(this.#users?.runtime, directory, memoryVolumeBytes(volume, facts));
+    if (reason === undefined) this.#onDisk.delete(volume.name);
+    else this.#onDisk.set(volume.name, reason);
   }
 
   async #tokens(volume: Volume, pod: Pod): Promise<ReadonlyMap<string, string>> {
@@ -197,6 +237,19 @@ async function openDirectory(directory: string, group: number | undefined): Prom
   await chmod(directory, group === undefined ? 0o777 : 0o2777);
   if (group !== undefined) await chown(directory, -1, group).catch(() => undefined);
   return directory;
+}
+
+/** As in kubelet, only the pod's user and `fsGroup` may read a token, where the pod names either. */
+function withTokenRights(
+  files: readonly VolumeFile[],
+  tokens: ReadonlyMap<string, string>,
+  pod: Pod,
+): Parameters<typeof writeFilesAtomically>[1] {
+  const owner = soleUserOf(pod);
+  if (process.getuid?.() !== 0 || (owner ?? pod.spec.securityContext?.fsGroup) === undefined) return files;
+  return files.map((file) =>
+    tokens.has(file.path) ? { ...file, mode: 0o600, ...(owner === undefined ? {} : { owner }) } : file,
+  );
 }
 
 function digestOf(files: readonly VolumeFile[]): string {

@@ -28,7 +28,9 @@ export interface ProcessRuntimeOptions {
 
 /** The process runtime, with ways to stop its supervisor. */
 export interface ProcessRuntime extends PodRuntime {
-  /** Sends SIGTERM to every program and SIGKILL after `graceMs`, then stops the supervisor and closes the runtime. */
+  /** The kinds of isolation that no program of this node gets, with the reasons. */
+  unenforced?(): Promise<readonly string[]>;
+  /** Sends SIGTERM to every program and SIGKILL after `graceMs`, then stops the supervisor, unmounts volumes in memory and closes the runtime. */
   shutdown(options: { readonly graceMs: number }): Promise<void>;
   /** Kills every program and the supervisor, to simulate a power loss. */
   kill(): Promise<void>;

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { existsSync, lstatSync, mkdirSync } from "node:fs";
-import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -8,6 +8,7 @@ import {
   type AgentFrame,
   type AgentStream,
   type HeldPod,
+  type MemoryMountOptions,
   type PodNetwork,
   PodRuntimeError,
   type PodRuntimeManifest,
@@ -20,7 +21,16 @@ import {
   type RunUsage,
 } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
-import { countLines, forwardTo, readLog, resolveMountSource, type RunEnd } from "@revoada/fabric/runtime";
+import {
+  countLines,
+  forwardTo,
+  mountMemory,
+  readLog,
+  removeTree,
+  resolveMountSource,
+  type RunEnd,
+  unmountMemory,
+} from "@revoada/fabric/runtime";
 import { defaultUserPolicy, resolveUser, type UserPolicy } from "../core/agent/user-policy.ts";
 import { ControlGroup, sendSignal } from "../supervisor/control-groups.ts";
 import type { LaunchCommand } from "../supervisor/launch.ts";
@@ -31,6 +41,7 @@ import { markOf } from "../supervisor/run.ts";
 import { isReachable } from "./access-rights.ts";
 import { defaultPath, findCommand, hostPathOf } from "./find-command.ts";
 import { assignPorts, defaultPortRange, portKey } from "./host-ports.ts";
+import { isolate, unenforcedOnNode } from "./isolator.ts";
 import { namedUser } from "./named-user.ts";
 import { execBeside } from "./process-exec.ts";
 import type { ProcessRuntime, ProcessRuntimeOptions } from "./process-runtime.ts";
@@ -77,6 +88,9 @@ export class SupervisedProcesses implements ProcessRuntime {
   readonly #preparing = new Map<string, Promise<PodNetwork>>();
   /** Finished pods, whose ports may be reused. The agent releases them again after a restart. */
   readonly #released = new Set<string>();
+  /** By pod, then by program: what is not enforced of the isolation that its latest run asked for. */
+  readonly #isolationNotes = new Map<string, Map<string, readonly string[] | undefined>>();
+  #mounting: Promise<void> = Promise.resolve();
   #execs = 0;
   #lastExec: Promise<unknown> = Promise.resolve();
   #manifest: PodRuntimeManifest = {
@@ -106,10 +120,10 @@ export class SupervisedProcesses implements ProcessRuntime {
         onExit: (record) => {
           // This may be a new supervisor. If the request fails, another reconnect follows.
           if (record === undefined) this.#startWitness().catch(() => undefined);
-          for (const listener of this.#listeners) listener(record === undefined ? undefined : statusOf(record));
+          for (const listener of this.#listeners) listener(record === undefined ? undefined : this.#statusOf(record));
         },
         onNotice: (record) => {
-          for (const listener of this.#noticeListeners) listener(statusOf(record));
+          for (const listener of this.#noticeListeners) listener(this.#statusOf(record));
         },
       },
     );
@@ -128,7 +142,22 @@ export class SupervisedProcesses implements ProcessRuntime {
     const containment = tracking === "control-group";
     this.#manifest = { ...this.#manifest, containment, memoryLimits: limits.includes("memory") };
     for (const id of await readdir(join(this.#options.directory, "pods"))) await this.#recover(id);
+    for (const { pod, program } of this.#pods.size === 0 ? [] : await this.#client.list()) {
+      const spec = await this.#client.request<StartRun>({ verb: "describe", pod, program }).catch(() => undefined);
+      if (spec !== undefined) this.#noteIsolation(spec);
+    }
     await this.#startWitness();
+  }
+
+  async unenforced(): Promise<readonly string[]> {
+    return unenforcedOnNode((await this.#client.hello()).version);
+  }
+
+  mountMemory(directory: string, options: MemoryMountOptions): Promise<void> {
+    const viewers = async (): Promise<number[]> => [(await this.#client.hello()).pid];
+    const mounted = mountMemory(directory, { ...options, owner: this.#instance, viewers });
+    this.#mounting = Promise.allSettled([this.#mounting, mounted]).then(() => undefined);
+    return mounted;
   }
 
   async #startWitness(): Promise<void> {
@@ -153,7 +182,7 @@ export class SupervisedProcesses implements ProcessRuntime {
       // The file is not synced, so a power loss can empty it. The agent prepares the pod again.
       this.#options.logger?.warn("discarding the damaged record of a pod", { uid: id });
       await this.#client.request({ verb: "remove", pod: id });
-      await rm(this.#path(id), { recursive: true, force: true });
+      await removeTree(this.#path(id));
     }
   }
 
@@ -182,7 +211,8 @@ export class SupervisedProcesses implements ProcessRuntime {
     const limits = maxProcesses === undefined ? spec.limits : { ...spec.limits, processes: maxProcesses };
     if (!programPattern.test(program))
       throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `invalid program name ${JSON.stringify(program)}`);
-    const command = this.#commandOf(id, { ...spec, user: { ...spec.user, ...(await namedUser(spec.process)) } });
+    const plain = this.#commandOf(id, { ...spec, user: { ...spec.user, ...(await namedUser(spec.process)) } });
+    const { command, notes: isolationNotes } = await this.#isolate(id, spec, plain);
     await mkdir(command.scratch, { recursive: true });
     const logDirectory = this.#path(id, "logs", program);
     const start: StartRun = {
@@ -196,8 +226,10 @@ export class SupervisedProcesses implements ProcessRuntime {
       exclusive,
       stopAsGroup,
       keptRuns,
+      isolationNotes,
     };
-    return statusOf(await this.#client.request<RunRecord>({ verb: "start", ...start }));
+    this.#noteIsolation(start);
+    return this.#statusOf(await this.#client.request<RunRecord>({ verb: "start", ...start }));
   }
 
   async stop(
@@ -225,14 +257,15 @@ export class SupervisedProcesses implements ProcessRuntime {
     await this.#client.request({ verb: "remove", pod: id });
     this.#pods.delete(id);
     this.#released.delete(id);
-    await rm(this.#path(id), { recursive: true, force: true });
+    this.#isolationNotes.delete(id);
+    await removeTree(this.#path(id));
   }
 
   async pods(): Promise<readonly HeldPod[]> {
     const records = await this.#client.list();
     return [...this.#pods.entries()].map(([id, held]) => ({
       ...held,
-      runs: records.filter(({ pod }) => pod === id).map(statusOf),
+      runs: records.filter(({ pod }) => pod === id).map((record) => this.#statusOf(record)),
     }));
   }
 
@@ -366,6 +399,7 @@ export class SupervisedProcesses implements ProcessRuntime {
   async shutdown({ graceMs }: { readonly graceMs: number }): Promise<void> {
     await this.#client.request({ verb: "shutdown", graceMs });
     await this[Symbol.asyncDispose]();
+    await this.#unmountMemory();
   }
 
   async kill(): Promise<void> {
@@ -381,6 +415,7 @@ export class SupervisedProcesses implements ProcessRuntime {
     // A power loss leaves no cgroups either. The kernel keeps one until its processes have exited.
     const root = new ControlGroup(groups);
     for (let tries = 0; tries < 100 && !root.remove(); tries += 1) await sleep(10);
+    await this.#unmountMemory();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -417,6 +452,39 @@ export class SupervisedProcesses implements ProcessRuntime {
     const ports = await assignPorts(pod, { range, random: this.#random, taken });
     this.#assigned.set(pod.id, ports);
     return ports;
+  }
+
+  async #unmountMemory(): Promise<void> {
+    await this.#mounting;
+    await unmountMemory({ owner: this.#instance });
+  }
+
+  async #isolate(
+    id: string,
+    { name, process: { isolation = {} } = {} }: RunSpec,
+    command: LaunchCommand,
+  ): Promise<{ readonly command: LaunchCommand; readonly notes?: readonly string[] | undefined }> {
+    if (Object.keys(isolation).length === 0) return { command };
+    // The supervisor answers or refuses this start from its record. The private directories must stay.
+    if ((await this.#record(id, name))?.state === "running")
+      return { command, notes: this.#isolationNotes.get(id)?.get(name) };
+    return isolate(command, isolation, {
+      allowsNodeUser: this.#users.allowNodeUser,
+      supervisorVersion: (await this.#client.hello()).version,
+      directory: this.#path(id, "private", name),
+    });
+  }
+
+  #noteIsolation({ pod, program, isolationNotes }: StartRun): void {
+    const programs = this.#isolationNotes.get(pod);
+    if (programs !== undefined) programs.set(program, isolationNotes);
+    else if (isolationNotes !== undefined) this.#isolationNotes.set(pod, new Map([[program, isolationNotes]]));
+  }
+
+  #statusOf(record: RunRecord): RunStatus {
+    const status = statusOf(record);
+    const notes = this.#isolationNotes.get(record.pod)?.get(record.program);
+    return notes === undefined ? status : { ...status, isIsolated: true, notes: [...status.notes, ...notes] };
   }
 
   #commandOf(id: string, spec: RunSpec): LaunchCommand {

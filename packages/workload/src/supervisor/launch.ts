@@ -6,8 +6,10 @@ import type { ControlGroup } from "./control-groups.ts";
 import { MountNamespace } from "./mount-namespace.ts";
 import { altersHostDirectories, type LaunchMount, planMounts } from "./mount-plan.ts";
 import { outputPipe } from "./output-pipe.ts";
+import { type LaunchPathRule, replacesHostFiles } from "./path-rules.ts";
+import { joinWithPrivileges, type Privileges, withPrivileges } from "./privileges.ts";
 import { buildRoot } from "./program-root.ts";
-import { asUser, findTool, isRoot, quote, requireTools, spawnDetached, withGroupsOf } from "./setup-tools.ts";
+import { findTool, quote, requireTools, spawnDetached } from "./setup-tools.ts";
 
 /** A fully resolved command. */
 export interface LaunchCommand {
@@ -25,6 +27,9 @@ export interface LaunchCommand {
   readonly endsWithParent?: boolean;
   readonly umask?: number | undefined;
   readonly mergeStderr?: boolean | undefined;
+  /** Since version 4, like `paths`. */
+  readonly privileges?: Privileges;
+  readonly paths?: readonly LaunchPathRule[];
 }
 
 /** Makes the OOM killer prefer pods to the supervisor and to system services. */
@@ -74,19 +79,15 @@ function lastShell(setup: string, command: LaunchCommand): readonly string[] {
 
 const shell = (script: string): readonly string[] => ["/bin/sh", "-c", script, "sh"];
 
-/**
- * The command prefix that joins the mount namespace of `pid`. The pod controls every file in there, so `nsenter` itself
- * switches the user before it runs the next command.
- */
+/** The command prefix that joins the mount namespace of `pid`. `isTrusted`: the pod controls no file there that privileged programs use. */
 function joinNamespace(
   pid: number,
   root: "root" | "cwd",
-  user: RunUser | undefined,
-  allowsSetuid: boolean,
+  { user, privileges = {} }: LaunchCommand,
+  isTrusted: boolean,
 ): readonly string[] {
   const nsenter = ["nsenter", `--target=${pid}`, "--mount", `--root=/proc/${pid}/${root}`, `--wd=/proc/${pid}/${root}`];
-  if (user === undefined) return isRoot ? nsenter : [...nsenter, "--user", "--preserve-credentials"];
-  return [...withGroupsOf(user), ...(allowsSetuid ? [] : ["--no-new-privs"]), ...nsenter, `--setuid=${user.uid}`];
+  return joinWithPrivileges(nsenter, user, privileges, isTrusted);
 }
 
 export interface Launched {
@@ -161,7 +162,8 @@ function startInNewNamespace(command: LaunchCommand, options: LaunchOptions): La
   const namespace = new MountNamespace();
   const release = (): void => namespace[Symbol.dispose]();
   try {
-    const prefix = joinNamespace(namespace.pid, "cwd", command.user, !altersHostDirectories(mounts));
+    const isTrusted = !altersHostDirectories(mounts) && !replacesHostFiles(command.paths ?? []);
+    const prefix = joinNamespace(namespace.pid, "cwd", command, isTrusted);
     const launched = startProcess(command, prefix, options, () =>
       inBuildSlot(() => buildRoot(namespace, mounts, command)),
     );
@@ -178,14 +180,14 @@ function startInNewNamespace(command: LaunchCommand, options: LaunchOptions): La
  * the program's environment and volumes take effect.
  */
 export function launch(command: LaunchCommand, options: LaunchOptions): Launched {
-  const { user, mounts } = command;
-  if (mounts.length > 0) {
+  const { user, mounts, paths = [], privileges = {} } = command;
+  if (mounts.length + paths.length > 0) {
     requireTools(["mount", "unshare", "nsenter", "setpriv"], "volumes");
     if (options.besidePid === undefined) return startInNewNamespace(command, options);
     // The program may have moved to a namespace with mounts of its own choice.
-    return startProcess(command, joinNamespace(options.besidePid, "root", user, false), options);
+    return startProcess(command, joinNamespace(options.besidePid, "root", command, false), options);
   }
-  if ((user?.groups.length ?? 0) === 0) return startProcess(command, [], options);
-  requireTools(["setpriv"], "supplementary groups");
-  return startProcess(command, asUser(user), options);
+  if ((user?.groups.length ?? 0) > 0) requireTools(["setpriv"], "supplementary groups");
+  else if (withPrivileges(undefined, privileges).length === 0) return startProcess(command, [], options);
+  return startProcess(command, withPrivileges(user, privileges), options);
 }

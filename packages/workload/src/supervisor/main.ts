@@ -5,6 +5,7 @@
  */
 import { readFileSync, rmSync, statSync, writeFileSync, writeSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
+import { unmountMemory } from "@revoada/fabric/runtime";
 import type { LogLimits } from "./log-file.ts";
 import { lineReader, type SupervisorMessage, type SupervisorRequest } from "./protocol.ts";
 import { RequestQueue } from "./request-queue.ts";
@@ -85,6 +86,12 @@ function end(): void {
   process.exit(0);
 }
 
+async function terminate(): Promise<void> {
+  await supervisor.stopAll(defaultGraceMs);
+  // A daemon that still runs starts the programs again, with the same volumes.
+  if (clients.size === 0) await unmountMemory({ owner: options.instance });
+}
+
 async function answer(client: Socket, id: number, request: SupervisorRequest): Promise<void> {
   try {
     send(client, { id, result: (await supervisor.handle(request)) ?? null });
@@ -124,7 +131,7 @@ try {
 }
 for (const signal of ["SIGINT", "SIGHUP", "SIGPIPE"] as const) process.on(signal, () => undefined);
 // Stops programs gracefully when the machine shuts down.
-process.on("SIGTERM", () => void supervisor.stopAll(defaultGraceMs).then(end));
+process.on("SIGTERM", () => void terminate().finally(end));
 
 await supervisor.killLeftovers();
 rmSync(options.socket, { force: true });

@@ -10,16 +10,23 @@ export interface NamespaceFile extends PinnedPath {
   readonly operand: string;
 }
 
+/** The command prefix that enters a new mount namespace. */
+export const unshareMounts: readonly string[] = [
+  "unshare",
+  ...(isRoot ? [] : ["--user", "--map-current-user", "--keep-caps"]),
+  "--mount",
+  "--propagation=slave",
+];
+
 /** A new mount namespace, held by a shell that runs commands in it. Processes that have joined it keep it alive. */
 export class MountNamespace implements Disposable {
   readonly #shell: ChildProcess;
   readonly #failure: Promise<Error>;
 
   constructor() {
-    const user = isRoot ? [] : ["--user", "--map-current-user", "--keep-caps"];
     // From util-linux 2.39 on, `mount` prefers move_mount(2), which does not follow a pinned target.
     const env = { PATH: toolPath, LIBMOUNT_FORCE_MOUNT2: "always" };
-    const shell = spawnDetached(["unshare", ...user, "--mount", "--propagation=slave", "/bin/sh", "-e"], { env });
+    const shell = spawnDetached([...unshareMounts, "/bin/sh", "-e"], { env });
     let message = "";
     shell.stderr?.on("data", (chunk: Buffer) => (message = `${message}${chunk.toString()}`.slice(0, 1_000)));
     shell.stdin?.on("error", () => undefined);

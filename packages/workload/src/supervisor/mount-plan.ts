@@ -1,5 +1,6 @@
 import { realpathSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
+import { isWithin } from "@revoada/fabric/runtime";
 
 /** A file or a directory of the host that a program sees at another path. */
 export interface LaunchMount {
@@ -17,8 +18,6 @@ export interface PlannedMount extends LaunchMount {
   /** The host directory that lacks the mount point. */
   readonly missingIn?: string;
 }
-
-const isWithin = (path: string, directory: string): boolean => join(path, "/").startsWith(join(directory, "/"));
 
 /** Follows the links of the part of a path that exists. */
 function resolve(path: string): { readonly real: string; readonly existing: string } {

@@ -7,7 +7,7 @@ import { isRoot } from "./setup-tools.ts";
 
 const maxMirroredEntries = 10_000;
 /** Each entry of a batch takes a descriptor, and each batch a call of `mount`. */
-const batchEntries = 128;
+export const batchEntries = 128;
 
 /** Creates a mount point and its parents below `root` without following links, unless it exists. */
 export async function makeMountPoint(root: string, path: string, isDirectory: boolean): Promise<void> {
@@ -23,12 +23,12 @@ export async function makeMountPoint(root: string, path: string, isDirectory: bo
 }
 
 /** Escapes a field as in fstab(5). */
-function field(path: string): string {
+export function fstabField(path: string): string {
   return path.replaceAll(/[ \t\r\n\\]/g, (character) => `\\${character.charCodeAt(0).toString(8).padStart(3, "0")}`);
 }
 
 /** Ignores entries that were deleted meanwhile, and mounts that are broken or closed to this user. */
-function ignoreUnusable(error: NodeJS.ErrnoException): undefined {
+export function ignoreUnusable(error: NodeJS.ErrnoException): undefined {
   if (!["ENOENT", "EACCES", "ENOTCONN", "ESTALE"].includes(error.code ?? "")) throw error;
   return undefined;
 }
@@ -56,7 +56,7 @@ async function bindEntries(
     pins.push(source);
     if (source.stats.isDirectory()) mkdirSync(namespace.outside(target));
     else writeFileSync(namespace.outside(target), "", { flag: "wx" });
-    table += `${field(source.operand)} ${field(target)} none rbind,nofail 0 0\n`;
+    table += `${fstabField(source.operand)} ${fstabField(target)} none rbind,nofail 0 0\n`;
   }
   writeFileSync(namespace.outside(`${copy}.fstab`), table);
   await namespace.run(mount("--all", "--fstab", `${copy}.fstab`));

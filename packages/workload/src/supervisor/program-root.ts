@@ -5,6 +5,7 @@ import type { RunUser } from "@revoada/fabric";
 import { mount, type MountNamespace } from "./mount-namespace.ts";
 import type { PlannedMount } from "./mount-plan.ts";
 import { makeMountPoint, mirrorDirectory } from "./mount-points.ts";
+import { applyPathRules, type LaunchPathRule } from "./path-rules.ts";
 import { asUser } from "./setup-tools.ts";
 
 interface Setup {
@@ -83,13 +84,13 @@ async function bindVolume(setup: Setup, volume: PlannedMount, stage: string): Pr
 }
 
 /**
- * Builds a program's view of the files, the host's with its volumes on top, and makes it the working directory of the
+ * Builds a program's view of the files, the host's under its path rules with its volumes on top, and makes it the working directory of the
  * namespace's shell. The view is built aside, so volumes can replace neither the tools that build it nor other volumes' sources.
  */
 export async function buildRoot(
   namespace: MountNamespace,
   mounts: readonly PlannedMount[],
-  options: { readonly scratch: string; readonly user?: RunUser },
+  options: { readonly scratch: string; readonly user?: RunUser; readonly paths?: readonly LaunchPathRule[] },
 ): Promise<void> {
   const scratch = await realpath(options.scratch);
   const root = join(scratch, "root");
@@ -103,6 +104,7 @@ export async function buildRoot(
     const missing = mounts.filter(({ missingIn }) => missingIn === directory);
     await extendDirectory(setup, directory, missing, join(scratch, `mirror${index}`)).catch(failureAt(missing));
   }
+  if (options.paths?.length) await applyPathRules(setup, options.paths);
   for (const [index, volume] of mounts.entries())
     await bindVolume(setup, volume, join(scratch, `volume${index}`)).catch(failureAt([volume]));
   // In a mere chroot, the program could not create user namespaces.

@@ -8,7 +8,7 @@ import type { LaunchCommand } from "./launch.ts";
  * A supervisor outlives upgrades of the daemon, so both sides ignore unknown fields and no field may change its
  * meaning. Raise the version for a fix that is worth restarting the programs: the daemon warns about older supervisors.
  */
-export const protocolVersion: number = 3;
+export const protocolVersion: number = 4;
 
 const maxLineBytes: number = 4 * 1024 * 1024;
 
@@ -27,6 +27,8 @@ export interface StartRun {
   readonly exclusive: boolean;
   readonly stopAsGroup?: boolean | undefined;
   readonly keptRuns?: number | undefined;
+  /** What is not enforced of the isolation that was asked for. Only kept for the next daemon. */
+  readonly isolationNotes?: readonly string[] | undefined;
 }
 
 /** The state of a run. */

@@ -25,6 +25,8 @@ export interface StatusFacts {
   readonly nowMs: number;
   /** Now, by the monotonic clock. */
   readonly monotonicMs: number;
+  /** What is not as the pod asks, beyond the notes of its runs. */
+  readonly notes?: readonly string[];
   /** Set if the agent failed the pod, as after its deadline. */
   readonly verdict?: Verdict;
 }
@@ -180,7 +182,9 @@ function addressesOf({ address, hostAddress = address }: PodNetwork): PodStatus 
 /** The status of a pod in kubelet's wording. Preserves fields and conditions written by others. */
 export function podStatus(facts: StatusFacts): PodStatus {
   const { pod, network, nowMs, verdict } = facts;
-  const notes = [...new Set(containersOf(pod).flatMap(({ name }) => facts.progress(name).run?.notes ?? []))];
+  const ofRuns = containersOf(pod).flatMap(({ name }) => facts.progress(name).run?.notes ?? []);
+  const notes = [...new Set([...ofRuns, ...(facts.notes ?? [])])];
+  const { message, ...stored } = pod.status ?? {};
   const containerStatuses = pod.spec.containers.map((container) => statusOf(container, facts));
   const initContainerStatuses = (pod.spec.initContainers ?? []).map((container) => statusOf(container, facts));
   const ephemeralContainerStatuses = (pod.spec.ephemeralContainers ?? []).map((container) =>
@@ -193,7 +197,9 @@ export function podStatus(facts: StatusFacts): PodStatus {
   for (const one of conditionsOf(facts, [...sidecars, ...containerStatuses]))
     conditions = withCondition(conditions, { ...one, ...observed }, timestamp(nowMs));
   return {
-    ...pod.status,
+    ...stored,
+    // Notes that no longer hold go. A message with a reason is another writer's.
+    ...(message !== undefined && (stored.reason !== undefined || isPodFinished(pod)) ? { message } : {}),
     ...observed,
     phase: phaseOf(facts),
     conditions,
