@@ -1,4 +1,5 @@
 import {
+  afterDeletion,
   conditionOf,
   type DaemonSet,
   type Deployment,
@@ -267,4 +268,50 @@ test("a Service has an empty EndpointSlice exactly while it has no endpoints", a
   expect(await sizes()).toEqual([0]);
   await apply(pod("web", {}));
   expect(await sizes()).toEqual([1]);
+});
+
+test("a RuntimeClass adds its overhead and scheduling, and pods of an unknown class are refused", async () => {
+  const spec = { runtimeClassName: "sandboxed", containers: [{ name: "main", image: "app" }] };
+  await cluster.register(["cri"]);
+  await apply(deployment("web", 2, { pod: spec }));
+  const events = await cluster.list<Event>("Event");
+  expect(events.find(({ reason }) => reason === "FailedCreate")?.message).toContain(
+    'RuntimeClass "sandboxed" not found',
+  );
+  const scheduling = {
+    nodeSelector: { "kubernetes.io/hostname": "two" },
+    tolerations: [{ key: "sandbox", operator: "Exists" }],
+  };
+  const settings = { handler: "runsc", overhead: { podFixed: { cpu: "40" } }, scheduling };
+  await apply({ apiVersion: "node.k8s.io/v1", kind: "RuntimeClass", metadata: { name: "sandboxed" }, ...settings });
+  await cluster.clock.advanceAsync(10_000);
+  const pods = await cluster.list<Pod>("Pod");
+  expect(pods).toMatchObject([{ spec: scheduling }, { spec: scheduling }]);
+  expect(pods.flatMap((one) => one.spec.nodeName ?? [])).toEqual(["two"]);
+});
+
+test("the runtime of a plugin needs no RuntimeClass", async () => {
+  await cluster.register(["wasm"]);
+  await apply(deployment("web", 1, { pod: { runtimeClassName: "wasm" } }));
+  expect(await cluster.list<Pod>("Pod")).toMatchObject([{ status: { phase: "Running" } }]);
+});
+
+test("an ephemeral volume gets a claim that ends with its pod, and that a successor of the same name does not inherit", async () => {
+  const volumes = [
+    { name: "scratch", ephemeral: { volumeClaimTemplate: { spec: { accessModes: ["ReadWriteOnce"] } } } },
+  ];
+  const set = statefulSet(1);
+  const template = { ...set.spec.template, spec: { ...set.spec.template.spec, volumes } };
+  const claims = async () => (await cluster.list("PersistentVolumeClaim")).map(({ metadata }) => metadata);
+  for (const node of ["one", "two"]) await cluster.openSession(node);
+  await apply(statefulSet(1, { template }));
+  const [first] = await claims();
+  await cluster.change<Pod>(podRef("db-0"), (now) => afterDeletion(now, cluster.clock.wallMs()));
+  await cluster.clock.advanceAsync(2 * stopMs);
+  const { metadata, status } = await stored("db-0");
+  expect(await claims()).toMatchObject([{ name: "db-0-scratch", ownerReferences: [{ uid: metadata.uid }] }]);
+  expect([status?.phase, first?.ownerReferences?.[0]?.uid === metadata.uid]).toEqual(["Running", false]);
+  await cluster.change(refOf(set), () => undefined);
+  await cluster.clock.advanceAsync(2 * stopMs);
+  expect(await claims()).toEqual([]);
 });

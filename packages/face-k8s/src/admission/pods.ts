@@ -2,8 +2,10 @@ import {
   admissionGate,
   completePod,
   defaultAccount,
+  isBuiltInRuntime,
   limitRangeRefusal,
   type Pod,
+  type RuntimeChoice,
   serviceAccountNameOf,
 } from "@revoada/workload";
 import { at, copy, equal, type KubeObject, listAt, mapAt, textAt, typed, untyped } from "../api/object.ts";
@@ -25,7 +27,16 @@ export function awaitsAdmission(pod: unknown): boolean {
   return listAt(pod, "spec", "schedulingGates").some((gate) => textAt(gate, "name") === admissionGate);
 }
 
-/** Adds the service account, its token, the priority and default resources to a new pod. */
+/** Reads from the store, because a pod often follows its class at once. */
+async function runtimeChoice(cluster: Cluster, name: string, { signal }: WriteTarget): Promise<RuntimeChoice> {
+  const found =
+    name === "" ? undefined : await cluster.store.get(cluster.kind("node.k8s.io", "RuntimeClass"), "", name);
+  const needsNodes = name !== "" && found === undefined && !isBuiltInRuntime(name);
+  const nodes = needsNodes ? (await cluster.store.list(cluster.kind("", "Node"), signal)).objects : [];
+  return { runtimeClass: found && typed(found.object), nodes: () => nodes.map(({ object }) => typed(object)) };
+}
+
+/** Adds the service account, its token, the priority, the RuntimeClass's settings and default resources to a new pod. */
 export function podDefaultsRule(cluster: Cluster): AdmissionPlugin {
   return {
     async mutate({ target, operation, object }) {
@@ -39,6 +50,7 @@ export function podDefaultsRule(cluster: Cluster): AdmissionPlugin {
         account: (account && typed(account)) ?? (name === "default" ? defaultAccount : undefined),
         priorityClasses: [...cluster.priorities.all()].map(typed),
         limitRanges: cluster.limitRanges.inNamespace(namespace).map(typed),
+        runtime: await runtimeChoice(cluster, textAt(object, "spec", "runtimeClassName"), target),
       });
       return "refusal" in completed ? refuse(target, completed.refusal) : copy(untyped(completed.pod));
     },

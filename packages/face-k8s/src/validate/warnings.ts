@@ -1,6 +1,7 @@
 /** Warnings about deprecated or ineffective fields. */
 import { readQuantity } from "../schema/index.ts";
 import { at, isMap, type KubeObject, listAt, mapAt, textAt, scalarText } from "../api/object.ts";
+import { ineffectiveFieldWarnings } from "./ineffective-fields.ts";
 
 const labels: Readonly<Record<string, string>> = {
   "beta.kubernetes.io/arch": 'deprecated since v1.14; use "kubernetes.io/arch" instead',
@@ -21,8 +22,6 @@ const volumes: Readonly<Record<string, string>> = {
   cephfs: "deprecated in v1.28, non-functional in v1.31+",
   rbd: "deprecated in v1.28, non-functional in v1.31+",
 };
-
-const ignoredFields = ["resources", "resourceClaims"];
 
 /** Warns of a variable that hides an earlier one without referring to it. */
 function variableWarnings(path: string, container: unknown): readonly string[] {
@@ -107,9 +106,7 @@ function specWarnings(path: string, spec: unknown): readonly string[] {
         isMap(at(volume, type)) ? [`${path}.volumes[${index}].${type}: ${text}`] : [],
       ),
     ),
-    ...ignoredFields
-      .filter((field) => Object.keys(at(spec, field) ?? {}).length > 0)
-      .map((field) => `${path}.${field}: has no effect on this cluster`),
+    ...ineffectiveFieldWarnings(path, spec),
     ...repeated(`${path}.hostAliases`, listAt(spec, "hostAliases"), "ip"),
     ...repeated(`${path}.imagePullSecrets`, listAt(spec, "imagePullSecrets"), "name"),
     ...["initContainers", "containers"].flatMap((list) =>

@@ -183,3 +183,36 @@ test("pod-level resources cause a warning", () => {
   const spec = { containers: [{ name: "a", image: "a" }], resources: { limits: { cpu: "1" } } };
   expect(warningsFor("Pod", { spec })).toEqual(["spec.resources: has no effect on this cluster"]);
 });
+
+test("fields that nothing honours cause a warning, by the pod's runtime", () => {
+  const main = {
+    name: "a",
+    command: ["serve"],
+    ports: [{ containerPort: 1, hostPort: 1, protocol: "SCTP" }],
+    volumeMounts: [{ name: "data", mountPath: "/data", readOnly: true, recursiveReadOnly: "Enabled" }],
+  };
+  const spec = {
+    hostAliases: [{ ip: "192.0.2.1" }],
+    securityContext: { supplementalGroupsPolicy: "Merge" },
+    volumes: [
+      { name: "data", image: { reference: "data:1" } },
+      { name: "shared", nfs: { server: "nas", path: "/" } },
+    ],
+  };
+  const common = [
+    "spec.containers[0].volumeMounts[0].recursiveReadOnly: has no effect on this cluster",
+    "spec.containers[0].ports[0].hostPort: has no effect on this cluster",
+  ];
+  const refused = (field: string) =>
+    `spec.volumes${field}: is not supported on this cluster, so the pod will not start`;
+  expect(warningsFor("Pod", { spec: { ...spec, containers: [{ ...main, image: "a" }] } })).toEqual([
+    ...common,
+    refused("[1].nfs"),
+  ]);
+  expect(warningsFor("Pod", { spec: { ...spec, containers: [main] } })).toEqual([
+    ...common,
+    "spec.hostAliases: has no effect on a pod that runs as processes",
+    refused("[0].image"),
+    refused("[1].nfs"),
+  ]);
+});

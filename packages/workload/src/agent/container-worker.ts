@@ -33,6 +33,8 @@ export class ContainerWorker {
   #spec: Container;
   #probes: ContainerProbes | undefined;
   #pullFailures = 0;
+  /** The run that is being stopped for a resize. */
+  #resizedRun: number | undefined;
 
   constructor(spec: Container, pod: PodWorker) {
     this.#spec = spec;
@@ -55,6 +57,14 @@ export class ContainerWorker {
     this.#pullFailures = 0;
     this.state.resetBackOff();
     this.#restart("definition changed");
+  }
+
+  /** Restarts the current run once, without a back-off. */
+  restartForResize(): void {
+    if (this.#resizedRun === this.state.nextRun - 1) return;
+    this.#resizedRun = this.state.nextRun - 1;
+    this.state.resetBackOff();
+    this.#restart("was resized");
   }
 
   /** Keeps the container waiting, with a reason for its status. */
@@ -225,6 +235,7 @@ export class ContainerWorker {
     this.#probes?.stop(["startup", "liveness"]);
     this.#stopRun(graceMs, `Container ${this.#spec.name} ${cause}, will be restarted`).catch((error: unknown) => {
       this.#warn("FailedKillPod", messageOf(error));
+      this.#resizedRun = undefined;
       if (this.state.isRunning && !this.#pod.closed.aborted) this.#startProbes(this.state.progress);
     });
   }

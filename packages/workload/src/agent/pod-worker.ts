@@ -3,6 +3,7 @@ import { type PodNetwork, type PodRuntime, PodRuntimeError, type RunStatus } fro
 import {
   fencingTokenAnnotation,
   formatPorts,
+  isBuiltInRuntime,
   isSingletonPod,
   portsAnnotation,
   runtimeOfPod,
@@ -11,8 +12,10 @@ import { sandboxOf } from "../core/agent/container-spec.ts";
 import type { Verdict } from "../core/agent/pod-status.ts";
 import { portsOfPod } from "../core/agent/run-spec.ts";
 import type { PodDirectory } from "../faces/worker.ts";
+import { objectOf } from "../helpers/objects.ts";
 import { containerStatusOf, isPodFinished } from "../helpers/pods.ts";
 import { retry } from "../helpers/retry.ts";
+import type { RuntimeClass } from "../types/core.ts";
 import type { Pod, PodStatus } from "../types/pod.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import { PodRuns, type RecoveredPod } from "./pod-runs.ts";
@@ -70,7 +73,9 @@ export abstract class PodWorker {
     this.#pod = pod;
     this.dependencies = dependencies;
     this.directory = join(dependencies.volumes.directory, this.uid);
-    this.runtime = dependencies.runtimes.find(({ manifest }) => manifest.name === runtimeOfPod(pod));
+    const named = (name: string): PodRuntime | undefined =>
+      dependencies.runtimes.find(({ manifest }) => manifest.name === name);
+    this.runtime = named(runtimeOfPod(pod)) ?? (isBuiltInRuntime(runtimeOfPod(pod)) ? undefined : named("cri"));
     this.#network = recovered.find(({ runtime }) => runtime === this.runtime)?.network;
     this.runs = new PodRuns(this.uid, recovered, dependencies.clock, (run) => {
       // A program that exits with 0 because of a shutdown has not finished its work.
@@ -102,6 +107,11 @@ export abstract class PodWorker {
   }
 
   get pod(): Pod {
+    return this.#pod;
+  }
+
+  /** The pod with the resources that it has on this node. They differ from its spec while a resize waits for room. */
+  get grantedPod(): Pod {
     return this.#pod;
   }
 
@@ -234,7 +244,7 @@ export abstract class PodWorker {
   requireRuntime(): PodRuntime {
     if (this.runtime !== undefined) return this.runtime;
     const name = runtimeOfPod(this.#pod);
-    const hint = runtimeHints[name] ?? "no installed package provides it";
+    const hint = runtimeHints[name] ?? "neither an installed package nor a container runtime provides it";
     throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `this node does not run pods of the runtime "${name}": ${hint}`);
   }
 
@@ -245,6 +255,7 @@ export abstract class PodWorker {
   protected async prepare(runtime: PodRuntime): Promise<() => void> {
     const { singletons } = this.dependencies;
     const pod = this.#pod;
+    const handler = this.#network === undefined && runtime === this.runtime ? await this.#handler(runtime) : undefined;
     const admission = isSingletonPod(pod) ? await singletons.admit(pod) : undefined;
     if (admission !== undefined && "obstacle" in admission)
       throw new PodRuntimeError("RUNTIME_SESSION_ENDED", admission.obstacle);
@@ -263,6 +274,7 @@ export abstract class PodWorker {
       ports: portsOfPod(pod),
       hostNetwork: pod.spec.hostNetwork === true,
       ...(isSingletonPod(pod) ? {} : { graceMs: this.graceMs }),
+      ...(handler === undefined ? {} : { handler }),
       ...(runtime.manifest.images ? { sandbox: sandboxOf(pod) } : {}),
     });
     return assertAdmitted;
@@ -274,6 +286,16 @@ export abstract class PodWorker {
     await this.runs.stopAll(0);
     for (const runtime of this.#usedRuntimes()) await runtime.release(this.uid);
     await this.#releaseClaim();
+  }
+
+  /** The handler of the pod's RuntimeClass. The runtime remembers it, so that containers restart without the class or a quorum. */
+  async #handler({ manifest }: PodRuntime): Promise<string | undefined> {
+    const name = runtimeOfPod(this.#pod);
+    if (name === manifest.name) return undefined;
+    const stored = await this.dependencies.objects.get({ group: "node.k8s.io", kind: "RuntimeClass", name });
+    const handler = stored && objectOf<RuntimeClass>(stored).handler;
+    if (typeof handler === "string") return handler;
+    throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `RuntimeClass "${name}" not found`);
   }
 
   async #remove(): Promise<void> {

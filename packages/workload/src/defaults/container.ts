@@ -2,7 +2,7 @@ import type { Container, EnvVar, LifecycleHandler, Probe } from "../types/contai
 import { change, changeEach, fill, fillZero } from "./fill.ts";
 
 /** `Always` for an image whose tag is `latest` or that has neither tag nor digest, else `IfNotPresent`. */
-function pullPolicyOf(image = ""): "Always" | "IfNotPresent" {
+export function pullPolicyOf(image = ""): "Always" | "IfNotPresent" {
   if (image === "" || image.includes("@")) return "IfNotPresent";
   const tag = /:([^:/]+)$/.exec(image)?.[1] ?? "latest";
   return tag === "latest" ? "Always" : "IfNotPresent";

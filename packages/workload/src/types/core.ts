@@ -1,5 +1,5 @@
 import type { Condition, KubernetesObject, LocalObjectReference, ObjectReference, Quantity } from "./meta.ts";
-import type { TaintEffect } from "./pod.ts";
+import type { TaintEffect, Toleration } from "./pod.ts";
 
 export interface ConfigMap extends KubernetesObject {
   readonly data?: Readonly<Record<string, string>>;
@@ -82,4 +82,14 @@ export interface Event extends KubernetesObject {
   readonly action?: string;
   readonly related?: ObjectReference;
   readonly series?: { readonly count?: number; readonly lastObservedTime?: string };
+}
+
+/** A handler of the container runtime, with what its pods cost and where they can run. */
+export interface RuntimeClass extends KubernetesObject {
+  readonly handler?: string;
+  readonly overhead?: { readonly podFixed?: Readonly<Record<string, Quantity>> };
+  readonly scheduling?: {
+    readonly nodeSelector?: Readonly<Record<string, string>>;
+    readonly tolerations?: readonly Toleration[];
+  };
 }

@@ -1,5 +1,5 @@
 import type { Container } from "../../types/container.ts";
-import type { ServiceAccount } from "../../types/core.ts";
+import type { Node, ServiceAccount } from "../../types/core.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod, PodSpec } from "../../types/pod.ts";
 import type { Volume } from "../../types/volume.ts";
@@ -9,6 +9,7 @@ import { admissionGate } from "./gate.ts";
 import { limitRangeRefusal, mapContainers, withDefaultResources } from "./limit-range.ts";
 import { podSecurityViolation } from "./pod-security.ts";
 import { chargeQuotas, type Refusal, type ResourceQuota } from "./quota.ts";
+import { type RuntimeChoice, withRuntimeClass } from "./runtime-class.ts";
 
 /** Lists the objects of a kind; `namespace` is undefined for cluster-scoped kinds. With a `name`, other objects may be left out. */
 export type ObjectLister = (
@@ -27,6 +28,8 @@ export interface PodDefaults {
     readonly preemptionPolicy?: string;
   })[];
   readonly limitRanges: readonly KubernetesObject[];
+  /** Without it, `runtimeClassName` is not looked up. */
+  readonly runtime?: RuntimeChoice;
 }
 
 interface AdmissionConfiguration extends KubernetesObject {
@@ -85,10 +88,10 @@ function withTokenVolume({ spec, metadata }: Pod, account: ServiceAccount | unde
   };
 }
 
-/** Applies the mutating admission plugins ServiceAccount, Priority and LimitRanger to a new pod. Idempotent. */
+/** Applies the mutating admission plugins ServiceAccount, Priority, RuntimeClass and LimitRanger to a new pod. Idempotent. */
 export function completePod(
   pod: Pod,
-  { account, priorityClasses, limitRanges }: PodDefaults,
+  { account, priorityClasses, limitRanges, runtime }: PodDefaults,
 ): { readonly pod: Pod } | Refusal {
   const accountName = serviceAccountNameOf(pod);
   if (account === undefined && accountName !== "default")
@@ -101,8 +104,10 @@ export function completePod(
   );
   if (priorityClassName !== "" && priorityClass === undefined && !systemPriorities.has(priorityClassName))
     return { refusal: `no PriorityClass with name ${priorityClassName} was found` };
+  const classified = runtime === undefined ? pod.spec : withRuntimeClass(pod.spec, runtime);
+  if ("refusal" in classified) return classified;
   const spec: PodSpec = {
-    ...withDefaultResources(withTokenVolume(pod, account), limitRanges),
+    ...withDefaultResources(withTokenVolume({ ...pod, spec: classified }, account), limitRanges),
     serviceAccountName: accountName,
     serviceAccount: accountName,
     ...(imagePullSecrets.length === 0 && account?.imagePullSecrets !== undefined
@@ -158,6 +163,12 @@ export function admitPod(
     account: accounts.find(({ metadata }) => metadata.name === serviceAccountNameOf(given)),
     priorityClasses: [...list("PriorityClass", "scheduling.k8s.io", undefined)],
     limitRanges,
+    runtime: {
+      runtimeClass: [...list("RuntimeClass", "node.k8s.io", undefined)].find(
+        ({ metadata }) => metadata.name === given.spec.runtimeClassName,
+      ),
+      nodes: (): Iterable<Node> => list("Node", undefined, undefined),
+    },
   });
   if ("refusal" in completed) return refuse(completed.refusal);
   const { pod } = completed;

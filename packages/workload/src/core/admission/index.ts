@@ -22,3 +22,4 @@ export * from "./gate.ts";
 export * from "./limit-range.ts";
 export * from "./pod-security.ts";
 export * from "./quota.ts";
+export type { RuntimeChoice } from "./runtime-class.ts";

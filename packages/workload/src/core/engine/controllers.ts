@@ -3,6 +3,7 @@ import { isRefusedPod } from "../admission/face-pods.ts";
 import { reconcileCronJob } from "../controllers/cron-job.ts";
 import { reconcileDaemonSet } from "../controllers/daemon-set.ts";
 import { forgetService, reconcileService } from "../controllers/endpoints.ts";
+import { reconcileEphemeralClaims } from "../controllers/ephemeral-claims.ts";
 import { reconcileEvents } from "../controllers/expired-events.ts";
 import { reconcileGarbage } from "../controllers/garbage.ts";
 import { reconcileJob } from "../controllers/job/job.ts";
@@ -39,6 +40,7 @@ import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { unknownFields } from "./check-object.ts";
 import { nameKey, podsByClaim, slicesByService, untriedPods } from "./lookups.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
+import { isForeignClaim } from "./pod-claims.ts";
 import type { Controller } from "./tasks.ts";
 
 /** A controller that is only called for existing, valid objects with a uid. */
@@ -155,7 +157,9 @@ const cronJob = ofObject<CronJob>("cron-job", (object, { index }, moment) =>
 
 const volumeClaim = ofObject<PersistentVolumeClaim>("volume-claim", (claim, { index }, moment) => {
   const { namespace, name } = claim.metadata;
-  const isUsed = index.find(podsByClaim, nameKey(namespace, name)).some(({ object }) => !isPodFinished(object));
+  const isUsed = index
+    .find(podsByClaim, nameKey(namespace, name))
+    .some(({ object }) => !isPodFinished(object) && !isForeignClaim(object, claim));
   return reconcileVolumeClaim(claim, isUsed, moment);
 });
 
@@ -240,6 +244,8 @@ const taintEviction = ofObject<Node>("taint-eviction", (node, { index }, moment)
   reconcileTaints(node, index.podsOnNode(node.metadata.name), moment),
 );
 
+const ephemeralClaims = ofObject<Pod>("ephemeral-claims", reconcileEphemeralClaims);
+
 const patience = ofObject<Pod>("patience", reconcilePatience);
 
 const scheduler: Controller = {
@@ -269,6 +275,7 @@ export const controllers: ReadonlyMap<string, Controller> = new Map(
     daemonSet,
     job,
     cronJob,
+    ephemeralClaims,
     volumeClaim,
     volumeBinder,
     serviceAddresses,

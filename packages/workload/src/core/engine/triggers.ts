@@ -111,6 +111,8 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
     tasks.push(scheduling);
   // The deletion of a claim may have been waiting for this pod.
   if (hasEnded) for (const ref of claimRefsOf(former)) tasks.push({ controller: "volume-claim", ref });
+  if (after !== undefined && spec.volumes?.some(({ ephemeral }) => ephemeral) === true)
+    tasks.push({ controller: "ephemeral-claims", ref: after.ref });
   const node = spec.nodeName;
   const isOrphaned = next === undefined && view.claims.has(metadata.uid ?? "");
   // Status updates do not trigger the lost-pods controller: it would fight an agent that only this master considers
@@ -263,6 +265,9 @@ export function tasksAfter(change: IndexChange, view: ClusterView): readonly Tas
   if (kind === "/Endpoints") tasks.push(...endpointsTasks(change, view));
   if (kind === "/Pod") tasks.push(...podTasks(change, view), ...setsWaitingFor(change, view));
   if (kind === "/PersistentVolumeClaim") tasks.push(scheduling, ...setsWaitingFor(change, view));
+  if (kind === "/PersistentVolumeClaim" && after === undefined)
+    for (const { ref } of view.index.find(podsByClaim, nameKey(item.ref.namespace, item.ref.name)))
+      tasks.push({ controller: "ephemeral-claims", ref });
   if (kind === "/Namespace" && !isSame(before?.object.metadata.labels, after?.object.metadata.labels))
     tasks.push(scheduling);
   if (kind === "node.k8s.io/RuntimeClass") return tasks.concat(scheduling, mobilityTasks(view), daemonSetTasks(view));

@@ -43,6 +43,8 @@ export function whyImmovable(view: ClusterView, pod: Pod): string | undefined {
   const { nodeName } = pod.spec;
   for (const ref of claimRefsOf(pod)) {
     const claim: PersistentVolumeClaim | undefined = view.index.get(ref)?.object;
+    // A replacement gets ephemeral volumes of its own.
+    if (claim !== undefined && controllerOf(claim)?.uid === pod.metadata.uid) continue;
     if (claim !== undefined && claim.metadata.deletionTimestamp === undefined && nodeOfClaim(claim) === nodeName)
       return `it has the data of persistentvolumeclaim "${ref.name}"`;
   }

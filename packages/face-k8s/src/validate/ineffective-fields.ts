@@ -1,0 +1,99 @@
+/** The fields of a pod that this cluster stores but does not honour. Writing one returns a warning. */
+import { type Pod, runtimeOfPod } from "@revoada/workload";
+import { at, isMap, listAt, mapAt, typed } from "../api/object.ts";
+
+/** A path, in which `*` stands for each item of a list, and the values that matter. Without any, each value that is not empty does. */
+type Field = readonly [path: string, ...values: readonly unknown[]];
+
+/** The same fields in each of the three lists of containers. */
+function inContainers(fields: readonly Field[]): readonly Field[] {
+  return ["initContainers", "containers", "ephemeralContainers"].flatMap((list) =>
+    fields.map(([path, ...values]): Field => [`${list}.*.${path}`, ...values]),
+  );
+}
+
+const ignored: readonly Field[] = [
+  ["resources"],
+  ["resourceClaims"],
+  ["schedulingGroup"],
+  ["os.name", "windows"],
+  ["tolerations.*.operator", "Lt", "Gt"],
+  ["securityContext.fsGroupChangePolicy", "Always"],
+  ["securityContext.seLinuxChangePolicy"],
+  ["securityContext.supplementalGroupsPolicy", "Strict"],
+  ["securityContext.windowsOptions"],
+  ["volumes.*.projected.sources.*.clusterTrustBundle"],
+  ["volumes.*.projected.sources.*.podCertificate"],
+  ...inContainers([
+    ["resources.claims"],
+    ["env.*.valueFrom.fileKeyRef"],
+    ["restartPolicyRules.*.action", "RestartAllContainers"],
+    ["securityContext.windowsOptions"],
+    ["volumeMounts.*.recursiveReadOnly", "Enabled", "IfPossible"],
+  ]),
+];
+
+/** A process shares the node's network, name and kernel settings. */
+const ignoredByProcesses: readonly Field[] = [
+  ["dnsConfig"],
+  ["hostAliases"],
+  ["setHostnameAsFQDN", true],
+  ["hostUsers", false],
+  ["securityContext.sysctls"],
+  ...inContainers([
+    ["ports.*.hostIP"],
+    ["tty", true],
+    ["stdinOnce", true],
+    ["volumeDevices"],
+    ["volumeMounts.*.mountPropagation", "HostToContainer", "Bidirectional"],
+  ]),
+];
+
+const refusedByContainers: readonly Field[] = [["hostUsers", false], ...inContainers([["volumeDevices"]])];
+
+const volumeKinds =
+  "name configMap downwardAPI emptyDir ephemeral hostPath persistentVolumeClaim projected secret".split(" ");
+
+/** The paths below `value` at which a field is set. */
+function pathsOf(
+  path: string,
+  value: unknown,
+  [step, ...rest]: readonly string[],
+  values: readonly unknown[],
+): readonly string[] {
+  if (value === undefined || value === null) return [];
+  if (step === "*") return listAt(value).flatMap((item, index) => pathsOf(`${path}[${index}]`, item, rest, values));
+  if (step !== undefined) return pathsOf(`${path}.${step}`, at(value, step), rest, values);
+  const isSet = values.length > 0 ? values.includes(value) : Object.keys(value).length > 0;
+  return isSet ? [path] : [];
+}
+
+/** Names the fields of a pod spec that have no effect, and those with which the pod does not start. */
+export function ineffectiveFieldWarnings(path: string, spec: unknown): readonly string[] {
+  const find = (fields: readonly Field[]): readonly string[] =>
+    fields.flatMap(([steps, ...values]) => pathsOf(path, spec, steps.split("."), values));
+  const pod = typed<Pod>({ metadata: {}, spec: { containers: [], ...mapAt(spec) } });
+  const isProcess = runtimeOfPod(pod) === "process";
+  const volumes = listAt(spec, "volumes").flatMap((volume, index) =>
+    Object.keys(mapAt(volume))
+      .filter((kind) => isMap(at(volume, kind)) && !volumeKinds.includes(kind) && (kind !== "image" || isProcess))
+      .map((kind) => `${path}.volumes[${index}].${kind}`),
+  );
+  const hugePages = find([["volumes.*.emptyDir.medium", "HugePages", "HugePages-2Mi", "HugePages-1Gi"]]);
+  const sctp = listAt(spec, "containers").flatMap((container, index) =>
+    listAt(container, "ports").flatMap((port, place) =>
+      at(port, "protocol") === "SCTP" && at(port, "hostPort")
+        ? `${path}.containers[${index}].ports[${place}].hostPort`
+        : [],
+    ),
+  );
+  return [
+    ...[...find(ignored), ...hugePages, ...sctp].map((field) => `${field}: has no effect on this cluster`),
+    ...find(isProcess ? ignoredByProcesses : []).map(
+      (field) => `${field}: has no effect on a pod that runs as processes`,
+    ),
+    ...[...volumes, ...find(isProcess ? [] : refusedByContainers)].map(
+      (field) => `${field}: is not supported on this cluster, so the pod will not start`,
+    ),
+  ];
+}
