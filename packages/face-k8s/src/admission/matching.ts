@@ -132,7 +132,13 @@ export function describeRequest(request: AdmissionRequest, kind: Kind, uid: stri
     dryRun: isDryRun,
     ...(options === ""
       ? {}
-      : { options: { apiVersion: apiVersionOf({ group: "meta.k8s.io", version: "v1" }), kind: options } }),
+      : {
+          options: {
+            ...target.options,
+            apiVersion: apiVersionOf({ group: "meta.k8s.io", version: "v1" }),
+            kind: options,
+          },
+        }),
   };
 }
 

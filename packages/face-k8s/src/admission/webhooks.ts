@@ -98,8 +98,12 @@ export class Webhooks implements AdmissionPlugin {
   ): Promise<KubeObject | undefined> {
     // As in Kubernetes, a new object has no identity yet. Some webhooks recognize a creation by that.
     const { uid: _, creationTimestamp: __, ...metadata } = request.object.metadata;
+    const { name = "" } = metadata;
+    const hidesName = request.target.isNameGenerated === true && name === request.target.name;
+    if (hidesName) delete metadata.name;
     const object = request.operation === "CREATE" ? { ...request.object, metadata } : request.object;
-    const asked = await this.#call(webhook, { ...request, object });
+    const target = hidesName ? { ...request.target, name: "" } : request.target;
+    const asked = await this.#call(webhook, { ...request, target, object });
     const patch = textAt(asked?.response, "patch");
     if (asked === undefined || patch === "") return undefined;
     try {
@@ -107,6 +111,7 @@ export class Webhooks implements AdmissionPlugin {
       const operations: unknown = JSON.parse(Buffer.from(patch, "base64").toString()) ?? [];
       if (equal(operations, [])) return undefined;
       const changed = jsonPatch(asked.object, operations) as KubeObject;
+      if (hidesName && !changed.metadata.name) changed.metadata = { ...changed.metadata, name };
       return await unmatchedObject(request, changed, this.#dependencies);
     } catch (error) {
       throw internalError(error instanceof Error ? error.message : String(error), error);

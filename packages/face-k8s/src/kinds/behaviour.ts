@@ -15,6 +15,10 @@ export interface Behaviour {
   readonly returnsDeleted?: boolean;
   /** Finalizers that are added on deletion. */
   readonly finalizers?: readonly string[];
+  /** A deletion without a propagation policy orphans the dependents. */
+  readonly orphans?: boolean;
+  /** The warning for such a deletion. */
+  readonly orphanWarning?: string;
   /** Field selectors besides name and namespace. */
   readonly fields?: Readonly<Record<string, FieldReader>>;
   /** Mutates a new object before validation. */

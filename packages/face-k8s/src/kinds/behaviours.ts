@@ -157,7 +157,7 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
   "/PersistentVolumeClaim": pending("kubernetes.io/pvc-protection"),
   "/Pod": pod,
   "/PodTemplate": { ...returned, ...counted },
-  "/ReplicationController": { ...counted, fields: replicaFields },
+  "/ReplicationController": { ...counted, orphans: true, fields: replicaFields },
   "/ResourceQuota": returned,
   "/Secret": { fields: { type: field("type") } },
   "/Service": {
@@ -187,6 +187,9 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
   "batch/CronJob": counted,
   "batch/Job": {
     ...counted,
+    orphans: true,
+    orphanWarning:
+      "child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them",
     prepare: (object) => {
       object["status"] = {};
       const { labels } = object.metadata;

@@ -31,6 +31,12 @@ function customOf(definition: KubeObject, version: Json, storageVersion: string)
     ...(isMap(scale) ? { scale: scale as unknown as ScalePaths } : {}),
     selectableFields: listAt(version, "selectableFields").map((field) => textAt(field, "jsonPath")),
     schema: mapAt(version, "schema", "openAPIV3Schema"),
+    schemas: new Map(
+      listAt(definition, "spec", "versions").map((one) => [
+        `${textAt(definition, "spec", "group")}/${textAt(one, "name")}`,
+        mapAt(one, "schema", "openAPIV3Schema"),
+      ]),
+    ),
   };
 }
 

@@ -56,7 +56,7 @@ export interface Kind extends TypeName {
 export interface CustomKind {
   /** The name of its definition. */
   readonly definition: string;
-  /** The revision of its definition. Older objects may lack newer defaults. */
+  /** The revision of its definition. Older objects may have fields that it no longer knows. */
   readonly revision: number;
   /** The `clientConfig` of its conversion webhook, if it has one. */
   readonly conversionWebhook?: unknown;
@@ -67,6 +67,8 @@ export interface CustomKind {
   readonly selectableFields: readonly string[];
   /** The schema of `openAPIV3Schema`. */
   readonly schema: Readonly<Record<string, unknown>>;
+  /** The schemas of all versions, served or not, by `apiVersion`. */
+  readonly schemas?: ReadonlyMap<string, Readonly<Record<string, unknown>>>;
 }
 
 /** `apps/v1`, or `v1` for the core group. */

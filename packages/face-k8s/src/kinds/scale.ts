@@ -2,7 +2,7 @@ import { formatSelector } from "@revoada/workload";
 import { invalid } from "../api/field-error.ts";
 import { at, copy, isMap, type Json, type KubeObject, mapAt, scalarText } from "../api/object.ts";
 import { badRequest, invalidObject } from "../api/status.ts";
-import type { Kind } from "./kind.ts";
+import { apiVersionOf, type Kind } from "./kind.ts";
 
 /** The paths of a kind's replica counts and selector. */
 function pathsOf(kind: Kind): {
@@ -70,4 +70,13 @@ export function scaled(kind: Kind, current: KubeObject, scale: unknown): KubeObj
   if (kind.custom !== undefined && next.metadata.resourceVersion === undefined)
     next.metadata.resourceVersion = current.metadata.resourceVersion as string;
   return next;
+}
+
+/** The configuration of an object that an applied Scale stands for. */
+export function scaleConfiguration(kind: Kind, current: KubeObject, scale: unknown): KubeObject {
+  const { name = "", namespace, resourceVersion } = scaled(kind, current, scale).metadata;
+  const metadata = { name, ...(namespace && { namespace }), ...(resourceVersion && { resourceVersion }) };
+  const configuration = { apiVersion: apiVersionOf(kind), kind: kind.kind, metadata };
+  setAt(configuration, pathsOf(kind).spec, at(scale, "spec", "replicas"));
+  return configuration;
 }

@@ -17,7 +17,7 @@ export { RequestAuthorizer } from "./cel/authorizer.ts";
 export { describeFailure, ExpressionCompiler } from "./cel/expression.ts";
 export { customResourceErrors } from "./custom/custom-resource.ts";
 export { definitionErrors, definitionUpdateErrors } from "./custom/definition.ts";
-export { completeCustomValue, shapeCustomResource } from "./custom/shape-custom.ts";
+export { completeCustomValue, pruneStored, shapeCustomResource } from "./custom/shape-custom.ts";
 export { openApiV2, openApiV3 } from "./openapi/document.ts";
 export { encodeOpenApiV2 } from "./openapi/protobuf.ts";
 export { decodeProtobuf } from "./protobuf-decode.ts";

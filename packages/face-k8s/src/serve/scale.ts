@@ -1,10 +1,11 @@
+import { timestamp } from "@revoada/workload";
 import { negotiate } from "../api/accept.ts";
-import type { KubeObject } from "../api/object.ts";
+import { at, type KubeObject } from "../api/object.ts";
 import { writeOptions } from "../api/options.ts";
 import { jsonPatch, mergePatch } from "../api/patch-json.ts";
 import { methodNotAllowed, notFound } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
-import { scaled, scaleOf } from "../kinds/scale.ts";
+import { scaleConfiguration, scaled, scaleOf } from "../kinds/scale.ts";
 import { parseText } from "../write/body.ts";
 import { Presentation, type PresentedKind } from "./presentation.ts";
 import { patchType, type ResourceCall, type ResourceDependencies, targetOf } from "./resources.ts";
@@ -40,7 +41,7 @@ export async function serveScale(call: ResourceCall, parts: ResourceDependencies
       return;
     }
     case "PATCH": {
-      // A Scale has one writable field, so all patch types but JSON patch amount to a merge.
+      // A Scale has one writable field, so a strategic patch amounts to a merge.
       const type = patchType(exchange, {});
       const options = writeOptions(exchange.query, "PatchOptions", { ...request, isApply: type === "apply" });
       const { value: patch } = parseText(await reader.bytes(exchange), type === "apply" ? "either" : "json");
@@ -49,7 +50,14 @@ export async function serveScale(call: ResourceCall, parts: ResourceDependencies
         const scale = scaleOf(kind, { ...current, metadata });
         return scaled(kind, current, type === "json" ? jsonPatch(scale, patch) : mergePatch(scale, patch));
       };
-      const { object } = await writer.update(targetOf(call), change, options);
+      const apply = (current: KubeObject | undefined): KubeObject => {
+        const time = timestamp(parts.nowMs());
+        const by = { manager: options.fieldManager, subresource: "scale", time, force: options.force };
+        return parts.schemas.apply(kind, current, scaleConfiguration(kind, current as KubeObject, patch), by);
+      };
+      const { object } = await (type === "apply" && at(patch, "spec", "replicas") !== undefined
+        ? writer.apply(targetOf(call), apply, options)
+        : writer.update(targetOf(call), change, options));
       exchange.send(200, scaleOf(kind, object), format);
       return;
     }

@@ -20,13 +20,15 @@ import { KindFeed, type FeedBatch } from "./feed.ts";
 import type { Scope } from "./scope-index.ts";
 import type { VersionFormat } from "./version-format.ts";
 import type { Converter } from "../kinds/conversion-webhook.ts";
-import { completeCustomValue } from "../schema/index.ts";
+import { completeCustomValue, pruneStored } from "../schema/index.ts";
 
 /** An object and its revision. */
 export interface Found {
   readonly ref: ResourceRef;
   readonly revision: Revision;
   readonly object: KubeObject;
+  /** True for a custom resource that is not stored in the storage version, so that any update has to write it. */
+  readonly needsMigration?: boolean;
 }
 
 /** One object that is written, or deleted. */
@@ -89,16 +91,30 @@ export class Store {
     const { custom } = kind;
     if (custom === undefined) return withRawFields(kind, inVersion(kind, this.#withMetadata(kind, stored, revision)));
     const converted = this.#converted.get(stored)?.get(kind.version);
-    const object = inVersion(kind, this.#withMetadata(kind, stored, revision, converted));
-    return stored.revision < custom.revision ? (completeCustomValue(custom.schema, object) as KubeObject) : object;
+    const given = this.#withMetadata(kind, stored, revision, converted);
+    const object = inVersion(kind, converted === undefined ? withStoredDefaults(kind, given) : given);
+    const mayHaveOthers = stored.revision < custom.revision || stored.value["apiVersion"] !== object.apiVersion;
+    return mayHaveOthers ? (pruneStored(custom.schema, object) as KubeObject) : object;
+  }
+
+  /** An object as it will be read once it is stored: a custom resource gets the defaults of its storage version. */
+  async asRead(kind: Kind, object: KubeObject): Promise<KubeObject> {
+    const { custom } = kind;
+    if (custom === undefined) return object;
+    const stored = withStoredDefaults(kind, await this.convert(kind, object, custom.storageVersion));
+    return this.convert(kind, stored);
   }
 
   /** Converts an object to a version of its kind, by the conversion webhook if there is one. */
   async convert(kind: Kind, object: KubeObject, version: string = kind.version): Promise<KubeObject> {
     const apiVersion = apiVersionOf({ group: kind.group, version });
     if (object.apiVersion === apiVersion) return object;
-    if (kind.custom?.conversionWebhook === undefined) return inVersion({ ...kind, version }, object);
-    return (await this.#converter(kind, [object], apiVersion))[0] as KubeObject;
+    const [converted = object] =
+      kind.custom?.conversionWebhook === undefined
+        ? [inVersion({ ...kind, version }, object)]
+        : await this.#converter(kind, [object], apiVersion);
+    const schema = kind.custom?.schemas?.get(apiVersion);
+    return schema === undefined ? converted : (pruneStored(schema, converted) as KubeObject);
   }
 
   /** Calls the conversion webhook for objects that were just read, so that {@link present} can stay synchronous. */
@@ -112,7 +128,7 @@ export class Store {
       const batch = pending.splice(0, conversionBatch);
       const converted = await this.#converter(
         kind,
-        batch.map((item) => this.#withMetadata(kind, item, item.revision)),
+        batch.map((item) => withStoredDefaults(kind, this.#withMetadata(kind, item, item.revision))),
         apiVersion,
       );
       for (const [index, item] of batch.entries())
@@ -172,9 +188,10 @@ export class Store {
     options: { readonly freshness?: Freshness; readonly signal?: AbortSignal } = {},
   ): Promise<Found | undefined> {
     const found = await this.stored(kind, namespace, name, options);
-    return found === undefined
-      ? undefined
-      : { ref: found.ref, revision: found.revision, object: this.present(kind, found) };
+    if (found === undefined) return undefined;
+    const { group, custom } = kind;
+    const needsMigration = custom !== undefined && found.value["apiVersion"] !== `${group}/${custom.storageVersion}`;
+    return { ref: found.ref, revision: found.revision, object: this.present(kind, found), needsMigration };
   }
 
   /** The revision of any catalog object; 0 if it does not exist. */
@@ -330,6 +347,12 @@ export class Store {
     const latest = await this.latestRevision(signal);
     if (revision > latest) throw tooLargeVersion(String(revision), latest);
   }
+}
+
+/** As in kube-apiserver, a custom resource is read with the defaults of the version that it is stored in. */
+function withStoredDefaults({ custom }: Kind, object: KubeObject): KubeObject {
+  const schema = custom?.schemas?.get(object.apiVersion ?? "");
+  return schema === undefined ? object : (completeCustomValue(schema, object) as KubeObject);
 }
 
 /** Clients compare the data of a ControllerRevision byte by byte with their own encoding, which has sorted keys. */

@@ -50,6 +50,7 @@ import {
 } from "./rbac.ts";
 import { serviceErrors, serviceUpdateErrors } from "./service.ts";
 import { cronJobWarnings, podWarnings, serviceWarnings, templateWarnings } from "./warnings.ts";
+import { withoutEffectWarnings } from "./without-effect.ts";
 import {
   daemonSetErrors,
   deploymentErrors,
@@ -150,7 +151,6 @@ const others: Readonly<Record<string, Rules>> = {
 };
 
 const none: Rules = {};
-const withoutEffect = /^(flowcontrol\.|resource\.|storage\.v1\.(CSI|Volume)|networking\.v1\.NetworkPolicy)/;
 
 function rulesOf({ custom, storageGroup, kind }: Kind): Rules {
   if (custom !== undefined) return none;
@@ -184,6 +184,5 @@ export function changeErrors(kind: Kind, part: string, next: KubeObject, previou
 
 /** The warnings for a valid object. */
 export function warningsOf(kind: Kind, object: KubeObject): readonly string[] {
-  if (withoutEffect.test(kind.type)) return [`${kind.kind} objects are stored but have no effect on this cluster`];
-  return rulesOf(kind).warnings?.(object) ?? [];
+  return [...withoutEffectWarnings(kind, object), ...(rulesOf(kind).warnings?.(object) ?? [])];
 }

@@ -23,8 +23,11 @@ function graceSeconds(kind: Kind, object: KubeObject, options: DeleteOptions): n
 function finalizersFor(kind: Kind, object: KubeObject, { propagationPolicy }: DeleteOptions): readonly string[] {
   const own = object.metadata.deletionTimestamp === undefined ? (behaviourOf(kind).finalizers ?? []) : [];
   const finalizers = [...new Set([...(object.metadata.finalizers ?? []), ...own])];
-  if (propagationPolicy === undefined) return finalizers;
   const kept = finalizers.filter((one) => one !== orphan && one !== foreground);
+  if (propagationPolicy === undefined) {
+    const isUndecided = kept.length === finalizers.length && object.metadata.deletionTimestamp === undefined;
+    return isUndecided && behaviourOf(kind).orphans === true ? [...kept, orphan] : finalizers;
+  }
   if (propagationPolicy === "Orphan") return [...kept, orphan];
   return propagationPolicy === "Foreground" ? [...kept, foreground] : kept;
 }

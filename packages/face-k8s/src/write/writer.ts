@@ -1,7 +1,7 @@
 import type { Clock, Random, ResourceRef, Revision } from "@revoada/fabric";
 import { timestamp } from "@revoada/workload";
 import { invalid } from "../api/field-error.ts";
-import { copy, equal, type KubeObject } from "../api/object.ts";
+import { copy, equal, type Json, type KubeObject } from "../api/object.ts";
 import type { DeleteOptions, WriteOptions } from "../api/options.ts";
 import { revisionOfVersion } from "../api/resource-version.ts";
 import { alreadyExists, badRequest, conflict, invalidObject, notFound, StatusError } from "../api/status.ts";
@@ -31,6 +31,10 @@ export interface WriteTarget {
   readonly user: User;
   readonly signal: AbortSignal;
   readonly warn: (text: string) => void;
+  /** The fields of the request's options, for admission. */
+  readonly options?: Json;
+  /** True if the name was made of `generateName`. */
+  readonly isNameGenerated?: boolean;
 }
 
 export interface Written {
@@ -98,7 +102,11 @@ export class Writer {
     for (let attempt = 1; ; attempt += 1) {
       if (generated && base !== "") object.metadata.name = randomName(base, this.#random);
       const name = object.metadata.name ?? "";
-      const next = await this.#prepareNew({ ...target, name }, copy(object), options);
+      const next = await this.#prepareNew(
+        { ...target, name, isNameGenerated: generated && base !== "" },
+        copy(object),
+        options,
+      );
       const written = await this.#insert(target, next, options);
       if (written !== undefined) return written;
       if (generated && base !== "" && attempt < maxNameAttempts) continue;
@@ -190,8 +198,15 @@ export class Writer {
       checkPreconditions(kind, name, found, options);
       // Admission removes a Node's member for good, before the compare could detect a stale copy.
       if (kind.kind === "Node" && !(await isCurrent())) return undefined;
-      await this.#admission.review({ target, operation: "DELETE", previous: found.object, isDryRun: options.isDryRun });
+      await this.#admission.review({
+        target: withOptions(target, options),
+        operation: "DELETE",
+        previous: found.object,
+        isDryRun: options.isDryRun,
+      });
       if (kind.kind === "Node") admittedNode = found.object;
+      const notice = options.propagationPolicy === undefined ? behaviourOf(kind).orphanWarning : undefined;
+      if (notice !== undefined) target.warn(notice);
       const outcome = startDeletion(kind, found.object, options, this.#clock.wallMs());
       const isGone = outcome === "gone";
       const object = typeof outcome === "string" ? found.object : amend(outcome);
@@ -224,7 +239,7 @@ export class Writer {
     let next = completed(this.#schemas, kind, object);
     next = this.#track(target, undefined, next, options);
     const submitted = next;
-    next = await this.#admission.mutate(target, submitted, undefined, options);
+    next = await this.#admission.mutate(withOptions(target, options), submitted, undefined, options);
     if (next !== submitted) {
       checkNamespace(target, next);
       keepSystemFields(next, submitted);
@@ -236,7 +251,7 @@ export class Writer {
     const errors = [...objectErrors(kind, next), ...this.#schemas.errors(kind, next, undefined)];
     if (errors.length > 0) throw invalidObject(kind.group, kind.kind, next.metadata.name ?? "", errors);
     for (const text of warningsOf(kind, next)) target.warn(text);
-    await this.#admission.validate(target, next, undefined, options);
+    await this.#admission.validate(withOptions(target, options), next, undefined, options);
     return this.#schemas.normalize(kind, next);
   }
 
@@ -246,10 +261,11 @@ export class Writer {
     if (options.isDryRun) {
       if ((await this.#store.get(kind, namespace, ref.name, { signal })) !== undefined) return undefined;
       await this.#quotas.charge({ ...target, name: ref.name }, next, undefined, async () => this.#store.revision());
-      return { object: next, isNew: true };
+      return { object: await this.#store.asRead(kind, next), isNew: true };
     }
+    const read = await this.#store.asRead(kind, next);
     const revision = await this.#commit({ ...target, name: ref.name }, { ref, expect: 0, object: next });
-    return revision === undefined ? undefined : { object: this.#withVersion(next, ref, revision), isNew: true };
+    return revision === undefined ? undefined : { object: this.#withVersion(read, ref, revision), isNew: true };
   }
 
   #checkIdentity(target: WriteTarget, given: KubeObject, found: Found): void {
@@ -287,14 +303,14 @@ export class Writer {
     let next = completed(this.#schemas, kind, restrictToSubresource(kind, subresource, copy(given), previous));
     keepSystemFields(next, previous);
     next = this.#track(target, previous, next, options);
-    next = await this.#admission.mutate(target, next, previous, options);
+    next = await this.#admission.mutate(withOptions(target, options), next, previous, options);
     if (subresource === "") behaviour.prepareUpdate?.(next, previous);
     else if (isStatus(subresource)) behaviour.prepareStatus?.(next, previous, timestamp(this.#clock.wallMs()));
     if (behaviour.hasGeneration === true) next.metadata.generation = generationOf(target, next, previous);
     const errors = [...changeErrors(kind, subresource, next, previous), ...this.#schemas.errors(kind, next, previous)];
     if (errors.length > 0) throw invalidObject(kind.group, kind.kind, target.name, errors);
     if (subresource === "") for (const text of warningsOf(kind, next)) target.warn(text);
-    await this.#admission.validate(target, next, previous, options);
+    await this.#admission.validate(withOptions(target, options), next, previous, options);
     return this.#schemas.normalize(kind, next);
   }
 
@@ -308,15 +324,16 @@ export class Writer {
   ): Promise<Written | undefined> {
     const previous = found.object;
     const isFinished = isReleased(target.kind, next, previous);
-    const settled = this.#schemas.sameButTimes(next, previous) ? previous : next;
+    const read = await this.#store.asRead(target.kind, next);
+    const settled = found.needsMigration !== true && this.#schemas.sameButTimes(read, previous) ? previous : read;
     if (options.isDryRun || (settled === previous && !isFinished))
       return (await isCurrent())
         ? { object: this.#withVersion(settled, found.ref, found.revision), isNew: false }
         : undefined;
-    const write = { ref: found.ref, expect: found.revision, ...(isFinished ? {} : { object: settled }) };
+    const write = { ref: found.ref, expect: found.revision, ...(isFinished ? {} : { object: next }) };
     const revision = await this.#commit(target, write, previous);
     if (revision === undefined) return undefined;
-    return { object: this.#withVersion(next, found.ref, isFinished ? found.revision : revision), isNew: false };
+    return { object: this.#withVersion(read, found.ref, isFinished ? found.revision : revision), isNew: false };
   }
 
   /** Commits an object together with its companions, quota charges and node ports. */
@@ -372,6 +389,19 @@ export async function ignoreGone(write: Promise<unknown>): Promise<void> {
   } catch (error) {
     if (!(error instanceof StatusError && (error.httpStatus === 404 || error.httpStatus === 409))) throw error;
   }
+}
+
+function withOptions(target: WriteTarget, given: WriteOptions | DeleteOptions): WriteTarget {
+  const dryRun = given.isDryRun ? { dryRun: ["All"] } : {};
+  if ("fieldManager" in given)
+    return {
+      ...target,
+      options: { ...dryRun, fieldManager: given.fieldManager, fieldValidation: given.fieldValidation },
+    };
+  const { isDryRun: _, gracePeriodSeconds, propagationPolicy, ...preconditions } = given;
+  const hasPreconditions = Object.keys(preconditions).length > 0;
+  const options = { ...dryRun, gracePeriodSeconds, propagationPolicy, ...(hasPreconditions && { preconditions }) };
+  return { ...target, options: copy(options) };
 }
 
 function checkName({ name }: WriteTarget, given: string): void {

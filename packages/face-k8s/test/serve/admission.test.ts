@@ -226,3 +226,14 @@ test.each([
     expect(asked.splice(0)).toMatchObject([{ operation: "CREATE", subResource: name, object: { kind } }]);
   }
 });
+
+test("a mutating webhook sees no generated name, and a deletion's options", async () => {
+  await using _ = await withWebhook("mutating", "generated", { rules: [{ ...rules[0], operations: ["*"] }] });
+  const patch = btoa(JSON.stringify([{ op: "add", path: "/data", value: { a: "1" } }]));
+  respond = () => ({ allowed: true, patchType: "JSONPatch", patch });
+  const made = await create(configMaps, { metadata: { generateName: "some-", labels: { app: "generated" } } });
+  expect(made.json).toMatchObject({ metadata: { name: expect.stringMatching(/^some-./) }, data: { a: "1" } });
+  await ask(`${configMaps}/${textAt(made.json, "metadata", "name")}?gracePeriodSeconds=0`, { method: "DELETE" });
+  expect(asked).toMatchObject([{ name: "" }, { options: { kind: "DeleteOptions", gracePeriodSeconds: 0 } }]);
+  expect(asked[0]).not.toHaveProperty("object.metadata.name");
+});

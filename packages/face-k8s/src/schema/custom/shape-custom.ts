@@ -20,7 +20,7 @@ class Pruner {
       const place = path === "" ? key : `${path}.${key}`;
       if (key === "__proto__") throw new BodyInvalidError(`${place}: this key is refused`);
       if (isResource && resourceFields.has(key)) {
-        result[key] = item;
+        result[key] = key === "metadata" && path !== "" && item !== null ? this.#metadata(item, place) : item;
         continue;
       }
       const field = schemaOfField(schema, key);
@@ -31,6 +31,13 @@ class Pruner {
       else this.unknownFields.push(place);
     }
     return result;
+  }
+
+  /** Normalizes the metadata of an embedded resource. */
+  #metadata(value: unknown, path: string): Json {
+    const { object, unknownFields } = shapeBody("meta.v1.ObjectMeta", value);
+    for (const field of unknownFields) this.unknownFields.push(`${path}.${field}`);
+    return object;
   }
 }
 
@@ -50,12 +57,37 @@ export function shapeCustomResource(schema: CustomSchema, value: unknown): Shape
   return { object: { ...object, metadata: metadata.object }, unknownFields: [...unknownFields, ...unknownMetadata] };
 }
 
+/** Prunes a stored custom resource. One that a client could not have written is left as it is, so that it can be read and deleted. */
+export function pruneStored(schema: CustomSchema, object: Json): Json {
+  try {
+    return new Pruner().prune(object, schema, "", true) as Json;
+  } catch (error) {
+    if (error instanceof BodyInvalidError) return object;
+    throw error;
+  }
+}
+
+const withDefaults = new WeakMap<CustomSchema, boolean>();
+
+/** Whether anything below a schema has a default. */
+function hasDefaults(schema: CustomSchema): boolean {
+  let found = withDefaults.get(schema);
+  if (found === undefined) {
+    const { properties = {}, items, additionalProperties } = schema;
+    const inner = [...Object.values(properties), items, additionalProperties].filter((one) => typeof one === "object");
+    found = inner.some((one) => one.default !== undefined || hasDefaults(one));
+    withDefaults.set(schema, found);
+  }
+  return found;
+}
+
 function copyOf(value: unknown): unknown {
   return typeof value === "object" && value !== null ? structuredClone(value) : value;
 }
 
-/** Returns a copy with the schema's defaults applied recursively. */
+/** Applies the schema's defaults recursively. The value is not changed, and may share parts with the result. */
 export function completeCustomValue(schema: CustomSchema, value: unknown): unknown {
+  if (!hasDefaults(schema)) return value;
   if (Array.isArray(value)) {
     const { items } = schema;
     return items === undefined ? value : value.map((item: unknown) => completeField(items, item));

@@ -1,0 +1,116 @@
+/** The kinds and fields that are accepted, as Kubernetes accepts them, but have no effect here. Those of pods are in `@revoada/workload`. */
+import { isMap, type KubeObject, textAt } from "../api/object.ts";
+import type { Kind } from "../kinds/kind.ts";
+
+const kinds = /^(flowcontrol\.|resource\.|storage\.v1\.(CSI|Volume)|networking\.v1\.NetworkPolicy)/;
+
+interface Field {
+  /** A dotted path, in which `*` stands for the items of a list. */
+  readonly path: string;
+  /** Restricts the warning to some values or objects. */
+  readonly when?: (value: unknown, object: KubeObject) => boolean;
+  readonly why?: string;
+}
+
+const is =
+  (wanted: string) =>
+  (value: unknown): boolean =>
+    value === wanted;
+const isNot =
+  (...known: readonly string[]) =>
+  (value: unknown): boolean =>
+    !known.includes(value as string);
+
+const claimFields = (spec: string): readonly Field[] => [
+  { path: `${spec}.volumeAttributesClassName` },
+  { path: `${spec}.volumeMode`, when: is("Block"), why: "only file systems are mounted" },
+];
+
+const foreignVolumes = [
+  ...["awsElasticBlockStore", "azureDisk", "azureFile", "cephfs", "cinder", "csi", "fc", "flexVolume", "flocker"],
+  ...["gcePersistentDisk", "glusterfs", "iscsi", "nfs", "photonPersistentDisk", "portworxVolume", "quobyte", "rbd"],
+  ...["scaleIO", "storageos", "vsphereVolume"],
+];
+
+/** Another provisioner may act on these fields. */
+const isLocalClass: Field["when"] = (_, object) => object["provisioner"] === "revoada.dev/local-path";
+
+const usageOnly = "only Resource and ContainerResource metrics are read";
+
+const fields: Readonly<Record<string, readonly Field[]>> = {
+  "admissionregistration.v1.ValidatingAdmissionPolicy": [{ path: "spec.auditAnnotations" }],
+  "admissionregistration.v1.ValidatingAdmissionPolicyBinding": [
+    { path: "spec.validationActions.*", when: is("Audit"), why: "the audit log has no annotations" },
+  ],
+  "apps.v1.StatefulSet": claimFields("spec.volumeClaimTemplates.*.spec"),
+  "autoscaling.v2.HorizontalPodAutoscaler": [
+    { path: "spec.metrics.*.type", when: isNot("Resource", "ContainerResource"), why: usageOnly },
+    { path: "spec.behavior.scaleUp.tolerance" },
+    { path: "spec.behavior.scaleDown.tolerance" },
+  ],
+  "certificates.v1.CertificateSigningRequest": [
+    {
+      path: "spec.signerName",
+      when: (name) => /^kubernetes\.io\/(?!kube-apiserver-client$)/.test(String(name)),
+      why: "the only built-in signer is kubernetes.io/kube-apiserver-client",
+    },
+  ],
+  "core.v1.Node": [{ path: "spec.configSource" }],
+  "core.v1.PersistentVolume": [
+    ...claimFields("spec"),
+    ...foreignVolumes.map((type) => ({ path: `spec.${type}`, why: "only local and hostPath volumes are mounted" })),
+    { path: "spec.local.fsType" },
+    { path: "spec.mountOptions" },
+    { path: "spec.persistentVolumeReclaimPolicy", when: is("Recycle"), why: "the volume is retained" },
+  ],
+  "core.v1.PersistentVolumeClaim": claimFields("spec"),
+  "core.v1.Service": [
+    { path: "spec.trafficDistribution" },
+    { path: "spec.healthCheckNodePort" },
+    {
+      path: "spec.loadBalancerIP",
+      when: (_, service) =>
+        textAt(service, "spec", "type") === "LoadBalancer" && textAt(service, "spec", "loadBalancerClass") === "",
+      why: "the built-in load balancer uses the nodes' addresses",
+    },
+  ],
+  "discovery.v1.EndpointSlice": [{ path: "endpoints.*.hints" }],
+  "networking.v1.ServiceCIDR": [
+    {
+      path: "spec.cidrs",
+      when: (_, { metadata }) => metadata.name !== "kubernetes",
+      why: "cluster IPs come from the setting serviceRange",
+    },
+  ],
+  "storage.v1.StorageClass": ["allowVolumeExpansion", "allowedTopologies", "mountOptions", "parameters"].map(
+    (path) => ({
+      path,
+      when: isLocalClass,
+    }),
+  ),
+};
+
+function isSet(value: unknown): boolean {
+  return typeof value === "object" && value !== null ? Object.keys(value).length > 0 : Boolean(value);
+}
+
+/** The values at a path that are set, each with its place. */
+function valuesAt(
+  value: unknown,
+  [step, ...rest]: readonly string[],
+  place: string,
+): readonly (readonly [string, unknown])[] {
+  if (step === undefined) return isSet(value) ? [[place.slice(1), value]] : [];
+  if (step !== "*") return isMap(value) ? valuesAt(value[step], rest, `${place}.${step}`) : [];
+  return Array.isArray(value) ? value.flatMap((item, index) => valuesAt(item, rest, `${place}[${index}]`)) : [];
+}
+
+/** One warning for a kind without effect, or for each such field that an object sets. */
+export function withoutEffectWarnings({ type, kind }: Kind, object: KubeObject): readonly string[] {
+  if (kinds.test(type)) return [`${kind} objects are stored but have no effect on this cluster`];
+  return (fields[type] ?? []).flatMap(({ path, when, why }) =>
+    valuesAt(object, path.split("."), "")
+      .filter(([, value]) => when?.(value, object) ?? true)
+      .map(([place]) => `${place}: has no effect on this cluster${why === undefined ? "" : `: ${why}`}`),
+  );
+}

@@ -1,0 +1,38 @@
+import { expect, test } from "vitest";
+import { builtinKinds } from "../../src/kinds.ts";
+import type { Kind } from "../../src/kinds/kind.ts";
+import { warningsOf } from "../../src/validate/rules.ts";
+
+const local = "revoada.dev/local-path";
+
+test.each([
+  ["core.v1.Service", { spec: { type: "LoadBalancer", loadBalancerIP: "192.0.2.1" } }, ["spec.loadBalancerIP"]],
+  ["core.v1.Service", { spec: { type: "LoadBalancer", loadBalancerIP: "192.0.2.1", loadBalancerClass: "a" } }, []],
+  [
+    "core.v1.PersistentVolume",
+    { spec: { nfs: { path: "/" }, mountOptions: [], volumeMode: "Filesystem" } },
+    ["spec.nfs"],
+  ],
+  ["storage.v1.StorageClass", { provisioner: local, allowVolumeExpansion: true }, ["allowVolumeExpansion"]],
+  ["storage.v1.StorageClass", { provisioner: "example.org/disk", allowVolumeExpansion: true }, []],
+  [
+    "autoscaling.v2.HorizontalPodAutoscaler",
+    { spec: { metrics: [{ type: "Resource" }, { type: "Pods" }] } },
+    ["spec.metrics[1].type"],
+  ],
+  [
+    "admissionregistration.v1.ValidatingAdmissionPolicyBinding",
+    { spec: { validationActions: ["Deny", "Audit"] } },
+    ["spec.validationActions[1]"],
+  ],
+  ["certificates.v1.CertificateSigningRequest", { spec: { signerName: "kubernetes.io/kube-apiserver-client" } }, []],
+  [
+    "certificates.v1.CertificateSigningRequest",
+    { spec: { signerName: "kubernetes.io/kubelet-serving" } },
+    ["spec.signerName"],
+  ],
+])("%s with %j warns of %j", (type, fields, paths) => {
+  const kind = builtinKinds.find((one) => one.type === type) as Kind;
+  const warnings = warningsOf(kind, { metadata: { name: "a" }, ...fields });
+  expect(warnings.map((text) => text.split(": has no effect")[0])).toEqual(paths);
+});
