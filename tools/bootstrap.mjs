@@ -5,7 +5,6 @@
  * up is told on standard error: standard output belongs to the job.
  */
 import { spawn, spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import { constants } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import process from "node:process";
@@ -73,9 +72,8 @@ function fetchedTools() {
 }
 
 function installDependencies(environment) {
-  // npm leaves the lock file out of what it installs from a git URL.
-  const lock = existsSync(join(root, "pnpm-lock.yaml")) ? "--frozen-lockfile" : "--no-lockfile";
-  const installed = spawnSync("pnpm", ["install", lock], {
+  // npm leaves lock files out of what it installs from a git URL, but never the file that `main` names. So package.json names this one.
+  const installed = spawnSync("pnpm", ["install", "--frozen-lockfile"], {
     cwd: root,
     env: environment,
     stdio: ["ignore", 2, 2],

@@ -1,6 +1,8 @@
 import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { readSource, root } from "./workspace.ts";
 
 const bootstrap = readSource("tools/bootstrap.mjs");
@@ -26,4 +28,12 @@ test("an unknown job is refused in one line, before anything is fetched", () => 
   expect(done.status).toBe(2);
   expect(done.stdout).toBe("");
   expect(done.stderr).toBe('revoada: unknown job "stop", expected one of: start, test, verify, pack, compile\n');
+});
+
+test("npm keeps the lock file when it packs the repository, as it does to install from a git URL", () => {
+  const cwd = mkdtempSync(join(tmpdir(), "revoada-pack-"));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  for (const name of ["package.json", "pnpm-lock.yaml"]) writeFileSync(join(cwd, name), readSource(name));
+  const done = spawnSync("npm", ["pack", "--dry-run", "--json", "--offline"], { cwd, encoding: "utf8" });
+  expect(done.stdout).toContain('"path": "pnpm-lock.yaml"');
 });
