@@ -8,7 +8,8 @@ export function versionDocument(nodeVersion: string): Readonly<Record<string, st
     major: apiVersion.major,
     minor: apiVersion.minor,
     gitVersion: `${apiVersion.text}+revoada.${nodeVersion.replaceAll(/[^0-9A-Za-z.-]/g, "-")}`,
-    gitCommit: "",
+    // Clients expect hexadecimal digits. A package does not know its commit, and zeros are git's id for none.
+    gitCommit: "0".repeat(40),
     gitTreeState: "clean",
     buildDate: "1970-01-01T00:00:00Z",
     goVersion: "",
