@@ -25,6 +25,7 @@ import {
 } from "./links.ts";
 import type { NetworkState } from "./node-port-proxy.ts";
 import { claimPodRange, nodeRangeBits } from "./pod-range.ts";
+import { PortGuard } from "./port-guard.ts";
 
 /** Written before the first change to the host. Holds the path of the CNI configuration. */
 const receiptName = "installed";
@@ -86,6 +87,7 @@ export class KernelNetwork implements AsyncDisposable {
   readonly #range: Cidr;
   readonly #owner: string;
   readonly #firewall: Firewall;
+  readonly #guard: PortGuard;
   readonly #cache = new RuleCache();
   #underlay: Underlay | undefined;
   #dns: { readonly host: string; readonly server: DnsServer } | undefined;
@@ -103,6 +105,7 @@ export class KernelNetwork implements AsyncDisposable {
     this.#range = range;
     this.#owner = createHash("sha256").update(resolve(options.directory)).digest("hex").slice(0, 12);
     this.#firewall = new Firewall(options.directory);
+    this.#guard = new PortGuard(options);
   }
 
   /** Defined once pods can start. The second name server is another node's, in case this one crashes. */
@@ -131,7 +134,7 @@ export class KernelNetwork implements AsyncDisposable {
     const hasChanged = JSON.stringify(topology) !== this.#applied;
     if (hasChanged) await this.#install(topology);
     await this.#serveDns(self, state);
-    this.#rules = { ...state, self, range };
+    this.#rules = { ...state, self, range, withheld: await this.#guard.review(state, range) };
     await this.#applyRules(this.#rules);
     const alive = peers.filter(({ name }) => !state.deadNodes.has(name));
     const standby = alive.find(({ pods }) => pods.base > self.pods.base) ?? alive[0];

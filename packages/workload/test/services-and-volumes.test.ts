@@ -139,3 +139,48 @@ test("pull secrets yield their credentials, and missing or malformed ones are sk
     { registry: "registry.test", username: "ann", password: "a:b" },
   ]);
 });
+
+/** Makes a node serve load balancers at `192.0.2.N`, and report the ports that its programs use. */
+function reportPorts(cluster: Awaited<ReturnType<typeof started>>, name: "a" | "b", used: string) {
+  const address = name === "a" ? "192.0.2.1" : "192.0.2.2";
+  return cluster.change<Node>({ kind: "Node", name }, (node) => ({
+    ...node,
+    metadata: { ...node.metadata, annotations: { "revoada.dev/pod-network": "auto", "revoada.dev/used-ports": used } },
+    status: { ...node.status, addresses: [{ type: "InternalIP", address }] },
+  }));
+}
+
+test("a new load balancer waits while a program uses its port, and a serving one loses only that node", async () => {
+  await using cluster = await started();
+  await reportPorts(cluster, "a", "192.0.2.1:80/tcp");
+  await reportPorts(cluster, "b", "192.0.2.2:80/udp =192.0.2.2:80/tcp 198.51.100.1:80/tcp");
+  const web = await apply<Service>(cluster, service("web", "LoadBalancer"));
+  const conditions = [{ reason: "PortInUse", message: "port 80/TCP is used by a program on node a" }];
+  expect(web.status).toMatchObject({ loadBalancer: { ingress: [] }, conditions });
+  const statusAfter = async (used: string) => {
+    await reportPorts(cluster, "a", used);
+    await cluster.clock.advanceAsync(50);
+    return (await cluster.get<Service>(refOf(web)))?.status;
+  };
+  expect(await statusAfter("")).toMatchObject({ loadBalancer: { ingress: [{}, {}] }, conditions: [] });
+  expect(await statusAfter("192.0.2.1:80/tcp")).toMatchObject({
+    loadBalancer: { ingress: [{ ip: "192.0.2.2" }] },
+    conditions,
+  });
+});
+
+test("a Service says which of its node ports and external IPs programs use", async () => {
+  await using cluster = await started();
+  const given = service("web", "NodePort");
+  const spec = { ...given.spec, externalIPs: ["192.0.2.2"], ports: [{ port: 22, nodePort: 30_022 }] };
+  const web = await apply<Service>(cluster, { ...given, spec } as Service);
+  await reportPorts(cluster, "a", "192.0.2.1:22/tcp 192.0.2.1:30022/tcp");
+  await reportPorts(cluster, "b", "192.0.2.2:22/tcp");
+  await cluster.clock.advanceAsync(50);
+  expect((await cluster.get<Service>(refOf(web)))?.status?.conditions).toMatchObject([
+    {
+      message:
+        "node port 30022/TCP is used by a program on node a; port 22/TCP of 192.0.2.2 is used by a program on node b",
+    },
+  ]);
+});

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import {
   type CatalogObject,
+  type ClusterNode,
   type ClusterNodes,
   type ObjectCatalog,
   PodRuntimeError,
@@ -41,7 +42,9 @@ const selectors = [
 
 export interface NodeNetworkOptions extends TaskContext {
   readonly node: { readonly name: string; readonly address: string };
-  readonly config: Pick<NodeConfig, "podNetwork" | "podRange" | "resolvConf">;
+  readonly config: Pick<NodeConfig, "podNetwork" | "podRange" | "resolvConf" | "registry"> & {
+    readonly adminListen?: string;
+  };
   readonly objects: ObjectCatalog;
   readonly nodes: Pick<ClusterNodes, "list" | "onChange">;
   readonly directory: string;
@@ -58,6 +61,12 @@ function wantsKernel({ config: { podNetwork = "auto" }, cniDirectory }: NodeNetw
 /** The index reads the labels of all EndpointSlices at once. Reading `value` decodes it beforehand. */
 function decodeSlice(object: CatalogObject): unknown {
   return object.ref.kind === "EndpointSlice" ? object.value : undefined;
+}
+
+/** Where a member serves its peers and its faces. A node outside the pod network reports no other ports. */
+function daemonAddresses({ addresses, facts }: ClusterNode): readonly string[] {
+  const faces = [...facts].flatMap(([key, url]) => (key.startsWith("face.") && URL.parse(url)?.host) || []);
+  return [...addresses, ...faces];
 }
 
 /** Feeds the catalog's Nodes and Services into the kernel's pod network, or else into the NodePort proxy. Abort the signal before disposing of it. */
@@ -192,7 +201,7 @@ export class NodeNetwork implements AsyncDisposable {
   }
 
   async #sync(): Promise<void> {
-    const { node, nodes, objects, directory, clock, signal, hostPorts } = this.#options;
+    const { node, nodes, config, objects, directory, clock, signal, hostPorts } = this.#options;
     // Until then, the rules of the previous process are better than none.
     await this.#informer.synced();
     if (!wantsKernel(this.#options) && existsSync(directory)) {
@@ -221,7 +230,7 @@ export class NodeNetwork implements AsyncDisposable {
     await this.#kernel?.sync({
       ...state,
       hostPorts: hostPorts(),
-      reserved: members.flatMap(({ addresses }) => addresses),
+      reserved: [...members.flatMap(daemonAddresses), config.adminListen ?? "", ...(config.registry ?? [])],
       upstreams: upstreams ?? [],
     });
   }

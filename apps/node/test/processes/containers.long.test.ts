@@ -148,6 +148,17 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     expect(await cluster.c.run("busybox", "wget", "-qO-", `${stored?.spec?.clusterIP}`)).toBe("solo\n");
   });
 
+  test("a load balancer on the port of the API stays pending, and its external IP is not forwarded", async () => {
+    const ports = [{ port: 6443, targetPort: 8080 }];
+    const spec = { type: "LoadBalancer", selector: { app: "solo" }, externalIPs: [addresses.a], ports };
+    await cluster.apply(service("taker", spec));
+    expect(await eventually(() => cluster.exec("solo", "wget -qO- taker:6443"))).toBe("solo\n");
+    const stored = (await cluster.list<Service>("Service")).find((one) => one.metadata.name === "taker");
+    expect(stored?.status?.loadBalancer).toEqual({ ingress: [] });
+    expect(stored?.status?.conditions?.[0]?.message).toContain("port 6443/TCP is used by a program on node");
+    await expect(fromOutside(`${addresses.a}:6443`)).rejects.toThrow("wget");
+  });
+
   test("the traffic policy Local keeps the client's address and uses no other node", async () => {
     const ports = [{ port: 80, targetPort: 8080, nodePort: 30_081 }];
     await cluster.apply(

@@ -28,6 +28,7 @@ export interface PortContext {
 
 /** A destination that clients connect to. */
 interface Frontend {
+  readonly type: "cluster-ip" | "node-port" | "load-balancer" | "external-ip" | "host-port";
   readonly map: "addresses" | "node-ports" | "loopback";
   readonly key: string;
   readonly verdict: string;
@@ -74,7 +75,7 @@ export class PortRules {
     // Replies to a pod pass its node anyway. Those to other clients do only if the client is masqueraded.
     const internal = service.isInternalLocal ? "local" : "any";
     const viaClusterIp = this.#chain(`cluster/${id}`, [`ip saddr != ${this.#range} ${masquerade}`, balance(internal)]);
-    this.#listen(clusterIp, protocol, port, viaClusterIp, backends[internal]);
+    this.#listen("cluster-ip", clusterIp, protocol, port, viaClusterIp, backends[internal]);
     if (nodePort === undefined && externalIps.length + loadBalancerIps.length === 0) return;
 
     // The policy `Local` applies to clients outside the cluster, and preserves their address.
@@ -89,9 +90,12 @@ export class PortRules {
       sourceRanges === undefined
         ? external
         : this.#chain(`filter/${id}`, [...sourceRanges.map((range) => `ip saddr ${range} ${external}`), "drop"]);
-    if (nodePort !== undefined) this.#listen("", protocol, nodePort, external, backends.any);
-    for (const address of loadBalancerIps) this.#listen(address, protocol, port, filtered, backends.any);
-    for (const address of externalIps) this.#listen(address, protocol, port, external, backends.any);
+    if (nodePort !== undefined) this.#listen("node-port", "", protocol, nodePort, external, backends.any);
+    for (const address of loadBalancerIps)
+      this.#listen("load-balancer", address, protocol, port, filtered, backends.any);
+    // The addresses of pods are not a Service's to take.
+    for (const address of externalIps.filter((one) => !contains(this.#context.range, one)))
+      this.#listen("external-ip", address, protocol, port, external, backends.any);
   }
 
   addHostPort({ hostIp, hostPort, address, containerPort, ...rest }: HostPort): void {
@@ -100,10 +104,10 @@ export class PortRules {
     const protocol = rest.protocol === "UDP" ? "udp" : "tcp";
     const backend = { address, port: containerPort, node: this.#context.self.name };
     const verdict = this.#chain(`host/${address}/${protocol}/${containerPort}`, [this.#dnat(protocol, backend)]);
-    if (!isLoopback(hostIp)) this.#listen(hostIp, protocol, hostPort, verdict, [backend]);
+    if (!isLoopback(hostIp)) this.#listen("host-port", hostIp, protocol, hostPort, verdict, [backend]);
     // Of the loopback addresses, a port of all addresses takes only the usual one: systemd-resolved keeps 127.0.0.53.
     if (hostIp === "" || isLoopback(hostIp))
-      this.#listen(hostIp || "127.0.0.1", protocol, hostPort, verdict, [backend], "loopback");
+      this.#listen("host-port", hostIp || "127.0.0.1", protocol, hostPort, verdict, [backend], "loopback");
   }
 
   /** Each rule takes its share of what the rules before it left. An anonymous map per Service would make every `nft` call slower. */
@@ -139,6 +143,7 @@ export class PortRules {
 
   /** An empty address means all of this node's. */
   #listen(
+    type: Frontend["type"],
     address: string,
     protocol: string,
     port: number,
@@ -147,6 +152,7 @@ export class PortRules {
     map: Frontend["map"] = address === "" ? "node-ports" : "addresses",
   ): void {
     this.frontends.push({
+      type,
       map,
       key: `${address === "" ? "" : `${address} . `}${protocol} . ${port}`,
       verdict,

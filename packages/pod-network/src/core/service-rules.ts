@@ -7,10 +7,15 @@ import { type HostPort, masqueradeBit, type PortContext, PortRules } from "./por
 /** Queries to port 53 of the gateway are redirected here, so that a resolver on the host can keep port 53. */
 export const dnsPort = 10_053;
 
+/** The first claim wins. Users choose external IPs freely, so those must not displace what the cluster assigned. */
+const precedence = ["cluster-ip", "node-port", "load-balancer", "host-port", "external-ip"] as const;
+
 export interface RuleInput extends PortContext {
   readonly hostPorts: readonly HostPort[];
   /** The `address:port` at which each node's daemon listens. No Service can take these over. */
   readonly reserved: readonly string[];
+  /** The keys of the frontends that Services do not get, because programs use those ports. */
+  readonly withheld?: ReadonlySet<string>;
   /** Another node's gateway, which answers DNS queries in place of this one. */
   readonly dnsStandby?: string;
 }
@@ -38,17 +43,23 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
   for (const key of maps.addresses.keys()) maps.loopback.set(key.replace(/^\S+/, "127.0.0.1"), "accept");
   const hostPorts = new PortRules(input);
   for (const port of input.hostPorts) hostPorts.addHostPort(port);
-  for (const part of [...services, hostPorts]) {
+  const parts = [...services, hostPorts];
+  for (const part of parts) {
     part.chains.forEach((chain, name) => table.chains.set(name, chain));
     for (const name of part.clientSets)
       table.sets.set(name, { kind: "set", type: "ipv4_addr; flags dynamic, timeout" });
     for (const pair of part.hairpins) hairpins.set(pair, "");
-    for (const frontend of part.frontends) {
-      // The first claim wins.
-      if (maps[frontend.map].has(frontend.key)) continue;
-      maps[frontend.map].set(frontend.key, frontend.verdict);
-      if (frontend.udpFlows !== undefined) udpFlows.set(...frontend.udpFlows);
-    }
+  }
+  const frontends = Map.groupBy(
+    parts.flatMap((part) => part.frontends),
+    ({ type }) => type,
+  );
+  for (const frontend of precedence.flatMap((type) => frontends.get(type) ?? [])) {
+    const { type, map, key, verdict } = frontend;
+    const isWithheld = type !== "cluster-ip" && type !== "host-port" && input.withheld?.has(key) === true;
+    if (isWithheld || maps[map].has(key)) continue;
+    maps[map].set(key, verdict);
+    if (frontend.udpFlows !== undefined) udpFlows.set(...frontend.udpFlows);
   }
   table.sets
     .set("addresses", {

@@ -31,6 +31,8 @@ export interface Service {
   readonly isHeadless: boolean;
   readonly externalName: string | undefined;
   readonly externalIps: readonly string[];
+  /** True if the Service asks for its ports on the nodes' addresses, whether or not it has them yet. */
+  readonly isLoadBalancer?: boolean;
   readonly loadBalancerIps: readonly string[];
   /** Who may use `loadBalancerIps`; undefined for everybody. */
   readonly sourceRanges: readonly string[] | undefined;
@@ -103,6 +105,7 @@ function serviceOf({ ref, value }: NetworkObject, endpoints: readonly Endpoint[]
     isHeadless: clusterIp === "None",
     externalName: type === "ExternalName" && domainPattern.test(externalName) ? externalName : undefined,
     externalIps: list(spec, "externalIPs").filter(isAddress),
+    isLoadBalancer: type === "LoadBalancer" && text(spec, "loadBalancerClass") === "",
     loadBalancerIps: ingress
       .filter((one) => text(one, "ipMode") !== "Proxy")
       .map((one) => field(one, "ip"))

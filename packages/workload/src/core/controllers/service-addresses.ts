@@ -12,6 +12,7 @@ import { type ClusterView, standingOf } from "../engine/cluster-view.ts";
 import {
   addressesByService,
   conflictingLoadBalancers,
+  exposedServices,
   type IpAddress,
   loadBalancers,
   loadBalancersByPort,
@@ -24,6 +25,14 @@ import type { Controller, Task } from "../engine/tasks.ts";
 import { serviceLabel } from "./endpoints.ts";
 import { conflictCondition, hasIngress, isLoadBalancer, portsOf } from "./load-balancer.ts";
 import { Plan } from "./plan.ts";
+import {
+  exposureConflicts,
+  internalAddressOf,
+  isExposed,
+  loadBalancerConflicts,
+  usedPortsAnnotation,
+  usedPortsCondition,
+} from "./used-ports.ts";
 
 const group = "networking.k8s.io";
 const defaultRange = "10.96.0.0/16";
@@ -98,8 +107,8 @@ function withClusterIp(service: Service, reserved: readonly IpAddress[], view: C
 
 function withNodePorts(service: Service, view: ClusterView, plan: Plan): Service {
   const { type, ports = [], allocateLoadBalancerNodePorts = true } = service.spec ?? {};
-  const isExposed = type === "NodePort" || (type === "LoadBalancer" && allocateLoadBalancerNodePorts);
-  if (!isExposed || ports.every(({ nodePort = 0 }) => nodePort !== 0)) return service;
+  const hasNodePorts = type === "NodePort" || (type === "LoadBalancer" && allocateLoadBalancerNodePorts);
+  if (!hasNodePorts || ports.every(({ nodePort = 0 }) => nodePort !== 0)) return service;
   const own = new Set(ports.map(({ nodePort }) => nodePort));
   const isTaken = (port: number): boolean =>
     own.has(port) || view.index.find(servicesByNodePort, String(port)).length > 0;
@@ -124,51 +133,59 @@ function portConflict(service: Service, view: ClusterView): string | undefined {
   return undefined;
 }
 
+/** The live nodes that forward Services in the kernel. */
+function routersOf(view: ClusterView, wallMs: number): readonly Node[] | undefined {
+  const routers = [...view.index.ofKind<Node>("Node")]
+    .map(({ object }) => object)
+    .filter(({ metadata }) => metadata.annotations?.[networkAnnotation] !== undefined);
+  if (routers.length === 0) return undefined;
+  return routers.filter(({ metadata }) => ["alive", "restarting"].includes(standingOf(view, metadata.name, wallMs)));
+}
+
 /** With the policy `Local`, only nodes that run one of the Service's pods qualify. */
-function ingressAddresses(
-  { metadata, spec }: Service,
-  routers: readonly Node[],
-  view: ClusterView,
-  wallMs: number,
-): readonly string[] {
+function ingressNodes({ metadata, spec }: Service, routers: readonly Node[], view: ClusterView): readonly Node[] {
   const endpoints = view.index
     .find(slicesByService, nameKey(metadata.namespace, metadata.name))
     .flatMap(({ object }) => object.endpoints ?? []);
   const serving = new Set(
     endpoints.filter(({ conditions }) => conditions?.serving !== false).map(({ nodeName }) => nodeName),
   );
-  const eligible = routers.filter(
-    ({ metadata: { name, labels = {} } }) =>
-      ["alive", "restarting"].includes(standingOf(view, name, wallMs)) &&
-      !("node.kubernetes.io/exclude-from-external-load-balancers" in labels),
-  );
   // Without any pod the Service keeps its addresses, and with them its ports.
   const isLocal = spec?.externalTrafficPolicy === "Local" && serving.size > 0;
-  return eligible
-    .filter((node) => !isLocal || serving.has(node.metadata.name))
-    .flatMap(({ status }) => status?.addresses?.find(({ type }) => type === "InternalIP")?.address ?? [])
-    .toSorted();
+  return routers.filter(
+    ({ metadata: { name, labels = {} } }) =>
+      !("node.kubernetes.io/exclude-from-external-load-balancers" in labels) && (!isLocal || serving.has(name)),
+  );
 }
 
-function withIngress(service: Service, view: ClusterView, wallMs: number): Service {
-  if (!isLoadBalancer(service)) return service;
-  const routers = [...view.index.ofKind<Node>("Node")]
-    .map(({ object }) => object)
-    .filter(({ metadata }) => metadata.annotations?.[networkAnnotation] !== undefined);
-  if (routers.length === 0) return service;
-  const message = portConflict(service, view);
+/** Sets a condition, or removes it without a message. `kubectl describe` shows no conditions of Services, so a new message is an event too. */
+function withConflict(service: Service, type: string, message: string | undefined, plan: Plan): Service {
   const before = service.status?.conditions ?? [];
+  if (before.find((one) => one.type === type)?.message === message) return service;
+  if (message !== undefined) warn(service, "PortInUse", message, plan);
   const conditions =
     message === undefined
-      ? before.filter(({ type }) => type !== conflictCondition)
-      : withCondition(
-          before,
-          { type: conflictCondition, status: "True", reason: "PortInUse", message },
-          timestamp(wallMs),
-        );
-  const ingress =
-    message === undefined ? ingressAddresses(service, routers, view, wallMs).map((ip) => ({ ip, ipMode: "VIP" })) : [];
-  return { ...service, status: { loadBalancer: { ingress }, conditions } };
+      ? before.filter((one) => one.type !== type)
+      : withCondition(before, { type, status: "True", reason: "PortInUse", message }, timestamp(plan.moment.wallMs));
+  return { ...service, status: { ...service.status, conditions } };
+}
+
+/** A new load balancer waits for all its nodes. One that is in service loses only the nodes where a program has taken a port. */
+function withIngress(service: Service, routers: readonly Node[], view: ClusterView, plan: Plan): Service {
+  if (!isLoadBalancer(service)) return service;
+  const nodes = ingressNodes(service, routers, view);
+  const [shared, used] = [portConflict(service, view), loadBalancerConflicts(service, nodes)];
+  const isPending = shared !== undefined || (used.message !== undefined && !hasIngress(service));
+  const addresses = nodes.flatMap((node) => (isPending || used.nodes.has(node) ? [] : (internalAddressOf(node) ?? [])));
+  const ingress = addresses.toSorted().map((ip) => ({ ip, ipMode: "VIP" }));
+  const status = { loadBalancer: { ingress }, conditions: service.status?.conditions ?? [] };
+  return withConflict({ ...service, status }, conflictCondition, shared ?? used.message, plan);
+}
+
+function withExposure(service: Service, view: ClusterView, plan: Plan): Service {
+  const routers = isExposed(service) ? routersOf(view, plan.moment.wallMs) : undefined;
+  const served = routers === undefined ? service : withIngress(service, routers, view, plan);
+  return withConflict(served, usedPortsCondition, routers && exposureConflicts(service, routers), plan);
 }
 
 /** Assigns cluster IPs and node ports to Services that were stored without the Kubernetes API, and the nodes' addresses to load balancers. */
@@ -182,11 +199,7 @@ export const serviceAddresses: Controller = {
     const reserved = reservationsOf(ref, view);
     let service: Service | undefined = item?.object;
     if (service !== undefined && (service.spec?.ports ?? []).length > 0) {
-      service = withIngress(
-        withNodePorts(withClusterIp(service, reserved, view, plan), view, plan),
-        view,
-        moment.wallMs,
-      );
+      service = withExposure(withNodePorts(withClusterIp(service, reserved, view, plan), view, plan), view, plan);
       if (!isSame(service, item?.object)) plan.put(service);
     }
     for (const address of reserved) if (address.metadata.name !== service?.spec?.clusterIP) plan.drop(address);
@@ -201,8 +214,10 @@ function affectedServices({ before, after }: IndexChange, { index }: ClusterView
       const mayFreePorts = usable<Service>([before, after]).some(({ object }) => hasIngress(object));
       return [item, ...(mayFreePorts ? index.find(conflictingLoadBalancers) : [])];
     }
-    case "/Node":
-      return index.find(loadBalancers);
+    case "/Node": {
+      const [was, is] = [before, after].map((one) => one?.object.metadata.annotations?.[usedPortsAnnotation]);
+      return index.find(was === is ? loadBalancers : exposedServices);
+    }
     case "discovery.k8s.io/EndpointSlice":
       return usable([before, after])
         .map(({ ref, object }) => ({

@@ -6,6 +6,7 @@ import type { EndpointSlice, Service } from "../../types/service.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { serviceLabel } from "../controllers/endpoints.ts";
 import { hasIngress, hasPortConflict, isLoadBalancer, portsOf } from "../controllers/load-balancer.ts";
+import { isExposed } from "../controllers/used-ports.ts";
 import { claimRefsOf } from "./pod-claims.ts";
 
 /** Reserves a cluster IP. The Kubernetes API writes the same objects, so the two never assign one address twice. */
@@ -81,6 +82,8 @@ export const servicesByNodePort: Lookup<Service> = lookup("/Service", ({ spec })
 );
 
 export const loadBalancers: Lookup<Service> = subset("/Service", isLoadBalancer);
+
+export const exposedServices: Lookup<Service> = subset("/Service", isExposed);
 
 export const conflictingLoadBalancers: Lookup<Service> = subset("/Service", hasPortConflict);
 

@@ -1,0 +1,101 @@
+import { networkInterfaces } from "node:os";
+import type { ObjectCatalog, ObjectValue } from "@revoada/fabric";
+import { field } from "./core/fields.ts";
+import { type Cidr, isLoopback } from "./core/ipv4.ts";
+import type { HostPort } from "./core/port-rules.ts";
+import { type Listener, reviewPorts, usedPortsAnnotation, usedPortsOf, withheldFrontends } from "./core/used-ports.ts";
+import { readListeners } from "./host-listeners.ts";
+import type { NetworkState } from "./node-port-proxy.ts";
+
+/** How long a port stays reserved after its listener was last seen, so that a Service does not take it from a program that restarts. */
+const restartMs = 15_000;
+/** The same for the ports that the node had reported before it started: the faces and, after a boot, the host's services may start later. */
+const bootMs = 60_000;
+
+export interface PortGuardOptions {
+  readonly node: { readonly name: string; readonly address: string };
+  readonly objects: Pick<ObjectCatalog, "list" | "write">;
+  readonly signal: AbortSignal;
+}
+
+function listenerOf({ protocol, hostIp, hostPort, address, containerPort }: HostPort): Listener {
+  return {
+    address: hostIp,
+    protocol: protocol.toLowerCase(),
+    port: hostPort,
+    target: { address, port: containerPort },
+  };
+}
+
+/** Keeps Services from taking the ports on which the node's programs listen, and reports those ports on the Node. */
+export class PortGuard {
+  readonly #options: PortGuardOptions;
+  /** By their JSON: the listeners, and until when they count. */
+  readonly #listeners = new Map<string, { readonly listener: Listener; readonly untilMs: number }>();
+  /** The report of the previous process, less the ports that have been seen since. */
+  #inherited: { readonly entries: Set<string>; readonly untilMs: number } | undefined;
+  #forwarded: ReadonlySet<string> = new Set();
+  #isReporting = false;
+
+  constructor(options: PortGuardOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves with the keys of the frontends that must not be forwarded. Does not wait for the report, which needs a quorum. */
+  async review(
+    state: NetworkState & { readonly hostPorts: readonly HostPort[] },
+    range: Cidr,
+  ): Promise<ReadonlySet<string>> {
+    const { name, address } = this.#options.node;
+    const nowMs = performance.now();
+    const reported = usedPortsOf(state.nodes.find(({ ref }) => ref.name === name));
+    const inherited = (this.#inherited ??= { entries: new Set(reported), untilMs: nowMs + bootMs });
+    for (const [key, { untilMs }] of this.#listeners) if (untilMs <= nowMs) this.#listeners.delete(key);
+    for (const listener of [
+      ...(await readListeners()),
+      ...state.hostPorts.filter(({ hostIp }) => !isLoopback(hostIp)).map(listenerOf),
+    ]) {
+      this.#listeners.set(JSON.stringify(listener), { listener, untilMs: nowMs + restartMs });
+      const key = `${listener.address || address}:${listener.port}/${listener.protocol}`;
+      for (const entry of [key, `=${key}`]) inherited.entries.delete(entry);
+    }
+    const interfaces = Object.values(networkInterfaces()).flatMap((entries = []) => entries);
+    const others = interfaces
+      .filter(({ family, internal }) => family === "IPv4" && !internal)
+      .map((one) => one.address);
+    const review = reviewPorts({
+      listeners: Array.from(this.#listeners.values(), ({ listener }) => listener),
+      services: state.services,
+      localAddresses: [...new Set([address, ...others])],
+      forwarded: this.#forwarded,
+      ...{ address, range },
+    });
+    this.#forwarded = review.forwarded;
+    const used = [...new Set([...review.used, ...(nowMs < inherited.untilMs ? inherited.entries : [])])].toSorted();
+    if (used.join(" ") !== reported.join(" ")) void this.#report(used.join(" "));
+    return withheldFrontends(used, state.nodes.filter(({ ref }) => ref.name !== name).flatMap(usedPortsOf));
+  }
+
+  /** A failure is left to the next review, which any change of the Node causes. */
+  async #report(used: string): Promise<void> {
+    const { node, objects, signal } = this.#options;
+    if (this.#isReporting) return;
+    this.#isReporting = true;
+    try {
+      const { items } = await objects.list({ group: "", kind: "Node" }, { signal });
+      const self = items.find(({ ref }) => ref.name === node.name);
+      if (self === undefined) return;
+      const { ref, revision } = self;
+      const annotations = {
+        ...(field(self.value, "metadata", "annotations") as ObjectValue),
+        [usedPortsAnnotation]: used,
+      };
+      const value = { ...self.value, metadata: { ...(self.value["metadata"] as ObjectValue), annotations } };
+      await objects.write({ expect: [{ ref, revision }], writes: [{ type: "put", ref, value }] }, { signal });
+    } catch {
+      // The rules protect the ports whether or not the cluster knows.
+    } finally {
+      this.#isReporting = false;
+    }
+  }
+}
