@@ -1,11 +1,12 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { PodRuntime } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";
-import { type Container, isPodReady, type PodSpec } from "@revoada/workload";
+import { type Container, isPodReady, type PodSpec, refOf } from "@revoada/workload";
 import type { NodeAgentOptions } from "@revoada/workload/agent";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { VirtualRuntime } from "./support/virtual-runtime.ts";
 
@@ -231,4 +232,112 @@ test("under memory pressure pods above their request are evicted by priority, un
   expect(await evicted()).toEqual(["important", "batch"]);
   expect(reports).toEqual(["the node has less than 100Mi of memory available", ""]);
   expect((await fixture.pod("batch", () => true)).status?.message).toContain("used 200Mi with a request of 0Ki");
+});
+
+describe("a resize", () => {
+  const sized = (cpu: string | number, memory = "100Mi", more = {}) => ({
+    containers: [container("main", { resources: { requests: { cpu, memory }, limits: { memory } }, ...more })],
+  });
+
+  /** A pod of one CPU on a node with four. */
+  async function resizable(more = {}) {
+    const pod = await run(sized(1, "100Mi", more), { capacity: { cpu: "4" } });
+    const resize = vi.fn<NonNullable<PodRuntime["resize"]>>(async () => undefined);
+    Object.assign(pod.runtime, { resize });
+    async function state(ms: number) {
+      const { status } = await pod.after(ms);
+      const conditions = (status?.conditions ?? []).filter(({ type }) => type.startsWith("PodResize"));
+      const [{ resources, restartCount } = {} as never] = status?.containerStatuses ?? [];
+      return [resources?.requests?.["cpu"], restartCount, ...conditions.map(({ reason, type }) => reason ?? type)];
+    }
+    async function set(cpu: string | number, memory?: string) {
+      const stored = await pod.after(10);
+      await pod.fixture.put({ ...stored, spec: { ...stored.spec, ...sized(cpu, memory, more) } } as never);
+      return state(10);
+    }
+    return { ...pod, resize, state, set };
+  }
+
+  test("reaches the running container once, also across a restart of the agent", async () => {
+    const { set, resize, fixture, state } = await resizable();
+    expect(await set(0.7, "200Mi")).toEqual([0.7, 0]);
+    await Promise.all([fixture.restart(), state(1_000)]);
+    await set("700m", "200Mi");
+    expect(resize.mock.calls.map(([, , { limits }]) => limits)).toEqual([
+      { cpuRequestMillis: 700, memoryBytes: 200 * 2 ** 20 },
+    ]);
+  });
+
+  test("waits for room, or is infeasible, and a restart keeps the old size", async () => {
+    const { set, fixture, state, runtime } = await resizable();
+    const other = await fixture.create("other", sized(2));
+    expect(await set(5)).toEqual([1, 0, "Infeasible"]);
+    runtime.kill();
+    expect(await set(3)).toEqual([1, 1, "Deferred"]);
+    await fixture.objects.write({ writes: [{ type: "delete", ref: refOf(other) }] });
+    await vi.waitUntil(async () => (await state(1_000)).length === 2, { interval: 1 });
+    expect(await state(10)).toEqual([3, 1]);
+  });
+
+  test("restarts a container whose policy says so, for that resource only", async () => {
+    const { set, state } = await resizable({
+      resizePolicy: [{ resourceName: "memory", restartPolicy: "RestartContainer" }],
+    });
+    expect(await set(2)).toEqual([2, 0]);
+    expect(await set(3, "200Mi")).toEqual([2, 0, "PodResizeInProgress"]);
+    expect(await state(60_000)).toEqual([3, 1]);
+  });
+
+  test("does not lower a memory limit below what the container uses", async () => {
+    const { set, state, runtime } = await resizable();
+    const usage = { pod: "web-1", program: "main", memoryBytes: 60 * 2 ** 20 };
+    runtime.statistics = async () => [usage] as never;
+    expect(await set(2, "50Mi")).toEqual([1, 0, "Error"]);
+    usage.memoryBytes /= 2;
+    expect(await state(3_000)).toEqual([2, 0]);
+  });
+});
+
+test.each([
+  [{}, 1000],
+  [{ requests: { cpu: 1 } }, 999],
+  [{ requests: { memory: "1Gi" } }, 750],
+  [{ requests: { memory: "4Gi" } }, 3],
+  [{ limits: { cpu: 1, memory: "1Gi" } }, -997],
+])("on a node with 4Gi, a container with %j has the OOM score %i", async (resources, score) => {
+  const { runtime } = await run({ containers: [container("main", { resources })] }, { capacity: { memory: "4Gi" } });
+  expect(vi.mocked(runtime).start.mock.calls[0]?.[1].limits.oomScoreAdjust).toBe(score);
+});
+
+test("a container runtime gets the handler of a RuntimeClass, image volumes and the target of a debug container", async () => {
+  const { runtime, fixture, after } = await run({ containers: [container("main")] });
+  Object.assign(runtime.manifest, { name: "cri", images: true, imageMounts: true });
+  const prepare = vi.spyOn(runtime, "prepare");
+  await fixture.create("boxed", {
+    runtimeClassName: "sandboxed",
+    containers: [
+      container("main", { image: "app", volumeMounts: [{ name: "model", mountPath: "/model", subPath: "v2" }] }),
+    ],
+    ephemeralContainers: [{ name: "debug", image: "tools", targetContainerName: "main" }],
+    volumes: [{ name: "model", image: { reference: "model:1" } }],
+  });
+  await after(10);
+  expect((await fixture.event("FailedCreatePodSandBox", "boxed")).message).toBe('RuntimeClass "sandboxed" not found');
+  await fixture.put({
+    apiVersion: "node.k8s.io/v1",
+    kind: "RuntimeClass",
+    metadata: { name: "sandboxed" },
+    handler: "runsc",
+  } as never);
+  await after(3_000);
+  expect(prepare.mock.calls[0]?.[0].handler).toBe("runsc");
+  expect(
+    vi
+      .mocked(runtime)
+      .start.mock.calls.slice(1)
+      .map(([, spec]) => spec),
+  ).toMatchObject([
+    { target: "main" },
+    { imageMounts: [{ image: "model:1", pullPolicy: "IfNotPresent", path: "/model", subPath: "v2" }] },
+  ]);
 });

@@ -1,7 +1,7 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { AgentFrame, RunPod, RunSpec, RunStatus } from "@revoada/fabric";
 import type { ProcessRuntime } from "@revoada/workload/agent";
@@ -107,6 +107,23 @@ describe("programs of the process runtime", () => {
     await fixture.runtime.prepare(pod);
     const start = fixture.runtime.start(pod.id, { ...shell("main", "id"), user: { uid: 0, gid: 0, groups: [] } });
     await expect(start).rejects.toMatchObject({ code: "RUNTIME_FORBIDDEN_USER" });
+  });
+
+  test("a program has its OOM score, and its limits can be raised and lowered while it runs", async ({ skip }) => {
+    await using fixture = await shared.fixture();
+    const { runtime } = fixture;
+    skip(!runtime.manifest.memoryLimits, "needs cgroups");
+    await runtime.prepare(pod);
+    const limits = { memoryBytes: 2 ** 25, oomScoreAdjust: 873 };
+    const { pid } = await runtime.start(pod.id, { ...shell("main", "exec sleep 3601.5"), limits });
+    expect(readFileSync(`/proc/${pid}/oom_score_adj`, "utf8")).toBe("873\n");
+    const groups = readFileSync(`/proc/${pid}/cgroup`, "utf8");
+    const [, controller, path] = /^\d+:(memory):(.*)$/m.exec(groups) ?? /^0:():(.*)$/m.exec(groups) ?? [];
+    const file = `/sys/fs/cgroup/${controller}${path}/${controller ? "memory.limit_in_bytes" : "memory.max"}`;
+    for (const memoryBytes of [2 ** 26, 2 ** 24]) {
+      await runtime.resize?.(pod.id, "main", { limits: { memoryBytes }, podCpuRequestMillis: 0 });
+      expect(Number(readFileSync(file, "utf8"))).toBe(memoryBytes);
+    }
   });
 });
 

@@ -4,21 +4,26 @@ import { containerOf } from "../core/agent/container-spec.ts";
 import { environmentOf, type PodSources } from "../core/agent/environment.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../core/agent/fields.ts";
 import { isolationNotes } from "../core/agent/isolation-notes.ts";
+import { imageMountsOf } from "../core/agent/image-mounts.ts";
 import { isSidecar, noProgress, planPod, type PodPlan } from "../core/agent/pod-plan.ts";
 import { podStatus, type Verdict } from "../core/agent/pod-status.ts";
 import { processOptionsOf } from "../core/agent/process-options.ts";
+import { oomScoreOf } from "../core/agent/resize.ts";
 import { runSpecOf } from "../core/agent/run-spec.ts";
 import { demandOf, doPortsClash } from "../core/scheduler/demand.ts";
 import type { PodDirectory } from "../faces/worker.ts";
 import { messageOf } from "../helpers/errors.ts";
 import { containersOf, isPodFinished } from "../helpers/pods.ts";
+import { parseQuantity } from "../helpers/quantity.ts";
 import { sleep } from "../helpers/retry.ts";
 import { timeOf } from "../helpers/time.ts";
 import type { Pod, PodStatus } from "../types/pod.ts";
 import { type RunsBeforeBoot, runsBeforeBoot } from "./boot-record.ts";
 import { ContainerWorker } from "./container-worker.ts";
+import { foreignClaimProblem } from "./ephemeral-claims.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import type { RecoveredPod } from "./pod-runs.ts";
+import { PodSizes } from "./pod-sizes.ts";
 import { PodVolumes, removeDirectory } from "./pod-volumes.ts";
 import { PodWorker, retryMs } from "./pod-worker.ts";
 import { isStaticUid } from "./static-pods.ts";
@@ -36,6 +41,7 @@ export class KubernetesPod extends PodWorker {
   readonly isEvictable = true;
   readonly #containers = new Map<string, ContainerWorker>();
   readonly #volumes: PodVolumes;
+  readonly #sizes: PodSizes = new PodSizes(this);
   readonly #runsBeforeBoot: RunsBeforeBoot;
   #verdict: Verdict | undefined;
   #conflictSinceMs: number | undefined;
@@ -60,6 +66,12 @@ export class KubernetesPod extends PodWorker {
       this.#volumesDueMs = 0;
     this.#trackContainers(pod);
     super.update(pod);
+    // A status may be written before the next sync, and must not pass a new size off as handled.
+    this.#grantSizes();
+  }
+
+  override get grantedPod(): Pod {
+    return this.#sizes.pod;
   }
 
   /** Called when a ConfigMap or Secret that the pod refers to has changed. */
@@ -90,6 +102,8 @@ export class KubernetesPod extends PodWorker {
       ],
       network: this.network,
       runtime: this.runtime?.manifest.name ?? "none",
+      engine: this.runtime?.manifest.engine,
+      sizes: this.#sizes.facts,
       nowMs: clock.wallMs(),
       monotonicMs: clock.monotonicMs(),
       ...(this.#verdict !== undefined && hasEnded ? { verdict: this.#verdict } : {}),
@@ -145,12 +159,15 @@ export class KubernetesPod extends PodWorker {
       if (isPodFinished(this.pod)) await this.removeEphemeralFiles();
       return Number.POSITIVE_INFINITY;
     }
+    this.#grantSizes();
+    if (this.#sizes.facts.isInProgress) await this.#sizes.apply(this.#containers.values());
     if (plan.start.length > 0) await this.#start(plan.start.map((name) => this.#container(name)));
     else if (this.#volumesDueMs <= clock.monotonicMs()) await this.#updateVolumes();
     report(this.uid);
     const next = this.#plan();
     if (next.start.length > 0) return 0;
-    return Math.min(Math.min(next.wakeAtMs, this.#volumesDueMs) - clock.monotonicMs(), this.#untilDeadlineMs());
+    const delayMs = Math.min(next.wakeAtMs, this.#volumesDueMs) - clock.monotonicMs();
+    return Math.min(delayMs, this.#untilDeadlineMs(), this.#sizes.mustRetry ? retryMs : Infinity);
   }
 
   protected async terminate(graceMs: number): Promise<void> {
@@ -175,6 +192,11 @@ export class KubernetesPod extends PodWorker {
     return runsBeforeBoot(this.directory, this.dependencies.bootId, latest);
   }
 
+  /** Files of the downward API show the resources. */
+  #grantSizes(): void {
+    if (this.#sizes.grant()) this.#volumesDueMs = 0;
+  }
+
   #trackContainers(pod: Pod): void {
     for (const spec of containersOf(pod)) {
       const known = this.#containers.get(spec.name);
@@ -194,6 +216,9 @@ export class KubernetesPod extends PodWorker {
       // An image pull can take minutes. Processes start at once, which saves this write.
       if (runtime.manifest.images) this.dependencies.report(this.uid);
       await Promise.all(containers.map(({ exitRecorded }) => exitRecorded));
+      const foreign =
+        this.runs.latest.size === 0 ? await foreignClaimProblem(this.pod, this.dependencies.objects) : undefined;
+      if (foreign !== undefined) return block("ContainerCreating", foreign);
       const assertAdmitted = await this.prepare(runtime);
       const sources = await this.#updateVolumes();
       if (isUnresolved(sources)) return block("ContainerCreating", sources.problem);
@@ -250,8 +275,9 @@ export class KubernetesPod extends PodWorker {
     }
   }
 
-  #runSpec({ spec: container, state }: ContainerWorker, sources: PodSources): RunSpec | Unresolved {
-    const { pod } = this;
+  #runSpec({ spec: wanted, state }: ContainerWorker, sources: PodSources): RunSpec | Unresolved {
+    const [pod, container] = [this.grantedPod, this.#sizes.sized(wanted)];
+    this.#sizes.onStart(container);
     const runtime = this.requireRuntime();
     const { images } = runtime.manifest;
     const defaults = this.dependencies.serviceEnvironment?.(pod) ?? {};
@@ -259,7 +285,21 @@ export class KubernetesPod extends PodWorker {
     if (isUnresolved(environment)) return environment;
     const mounts = this.#volumes.mountsOf(pod, container, environment);
     if (isUnresolved(mounts)) return mounts;
-    const spec = runSpecOf(pod, container, { run: state.nextRun, environment, mounts });
+    const imageMounts = imageMountsOf(pod, container, environment);
+    if (isUnresolved(imageMounts)) return imageMounts;
+    const plain = runSpecOf(pod, container, { run: state.nextRun, environment, mounts });
+    const oomScoreAdjust = oomScoreOf(
+      pod,
+      container,
+      parseQuantity(this.dependencies.allocatable["memory"]) || Infinity,
+    );
+    const target = pod.spec.ephemeralContainers?.find(({ name }) => name === container.name)?.targetContainerName;
+    const spec = {
+      ...plain,
+      limits: { ...plain.limits, oomScoreAdjust },
+      ...(target && { target }),
+      ...(imageMounts.length > 0 && { imageMounts }),
+    };
     const refusal = runtime.refusal(spec);
     if (refusal !== undefined) return { problem: `container ${container.name} cannot run: ${refusal}` };
     if (images) return { ...spec, container: containerOf(pod, container, sources) };
@@ -300,7 +340,7 @@ export class KubernetesPod extends PodWorker {
     const { metadata } = this.pod;
     const annotations = { ...metadata.annotations, ...this.annotations() };
     return {
-      pod: { ...this.pod, metadata: { ...metadata, annotations } },
+      pod: { ...this.grantedPod, metadata: { ...metadata, annotations } },
       network: this.network ?? { address: "", ports: [] },
       allocatable: this.dependencies.allocatable,
     };

@@ -10,6 +10,7 @@ import { isUnresolved, type PodFacts, type Unresolved } from "../core/agent/fiel
 import { belongsInMemory, memoryVolumeBytes, soleUserOf } from "../core/agent/memory-volumes.ts";
 import { type VolumeFile, volumeFiles } from "../core/agent/volume-files.ts";
 import { keepInMemory } from "../faces/memory-directory.ts";
+import { claimNameOf } from "../core/engine/pod-claims.ts";
 import type { PodDirectory } from "../faces/worker.ts";
 import type { Container } from "../types/container.ts";
 import type { Pod } from "../types/pod.ts";
@@ -114,11 +115,11 @@ export class PodVolumes {
   /** Creates the volumes or updates their files. Resolves with the first problem. */
   async update(facts: PodFacts, sources: PodSources): Promise<Unresolved | undefined> {
     for (const volume of facts.pod.spec.volumes ?? []) {
-      const { name, hostPath, emptyDir, persistentVolumeClaim: claim } = volume;
+      const { name, hostPath, emptyDir, ephemeral, persistentVolumeClaim: claim } = volume;
       if (this.#isSkipped(facts.pod, name)) continue;
       const source = await this.#sourceOf(volume, facts, sources);
       if (isUnresolved(source)) return { problem: `MountVolume.SetUp failed for volume "${name}" : ${source.problem}` };
-      const readOnly = claim?.readOnly === true || (hostPath ?? emptyDir ?? claim) === undefined;
+      const readOnly = claim?.readOnly === true || (hostPath ?? emptyDir ?? ephemeral ?? claim) === undefined;
       this.#sources.set(name, { source, readOnly, isOfHost: hostPath !== undefined });
     }
     return undefined;
@@ -159,8 +160,10 @@ export class PodVolumes {
     return mounts;
   }
 
-  /** Processes get the API token volume only on request: it needs a mount namespace, which not every host allows. */
+  /** The runtime mounts images itself. Processes get the API token volume only on request: it needs a mount namespace, which not every host allows. */
   #isSkipped({ spec }: Pod, volume: string): boolean {
+    const isImage = spec.volumes?.some(({ name, image }) => name === volume && image !== undefined) === true;
+    if (isImage) return this.#users?.runtime?.manifest.imageMounts === true;
     return !this.#isIsolated && volume.startsWith("kube-api-access-") && spec.automountServiceAccountToken !== true;
   }
 
@@ -168,8 +171,8 @@ export class PodVolumes {
     if (!volumeName.test(volume.name)) return { problem: "the name must be a DNS label" };
     const group = facts.pod.spec.securityContext?.fsGroup;
     if (volume.hostPath !== undefined) return hostPathSource(volume.hostPath, this.#isIsolated);
-    if (volume.persistentVolumeClaim !== undefined) {
-      const { claimName } = volume.persistentVolumeClaim;
+    const claimName = claimNameOf(facts.pod, volume);
+    if (claimName !== undefined) {
       const namespace = facts.pod.metadata.namespace ?? "default";
       const claim = await this.#dependencies.claimDirectory(namespace, claimName);
       if (isUnresolved(claim)) return claim;

@@ -16,6 +16,7 @@ import {
   type RunExecOptions,
   type RunLogOptions,
   type RunPod,
+  type RunResizeOptions,
   type RunSpec,
   type RunStatus,
   type RunUsage,
@@ -44,6 +45,7 @@ import { assignPorts, defaultPortRange, portKey } from "./host-ports.ts";
 import { isolate, unenforcedOnNode } from "./isolator.ts";
 import { namedUser } from "./named-user.ts";
 import { execBeside } from "./process-exec.ts";
+import { resizeRun } from "./process-resize.ts";
 import type { ProcessRuntime, ProcessRuntimeOptions } from "./process-runtime.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 
@@ -246,6 +248,10 @@ export class SupervisedProcesses implements ProcessRuntime {
 
   async signal(pod: string, program: string, signal: string): Promise<void> {
     await this.#client.request({ verb: "signal", pod, program, signal });
+  }
+
+  async resize(pod: string, program: string, options: RunResizeOptions): Promise<void> {
+    resizeRun(await this.#running(pod, program), options);
   }
 
   async release(id: string): Promise<void> {
@@ -513,6 +519,7 @@ export class SupervisedProcesses implements ProcessRuntime {
       environment,
       workingDirectory,
       mounts,
+      oomScoreAdjust: spec.limits.oomScoreAdjust,
       umask: spec.process?.umask,
       mergeStderr: spec.process?.mergeStderr,
       scratch: this.#path(id, "scratch", program),

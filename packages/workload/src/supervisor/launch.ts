@@ -25,6 +25,8 @@ export interface LaunchCommand {
   readonly scratch: string;
   /** Makes the kernel kill the program if the supervisor dies, since nothing would enforce its session deadline. */
   readonly endsWithParent?: boolean;
+  /** Default: 500, which makes the OOM killer prefer the program to the supervisor and to system services. */
+  readonly oomScoreAdjust?: number | undefined;
   readonly umask?: number | undefined;
   readonly mergeStderr?: boolean | undefined;
   /** Since version 4, like `paths`. */
@@ -32,11 +34,10 @@ export interface LaunchCommand {
   readonly paths?: readonly LaunchPathRule[];
 }
 
-/** Makes the OOM killer prefer pods to the supervisor and to system services. */
-const endFirst = "echo 500 2>/dev/null >/proc/$$/oom_score_adj";
-
 /** Blocks until a line arrives on descriptor 3, so that the process is in its cgroup before it can fork. */
-const gate = `read -r _ <&3 || exit 125; ${endFirst}`;
+function gate({ oomScoreAdjust = 500 }: LaunchCommand): string {
+  return `read -r _ <&3 || exit 125; echo ${Math.trunc(oomScoreAdjust)} 2>/dev/null >/proc/$$/oom_score_adj`;
+}
 
 /** Reports success on descriptor 3, then execs the program. */
 function enter({ umask, mergeStderr }: LaunchCommand): string {
@@ -116,8 +117,8 @@ function startProcess(
   using stderr = outputPipe(user);
   const child = spawnDetached(
     isDirect
-      ? lastShell(gate, command)
-      : [...shell(`${gate}; exec "$@"`), ...prefix, ...lastShell(takeEnvironment, command)],
+      ? lastShell(gate(command), command)
+      : [...shell(`${gate(command)}; exec "$@"`), ...prefix, ...lastShell(takeEnvironment, command)],
     {
       ...(isDirect ? { env: environment, cwd: workingDirectory, uid: user?.uid, gid: user?.gid } : {}),
       stdio: [options.stdin ? "pipe" : "ignore", stdout?.writer ?? "pipe", stderr?.writer ?? "pipe", "pipe"],

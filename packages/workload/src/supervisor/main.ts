@@ -125,7 +125,7 @@ const server = createServer((client) => {
 
 try {
   // The supervisor enforces session deadlines, so the OOM killer should spare it. Programs reset the score.
-  writeFileSync("/proc/self/oom_score_adj", "-900");
+  writeFileSync("/proc/self/oom_score_adj", "-999");
 } catch {
   // Requires root.
 }

@@ -2,10 +2,11 @@ import type { PodNetwork } from "@revoada/fabric";
 import { isConditionTrue, withCondition } from "../../helpers/conditions.ts";
 import { containersOf, isPodFinished } from "../../helpers/pods.ts";
 import { timestamp } from "../../helpers/time.ts";
-import type { Container } from "../../types/container.ts";
+import type { Container, ResourceRequirements } from "../../types/container.ts";
 import type { Condition } from "../../types/meta.ts";
 import type { ContainerState, ContainerStatus, Pod, PodStatus } from "../../types/pod.ts";
 import { type ContainerProgress, isSidecar, type ObservedRun, type PodPlan, runsAgain } from "./pod-plan.ts";
+import type { ResizeObstacle } from "./resize.ts";
 
 /** Why the agent has failed a pod. */
 export interface Verdict {
@@ -15,6 +16,16 @@ export interface Verdict {
   readonly isDisruption?: boolean;
 }
 
+/** How far the resources of a pod's containers follow its spec. */
+export interface SizeFacts {
+  readonly granted: (container: string) => ResourceRequirements;
+  readonly inEffect: (container: string) => ResourceRequirements;
+  readonly obstacle: ResizeObstacle | undefined;
+  readonly isInProgress: boolean;
+  /** Why a granted resize has not taken effect. */
+  readonly error: string | undefined;
+}
+
 /** The inputs of a pod's status. */
 export interface StatusFacts {
   readonly pod: Pod;
@@ -22,6 +33,9 @@ export interface StatusFacts {
   readonly progress: (container: string) => ContainerProgress;
   readonly network: PodNetwork | undefined;
   readonly runtime: string;
+  /** What qualifies the ids of containers, such as `containerd`. */
+  readonly engine?: string | undefined;
+  readonly sizes?: SizeFacts;
   readonly nowMs: number;
   /** Now, by the monotonic clock. */
   readonly monotonicMs: number;
@@ -55,7 +69,8 @@ function messageOf({ message, cause, program, leftBehind = 0 }: ObservedRun, { s
   return leftBehind > 0 ? `processes that it left running were killed: ${leftBehind}` : undefined;
 }
 
-function terminated(run: ObservedRun, { pod, runtime, verdict }: StatusFacts): ContainerState {
+function terminated(run: ObservedRun, facts: StatusFacts): ContainerState {
+  const { pod, verdict } = facts;
   const { exitCode = 0, startedMs, finishedMs = startedMs } = run;
   const message = messageOf(run, pod);
   return {
@@ -66,13 +81,33 @@ function terminated(run: ObservedRun, { pod, runtime, verdict }: StatusFacts): C
       ...(message === undefined ? {} : { message }),
       startedAt: timestamp(startedMs),
       finishedAt: timestamp(finishedMs),
-      containerID: containerId(run, runtime),
+      containerID: containerId(run, facts),
     },
   };
 }
 
-function containerId({ containerId: id, pod, program, run }: ObservedRun, runtime: string): string {
-  return id ?? `${runtime}://${pod}/${program}/${run}`;
+function containerId(
+  { containerId: id, pod, program, run }: ObservedRun,
+  { runtime, engine = runtime }: StatusFacts,
+): string {
+  if (id === undefined) return `${runtime}://${pod}/${program}/${run}`;
+  return id.includes("://") ? id : `${engine}://${id}`;
+}
+
+function sizeOf({ name }: Container, { granted, inEffect }: SizeFacts): Partial<ContainerStatus> {
+  const { requests } = granted(name);
+  return { resources: inEffect(name), ...(requests && { allocatedResources: requests }) };
+}
+
+const resizeTypes: readonly string[] = ["PodResizePending", "PodResizeInProgress"];
+
+/** These exist only while they are true. */
+function resizeConditions({ obstacle, isInProgress, error }: SizeFacts): readonly Condition[] {
+  const progress = error === undefined ? {} : { reason: "Error", message: error };
+  return [
+    ...(obstacle === undefined ? [] : [{ type: "PodResizePending", status: "True", ...obstacle } as const]),
+    ...(isInProgress ? [{ type: "PodResizeInProgress", status: "True", ...progress } as const] : []),
+  ];
 }
 
 function stateOf(container: Container, facts: StatusFacts): ContainerState {
@@ -112,7 +147,8 @@ function statusOf(container: Container, facts: StatusFacts): ContainerStatus {
     restartCount: run?.run ?? 0,
     image: container.image ?? "",
     imageID: run?.imageId ?? "",
-    ...(run === undefined ? {} : { containerID: containerId(run, facts.runtime) }),
+    ...(run === undefined ? {} : { containerID: containerId(run, facts) }),
+    ...(facts.sizes && sizeOf(container, facts.sizes)),
   };
 }
 
@@ -193,8 +229,11 @@ export function podStatus(facts: StatusFacts): PodStatus {
   const sidecars = (pod.spec.initContainers ?? []).filter(isSidecar).map((container) => statusOf(container, facts));
   const { generation } = pod.metadata;
   const observed = generation === undefined ? {} : { observedGeneration: generation };
-  let conditions = pod.status?.conditions ?? [];
-  for (const one of conditionsOf(facts, [...sidecars, ...containerStatuses]))
+  const resizing = facts.sizes === undefined ? [] : resizeConditions(facts.sizes);
+  let conditions: readonly Condition[] = (pod.status?.conditions ?? []).filter(
+    ({ type }) => !resizeTypes.includes(type) || resizing.some((one) => one.type === type),
+  );
+  for (const one of [...conditionsOf(facts, [...sidecars, ...containerStatuses]), ...resizing])
     conditions = withCondition(conditions, { ...one, ...observed }, timestamp(nowMs));
   return {
     ...stored,

@@ -20,7 +20,7 @@ import type { Plan } from "../controllers/plan.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
 import { nameKey, podsByClaim, volumesByClaim } from "../engine/lookups.ts";
 import { usable } from "../engine/object-index.ts";
-import { claimRefsOf } from "../engine/pod-claims.ts";
+import { claimRefsOf, isForeignClaim } from "../engine/pod-claims.ts";
 
 export { nodeOfClaim };
 
@@ -177,7 +177,7 @@ export function claimsOfPod(view: ClusterView, pod: Pod): readonly PersistentVol
     if (item === undefined) return `persistentvolumeclaim "${ref.name}" not found`;
     if (item.ignored === "invalid") return `persistentvolumeclaim "${ref.name}" is invalid: see its events`;
     const claim: PersistentVolumeClaim = item.object;
-    const problem = whyUnusable(view, claim);
+    const problem = isForeignClaim(pod, claim) ? "was not created for this pod" : whyUnusable(view, claim);
     if (problem !== undefined) return `persistentvolumeclaim "${ref.name}" ${problem}`;
     if (isExclusive(claim) && isUsedByAnother(view, claim, pod))
       return `persistentvolumeclaim "${ref.name}" is ReadWriteOncePod and used by another pod`;
