@@ -1,4 +1,5 @@
 import type { Clock } from "@revoada/fabric";
+import { type Download, download } from "@revoada/fabric/node";
 import { readAll, Watchdog } from "../async.ts";
 import { ContentError, messageOf } from "../errors.ts";
 import { manifestTypes, RegistryError } from "./oci.ts";
@@ -58,20 +59,20 @@ export class Upstream {
     }
   }
 
-  async #send({ method, name, path }: UpstreamRequest, signal: AbortSignal): Promise<Response> {
-    const send = (token: string | undefined): Promise<Response> => {
-      const headers = new Headers({ accept: `${manifestTypes.join(", ")}, */*`, "accept-encoding": "identity" });
-      // fetch drops this header when it follows a redirect to another origin, as blob stores require.
-      if (token !== undefined) headers.set("authorization", `Bearer ${token}`);
-      return fetch(`${this.#url}/v2/${name}/${path}`, { method, headers, signal });
+  async #send({ method, name, path }: UpstreamRequest, signal: AbortSignal): Promise<Download> {
+    const send = (token: string | undefined): Promise<Download> => {
+      // A redirect to another origin drops this header, as blob stores require.
+      const login = token === undefined ? {} : { authorization: `Bearer ${token}` };
+      const headers = { accept: `${manifestTypes.join(", ")}, */*`, "accept-encoding": "identity", ...login };
+      return download(`${this.#url}/v2/${name}/${path}`, { method, headers, signal });
     };
     const response = await send(this.#tokens.get(name));
     const challenge = response.headers.get("www-authenticate") ?? "";
     if (response.status !== 401 || !/^bearer /i.test(challenge)) return response;
-    await response.body?.cancel();
-    const granted = await fetch(this.#tokenUrl(challenge, name), { signal });
-    if (!granted.ok) return granted;
-    const body = await readAll(granted.body ?? [], "the token", maxTokenBytes);
+    response.body.destroy();
+    const granted = await download(this.#tokenUrl(challenge, name), { signal });
+    if (granted.status !== 200) return granted;
+    const body = await readAll(granted.body, "the token", maxTokenBytes);
     const fields = JSON.parse(body.toString()) as { token?: string; access_token?: string };
     if (this.#tokens.size >= maxTokens) this.#tokens.clear();
     this.#tokens.set(name, fields.token ?? fields.access_token ?? "");
@@ -88,9 +89,9 @@ export class Upstream {
     return url;
   }
 
-  async *#read({ body }: Response, watchdog: Watchdog): AsyncGenerator<Uint8Array> {
+  async *#read({ body }: Download, watchdog: Watchdog): AsyncGenerator<Uint8Array> {
     try {
-      for await (const chunk of body ?? []) {
+      for await (const chunk of body) {
         watchdog.feed();
         yield chunk as Uint8Array;
       }
@@ -100,7 +101,7 @@ export class Upstream {
   }
 
   #fail(error: unknown): never {
-    const reason = messageOf(error instanceof TypeError ? (error.cause ?? error) : error);
+    const reason = messageOf(error instanceof AggregateError ? error.errors[0] : error);
     throw new ContentError("CONTENT_UPSTREAM_FAILED", `cannot pull from ${this.#url}: ${reason}`, error);
   }
 }

@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 export { type DirectoryLock, DirectoryLockedError, lockDirectory } from "./lock-directory.ts";
+export { type Download, download, type DownloadOptions } from "./download.ts";
 export { freeBytesAt } from "./free-bytes.ts";
 export { acceptRequestBeforeDrain } from "./https-keep-alive.ts";
 export { keepCertificate, type KeepCertificateOptions, type ServerCredentials } from "./keep-certificate.ts";

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
+import { download } from "@revoada/fabric/node";
 import { unpack } from "../archive/unpack.ts";
 import { mapValues } from "../decode.ts";
 import { quote } from "../errors.ts";
@@ -11,7 +12,7 @@ const maxBytes = 512 * 1024 * 1024;
 const timeoutMs = 30 * 60_000;
 const hashByLength: Readonly<Record<number, string>> = { 32: "md5", 40: "sha1", 64: "sha256", 128: "sha512" };
 
-async function download(url: URL, headers: Record<string, string>, signal: AbortSignal): Promise<Buffer> {
+async function readUrl(url: URL, headers: Record<string, string>, signal: AbortSignal): Promise<Buffer> {
   if (!/^https?:$/.test(url.protocol)) throw new Error(`scheme ${quote(url.protocol)} is not supported`);
   const login =
     url.username === ""
@@ -19,17 +20,17 @@ async function download(url: URL, headers: Record<string, string>, signal: Abort
       : {
           authorization: `Basic ${Buffer.from(decodeURIComponent(`${url.username}:${url.password}`)).toString("base64")}`,
         };
-  const response = await fetch(url.origin + url.pathname + url.search, {
+  const response = await download(url.origin + url.pathname + url.search, {
     headers: { ...login, ...headers },
     signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
-  }).catch((error: Error) => Promise.reject(error.cause instanceof Error ? error.cause : error));
-  if (!response.ok) {
-    await response.body?.cancel();
+  }).catch((error: Error) => Promise.reject(error instanceof AggregateError ? (error.errors[0] as Error) : error));
+  if (response.status < 200 || response.status > 299) {
+    response.body.destroy();
     throw new Error(`bad response code: ${response.status}`);
   }
   const chunks: Uint8Array[] = [];
   let size = 0;
-  for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
+  for await (const chunk of response.body as AsyncIterable<Uint8Array>) {
     size += chunk.length;
     if (size > maxBytes) throw new Error(`the file is larger than ${maxBytes} bytes`);
     chunks.push(chunk);
@@ -54,7 +55,7 @@ export async function fetchArtifact(sandbox: Sandbox, artifact: Artifact, signal
     if (value !== null) url.searchParams.delete(name);
     return value;
   });
-  const bytes = await download(
+  const bytes = await readUrl(
     url,
     mapValues(artifact.GetterHeaders, (value) => sandbox.expand(value)),
     signal,

@@ -1,0 +1,153 @@
+import { once } from "node:events";
+import type { ClientRequest, IncomingMessage } from "node:http";
+import { connect, isIP, type Socket } from "node:net";
+import { pipeline, type Readable } from "node:stream";
+import { hostTlsContext } from "./host-authorities.ts";
+import { endpointOf, proxyFor, type Variables } from "./proxy-settings.ts";
+
+/** Options of {@link download}. */
+export interface DownloadOptions {
+  readonly method?: "GET" | "HEAD";
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Ends the request or its body with the signal's reason. */
+  readonly signal: AbortSignal;
+  /** Where proxies and certificate files are named. Default: `process.env`. */
+  readonly variables?: Readonly<Record<string, string | undefined>>;
+}
+
+/** A response of any status. The caller reads `body` to its end, or destroys it. */
+export interface Download {
+  readonly status: number;
+  readonly headers: Headers;
+  readonly body: Readable;
+}
+
+const connectTimeoutMs = 10_000;
+const idleTimeoutMs = 300_000;
+const maxRedirects = 20;
+const redirects = new Set([301, 302, 303, 307, 308]);
+/** The headers that a redirect does not carry to another origin. */
+const originHeaders = ["authorization", "cookie", "host"];
+
+/** The sockets of one request, which fail together. */
+class Connection {
+  readonly #failed = new AbortController();
+  readonly signal: AbortSignal;
+
+  constructor(signal: AbortSignal) {
+    this.signal = AbortSignal.any([signal, this.#failed.signal]);
+  }
+
+  /** Destroys the stream if the request fails, and fails the request if the stream does. */
+  hold<Stream extends Readable | ClientRequest>(stream: Stream): Stream {
+    const destroy = (): void => void stream.destroy(this.signal.reason as Error);
+    stream.on("error", (error: Error) => this.#failed.abort(error));
+    stream.once("close", () => this.signal.removeEventListener("abort", destroy));
+    if (this.signal.aborted) destroy();
+    else this.signal.addEventListener("abort", destroy);
+    return stream;
+  }
+
+  async open(url: URL, variables: Variables): Promise<Socket> {
+    const socket = this.hold(connect({ ...endpointOf(url), timeout: connectTimeoutMs }));
+    socket.once("timeout", () => this.#failed.abort(new Error(`${url.host} does not answer`)));
+    await once(socket, "connect", { signal: this.signal });
+    socket.setTimeout(idleTimeoutMs);
+    return this.secure(socket, url, variables);
+  }
+
+  async secure(socket: Socket, url: URL, variables: Variables): Promise<Socket> {
+    if (url.protocol !== "https:") return socket;
+    const [tls, secureContext] = await Promise.all([import("node:tls"), hostTlsContext(variables)]);
+    this.signal.throwIfAborted();
+    const { host } = endpointOf(url);
+    const secured = this.hold(
+      tls.connect({ socket, host, secureContext, ...(isIP(host) === 0 && { servername: host }) }),
+    );
+    await once(secured, "secureConnect", { signal: this.signal });
+    return secured;
+  }
+
+  /** Sends a request without a body, and waits for the head of the response. */
+  async send(socket: Socket, method: string, path: string, headers: Record<string, string>): Promise<IncomingMessage> {
+    const { request } = await import("node:http");
+    this.signal.throwIfAborted();
+    const sent = this.hold(request({ method, path, headers, setHost: false, createConnection: () => socket })).end();
+    const [response] = await once(sent, method === "CONNECT" ? "connect" : "response", { signal: this.signal });
+    return this.hold(response as IncomingMessage);
+  }
+
+  /** Closes what is still open, and returns the first cause. */
+  fail(error: unknown): unknown {
+    this.#failed.abort(error);
+    return this.signal.reason;
+  }
+}
+
+function proxyLogin({ username, password }: URL): Record<string, string> {
+  const login = Buffer.from(decodeURIComponent(`${username}:${password}`)).toString("base64");
+  return username === "" ? {} : { "proxy-authorization": `Basic ${login}` };
+}
+
+async function requestOnce(
+  url: URL,
+  given: Record<string, string>,
+  options: DownloadOptions,
+): Promise<IncomingMessage> {
+  const { method = "GET", signal, variables = process.env } = options;
+  if (!/^https?:$/.test(url.protocol)) throw new Error(`the scheme ${url.protocol} is not supported`);
+  const proxy = proxyFor(url, variables);
+  const headers = { host: url.host, "user-agent": "revoada", accept: "*/*", ...given, connection: "close" };
+  const path = url.pathname + url.search;
+  const connection = new Connection(signal);
+  try {
+    const socket = await connection.open(proxy ?? url, variables);
+    if (proxy === undefined) return await connection.send(socket, method, path, headers);
+    // Proxies commonly refuse tunnels to any port but 443.
+    if (url.protocol === "http:")
+      return await connection.send(socket, method, url.origin + path, { ...headers, ...proxyLogin(proxy) });
+    const host = `${url.hostname}:${endpointOf(url).port}`;
+    const { statusCode = 0 } = await connection.send(socket, "CONNECT", host, {
+      host,
+      connection: "keep-alive",
+      ...proxyLogin(proxy),
+    });
+    if (statusCode < 200 || statusCode > 299)
+      throw new Error(`the proxy ${proxy.host} answered ${statusCode} for ${host}`);
+    return await connection.send(await connection.secure(socket, url, variables), method, path, headers);
+  } catch (error) {
+    throw connection.fail(error);
+  }
+}
+
+async function decoded(response: IncomingMessage, method: string | undefined): Promise<Readable> {
+  if (method === "HEAD" || !/^(?:x-)?gzip$/i.test(response.headers["content-encoding"] ?? "")) return response;
+  return pipeline(response, (await import("node:zlib")).createGunzip(), () => undefined);
+}
+
+/**
+ * Requests an HTTP or HTTPS URL outside the cluster as the host's other programs would: through the proxy of `HTTP_PROXY`, `HTTPS_PROXY` and
+ * `NO_PROXY`, and trusting the host's certificate authorities. Node's `fetch` does neither unless the process was started with flags.
+ *
+ * Follows redirects, without credentials to another origin. Rejects with the error of the network.
+ */
+export async function download(address: string | URL, options: DownloadOptions): Promise<Download> {
+  let url = new URL(address);
+  const headers = new Headers(options.headers);
+  for (let count = 0; count <= maxRedirects; count++) {
+    const response = await requestOnce(url, Object.fromEntries(headers), options);
+    const { statusCode: status = 0, headers: received } = response;
+    if (!redirects.has(status) || received.location === undefined) {
+      const fields = Object.entries(received).map(([name, value]): [string, string] => [
+        name,
+        [value].flat().join(", "),
+      ]);
+      return { status, headers: new Headers(fields), body: await decoded(response, options.method) };
+    }
+    response.destroy();
+    const next = new URL(received.location, url);
+    if (next.origin !== url.origin) for (const name of originHeaders) headers.delete(name);
+    url = next;
+  }
+  throw new Error(`more than ${maxRedirects} redirects`);
+}
